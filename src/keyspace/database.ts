@@ -308,6 +308,11 @@ export class Database {
     return count;
   }
 
+  /** Prepares an empty database for as many keys. */
+  reserve(keys: number): void {
+    this.#table.reserve(keys);
+  }
+
   /** Restores a key as it was saved, with its old version. The key must not exist yet. */
   restore(key: string, saved: SavedEntry): void {
     const id = this.#table.add(key, saved.value);

@@ -68,6 +68,7 @@ export class SnapshotLoading {
     if (programs !== undefined) {
       this.#targets.set(programs.id, { database: keyspace.programs, keys: programs.keys });
     }
+    for (const { database, keys } of this.#targets.values()) database.reserve(keys);
   }
 
   /** Ids whose records come first. */

@@ -4,6 +4,8 @@ import type { KeyHash } from './key-hash.ts';
 
 /** Minimum number of buckets. A power of two. */
 const MIN_BUCKETS = 16;
+/** An empty table does not prepare for more keys than this, which take 64 MB. */
+const MAX_RESERVED = 0x1000000;
 /** Positions of a scan are 0 … this - 1. */
 export const SCAN_POSITIONS: number = 0x100000000;
 
@@ -38,6 +40,16 @@ export class KeyTable<V> {
     this.#hash = hash;
     this.#stride = stride;
     this.entries = new Entries(stride, empty);
+  }
+
+  /** Prepares an empty table for `count` keys, so that it need not grow step by step. */
+  reserve(count: number): void {
+    assert(this.entries.count === 0, 'only an empty table is prepared');
+    this.#buckets = Math.max(MIN_BUCKETS, Math.min(count, MAX_RESERVED));
+    this.#level = MIN_BUCKETS;
+    while (this.#level * 2 <= this.#buckets) this.#level *= 2;
+    const capacity = this.#level === this.#buckets ? this.#level : this.#level * 2;
+    this.#heads = new Int32Array(capacity).fill(-1);
   }
 
   /** The entry of `key`, or -1. */

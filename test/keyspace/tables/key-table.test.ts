@@ -49,6 +49,20 @@ t.test('a table agrees with a Map through random adds and removes', async (t) =>
   t.same(scanAll(table).sort(), [...model.keys()].sort());
 });
 
+t.test('a table that was prepared for some keys is like any other', async (t) => {
+  for (const prepared of [0, 1, 16, 17, 1000, 1024, 1025, 50_000]) {
+    const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+    table.reserve(prepared);
+    for (let i = 0; i < 3000; i++) table.add(`k${i}`, i);
+    const plain = new KeyTable<Value>(hash, KEY_WORDS, 0);
+    for (let i = 0; i < 3000; i++) plain.add(`k${i}`, i);
+    t.same(scanAll(table).sort(), scanAll(plain).sort());
+    for (let i = 0; i < 3000; i += 2) table.remove(table.find(`k${i}`));
+    t.equal(scanAll(table).length, 1500);
+    t.equal(keyAt(table, table.find('k1')), 'k1');
+  }
+});
+
 t.test('a table shrinks to nothing and grows again', async (t) => {
   const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
   for (let round = 0; round < 3; round++) {
