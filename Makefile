@@ -4,8 +4,6 @@
 BIN := node_modules/.bin
 INSTALLED := node_modules/.package-lock.json
 BUILT := dist/.built
-# What processes and threads begin with. Each is bundled: one large file loads in half the time of 500.
-PROGRAMS := main server-thread admin/main
 # Folders count too: a file that is gone must be missed by the next build.
 SOURCES := $(shell find src/. raftlog/. test/. bench/. examples/. -name "*.ts" -o -type d)
 
@@ -52,10 +50,9 @@ $(INSTALLED): package-lock.json
 	@npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
 
-$(BUILT): $(INSTALLED) tsconfig.json $(SOURCES)
+$(BUILT): $(INSTALLED) tsconfig.json rollup.config.js $(SOURCES)
 	@$(BIN)/tsc -p tsconfig.json
-	@$(BIN)/esbuild $(PROGRAMS:%=dist/src/%.js) --outdir=dist/bundle --bundle --splitting --platform=node \
-	  --format=esm --packages=external --sourcemap --log-level=warning
+	@$(BIN)/rollup --config --silent
 	@touch $@
 
 lint: $(INSTALLED)  ## checks form and style
