@@ -40,7 +40,13 @@ export class Config {
   readonly settings: Settings;
   /** The configuration file this node was started with, which CONFIG REWRITE writes. */
   readonly file: string | null;
-  readonly #settings: MutableSettings = {};
+  /** Made in one go: V8 turns an object that grows field by field into a slow dictionary. */
+  readonly #settings: MutableSettings = Object.fromEntries(
+    Object.entries(PARAMETERS_BY_SETTING).map(([setting, parameter]) => [
+      setting,
+      parameter.default,
+    ]),
+  );
   /** What CONFIG GET shows, by name. */
   readonly #texts = new Map<string, string>();
   /** Names with an explicitly chosen value, at launch or since. */
