@@ -1,3 +1,5 @@
+// The global of this name is a getter, which would run with every look at the clock.
+import { performance } from 'node:perf_hooks';
 import { asMonotonicMs, asUnixMs, type MonotonicMs, type UnixMs } from '../base/ids.ts';
 import type { Clock, Timer, Timers } from './world.ts';
 

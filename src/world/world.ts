@@ -128,9 +128,9 @@ export interface Socket {
   /**
    * Sends bytes in order; drops them while the two sides still agree on encryption. Returns true if
    * the socket has taken all of them and `bytes` may be reused; false if it keeps them, so that they
-   * must not change.
+   * must not change. `length`: only so many from the beginning, which saves making a view.
    */
-  write(bytes: Uint8Array): boolean;
+  write(bytes: Uint8Array, length?: number): boolean;
   /** The same for several pieces, in one system call if possible. */
   writev(pieces: readonly Uint8Array[]): boolean;
   /** No more `data` until {@link resume}. */

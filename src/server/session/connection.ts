@@ -343,7 +343,7 @@ export class Connection implements Transport, SocketEvents {
     const { length } = session.out;
     if (length > 0) {
       this.#host.statistics.netOutput += length;
-      if (this.socket.write(session.out.view())) session.out.reset();
+      if (this.socket.write(session.out.buffer, length)) session.out.reset();
       else session.out.release();
       session.unread = this.socket.buffered;
       session.unsent = null;
@@ -367,11 +367,15 @@ export class Connection implements Transport, SocketEvents {
 
   /** Whether the client leaves more replies unread than client-output-buffer-limit allows. */
   exceedsOutputLimit(): boolean {
+    const unread = this.socket.buffered + this.session.pushed;
+    if (unread === 0) {
+      this.#overSoftLimitSince = null;
+      return false;
+    }
     const { normal, pubsub } = this.#host.settings.clientOutputBufferLimit;
     const ofClients = this.session.subscriptions === null ? normal : pubsub;
     const ofStrangers = this.mayStayStranger ? LITTLE_UNREAD : NOTHING_UNREAD;
     const { hard, soft, seconds } = this.#strict ? ofStrangers : ofClients;
-    const unread = this.socket.buffered + this.session.pushed;
     if (soft === 0 || unread <= soft) this.#overSoftLimitSince = null;
     else this.#overSoftLimitSince ??= this.#host.now();
     const since = this.#overSoftLimitSince;

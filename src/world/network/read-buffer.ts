@@ -2,6 +2,8 @@ import type * as net from 'node:net';
 
 /** Bytes per read. */
 const READ_BYTES = 64 * 1024;
+/** Views on fewer bytes than this are kept: making one costs as much as parsing a command. */
+const KEPT_VIEWS = 2048;
 
 /**
  * Node.js reads into a buffer of the program (`onread`) only for whoever makes the `net.Socket`. It makes
@@ -23,6 +25,8 @@ type Internals = Record<symbol, unknown> & {
  */
 export class ReadBuffer {
   readonly #bytes: Buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  /** By their length. */
+  readonly #views = new Array<Buffer | null>(KEPT_VIEWS).fill(null);
 
   /**
    * From now on, all that arrives at `raw` is read into this buffer and passed to `received`, instead of as
@@ -36,12 +40,18 @@ export class ReadBuffer {
     if (fields === null || typeof handle?.useUserBuffer !== 'function') return false;
     if (raw.readableLength > 0) return false;
     socket[fields.buffer] = this.#bytes;
-    socket[fields.callback] = (length: number, bytes: Buffer): boolean => {
-      received(bytes.subarray(0, length));
+    socket[fields.callback] = (length: number): boolean => {
+      received(this.#view(length));
       return true;
     };
     handle.useUserBuffer(this.#bytes);
     return true;
+  }
+
+  #view(length: number): Buffer {
+    if (length >= KEPT_VIEWS) return this.#bytes.subarray(0, length);
+    this.#views[length] ??= this.#bytes.subarray(0, length);
+    return this.#views[length];
   }
 }
 

@@ -2,6 +2,7 @@ import type * as net from 'node:net';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { withReason } from '../with-reason.ts';
 import type { Address, ListenerEvents, Security, Socket, SocketEvents } from '../world.ts';
+import { descriptorOf, NO_DESCRIPTOR, writeDirectly } from './direct-write.ts';
 import { HandshakeError } from './handshake-error.ts';
 import type { ReadBuffer } from './read-buffer.ts';
 import type { RealTls } from './real-tls.ts';
@@ -58,6 +59,8 @@ export class RealSocket implements Socket {
   #raw: net.Socket | null = null;
   /** The connection below an encrypted one. */
   #below: net.Socket | null = null;
+  /** Of a connection that is known not to be encrypted. */
+  #descriptor = NO_DESCRIPTOR;
   #security: Security | null = null;
   #events: SocketEvents | null = null;
   #remote: Address = NOWHERE;
@@ -175,6 +178,7 @@ export class RealSocket implements Socket {
   }
 
   #listenToData(raw: net.Socket, events: SocketEvents): void {
+    if (this.#security === null) this.#descriptor = descriptorOf(raw);
     const received = (bytes: Buffer): void => {
       if (!this.#ending) events.data(bytes);
     };
@@ -209,11 +213,14 @@ export class RealSocket implements Socket {
     return this.#security === null ? length : Math.max(0, length - UNDER_WAY_BYTES);
   }
 
-  write(bytes: Uint8Array): boolean {
+  write(bytes: Uint8Array, length: number = bytes.length): boolean {
     const raw = this.#raw;
     if (raw === null || !raw.writable) return true;
-    if (this.#security !== null) return this.#writeSecure(raw, bytes);
-    raw.write(bytes, this.#written);
+    if (this.#security !== null) return this.#writeSecure(raw, bytes.subarray(0, length));
+    const isFirst = this.#descriptor !== NO_DESCRIPTOR && raw.writableLength === 0;
+    const taken = isFirst ? writeDirectly(this.#descriptor, bytes, length) : 0;
+    if (taken === length) return true;
+    raw.write(bytes.subarray(taken, length), this.#written);
     if (raw.writableLength === 0) return true;
     this.#waiting = true;
     return false;

@@ -121,9 +121,9 @@ export class SimSocket implements Socket, PipeEnd, ProcessResource {
     this.#state = 'open';
   }
 
-  write(bytes: Uint8Array): boolean {
-    this.process.enter(bytes.length);
-    return this.#drops() || this.#send(bytes);
+  write(bytes: Uint8Array, length: number = bytes.length): boolean {
+    this.process.enter(length);
+    return this.#drops() || this.#send(bytes.subarray(0, length));
   }
 
   writev(pieces: readonly Uint8Array[]): boolean {
