@@ -239,6 +239,7 @@ export class Keyspace {
 
   /** The earliest deadline in all databases, including keys that are gone but not deleted yet. */
   nextDeadline(): number | undefined {
+    if (this.#state.earliestDeadline === Number.POSITIVE_INFINITY) return undefined;
     return this.#earliest()?.nextDeadline();
   }
 

@@ -30,6 +30,7 @@ export class Configurations {
 
   /** The newest one up to `index`. */
   at(index: LogIndex): Configuration {
+    if (this.newestIndex <= index) return this.newest;
     const found = this.#list.findLast((each) => each.index <= index);
     return found?.configuration ?? EMPTY_CONFIGURATION;
   }

@@ -29,7 +29,9 @@ export class DiskQueue {
   push(step: Omit<Persist, 'sequence'>, last: LogIndex): void {
     this.#sequence++;
     this.#pending.push({ sequence: this.#sequence, last });
-    this.steps.push({ sequence: this.#sequence, ...step });
+    const { hardState, truncateFrom, batch, first } = step;
+    const sequence = this.#sequence;
+    this.steps.push({ sequence, hardState, truncateFrom, batch, first, last: step.last });
   }
 
   /** The newest step has a new term or vote, which no message may mention before it is durable. */
@@ -78,6 +80,7 @@ export class DiskQueue {
 
   /** Messages that no longer have to wait, oldest first. */
   released(): Message[] {
+    if (this.#held.length === 0) return [];
     let count = 0;
     for (const held of this.#held) {
       if (held.sequence > this.#persisted) break;

@@ -11,6 +11,7 @@ import {
   type Term,
 } from '../base/ids.ts';
 import { voterIds } from './configuration.ts';
+import { Gathering } from './gathering.ts';
 import { isBound } from './lease.ts';
 import type { TimeoutNow, VoteRequest, VoteResponse } from './message.ts';
 import { tally } from './quorum.ts';
@@ -174,6 +175,7 @@ function becomeLeader(raft: RaftState): void {
   raft.transferTarget = NO_NODE;
   raft.transferElection = null;
   raft.hasNamedSuccessor = false;
+  raft.gathering = new Gathering();
   raft.leadershipStart = nextIndex(raft.log.last);
   raft.readConfirmed = raft.readSequence;
   raft.readAnnounced = raft.readSequence;

@@ -1,9 +1,8 @@
 import { after, maxIndex, minIndex } from '../base/ids.ts';
-import { voterIds } from './configuration.ts';
+import { PIPELINE_DELAY } from './gathering.ts';
 import { leaseEnd, leaseToAsk } from './lease.ts';
 import type { Progress } from './progress.ts';
 import { quorumValue } from './quorum.ts';
-import { PIPELINE_DELAY } from './sending.ts';
 import { SPARE_DELAY } from './spares.ts';
 import type { RaftState } from './state.ts';
 
@@ -75,7 +74,8 @@ function sparesAny(raft: RaftState): boolean {
  */
 export function countReadAcknowledgements(raft: RaftState): void {
   const acknowledged: number[] = [];
-  for (const id of voterIds(raft.configuration)) {
+  for (const { id, voting } of raft.configuration.members) {
+    if (!voting) continue;
     acknowledged.push(
       id === raft.self ? raft.readSequence : (raft.progress.get(id)?.readAcknowledged ?? 0),
     );

@@ -8,7 +8,7 @@ import {
   nextIndex,
   previousIndex,
 } from '../base/ids.ts';
-import { findMember, isVoter, removedBy, voterIds } from './configuration.ts';
+import { findMember, isVoter, removedBy } from './configuration.ts';
 import { broadcastHeartbeat, countReadAcknowledgements } from './heartbeat.ts';
 import { onCatchUp } from './membership.ts';
 import type { AppendResponse, HeartbeatResponse } from './message.ts';
@@ -118,7 +118,8 @@ function probeAgain(raft: RaftState, progress: Progress): void {
  */
 export function advanceCommit(raft: RaftState): void {
   const positions: number[] = [];
-  for (const id of voterIds(raft.configuration)) {
+  for (const { id, voting } of raft.configuration.members) {
+    if (!voting) continue;
     positions.push(id === raft.self ? raft.durable : (raft.progress.get(id)?.match ?? 0));
   }
   // The last node removed itself: there are no others to ask.
@@ -128,6 +129,7 @@ export function advanceCommit(raft: RaftState): void {
   const before = raft.commit;
   raft.commit = quorum;
   assert(raft.commit <= raft.log.last, 'what is committed is in the log');
+  raft.gathering.committed(raft.now, before, quorum, raft.log.last);
   onConfigurationCommitted(raft, before);
   maybeSendTimeoutNow(raft);
 }

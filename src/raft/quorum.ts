@@ -1,5 +1,3 @@
-import { assert } from '../base/assert.ts';
-
 /** Number of voters that form a majority of `count`. */
 export function majority(count: number): number {
   return (count >> 1) + 1;
@@ -7,15 +5,19 @@ export function majority(count: number): number {
 
 /**
  * The greatest value that a majority of `values` has reached. Given the log positions of all
- * voters, this is the one on a quorum of disks. 0 without voters. Sorts `values` in place.
+ * voters, this is the one on a quorum of disks. 0 without voters.
  */
-export function quorumValue(values: number[]): number {
-  const count = values.length;
-  if (count === 0) return 0;
-  values.sort((a, b) => a - b);
-  const value = values[count - majority(count)];
-  assert(value !== undefined, 'a majority of a non-empty set has a value');
-  return value;
+export function quorumValue(values: readonly number[]): number {
+  const needed = majority(values.length);
+  let best = 0;
+  // For a handful of values, counting is several times faster than sorting.
+  for (const value of values) {
+    if (value <= best) continue;
+    let reached = 0;
+    for (const other of values) if (other >= value) reached++;
+    if (reached >= needed) best = value;
+  }
+  return best;
 }
 
 export type Tally = 'won' | 'lost' | 'pending';

@@ -315,11 +315,11 @@ export class Raft {
     return this.#raft.disk.steps.length > 0;
   }
 
-  /** Whether {@link takeEffects} or {@link deadline} has anything new. */
+  /** Whether {@link takeEffects} has anything new. */
   get hasOutput(): boolean {
     const raft = this.#raft;
     if (this.hasSteps || raft.messages.length > 0 || raft.snapshots.length > 0) return true;
-    return raft.wakeDeadline !== null;
+    return raft.forgotten.length > 0;
   }
 
   /** What to do now; everything is returned once. Call at the end of each turn. */
@@ -338,8 +338,10 @@ function onPersisted(raft: RaftState, sequence: number): void {
   const durable = raft.durable;
   raft.markPersisted(sequence);
   if (raft.hardStateIsDurable) candidacyIsDurable(raft);
-  if (raft.role === 'leader') advanceCommit(raft);
-  else if (raft.durable > durable) acknowledge(raft);
+  if (raft.role === 'leader') {
+    if (raft.durable > durable) raft.gathering.stored(raft.now, raft.durable);
+    advanceCommit(raft);
+  } else if (raft.durable > durable) acknowledge(raft);
 }
 
 /** Passes an incoming message to its handler. */

@@ -1,8 +1,29 @@
 import { assert } from '../base/assert.ts';
-import { after, minIndex } from '../base/ids.ts';
+import { after, asMonotonicMs, minIndex, NO_NODE, nextIndex } from '../base/ids.ts';
+import { PIPELINE_DELAY } from './gathering.ts';
 import type { Progress } from './progress.ts';
 import { SPARE_DELAY } from './spares.ts';
 import type { RaftState } from './state.ts';
+
+/** Lets the entries that have gathered leave, unless they should wait for more. */
+export function release(raft: RaftState): void {
+  const { gathering, log } = raft;
+  if (raft.released === log.last) return;
+  const until = gathering.waitsUntil(raft.commit, log.last);
+  if (raft.now < until && mayGather(raft)) {
+    raft.wakeAt(asMonotonicMs(until));
+    return;
+  }
+  gathering.left(raft.now, log.last);
+  raft.flush();
+}
+
+function mayGather(raft: RaftState): boolean {
+  const { released } = raft;
+  if (raft.transferTarget !== NO_NODE || raft.configurations.newestIndex > released) return false;
+  const { last, bytes } = raft.sizes.reach(nextIndex(released), PIPELINE_BYTES);
+  return last >= raft.log.last && bytes < PIPELINE_BYTES;
+}
 
 export function replicateToAll(raft: RaftState): void {
   for (const progress of raft.progress.values()) replicateTo(raft, progress);
@@ -16,7 +37,8 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
     needsSnapshot(raft, progress);
     return;
   }
-  while (progress.connected && progress.next <= raft.log.last) {
+  const { released } = raft;
+  while (progress.connected && progress.next <= released) {
     const full =
       progress.state === 'probe' ? progress.probing : progress.inflightCount >= maxInflightAppends;
     if (full) return;
@@ -24,8 +46,8 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
     const previousTerm = raft.log.term(previous);
     assert(previousTerm !== undefined, 'the entry before the ones to send is in the log');
     const reach = raft.sizes.reach(progress.next, maxAppendBytes);
-    const last = minIndex(reach.last, raft.log.last);
-    if (last === raft.log.last && waitsForMore(raft, progress, reach.bytes)) return;
+    const last = minIndex(reach.last, released);
+    if (last === released && waitsForMore(raft, progress, reach.bytes)) return;
     raft.send({
       kind: 'append',
       from: raft.self,
@@ -42,9 +64,6 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
     progress.sent(last, reach.bytes, raft.now);
   }
 }
-
-/** Milliseconds to wait for an answer before the next message is sent anyway. */
-export const PIPELINE_DELAY = 2;
 
 /** Appends of this many bytes or more never wait. */
 const PIPELINE_BYTES: number = 256 * 1024;

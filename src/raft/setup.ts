@@ -15,6 +15,8 @@ export interface RaftOptions {
   maxAppendBytes: number;
   /** A leader asks for leases, to read without asking each time. */
   leases: boolean;
+  /** A leader lets new entries wait briefly for more, where that saves syncs. */
+  gathers: boolean;
   /** This node does not wait for its disk: a power failure may lose what it has acknowledged. */
   mayForget: boolean;
 }

@@ -14,6 +14,7 @@ import { type Configuration, voterIds } from './configuration.ts';
 import { Configurations } from './configurations.ts';
 import { DiskQueue } from './disk-queue.ts';
 import type { Effects, Forgotten } from './effects.ts';
+import { Gathering } from './gathering.ts';
 import type { EntryBatch, Message } from './message.ts';
 import { Progress } from './progress.ts';
 import type { LogSizes, RaftOptions, Restored } from './setup.ts';
@@ -92,6 +93,9 @@ export class RaftState {
   readBroadcast = 0;
   /** Leader: when to resume postponed work; null: there is none. */
   wakeDeadline: MonotonicMs | null = null;
+
+  /** Leader: of this leadership. */
+  gathering: Gathering = new Gathering();
 
   readonly disk: DiskQueue = new DiskQueue();
   messages: Message[] = [];
@@ -276,6 +280,11 @@ export class RaftState {
     this.configurations.truncate(from);
   }
 
+  /** Leader: entries after this one are still gathering, and are neither sent nor stored (SPEC, R13). */
+  get released(): LogIndex {
+    return this.options.gathers ? previousIndex(this.#ownFirst) : this.log.last;
+  }
+
   /** Makes own entries appended since the last call one step of the disk queue. */
   flush(): void {
     if (this.#ownFirst > this.log.last) return;
@@ -315,7 +324,7 @@ export class RaftState {
 
   /** Everything collected since the last call. */
   takeEffects(): Effects {
-    this.flush();
+    if (this.role !== 'leader' || !this.options.gathers) this.flush();
     const { messages, snapshots, removed, forgotten, transferFailed } = this;
     const effects: Effects = {
       persists: this.disk.steps,

@@ -1,7 +1,7 @@
 import { after, type MonotonicMs, NO_NODE } from '../base/ids.ts';
 import { campaign, checkQuorum } from './election.ts';
 import { announceReads, broadcastHeartbeat } from './heartbeat.ts';
-import { hasUntoldCommit, replicateToAll } from './sending.ts';
+import { hasUntoldCommit, release, replicateToAll } from './sending.ts';
 import { chooseSpares } from './spares.ts';
 import type { RaftState } from './state.ts';
 
@@ -61,6 +61,7 @@ export function stoodStill(raft: RaftState, milliseconds: number): void {
 export function endTurn(raft: RaftState): void {
   if (raft.role !== 'leader') return;
   raft.wakeDeadline = null;
+  release(raft);
   replicateToAll(raft);
   announceReads(raft);
   if (raft.commitNoticeDeadline === null && hasUntoldCommit(raft)) {

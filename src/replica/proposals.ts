@@ -1,4 +1,5 @@
 import type { LogIndex, Term } from '../base/ids.ts';
+import { Queue } from '../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../commands/command.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
 
@@ -31,12 +32,10 @@ export interface Proposal {
 
 /** The blocked command may still take an element: the entry that feeds it may be on its way. */
 const LEADER_LOST = new ErrorReply('TIMEOUT the leader changed while the command was blocked');
-const COMPACT_AT = 4096;
 
 /** Proposals in the order of their entries. */
 export class Proposals {
-  #items: Proposal[] = [];
-  #head = 0;
+  #items = new Queue<Proposal>();
   #bytes = 0;
   /** Blocked commands by the index of their entry, in that order. */
   readonly #parked: Map<LogIndex, Proposal> = new Map();
@@ -47,7 +46,7 @@ export class Proposals {
   }
 
   get count(): number {
-    return this.#items.length - this.#head;
+    return this.#items.length;
   }
 
   add(proposal: Proposal, at: { index: LogIndex; term: Term }, bytes: number): void {
@@ -65,7 +64,7 @@ export class Proposals {
   take(index: LogIndex, term: Term): Proposal | undefined {
     // A loop, because a deposed leader may have any number of proposals that were never committed.
     for (;;) {
-      const proposal = this.#items[this.#head];
+      const proposal = this.#items.first;
       if (proposal === undefined) return undefined;
       if (proposal.index === index && proposal.term === term) {
         this.#shift(proposal);
@@ -79,38 +78,30 @@ export class Proposals {
   }
 
   #shift(proposal: Proposal): void {
-    this.#head++;
+    this.#items.shift();
     this.#bytes -= proposal.bytes;
-    this.#compact();
   }
 
   /** This node leads again: gives up proposals whose entries other leaders have truncated. */
   settle(termAt: (index: LogIndex) => Term | undefined): void {
-    const items = this.#items.slice(this.#head);
-    this.#items = items.filter((item) => termAt(item.index) === item.term);
-    this.#head = 0;
-    if (this.#items.length === items.length) return;
-    const kept = new Set(this.#items);
-    for (const item of items) {
-      if (kept.has(item)) continue;
-      this.#bytes -= item.bytes;
-      item.outcomeUnknown();
+    const lost: Proposal[] = [];
+    for (const item of this.#takeAll()) {
+      if (termAt(item.index) === item.term) this.add(item, item, item.bytes);
+      else lost.push(item);
     }
+    for (const item of lost) item.outcomeUnknown();
   }
 
-  #compact(): void {
-    if (this.#head === this.#items.length) {
-      this.#items = [];
-      this.#head = 0;
-    } else if (this.#head >= COMPACT_AT && this.#head * 2 > this.#items.length) {
-      this.#items = this.#items.slice(this.#head);
-      this.#head = 0;
-    }
+  #takeAll(): Proposal[] {
+    const items = this.#items.toArray();
+    this.#items = new Queue();
+    this.#bytes = 0;
+    return items;
   }
 
   /** Whether the entry `id`, for which a client of this node waits, is yet to be applied. */
   isOnItsWay(id: LogIndex): boolean {
-    const next = this.#items[this.#head];
+    const next = this.#items.first;
     return next !== undefined && next.index <= id;
   }
 
@@ -131,10 +122,8 @@ export class Proposals {
   /** Entries of commands that are blocked, or may yet block, although their clients are gone. */
   gone(): LogIndex[] {
     const ids: LogIndex[] = [];
-    for (let i = this.#head; i < this.#items.length; i++) {
-      const item = this.#items[i];
-      if (item?.isGone === true && item.isPatient) ids.push(item.index);
-    }
+    for (const item of this.#items.toArray())
+      if (item.isPatient && item.isGone) ids.push(item.index);
     for (const [id, proposal] of this.#parked) if (proposal.isGone) ids.push(id);
     return ids;
   }
@@ -156,12 +145,7 @@ export class Proposals {
    * unknown.
    */
   abandon(): void {
-    const items = this.#items;
-    const head = this.#head;
-    this.#items = [];
-    this.#head = 0;
-    this.#bytes = 0;
-    for (let i = head; i < items.length; i++) items[i]?.outcomeUnknown();
+    for (const item of this.#takeAll()) item.outcomeUnknown();
     const parked = [...this.#parked.values()];
     this.#parked.clear();
     for (const proposal of parked) proposal.applied(LEADER_LOST);

@@ -14,7 +14,7 @@ import { ENTRY_CONFIGURATION, TIME_BYTES, unpackConfiguration } from './entry.ts
 /** The records of an append from a leader, and where each begins. */
 export interface ReceivedBody {
   readonly buffer: Buffer;
-  readonly starts: Int32Array;
+  readonly starts: readonly number[];
   readonly previousChain: number;
 }
 
@@ -30,7 +30,7 @@ export function receiveEntries(
 ): EntryBatch | null {
   const most = Math.floor(body.length / RECORD_HEADER_BYTES);
   if (first < 1 || last < first || last - first >= most) return null;
-  const starts = new Int32Array(last - first + 1);
+  const starts = new Array<number>(last - first + 1);
   const runs: TermRun[] = [];
   const configurations: ConfigurationEntry[] = [];
   let at = 0;

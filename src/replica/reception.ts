@@ -1,5 +1,5 @@
 import type { NodeId } from '../base/ids.ts';
-import { findMember } from '../raft/configuration.ts';
+import { findMember, isVoter } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import {
@@ -19,6 +19,7 @@ import type { LogStore } from './log-store.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
+import type { Turns } from './turns.ts';
 
 interface ReceptionSetup {
   readonly raft: Raft;
@@ -30,8 +31,7 @@ interface ReceptionSetup {
   readonly events: ReplicaEvents;
   /** Tells the core the time. */
   readonly wake: () => void;
-  /** Schedules the end of the turn. */
-  readonly touch: () => void;
+  readonly turns: Turns;
   /** This node is no longer a member. */
   readonly removed: () => void;
 }
@@ -83,7 +83,7 @@ export class Reception {
   }
 
   #message(from: NodeId, frame: Frame): boolean {
-    const { raft, store, roster, events, space, wake, touch } = this.#setup;
+    const { raft, store, roster, events, space, wake, turns } = this.#setup;
     const received = readMessage(store, frame, { from, self: raft.self, term: raft.term });
     if (received.kind === 'nonsense') {
       events.notice(`${received.why}: the link is closed`);
@@ -96,12 +96,16 @@ export class Reception {
     if (message.kind === 'append') this.stats.appendsWithEntries++;
     if (message.kind === 'append' || message.kind === 'heartbeat') this.stats.appends++;
     wake();
-    const { readConfirmed } = raft;
+    const { readConfirmed, commit, term } = raft;
     // While its disk is stuck, a node cannot even store its own vote.
     if (message.kind !== 'timeout-now' || !space.isStuck) raft.step(message);
-    // Most answers to a heartbeat arrive after a majority has answered, and change nothing.
-    const idle = message.kind === 'heartbeat-response' && readConfirmed === raft.readConfirmed;
-    if (!idle || raft.hasOutput) touch();
+    // An answer that arrives after those of a majority changes nothing that anybody waits for.
+    const isAnswer = message.kind === 'heartbeat-response' || message.kind === 'append-response';
+    const isSame =
+      readConfirmed === raft.readConfirmed && commit === raft.commit && term === raft.term;
+    if (isAnswer && !isVoter(raft.configuration, from)) turns.requestChores();
+    else if (!isAnswer || !isSame || raft.hasOutput) turns.request();
+    else turns.arm(raft.deadline, raft.now);
     return true;
   }
 

@@ -43,11 +43,11 @@ export function raftOptions(settings: ReplicaSettings): RaftOptions {
     maxInflightAppends: settings.raftAppendReqMaxCount,
     maxAppendBytes: settings.raftAppendReqMaxSize,
     leases: settings.raftQuorumReads === 'lease',
+    gathers: true,
     mayForget: !settings.raftLogFsync,
   };
 }
 
-/** What the server needs to know. Called inside a turn, never from within a call into the replica. */
 /** For the clients of this node that have subscribed to channels. */
 export interface PubSubEvents {
   /** Sends them what the entry at `index`, which is being applied, has published. */
@@ -60,14 +60,15 @@ export interface PubSubEvents {
   report(): SubscriberReport;
 }
 
+/** What the server needs to know. Called inside a turn, never from within a call into the replica. */
 export interface ReplicaEvents {
+  /** {@link turnEnded} follows before anything else happens. */
+  turnBegins(): void;
   /** The turn's messages are about to be made: later reads need a new barrier. */
   collectReads(): void;
-  /** Entries were applied or barriers confirmed. */
-  progressed(): void;
   /** Role, leader or term changed. */
   leadershipChanged(): void;
-  /** The turn's effects are done: send replies. */
+  /** Entries may be applied and barriers confirmed: run what waited for them, and send replies. */
   turnEnded(): void;
   /** The state is being loaded from a snapshot; nothing can be read until then. */
   loading(): void;

@@ -30,6 +30,7 @@ import { LogClock } from './log-clock.ts';
 import { LogSpace } from './log-space.ts';
 import { LogStore } from './log-store.ts';
 import { Membership } from './membership.ts';
+import { Performer } from './performer.ts';
 import { type Proposal, Proposals } from './proposals.ts';
 import { Reception } from './reception.ts';
 import {
@@ -42,7 +43,7 @@ import {
 import { Roster } from './roster.ts';
 import { pointOf, Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
 import type { SnapshotMeta } from './snapshot/store/meta.ts';
-import { TurnTimer } from './turn-timer.ts';
+import { Turns } from './turns.ts';
 import { Waiters } from './waiters.ts';
 
 /** Shorter gaps between turns are ignored, in ms. */
@@ -80,8 +81,8 @@ export class Replica {
   readonly clock: LogClock;
   readonly #clockTalk: ClockTalk;
   readonly #waits = new CommitCallbacks();
-  #turnScheduled = false;
-  readonly #timer: TurnTimer;
+  readonly turns: Turns;
+  readonly #performer: Performer;
   readonly #applyLoop: ApplyLoop;
   #role: Raft['role'] = 'follower';
   #leader: NodeId = NO_NODE;
@@ -134,8 +135,9 @@ export class Replica {
     this.peers = new Peers({ world, settings, store, hello, keys, events: this.#linkEvents() });
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
-    this.#timer = new TurnTimer(world.timers, appended);
-    this.#applyLoop = new ApplyLoop({ world, applier: this.#applier, settings, again: appended });
+    this.turns = new Turns(world.timers, () => this.#turn());
+    const again = (): void => this.turns.request();
+    this.#applyLoop = new ApplyLoop({ world, applier: this.#applier, settings, again });
     this.appender = new Appender({ ...parts, settings: setup.settings });
     this.space = new LogSpace({ raft, store, ...setup });
     this.blocked = new BlockedCommands({ ...parts, appender: this.appender, appended });
@@ -145,20 +147,27 @@ export class Replica {
     const { appender, roster } = this;
     this.membership = new Membership({ raft, appender, roster, waits: this.#waits, appended });
     this.#reception = this.#makeReception();
+    this.#performer = this.#makePerformer();
     this.roster.follow();
     this.snapshots.start();
     this.touch();
   }
 
+  #makePerformer(): Performer {
+    const { raft, store, peers, roster, snapshots, turns, settings } = this;
+    const events = this.#events;
+    const wake = (): MonotonicMs => this.#wake();
+    return new Performer({ raft, store, peers, roster, snapshots, turns, settings, events, wake });
+  }
+
   #makeReception(): Reception {
-    const { raft, store, roster, snapshots, space } = this;
-    const parts = { raft, store, roster, snapshots, space };
+    const { raft, store, roster, snapshots, space, turns } = this;
+    const parts = { raft, store, roster, snapshots, space, turns };
     return new Reception({
       ...parts,
       clockTalk: this.#clockTalk,
       events: this.#events,
       wake: () => this.#wake(),
-      touch: () => this.touch(),
       removed: () => this.#wasRemoved(),
     });
   }
@@ -175,7 +184,7 @@ export class Replica {
       log: (text) => this.#events.notice(text),
       warn: (text) => this.#events.warning(text),
       touch: () => this.touch(),
-      perform: () => this.#perform(),
+      perform: () => this.#performer.perform(),
       adopted: (meta) => this.#adopted(meta),
       loaded: () => this.#events.loaded(),
       broken: (error) => fail(error.message),
@@ -272,7 +281,7 @@ export class Replica {
   /** Appends a client's command, if {@link servesReads} and {@link Raft.acceptsProposals}. */
   propose(proposal: Proposal, args: Args): LogIndex {
     const index = this.appender.command(proposal, args);
-    this.touch();
+    this.turns.request();
     return index;
   }
 
@@ -293,6 +302,7 @@ export class Replica {
     const { change } = configuration;
     if (change !== null) this.#events.notice(`configuration: ${change.kind} node ${change.id}`);
     if (removedBy(change) === this.self) this.#removed = true;
+    this.touch();
   }
 
   /** Handles a frame from another node's consensus link. False: the link must be closed. */
@@ -318,14 +328,9 @@ export class Replica {
     this.touch();
   }
 
-  /** Something happened: schedules the end of the turn. */
+  /** Something out of the ordinary happened: the end of this turn looks at everything. */
   touch(): void {
-    if (this.#turnScheduled || this.#stopped) return;
-    this.#turnScheduled = true;
-    this.#world.timers.turnEnd(() => {
-      this.#turnScheduled = false;
-      if (!this.#stopped) this.#turn();
-    });
+    this.turns.requestChores();
   }
 
   /**
@@ -345,71 +350,57 @@ export class Replica {
   }
 
   #turn(): void {
+    const { raft } = this;
     const now = this.#wake();
-    if (now >= this.raft.deadline) this.raft.tick();
-    this.liveness.renewSilentLinks(now);
-    this.space.look(now);
-    this.#lead(now);
+    const hasChores = this.turns.takeChores(now);
+    this.#events.turnBegins();
+    if (now >= raft.deadline) raft.tick();
+    if (hasChores) {
+      this.liveness.renewSilentLinks(now);
+      this.space.look(now);
+    }
+    this.#lead(now, hasChores);
     this.#events.collectReads();
-    this.#perform();
+    this.#performer.perform();
     this.#observe();
     this.#apply();
-    this.clock.applied(this.keyspace.clock);
-    this.#clockTalk.turn(now, this.isLeader);
     this.#observe();
-    this.#settleOutcomes(now);
-    this.snapshots.checkpoints.turn();
-    this.#events.progressed();
+    if (hasChores) this.#tidyUp(now);
     this.#events.turnEnded();
     // Applying may have proposed entries, and reads may have requested barriers: send their effects
     // now. A later read must not share a barrier that has already been sent.
     this.#events.collectReads();
-    this.#perform();
-    this.#timer.arm(this.#nextDeadline(now), now);
+    if (hasChores || this.turns.isWanted) this.#performer.perform();
+    this.turns.arm(this.#nextDeadline(now), now);
     if (this.#removed && !this.#stopped) this.#events.removed();
   }
 
   /** A leader's own entries: no-op, configurations and time. */
-  #lead(now: MonotonicMs): void {
+  #lead(now: MonotonicMs, hasChores: boolean): void {
     if (!this.isLeader) return;
     if (this.raft.needsNoop) this.appender.noop();
-    if (!this.space.isStuck) {
+    if (hasChores && !this.space.isStuck) {
       this.membership.promoteReady();
       this.membership.followMoves();
     }
-    if (this.raft.acceptsProposals && this.appender.timeIsDue(now)) this.appender.time();
+    if (this.#hasDeadlines && this.raft.acceptsProposals && this.appender.timeIsDue(now)) {
+      this.appender.time();
+    }
   }
 
-  #perform(): void {
-    const effects = this.raft.takeEffects();
-    // Messages first: the other nodes can work while this one writes.
-    for (const message of effects.messages) this.peers.send(message);
-    for (const id of effects.snapshots) {
-      const member = this.roster.member(id);
-      if (member !== undefined) this.snapshots.senders.send(member);
-    }
-    for (const id of effects.removed) if (id !== this.self) this.peers.sendRemoved(id);
-    for (const { id, match } of effects.forgotten) {
-      this.#events.notice(
-        `node ${id} had stored everything up to entry ${match}, and lacks some of it`,
-      );
-      this.peers.sendForgotten(id, match);
-    }
-    this.peers.flush();
-    for (const step of effects.persists) {
-      this.store.persist(step, (error) => this.#persisted(step.sequence, error));
-    }
-    if (effects.transferFailed) this.#events.transferFailed();
-    this.roster.follow();
+  /** Whether any key or blocked command may become due. */
+  get #hasDeadlines(): boolean {
+    return this.waiters.count > 0 || this.keyspace.nextDeadline() !== undefined;
   }
 
-  #persisted(sequence: number, error: Error | null): void {
-    if (this.#stopped) return;
-    // Nothing that this process wrote can be trusted any more, so it must not speak again.
-    if (error !== null) fail(`the log cannot be written: ${error.message}`);
-    this.#wake();
-    this.raft.persisted(sequence);
-    this.touch();
+  /** The chores that follow applying. */
+  #tidyUp(now: MonotonicMs): void {
+    const others = this.isLeader ? this.raft.progress() : [];
+    this.store.evict(this.#settings.raftLogMaxCacheSize, this.applied, others);
+    this.clock.applied(this.keyspace.clock);
+    this.#clockTalk.turn(now, this.isLeader);
+    this.#settleOutcomes(now);
+    this.snapshots.checkpoints.turn();
   }
 
   #apply(): void {
@@ -422,8 +413,6 @@ export class Replica {
     if (this.snapshots.isLoading) return;
     this.#applyLoop.run(commit);
     this.#waits.applied(this.applied, (index) => this.raft.termAt(index));
-    const others = this.isLeader ? this.raft.progress() : [];
-    this.store.evict(this.#settings.raftLogMaxCacheSize, this.applied, others);
   }
 
   /** Tells the server about changes of leadership, and limits how long clients of a lost one wait. */
@@ -454,7 +443,8 @@ export class Replica {
       this.roster.moves(this.self, this.#address());
     }
     this.#events.leadershipChanged();
-    if (this.raft.needsNoop) this.#lead(this.#world.clock.monotonic());
+    if (this.raft.needsNoop) this.appender.noop();
+    this.touch();
   }
 
   /**
@@ -476,7 +466,7 @@ export class Replica {
     const { raftPeriodicInterval } = this.#settings;
     let due = Math.min(this.raft.deadline, now + raftPeriodicInterval, this.space.deadline);
     due = Math.min(due, this.#outcomesDue);
-    if (this.isLeader && (this.waiters.count > 0 || this.keyspace.nextDeadline() !== undefined)) {
+    if (this.isLeader && this.#hasDeadlines) {
       due = Math.min(due, now + TIME_ENTRY_INTERVAL);
     }
     return due;
@@ -492,7 +482,8 @@ export class Replica {
   /** Flushes the log and closes everything; no events follow. */
   stop(done: (error: Error | null) => void): void {
     this.#stopped = true;
-    this.#timer.cancel();
+    this.turns.stop();
+    this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();
     this.snapshots.stop((failed) => this.store.log.close((error) => done(error ?? failed)));

@@ -74,8 +74,8 @@ export class Roster {
   isGone(id: NodeId): boolean {
     const { configuration, committedConfiguration } = this.#raft;
     return (
-      this.usedIds.has(id) &&
       findMember(configuration, id) === undefined &&
+      this.usedIds.has(id) &&
       findMember(committedConfiguration, id) === undefined
     );
   }

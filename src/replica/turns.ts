@@ -1,28 +1,87 @@
 import type { Timer, Timers } from '../world/world.ts';
 
-/** Wakes the replica at its next deadline; set again only when that comes closer. */
-export class TurnTimer {
+/** Milliseconds between chores while commands keep a node busy. */
+const CHORES_INTERVAL = 5;
+
+/**
+ * When a replica ends its turn: after all readable sockets, at a deadline, or right after an event
+ * that clients wait for. Most turns only move commands on; some also do the chores, everything that
+ * has to be looked at now and then.
+ */
+export class Turns {
   readonly #timers: Timers;
-  readonly #wake: () => void;
+  readonly #turn: () => void;
   #timer: Timer | null = null;
   #due = Number.POSITIVE_INFINITY;
+  #choresDue = Number.NEGATIVE_INFINITY;
+  #isWanted = false;
+  #isScheduled = false;
+  #isUrgent = false;
+  #isStopped = false;
 
-  constructor(timers: Timers, wake: () => void) {
+  constructor(timers: Timers, turn: () => void) {
     this.#timers = timers;
-    this.#wake = wake;
+    this.#turn = turn;
   }
 
+  /** Whether a turn was asked for since the last one began. */
+  get isWanted(): boolean {
+    return this.#isWanted;
+  }
+
+  /** Asks for a turn. */
+  request(): void {
+    this.#isWanted = true;
+    if (this.#isScheduled || this.#isUrgent || this.#isStopped) return;
+    this.#isScheduled = true;
+    this.#timers.turnEnd(this.#run);
+  }
+
+  /** Asks for a turn with chores. */
+  requestChores(): void {
+    this.#choresDue = Number.NEGATIVE_INFINITY;
+    this.request();
+  }
+
+  /** Whether this turn has to do the chores; if so, they count as done. */
+  takeChores(now: number): boolean {
+    if (now < this.#choresDue) return false;
+    this.#choresDue = now + CHORES_INTERVAL;
+    return true;
+  }
+
+  /** An event of the world begins that clients may wait for: a peer's message, an answer of the disk. */
+  beginUrgent(): void {
+    this.#isUrgent = true;
+  }
+
+  /** If that event alone has asked for a turn, it is taken at once. */
+  endUrgent(): void {
+    this.#isUrgent = false;
+    if (this.#isWanted && !this.#isScheduled) this.#run();
+  }
+
+  readonly #run = (): void => {
+    this.#isScheduled = false;
+    this.#isWanted = false;
+    if (!this.#isStopped) this.#turn();
+  };
+
+  /** Makes sure of a turn with chores by `due`. The timer is set again only if that is sooner. */
   arm(due: number, now: number): void {
     if (this.#timer !== null && this.#due <= due && this.#due > now) return;
     this.#timer?.cancel();
     this.#due = due;
-    this.#timer = this.#timers.after(Math.max(1, Math.ceil(due - now)), () => {
-      this.#timer = null;
-      this.#wake();
-    });
+    this.#timer = this.#timers.after(Math.max(1, Math.ceil(due - now)), this.#elapsed);
   }
 
-  cancel(): void {
+  readonly #elapsed = (): void => {
+    this.#timer = null;
+    this.requestChores();
+  };
+
+  stop(): void {
+    this.#isStopped = true;
     this.#timer?.cancel();
     this.#timer = null;
   }

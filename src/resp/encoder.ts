@@ -23,7 +23,6 @@ const DOLLAR = 36;
 const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
-const OK_BYTES = Buffer.from('+OK\r\n', 'latin1');
 
 /**
  * Encodes replies one after another into a growing buffer, which is reused from turn to turn.
@@ -41,7 +40,7 @@ export class ReplyWriter {
    * grows. Returns false and writes nothing if the reply is longer than {@link MAX_REPLY_BYTES}.
    */
   fits(reply: Reply, protocol: 2 | 3): boolean {
-    if (typeof reply !== 'object' || reply === null) {
+    if (typeof reply !== 'object' || reply === null || reply === OK) {
       this.write(reply, protocol);
       return true;
     }
@@ -68,7 +67,7 @@ export class ReplyWriter {
     if (typeof reply === 'string') this.bulk(reply);
     else if (typeof reply === 'number') this.integer(reply);
     else if (reply === null) this.ascii(protocol === 3 ? '_\r\n' : '$-1\r\n');
-    else if (reply === OK) this.raw(OK_BYTES);
+    else if (reply === OK) this.ascii('+OK\r\n');
     else if (typeof reply === 'bigint') this.ascii(`:${reply}\r\n`);
     else if (reply instanceof Uint8Array) this.bulkBytes(reply);
     else if (isList(reply)) this.#list(STAR, reply, protocol);

@@ -374,16 +374,17 @@ export class Server
     this.#output.schedule();
   }
 
+  turnBegins(): void {
+    this.#output.expectFlush();
+  }
+
   collectReads(): void {
     this.reads.endTurn();
   }
 
-  progressed(): void {
+  turnEnded(): void {
     this.reads.progressed();
     this.#flow.relax();
-  }
-
-  turnEnded(): void {
     const { replica } = this.node;
     if (replica?.servesReads) {
       this.reads.resumeParked();

@@ -1,12 +1,17 @@
+import { getU32, putU32 } from '../../../raftlog/index.ts';
+
 /**
  * Frames on the links between nodes: length of the rest (u32, little endian), type (u8), length of
  * the header (u32), header, body.
  */
-const FRAME_HEAD_BYTES = 9;
+export const FRAME_HEAD_BYTES = 9;
 const LENGTH_BYTES = 4;
 /** Larger than any entry: a frame that claims more is invalid. */
 const MAX_FRAME_BYTES = 1_100_000_000;
 const INITIAL_BYTES = 64 * 1024;
+/** Small bodies share slabs: memory of its own would cost a body more than its entries do. */
+const SLAB_BYTES = 32 * 1024;
+const SMALL_BODY_BYTES = 8 * 1024;
 const NO_BODY: Buffer = Buffer.alloc(0);
 
 export const FRAME_MESSAGE = 1;
@@ -40,18 +45,29 @@ export const FRAME_PROXY_CLOCK = 14;
 /** The first piece of a frame: everything but its body, which the caller sends next. */
 export function frameHead(type: number, header: Uint8Array, bodyBytes: number): Buffer {
   const head = Buffer.allocUnsafe(FRAME_HEAD_BYTES + header.length);
-  head.writeUInt32LE(FRAME_HEAD_BYTES - LENGTH_BYTES + header.length + bodyBytes, 0);
-  head[4] = type;
-  head.writeUInt32LE(header.length, 5);
+  putFrameHead(head, 0, type, header.length, bodyBytes);
   head.set(header, FRAME_HEAD_BYTES);
   return head;
+}
+
+/** Writes the {@link FRAME_HEAD_BYTES} before a frame's header. */
+export function putFrameHead(
+  into: Buffer,
+  at: number,
+  type: number,
+  headerBytes: number,
+  bodyBytes: number,
+): void {
+  putU32(into, at, FRAME_HEAD_BYTES - LENGTH_BYTES + headerBytes + bodyBytes);
+  into[at + 4] = type;
+  putU32(into, at + 5, headerBytes);
 }
 
 export interface Frame {
   readonly type: number;
   /** View of the reader's memory, valid until the next call of `next` or `push`. */
   readonly header: Buffer;
-  /** Owns its memory. */
+  /** Never changes, so it may be kept. */
   readonly body: Buffer;
 }
 
@@ -60,6 +76,8 @@ export class FrameReader {
   #buffer: Buffer = Buffer.allocUnsafe(INITIAL_BYTES);
   #start = 0;
   #end = 0;
+  #slab = NO_BODY;
+  #slabEnd = 0;
 
   push(chunk: Buffer): void {
     const held = this.#end - this.#start;
@@ -76,7 +94,7 @@ export class FrameReader {
       this.#start = 0;
       this.#end = held;
     }
-    chunk.copy(this.#buffer, this.#end);
+    this.#buffer.set(chunk, this.#end);
     this.#end += chunk.length;
   }
 
@@ -95,8 +113,8 @@ export class FrameReader {
   next(): Frame | null | 'malformed' {
     const held = this.#end - this.#start;
     if (held < FRAME_HEAD_BYTES) return null;
-    const length = this.#buffer.readUInt32LE(this.#start);
-    const headerBytes = this.#buffer.readUInt32LE(this.#start + 5);
+    const length = getU32(this.#buffer, this.#start);
+    const headerBytes = getU32(this.#buffer, this.#start + 5);
     if (length > MAX_FRAME_BYTES || headerBytes + FRAME_HEAD_BYTES - LENGTH_BYTES > length) {
       return 'malformed';
     }
@@ -105,14 +123,28 @@ export class FrameReader {
     const headerAt = this.#start + FRAME_HEAD_BYTES;
     const bodyAt = headerAt + headerBytes;
     this.#start += LENGTH_BYTES + length;
-    const bodyBytes = this.#start - bodyAt;
-    const body = bodyBytes === 0 ? NO_BODY : Buffer.allocUnsafeSlow(bodyBytes);
-    this.#buffer.copy(body, 0, bodyAt, this.#start);
+    const body = bodyAt === this.#start ? NO_BODY : this.#copy(bodyAt, this.#start);
     const header = this.#buffer.subarray(headerAt, bodyAt);
     if (this.#start === this.#end) {
       this.#start = 0;
       this.#end = 0;
     }
     return { type, header, body };
+  }
+
+  #copy(start: number, end: number): Buffer {
+    const size = end - start;
+    const body = size > SMALL_BODY_BYTES ? Buffer.allocUnsafeSlow(size) : this.#fromSlab(size);
+    this.#buffer.copy(body, 0, start, end);
+    return body;
+  }
+
+  #fromSlab(size: number): Buffer {
+    if (this.#slabEnd + size > this.#slab.length) {
+      this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
+      this.#slabEnd = 0;
+    }
+    this.#slabEnd += size;
+    return this.#slab.subarray(this.#slabEnd - size, this.#slabEnd);
   }
 }

@@ -23,14 +23,14 @@ export function readMessage(
 ): Received {
   const { from, self } = at;
   const head = decodeHead(frame.header);
-  if (head === null || head.fields[0] !== from || head.fields[1] !== self) {
+  const message = head === null ? null : buildMessage(head, null);
+  if (head === null || message?.from !== from || message.to !== self) {
     return { kind: 'nonsense', why: `a message from node ${from} makes no sense` };
   }
-  if ((head.fields[2] ?? 0) > at.term + MAX_TERM_JUMP) {
+  if (message.term > at.term + MAX_TERM_JUMP) {
     return { kind: 'nonsense', why: `node ${from} is in a term that nobody can have reached` };
   }
-  if (head.kind !== 'append') {
-    const message = buildMessage(head, null);
+  if (message.kind !== 'append') {
     // No other node has more of this node's log than it has itself.
     const acknowledges = message.kind === 'append-response' && message.success;
     if (acknowledges && message.term === at.term && message.match > store.last) {
@@ -38,9 +38,8 @@ export function readMessage(
     }
     return { kind: 'message', message };
   }
-  const first = head.fields[6] ?? 0;
-  const last = head.fields[7] ?? 0;
-  if (first !== (head.fields[3] ?? 0) + 1) {
+  const { first, last } = message;
+  if (first !== message.previousIndex + 1) {
     return { kind: 'nonsense', why: `entries from node ${from} do not follow the one before` };
   }
   const batch = receiveEntries(frame.body, first, last, previousChainOf(head));

@@ -1,172 +1,160 @@
-import { Packr, Unpackr } from 'msgpackr';
 import { unreachable } from '../../base/assert.ts';
-import { asLogIndex, asNodeId, asTerm } from '../../base/ids.ts';
-import type { EntryBatch, Heartbeat, Message } from '../../raft/message.ts';
+import { asLogIndex, asNodeId, asTerm, type LogIndex } from '../../base/ids.ts';
+import type { EntryBatch, Message } from '../../raft/message.ts';
+import { readNumbers } from './packed-numbers.ts';
 
 /**
- * Messages between cores as msgpack arrays: kind, from, to, term, then the fields of that kind in
- * the order of its type. An append's entries follow the header as raw records.
+ * Messages between cores as arrays of numbers: kind, from, to, term, then the fields of that kind.
+ * An append's entries follow the header as raw records.
  */
-const packr = new Packr({ useRecords: false });
-const unpackr = new Unpackr({ useRecords: false });
+const VOTE_REQUEST = 0;
+const VOTE_RESPONSE = 1;
+const APPEND = 2;
+const APPEND_RESPONSE = 3;
+const HEARTBEAT = 4;
+const HEARTBEAT_RESPONSE = 5;
+const TIMEOUT_NOW = 6;
+/** How many numbers each kind has. */
+const LENGTHS: readonly number[] = [9, 6, 10, 10, 8, 8, 4];
 
-const KINDS: readonly Message['kind'][] = [
-  'vote-request',
-  'vote-response',
-  'append',
-  'append-response',
-  'heartbeat',
-  'heartbeat-response',
-  'timeout-now',
-];
-
-/** `previousChain`: the chain of the record before an append's entries. */
-export function encodeMessage(message: Message, previousChain: number): Buffer {
-  return packr.pack([
-    KINDS.indexOf(message.kind),
-    message.from,
-    message.to,
-    message.term,
-    ...fieldsOf(message, previousChain),
-  ]);
-}
-
-function fieldsOf(message: Message, previousChain: number): (number | boolean)[] {
+/** `chain`: that of the record before an append's entries. */
+export function numbersOf(message: Message, chain: number): number[] {
+  const { from, to, term } = message;
   switch (message.kind) {
-    case 'vote-request':
-      return [
-        ...[message.preVote, message.transfer, message.lastIndex, message.lastTerm],
-        message.unasked,
-      ];
+    case 'vote-request': {
+      const { preVote, transfer, lastIndex, lastTerm, unasked } = message;
+      return [VOTE_REQUEST, from, to, term, +preVote, +transfer, lastIndex, lastTerm, +unasked];
+    }
     case 'vote-response':
-      return [message.preVote, message.granted];
-    case 'append':
+      return [VOTE_RESPONSE, from, to, term, +message.preVote, +message.granted];
+    case 'append': {
+      const { previousIndex, previousTerm, commit, first, last } = message;
+      return [APPEND, from, to, term, previousIndex, previousTerm, commit, first, last, chain];
+    }
+    case 'append-response': {
+      const { success, match, refused, hintIndex, hintTerm, mayForget } = message;
       return [
-        message.previousIndex,
-        message.previousTerm,
-        message.commit,
-        message.first,
-        message.last,
-        previousChain,
+        APPEND_RESPONSE,
+        from,
+        to,
+        term,
+        +success,
+        match,
+        refused,
+        hintIndex,
+        hintTerm,
+        +mayForget,
       ];
-    case 'append-response':
-      return [
-        ...[message.success, message.match, message.refused],
-        ...[message.hintIndex, message.hintTerm, message.mayForget],
-      ];
-    case 'heartbeat':
-      return [message.commit, message.readSequence, message.lease, message.leaseEnd];
-    case 'heartbeat-response':
-      return [message.readSequence, message.lastIndex, message.mayForget, message.leaseEnd];
+    }
+    case 'heartbeat': {
+      const { commit, readSequence, lease, leaseEnd } = message;
+      return [HEARTBEAT, from, to, term, commit, readSequence, lease, leaseEnd];
+    }
+    case 'heartbeat-response': {
+      const { readSequence, lastIndex, mayForget, leaseEnd } = message;
+      return [HEARTBEAT_RESPONSE, from, to, term, readSequence, lastIndex, +mayForget, leaseEnd];
+    }
     case 'timeout-now':
-      return [];
+      return [TIMEOUT_NOW, from, to, term];
     default:
       return unreachable(message);
   }
 }
 
-export interface MessageHead {
-  readonly kind: Message['kind'];
-  /** All numbers and flags (as 0 and 1) of the message, in order. */
-  readonly fields: readonly number[];
+/** The numbers of a message; null: not those of {@link numbersOf}. */
+export function decodeHead(bytes: Buffer): readonly number[] | null {
+  const head = readNumbers(bytes);
+  return head !== null && LENGTHS[number(head, 0)] === head.length ? head : null;
 }
 
-const FIELD_COUNTS: Readonly<Record<Message['kind'], number>> = {
-  'vote-request': 5,
-  'vote-response': 2,
-  append: 6,
-  'append-response': 6,
-  heartbeat: 4,
-  'heartbeat-response': 4,
-  'timeout-now': 0,
-};
-
-/** null: not written by {@link encodeMessage}. */
-export function decodeHead(bytes: Uint8Array): MessageHead | null {
-  let value: unknown;
-  try {
-    value = unpackr.unpack(bytes);
-  } catch {
-    return null;
-  }
-  if (!Array.isArray(value)) return null;
-  const kind = KINDS[Number(value[0])];
-  if (kind === undefined || value.length !== 4 + FIELD_COUNTS[kind]) return null;
-  const fields: number[] = [];
-  for (let i = 1; i < value.length; i++) {
-    const field: unknown = value[i];
-    if (typeof field === 'boolean') fields.push(field ? 1 : 0);
-    else if (typeof field === 'number' && Number.isSafeInteger(field) && field >= 0)
-      fields.push(field);
-    else return null;
-  }
-  return { kind, fields };
-}
-
-/** Builds the message of a checked head; `entries` for an append. */
-export function buildMessage(head: MessageHead, entries: EntryBatch | null): Message {
-  const f = (i: number): number => head.fields[i] ?? 0;
-  const envelope = { from: asNodeId(f(0)), to: asNodeId(f(1)), term: asTerm(f(2)) };
-  switch (head.kind) {
-    case 'vote-request':
-      return {
-        kind: 'vote-request',
-        ...envelope,
-        preVote: f(3) === 1,
-        transfer: f(4) === 1,
-        lastIndex: asLogIndex(f(5)),
-        lastTerm: asTerm(f(6)),
-        unasked: f(7) === 1,
-      };
-    case 'vote-response':
-      return { kind: 'vote-response', ...envelope, preVote: f(3) === 1, granted: f(4) === 1 };
-    case 'append':
+/** The message of a decoded head. `entries`: those of an append, once they are checked. */
+export function buildMessage(head: readonly number[], entries: EntryBatch | null): Message {
+  const from = asNodeId(number(head, 1));
+  const to = asNodeId(number(head, 2));
+  const term = asTerm(number(head, 3));
+  switch (head[0]) {
+    case APPEND:
       return {
         kind: 'append',
-        ...envelope,
-        previousIndex: asLogIndex(f(3)),
-        previousTerm: asTerm(f(4)),
-        commit: asLogIndex(f(5)),
-        first: asLogIndex(f(6)),
-        last: asLogIndex(f(7)),
+        from,
+        to,
+        term,
+        previousIndex: index(head, 4),
+        previousTerm: asTerm(number(head, 5)),
+        commit: index(head, 6),
+        first: index(head, 7),
+        last: index(head, 8),
         entries,
       };
-    case 'append-response':
+    case APPEND_RESPONSE:
       return {
         kind: 'append-response',
-        ...envelope,
-        success: f(3) === 1,
-        match: asLogIndex(f(4)),
-        refused: asLogIndex(f(5)),
-        hintIndex: asLogIndex(f(6)),
-        hintTerm: asTerm(f(7)),
-        mayForget: f(8) === 1,
+        from,
+        to,
+        term,
+        success: head[4] === 1,
+        match: index(head, 5),
+        refused: index(head, 6),
+        hintIndex: index(head, 7),
+        hintTerm: asTerm(number(head, 8)),
+        mayForget: head[9] === 1,
       };
-    case 'heartbeat':
-      return { kind: 'heartbeat', ...envelope, ...heartbeatFields(f) };
-    case 'heartbeat-response':
+    case HEARTBEAT:
+      return {
+        kind: 'heartbeat',
+        from,
+        to,
+        term,
+        commit: index(head, 4),
+        readSequence: number(head, 5),
+        lease: number(head, 6),
+        leaseEnd: number(head, 7),
+      };
+    case HEARTBEAT_RESPONSE:
       return {
         kind: 'heartbeat-response',
-        ...envelope,
-        readSequence: f(3),
-        lastIndex: asLogIndex(f(4)),
-        mayForget: f(5) === 1,
-        leaseEnd: f(6),
+        from,
+        to,
+        term,
+        readSequence: number(head, 4),
+        leaseEnd: number(head, 7),
+        lastIndex: index(head, 5),
+        mayForget: head[6] === 1,
       };
-    case 'timeout-now':
-      return { kind: 'timeout-now', ...envelope };
     default:
-      return unreachable(head.kind);
+      return electionMessage(head, { from, to, term });
   }
 }
 
-function heartbeatFields(
-  f: (i: number) => number,
-): Pick<Heartbeat, 'commit' | 'readSequence' | 'lease' | 'leaseEnd'> {
-  return { commit: asLogIndex(f(3)), readSequence: f(4), lease: f(5), leaseEnd: f(6) };
+function electionMessage(
+  head: readonly number[],
+  envelope: Pick<Message, 'from' | 'to' | 'term'>,
+): Message {
+  if (head[0] === TIMEOUT_NOW) return { kind: 'timeout-now', ...envelope };
+  const preVote = head[4] === 1;
+  if (head[0] === VOTE_RESPONSE) {
+    return { kind: 'vote-response', ...envelope, preVote, granted: head[5] === 1 };
+  }
+  return {
+    kind: 'vote-request',
+    ...envelope,
+    preVote,
+    transfer: head[5] === 1,
+    lastIndex: index(head, 6),
+    lastTerm: asTerm(number(head, 7)),
+    unasked: head[8] === 1,
+  };
 }
 
 /** Chain of the record before an append's entries, according to its head. */
-export function previousChainOf(head: MessageHead): number {
-  return head.fields[8] ?? 0;
+export function previousChainOf(head: readonly number[]): number {
+  return number(head, 9);
+}
+
+function number(head: readonly number[], at: number): number {
+  return head[at] ?? 0;
+}
+
+function index(head: readonly number[], at: number): LogIndex {
+  return asLogIndex(number(head, at));
 }

@@ -1,7 +1,9 @@
 import type { MonotonicMs, NodeId } from '../../base/ids.ts';
+import type { Message } from '../../raft/message.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import type { Address, Socket, Timer, World } from '../../world/world.ts';
 import { type Frame, FrameReader } from './frame.ts';
+import { FrameWriter } from './frame-writer.ts';
 import {
   type Greeting,
   isProofOfCalled,
@@ -78,7 +80,7 @@ export class PeerLink {
   #lastRefusal = '';
   #greeting: Greeting = { text: '', challenge: '', binding: '' };
   #reader = new FrameReader();
-  #queue: Uint8Array[] = [];
+  #writer = new FrameWriter();
   #closed = false;
   #isEncrypted = false;
 
@@ -248,16 +250,22 @@ export class PeerLink {
   send(pieces: readonly Uint8Array[]): boolean {
     if (this.state !== 'connected') return false;
     this.unansweredSince ??= this.#world.clock.monotonic();
-    for (const piece of pieces) this.#queue.push(piece);
+    for (const piece of pieces) this.#writer.add(piece);
     return true;
+  }
+
+  /** The same for a message of the core; with `entries` and the chain before them for an append. */
+  sendMessage(message: Message, previousChain: number, entries: readonly Uint8Array[]): void {
+    if (this.state !== 'connected') return;
+    let bytes = 0;
+    for (const piece of entries) bytes += piece.length;
+    this.#writer.message(message, previousChain, bytes);
+    this.send(entries);
   }
 
   /** Sends all queued frames in one write. */
   flush(): void {
-    if (this.#queue.length === 0) return;
-    const queue = this.#queue;
-    this.#queue = [];
-    if (this.#socket !== null && this.state === 'connected') this.#socket.writev(queue);
+    if (this.#socket !== null) this.#writer.flush(this.#socket);
   }
 
   /** Since it was opened, it was decided that links are encrypted, or no more. */
@@ -279,7 +287,7 @@ export class PeerLink {
   #lost(error: Error | null): void {
     const wasUp = this.state === 'connected';
     this.#socket = null;
-    this.#queue = [];
+    this.#writer = new FrameWriter();
     this.#timer?.cancel();
     this.#timer = null;
     if (wasUp) {
@@ -319,7 +327,7 @@ export class PeerLink {
     this.#closed = true;
     this.#timer?.cancel();
     this.#socket = null;
-    this.#queue = [];
+    this.#writer = new FrameWriter();
     this.state = 'disconnected';
     return socket;
   }

@@ -4,13 +4,13 @@ import type { Member } from '../../raft/configuration.ts';
 import type { Message } from '../../raft/message.ts';
 import type { Address, World } from '../../world/world.ts';
 import type { LogStore } from '../log-store.ts';
-import { FRAME_FORGOTTEN, FRAME_MESSAGE, FRAME_PLACES, FRAME_REMOVED, frameHead } from './frame.ts';
+import { FRAME_FORGOTTEN, FRAME_PLACES, FRAME_REMOVED, frameHead } from './frame.ts';
 import type { PeerHello, PeerKeys } from './handshake.ts';
-import { encodeMessage } from './message-codec.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
 import { messageFrame, type SubscriberReport, sendSubscribers } from './published.ts';
 
 const NO_HEADER = Buffer.alloc(0);
+const NO_ENTRIES: readonly Uint8Array[] = [];
 
 export interface PeersSetup {
   readonly world: World;
@@ -89,15 +89,12 @@ export class Peers {
     const link = this.#links.get(message.to);
     if (link === undefined || !link.connected) return;
     if (message.kind !== 'append') {
-      link.send([frameHead(FRAME_MESSAGE, encodeMessage(message, 0), 0)]);
+      link.sendMessage(message, 0, NO_ENTRIES);
       return;
     }
     const { store } = this.#setup;
     const pieces = store.pieces(message.first, message.last);
-    let bytes = 0;
-    for (const piece of pieces) bytes += piece.length;
-    const header = encodeMessage(message, store.chainAt(message.previousIndex));
-    link.send([frameHead(FRAME_MESSAGE, header, bytes), ...pieces]);
+    link.sendMessage(message, store.chainAt(message.previousIndex), pieces);
   }
 
   /** Tells a node that its removal is committed; best effort. */

@@ -111,7 +111,7 @@ export class Reads {
     else if (this.#barrier === 0) {
       this.#barrier = quorum ? replica.raft.readIndex() : -1;
       this.#time = replica.clock.read();
-      replica.touch();
+      replica.turns.request();
     }
     pending.barrier = quorum && !isLeased ? this.#barrier : 0;
     pending.time = this.#time;

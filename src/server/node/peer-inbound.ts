@@ -37,6 +37,13 @@ export class PeerInbound {
   data(chunk: Buffer): void {
     this.#owesAnswer = true;
     this.#reader.push(chunk);
+    const turns = this.#setup.node.replica?.turns;
+    turns?.beginUrgent();
+    this.#readFrames();
+    turns?.endUrgent();
+  }
+
+  #readFrames(): void {
     const { node, logger, close } = this.#setup;
     for (;;) {
       const frame = this.#reader.next();

@@ -1,3 +1,4 @@
+import { Queue } from '../../base/queue.ts';
 import type { World } from '../../world/world.ts';
 import type { Session } from './session.ts';
 
@@ -6,8 +7,9 @@ export class Output {
   readonly #world: World;
   /** Called after the clients, for data that leaves by other ways. */
   readonly #after: () => void;
-  #dirty: Session[] = [];
+  readonly #dirty = new Queue<Session>();
   #scheduled = false;
+  #isExpected = false;
 
   constructor(world: World, after: () => void) {
     this.#world = world;
@@ -22,24 +24,28 @@ export class Output {
     this.schedule();
   }
 
-  schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    this.#world.timers.turnEnd(() => {
-      this.#scheduled = false;
-      this.flush();
-    });
+  /** The caller is about to {@link flush}: until then, none has to be scheduled. */
+  expectFlush(): void {
+    this.#isExpected = true;
   }
 
+  schedule(): void {
+    if (this.#scheduled || this.#isExpected) return;
+    this.#scheduled = true;
+    this.#world.timers.turnEnd(this.#turnEnded);
+  }
+
+  readonly #turnEnded = (): void => {
+    this.#scheduled = false;
+    this.flush();
+  };
+
   flush(): void {
-    while (this.#dirty.length > 0) {
-      const dirty = this.#dirty;
-      this.#dirty = [];
-      for (const session of dirty) {
-        session.isDirty = false;
-        if (!session.gone) session.transport.flush(session);
-      }
+    for (let session = this.#dirty.shift(); session !== undefined; session = this.#dirty.shift()) {
+      session.isDirty = false;
+      if (!session.gone) session.transport.flush(session);
     }
+    this.#isExpected = false;
     this.#after();
   }
 }

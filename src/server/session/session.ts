@@ -1,4 +1,3 @@
-import { assert } from '../../base/assert.ts';
 import {
   asLogIndex,
   asUnixMs,
@@ -9,6 +8,7 @@ import {
   type Term,
   type UnixMs,
 } from '../../base/ids.ts';
+import { Queue } from '../../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { LocalSession, ReplyMode } from '../../commands/local.ts';
 import type { Proposal } from '../../replica/proposals.ts';
@@ -18,7 +18,6 @@ import type { Holder } from '../dispatch/election-hold.ts';
 import type { ClientSubscriptions } from './client-subscriptions.ts';
 import type { ClientTracking } from './client-tracking.ts';
 import { NOTHING } from './placeholder.ts';
-import { COMPACT_AT, ReadQueue } from './read-queue.ts';
 import type { Receiver } from './receiver.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
 import type { Transaction } from './transaction.ts';
@@ -107,10 +106,10 @@ export class Session implements LocalSession {
   /** What a held command waited for has arrived: {@link Transport.flush} retries it. */
   resumes = false;
   readonly out: ReplyWriter = new ReplyWriter();
-  #queue: PendingReply[] = [];
-  readonly #reads = new ReadQueue<PendingReply>();
+  readonly #queue = new Queue<PendingReply>();
+  /** Its reads; an answered one stays until it is the first. */
+  readonly #reads = new Queue<PendingReply>();
   #nextOrder = 1;
-  #head = 0;
   /** Pending commands after which no more are read. */
   #window = MAX_PENDING_COMMANDS;
   /** Where each reply in `out` ends, for a transport that sends them one by one. */
@@ -140,7 +139,7 @@ export class Session implements LocalSession {
 
   /** Commands without a reply yet. */
   get pending(): number {
-    return this.#queue.length - this.#head;
+    return this.#queue.length;
   }
 
   /** Commands worth waiting for: a blocked one may never be answered. */
@@ -179,11 +178,17 @@ export class Session implements LocalSession {
   }
 
   get hasWaitingRead(): boolean {
-    return this.#reads.first() !== undefined;
+    return this.#firstWaitingRead() !== undefined;
   }
 
   waitingReads(): PendingReply[] {
-    return this.#reads.waiting();
+    return this.#reads.toArray().filter((pending) => pending.state === REPLY_OF_READ);
+  }
+
+  #firstWaitingRead(): PendingReply | undefined {
+    const reads = this.#reads;
+    while (reads.first !== undefined && reads.first.state !== REPLY_OF_READ) reads.shift();
+    return reads.first;
   }
 
   /**
@@ -191,9 +196,8 @@ export class Session implements LocalSession {
    * them. Reads before such a write run just before it is applied, or share its fate.
    */
   movableReads(): PendingReply[] {
-    const queue = this.#queue;
-    let from = queue.length;
-    while (from > this.#head && queue[from - 1]?.state !== REPLY_OF_WRITE) from--;
+    const queue = this.#queue.toArray();
+    const from = queue.findLastIndex((pending) => pending.state === REPLY_OF_WRITE) + 1;
     return queue.slice(from).filter((pending) => pending.state === REPLY_OF_READ);
   }
 
@@ -280,17 +284,18 @@ export class Session implements LocalSession {
     const reply = pending.received(raw);
     // Even if it is answered at once: otherwise commands behind waiting reads would wait forever.
     pending.state = REPLY_READY;
-    if (this.#queue[this.#head] !== pending || this.leavesUnread) {
+    if (this.#queue.first !== pending || this.leavesUnread) {
       pending.reply = reply;
       return;
     }
     this.#answer(pending, reply);
-    if (this.#head < this.#queue.length) this.drain();
+    if (this.#queue.length > 0) this.drain();
     else if (this.closing) this.host.dirty(this);
   }
 
   #answer(pending: PendingReply, reply: Reply): void {
-    this.#advance();
+    this.#queue.shift();
+    if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
     this.pushed -= pending.pushed;
     if (!pending.silent) this.#write(reply, pending.protocol);
     // Nothing to send, but there is room to read on.
@@ -300,13 +305,13 @@ export class Session implements LocalSession {
   /** Answers, in order, as many commands as possible now. */
   drain(): void {
     for (;;) {
-      const pending = this.#queue[this.#head];
+      const pending = this.#queue.first;
       if (pending === undefined) break;
       if (this.leavesUnread) return;
       if (pending.state === REPLY_READY) this.#answer(pending, pending.reply);
       else if (pending.state === REPLY_OF_READ && this.host.readIsReady(pending)) {
         pending.state = REPLY_READY;
-        this.#reads.first();
+        this.#firstWaitingRead();
         this.#answer(pending, pending.received(this.host.runRead(pending)));
       } else return;
     }
@@ -320,40 +325,27 @@ export class Session implements LocalSession {
    */
   runReadsBefore(pending: PendingReply): void {
     for (;;) {
-      const earlier = this.#reads.first();
+      const earlier = this.#firstWaitingRead();
       if (earlier === undefined || earlier.order > pending.order) break;
       earlier.reply = earlier.received(this.host.runRead(earlier));
       earlier.state = REPLY_READY;
     }
-    if (this.#queue[this.#head]?.state === REPLY_READY) this.drain();
+    if (this.#queue.first?.state === REPLY_READY) this.drain();
   }
 
   /** The write of `pending` may still be applied, and reads before it must not see it. */
   failReadsBefore(pending: PendingReply, reply: Reply): void {
     for (;;) {
-      const earlier = this.#reads.first();
+      const earlier = this.#firstWaitingRead();
       if (earlier === undefined || earlier.order > pending.order) break;
       earlier.reply = earlier.received(reply);
       earlier.state = REPLY_READY;
     }
-    if (this.#queue[this.#head]?.state === REPLY_READY) this.drain();
+    if (this.#queue.first?.state === REPLY_READY) this.drain();
   }
 
   runForced(pending: PendingReply): Reply {
     return this.host.runForced(pending);
-  }
-
-  #advance(): void {
-    this.#head++;
-    if (this.#head === this.#queue.length) {
-      this.#queue.length = 0;
-      this.#head = 0;
-      this.#window = MAX_PENDING_COMMANDS;
-    } else if (this.#head >= COMPACT_AT && this.#head * 2 > this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#head);
-      this.#head = 0;
-    }
-    assert(this.#head <= this.#queue.length, 'the queue has a head');
   }
 
   forgetTransaction(): void {

@@ -73,6 +73,7 @@ export function makePlan(seed: number, random: Prng): Plan {
         maxInflightAppends: 1 + random.below(5),
         maxAppendBytes: 1 + random.below(4),
         leases: clocks.chance(0.5),
+        gathers: seed % 2 === 0,
         mayForget: false,
       },
       network: {

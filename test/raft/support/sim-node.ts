@@ -102,6 +102,7 @@ export const RAFT: RaftOptions = {
   maxInflightAppends: 4,
   maxAppendBytes: 3,
   leases: false,
+  gathers: false,
   mayForget: false,
 };
 export const NETWORK: NetworkOptions = {

@@ -94,6 +94,7 @@ export class Solo {
         maxInflightAppends: 4,
         maxAppendBytes: 10,
         leases: false,
+        gathers: false,
         mayForget: false,
         ...setup.raft,
       },

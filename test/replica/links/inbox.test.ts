@@ -1,9 +1,11 @@
+import { pack } from 'msgpackr';
 import t from 'tap';
 import { createLog } from '../../../raftlog/index.ts';
 import { asNodeId, asTerm } from '../../../src/base/ids.ts';
 import { Prng } from '../../../src/base/prng.ts';
+import type { Message } from '../../../src/raft/message.ts';
 import { readMessage } from '../../../src/replica/links/inbox.ts';
-import { encodeMessage } from '../../../src/replica/links/message-codec.ts';
+import { numbersOf } from '../../../src/replica/links/message-codec.ts';
 import type { LogStore } from '../../../src/replica/log-store.ts';
 import { LogStore as Store } from '../../../src/replica/log-store.ts';
 import { FaultyFiles } from '../../support/faulty-files.ts';
@@ -19,6 +21,8 @@ function emptyStore(): LogStore {
   });
   return new Store(log, () => log);
 }
+
+const encodeMessage = (message: Message, chain: number): Buffer => pack(numbersOf(message, chain));
 
 const AT = { from: asNodeId(2), self: asNodeId(1), term: asTerm(3) };
 
