@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster, type RealNode } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
-import { percentile, SteadyWrites } from './loads/steady.ts';
+import { fill, keyOf, percentile, SteadyWrites } from './loads/steady.ts';
 import { residentBytes } from './peers.ts';
 import { batchOf, Pipeline } from './pipeline.ts';
 
@@ -13,26 +13,10 @@ import { batchOf, Pipeline } from './pipeline.ts';
 const KEYS = Number(process.env['KEYS'] ?? 1_000_000);
 const RATE = Number(process.env['RATE'] ?? 10_000);
 const NODES = Number(process.env['NODES'] ?? 1);
-const BATCH = 1000;
 const CALM_MS = 8000;
 const CHANGED = 1000;
 const MB = 1024 * 1024;
 const NEVER = ['--raft.log-max-file-size', '0', '--raft.snapshot-max-dirty', '0'];
-
-function keyOf(i: number): string {
-  return `key:${String(i).padStart(12, '0')}`;
-}
-
-async function fill(port: number): Promise<void> {
-  const pipeline = new Pipeline(port);
-  for (let i = 0; i < KEYS; i += BATCH) {
-    const words = Array.from({ length: Math.min(BATCH, KEYS - i) }, (_, k) => [
-      ...['SET', keyOf(i + k), 'v'.repeat(64)],
-    ]);
-    await pipeline.run(batchOf(words));
-  }
-  pipeline.close();
-}
 
 async function change(port: number): Promise<void> {
   const pipeline = new Pipeline(port);
@@ -110,7 +94,7 @@ async function increments(port: number, client: RespClient): Promise<void> {
   times.sort((a, b) => a - b);
   const median = times[2] ?? Number.NaN;
   // Every key is rewritten, so that everything has changed.
-  await fill(port);
+  await fill(port, KEYS);
   const full = await compact(client);
   show(
     `checkpoint of ${CHANGED} changed keys`,
@@ -177,7 +161,7 @@ async function main(): Promise<void> {
   const cluster = await RealCluster.start(NODES, NEVER);
   const leader = await cluster.leader();
   const client = await leader.client();
-  await fill(leader.port);
+  await fill(leader.port, KEYS);
   console.log(`${KEYS} keys, ${RATE} writes/s, ${NODES} node(s)`);
   await underLoad(leader, client);
   await increments(leader.port, client);

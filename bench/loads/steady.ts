@@ -1,11 +1,8 @@
 import net from 'node:net';
-import { encodeCommand } from '../../src/resp/command-encoder.ts';
+import { batchOf, Pipeline } from '../pipeline.ts';
 
-/** A write's latency in milliseconds, and when it was due. */
-interface Sample {
-  readonly at: number;
-  readonly took: number;
-}
+const BATCH = 1000;
+const VALUE = 'w'.repeat(64);
 
 /**
  * Writes at a steady rate whatever the server does: every millisecond some SETs are due, each batch
@@ -14,7 +11,9 @@ interface Sample {
 export class SteadyWrites {
   readonly #sockets: net.Socket[] = [];
   readonly #due: number[][] = [];
-  readonly #samples: Sample[] = [];
+  /** When each answered write was due, and its latency in ms. Objects would cause pauses here. */
+  readonly #at: number[] = [];
+  readonly #took: number[] = [];
   readonly #keys: number;
   readonly #perMillisecond: number;
   #next = 0;
@@ -47,9 +46,8 @@ export class SteadyWrites {
 
   /** Sorted latencies of the writes that were due from `from` to `to`. */
   between(from: number, to: number): number[] {
-    return this.#samples
-      .filter(({ at }) => at >= from && at < to)
-      .map(({ took }) => took)
+    return this.#took
+      .filter((_, i) => (this.#at[i] ?? 0) >= from && (this.#at[i] ?? 0) < to)
       .sort((a, b) => a - b);
   }
 
@@ -59,11 +57,11 @@ export class SteadyWrites {
     for (; this.#written < total; this.#written++) {
       const i = this.#next;
       this.#next = (i + 1) % this.#sockets.length;
-      const key = `key:${String(Math.floor(Math.random() * this.#keys)).padStart(12, '0')}`;
+      const key = keyOf(Math.floor(Math.random() * this.#keys));
       // A write that could not be sent in time was due all the same.
       const due = this.#started + this.#written / this.#perMillisecond;
       (this.#due[i] as number[]).push(due);
-      this.#sockets[i]?.write(encodeCommand(['SET', key, 'w'.repeat(64)]));
+      this.#sockets[i]?.write(`*3\r\n$3\r\nSET\r\n$16\r\n${key}\r\n$64\r\n${VALUE}\r\n`, 'latin1');
     }
   }
 
@@ -72,11 +70,28 @@ export class SteadyWrites {
     for (const byte of chunk) {
       if (byte !== 10) continue;
       const at = due.shift() ?? now;
-      this.#samples.push({ at, took: now - at });
+      this.#at.push(at);
+      this.#took.push(now - at);
     }
   }
 }
 
 export function percentile(sorted: readonly number[], p: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * p))] ?? Number.NaN;
+}
+
+export function keyOf(i: number): string {
+  return `key:${String(i).padStart(12, '0')}`;
+}
+
+/** Writes so many keys of 16 bytes with values of 64. */
+export async function fill(port: number, keys: number): Promise<void> {
+  const pipeline = new Pipeline(port);
+  for (let i = 0; i < keys; i += BATCH) {
+    const words = Array.from({ length: Math.min(BATCH, keys - i) }, (_, k) => [
+      ...['SET', keyOf(i + k), 'v'.repeat(64)],
+    ]);
+    await pipeline.run(batchOf(words));
+  }
+  pipeline.close();
 }

@@ -1,0 +1,84 @@
+import t from 'tap';
+import { asNodeId } from '../../src/base/ids.ts';
+import { PIPELINE_DELAY } from '../../src/raft/gathering.ts';
+import { Solo } from './support/solo.ts';
+
+const SYNC = 8;
+
+function propose(node: Solo, count: number): void {
+  for (let i = 0; i < count; i++) node.raft.propose();
+}
+
+/** How many entries go to the disk now. */
+function leaving(node: Solo): number {
+  return node.take().persists.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+}
+
+/** After `time`, all disks have what has left. */
+function commit(node: Solo, time: number): void {
+  node.wait(time).raft.persisted(node.sequence);
+  for (const id of [2, 3]) node.acknowledged(id, 2, node.raft.durable);
+}
+
+/** A leader that has just answered so many clients, and knows how long its disk takes. */
+function leader(clients: number, sync: number): Solo {
+  const node = new Solo({ raft: { gathers: true, maxAppendBytes: 100 } }).lead();
+  commit(node.persist(), 0);
+  for (let i = 0; i < 30; i++) {
+    propose(node, clients);
+    node.take();
+    commit(node, sync);
+  }
+  return node;
+}
+
+t.test('entries gather while a batch is under way, but not for long', async (t) => {
+  const node = leader(1, 0);
+  propose(node, 1);
+  t.equal(leaving(node), 1);
+  propose(node, 3);
+  const { persists, messages } = node.take();
+  t.same([persists, messages], [[], []]);
+  t.ok(node.raft.deadline <= node.now + PIPELINE_DELAY);
+  t.equal(leaving(node.wait(PIPELINE_DELAY)), 3);
+});
+
+t.test('with a slow disk, clients that were just answered are waited for', async (t) => {
+  const node = leader(10, SYNC);
+  propose(node, 4);
+  t.equal(leaving(node), 0);
+  propose(node, 6);
+  t.equal(leaving(node), 10);
+});
+
+t.test('neither a lone client waits, nor do many with a quick disk', async (t) => {
+  for (const node of [leader(1, SYNC), leader(10, 0.2)]) {
+    propose(node, 1);
+    t.equal(leaving(node), 1);
+  }
+});
+
+t.test('clients that do not come back are rarely waited for', async (t) => {
+  const node = leader(1, SYNC);
+  let waits = 0;
+  propose(node, 5);
+  for (let i = 0; i < 1000; i++) {
+    if (leaving(node) === 0) {
+      waits++;
+      t.equal(leaving(node.wait(SYNC / 2)), 5);
+    }
+    propose(node, 5);
+    commit(node, SYNC);
+  }
+  t.ok(waits > 0 && waits < 15, `${waits} of 1000`);
+});
+
+t.test('a transfer ends the wait, and so does the end of leadership', async (t) => {
+  const transferring = leader(10, SYNC);
+  propose(transferring, 1);
+  transferring.raft.transfer(asNodeId(2));
+  t.equal(leaving(transferring), 1);
+  const deposed = leader(10, SYNC);
+  propose(deposed, 1);
+  t.equal(leaving(deposed.beaten(2, 3)), 1);
+});
