@@ -13,6 +13,7 @@ export class CommandTable {
   readonly #commands: readonly Command[];
   readonly #names: NameIndex<Command>;
   readonly #internal: NameIndex<DataCommand>;
+  readonly #internals: ReadonlySet<Command>;
   readonly #subcommands: ReadonlyMap<Command, NameIndex<DataCommand | LocalCommand>>;
 
   /**
@@ -24,7 +25,9 @@ export class CommandTable {
     internal: (table: CommandTable) => readonly DataCommand[] = () => [],
   ) {
     this.#commands = commands;
-    this.#internal = new NameIndex(internal(this), (command) => command.name);
+    const internals = internal(this);
+    this.#internals = new Set(internals);
+    this.#internal = new NameIndex(internals, (command) => command.name);
     this.#names = new NameIndex(commands, (command) => command.name);
     const subcommands = new Map<Command, NameIndex<DataCommand | LocalCommand>>();
     for (const command of commands) {
@@ -75,6 +78,10 @@ export class CommandTable {
   #known(args: Args): DataCommand | LocalCommand | ErrorReply | undefined {
     const command = this.lookup(args);
     return command?.kind === 'container' ? this.#resolveSubcommand(command, args) : command;
+  }
+
+  isInternal(command: Command): boolean {
+    return this.#internals.has(command);
   }
 
   /** The internal command with this name, which must exist. */

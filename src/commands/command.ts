@@ -249,6 +249,8 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
   readonly deniesOom?: (request: Request) => boolean;
   /** It runs other commands, which are refused one by one when memory is short. */
   readonly runsOthers?: boolean;
+  /** An internal command that changes users: the name of the client's command that it stands for. */
+  readonly changesUsersFor?: string;
   /** Pure over the keyspace: no parsing, no encoding. */
   run(context: RunContext, request: Request): Reply;
   /** The size of its reply may differ between nodes with the same state: see `Budget.aside`. */

@@ -109,6 +109,7 @@ export type LoginOutcome = 'accepted' | 'refused' | ErrorReply;
 export interface LocalUsers {
   /** A client may do something without a password. */
   readonly isOpen: boolean;
+  has(user: string): boolean;
   accepts(user: string, password: string): boolean;
   /** Whether somebody who is refused now may be known in a moment: `LocalContext.logInLater`. */
   mayKnowLater(user: string): boolean;

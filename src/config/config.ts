@@ -40,6 +40,8 @@ export class Config {
   readonly settings: Settings;
   /** The configuration file this node was started with, which CONFIG REWRITE writes. */
   readonly file: string | null;
+  /** The `user` directives, as a file of users would have them. */
+  readonly userLines: string[] = [];
   /** Made in one go: V8 turns an object that grows field by field into a slow dictionary. */
   readonly #settings: MutableSettings = Object.fromEntries(
     Object.entries(PARAMETERS_BY_SETTING).map(([setting, parameter]) => [

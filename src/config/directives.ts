@@ -136,7 +136,9 @@ function openFile(path: string, readFile: ReadFile): string {
 }
 
 function withoutSecrets(words: readonly string[], shown: string): string {
-  const secret = words.some((word) => isSensitive(word.split('=', 1)[0] ?? ''));
+  const secret =
+    words[0]?.toLowerCase() === 'user' ||
+    words.some((word) => isSensitive(word.split('=', 1)[0] ?? ''));
   return secret ? `${words[0] ?? ''} (redacted)` : shown;
 }
 

@@ -15,6 +15,7 @@ import { isLegacyName, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
 import { suggestName } from './suggest.ts';
+import { userLines } from './user-lines.ts';
 
 export type Launch =
   /** `notices` are for the log: settings that have no effect or look unwise. */
@@ -45,18 +46,21 @@ export function launch(argv: readonly string[], readFile: ReadFile): Launch {
 interface Launching {
   readonly config: Config;
   readonly notices: Set<string>;
+  readonly users: Directive[];
 }
 
 function run(argv: readonly string[], readFile: ReadFile): Launch {
   const { file, standardInput, options } = readCommandLine(argv);
-  const launching = { config: new Config(file), notices: new Set<string>() };
+  const config = new Config(file);
+  const launching: Launching = { config, notices: new Set(), users: [] };
   if (file !== null) applyAll(launching, readDirectives(file, readFile));
   if (standardInput) applyAll(launching, readDirectives('-', readFile));
   for (const option of options) {
     applyAll(launching, isInclude(option) ? include(option, readFile, ['']) : [option]);
   }
-  const notices = [...launching.notices, ...unwise(launching.config)];
-  return { kind: 'run', config: launching.config, notices };
+  config.userLines.push(...userLines(launching.users, config.settings.aclfile));
+  const notices = [...launching.notices, ...unwise(config)];
+  return { kind: 'run', config, notices };
 }
 
 function applyAll(launching: Launching, directives: Iterable<Directive>): void {
@@ -67,6 +71,10 @@ function apply(launching: Launching, directive: Directive): void {
   const [name = '', ...words] = directive.words;
   if (name.toLowerCase() === 'loadmodule') {
     applyModule(launching, directive, words);
+    return;
+  }
+  if (name.toLowerCase() === 'user') {
+    launching.users.push(directive);
     return;
   }
   const parameter = findParameter(name);

@@ -11,15 +11,7 @@ export const REFUSED_PARAMETERS: readonly Parameter[] = [
     'Going to the background',
     'balsa stays in the foreground: start it with systemd, nohup or a container',
   ),
-  // In Redis these two are only directives; CONFIG GET does not list them.
-  {
-    ...onlyEmpty(
-      'user',
-      'A user and its rights',
-      'users are the same on all nodes: use ACL SETUSER, or aclfile and ACL LOAD',
-    ),
-    hidden: true,
-  },
+  // In Redis this is only a directive; CONFIG GET does not list it.
   {
     ...onlyEmpty(
       'rename-command',

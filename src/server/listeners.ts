@@ -15,6 +15,7 @@ const PROTECTED = new ErrorReply(
 
 interface ListenersHost extends Shared, ConnectionHost {
   readonly settings: Shared['settings'];
+  readonly clients: Shared['clients'];
   readonly statistics: Shared['statistics'];
   /** Clients may do something without a password. */
   readonly isOpen: boolean;

@@ -310,7 +310,6 @@ t.test('what would weaken the promise is refused with a reason', (t) => {
     '--daemonize yes': 'balsa stays in the foreground',
     '--replicaof 10.0.0.1 6379': 'balsa does not follow a Redis master',
     '--slaveof 10.0.0.1 6379': 'balsa does not follow a Redis master',
-    '--user alice on': 'users are the same on all nodes',
     '--rename-command CONFIG x': 'balsa does not rename commands',
   };
   for (const [line, reason] of Object.entries(refused)) {

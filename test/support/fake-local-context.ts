@@ -152,6 +152,7 @@ function fakeUsers(password: () => string | null): LocalUsers {
       return password() === null;
     },
     accepts: (user, given) => user === 'default' && (password() === null || given === password()),
+    has: (user) => user === 'default',
     mayKnowLater: () => false,
     refusedLogin: () => {},
     seesSecrets: () => true,

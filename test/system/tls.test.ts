@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import * as net from 'node:net';
+import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import * as tls from 'node:tls';
 import t from 'tap';
 import { eventually, freePort, RealCluster, type RealNode } from '../support/real-cluster.ts';
 import { RespClient, replyText } from '../support/resp-client.ts';
@@ -162,4 +164,26 @@ t.test('a client that leaves during the handshake does not keep its connection',
   client.resume().end(Buffer.from([0x16, 3, 1]));
   await once(client, 'close');
   t.ok(Date.now() - began < 5000, 'long before the handshake would time out');
+});
+
+t.test('a bad record ends an encrypted connection', async (t) => {
+  const cluster = await RealCluster.start(1, certificates.options());
+  t.teardown(() => cluster.stop());
+  const raw = net.connect((await cluster.leader()).port, '127.0.0.1');
+  // Through a stream of its own, so that the socket below can still be written to.
+  const socket = Duplex.from({ readable: raw, writable: raw }).on('error', () => {});
+  const secure = tls.connect({ ...certificates.client('node'), socket, rejectUnauthorized: false });
+  secure.on('error', () => {}).write('PING\r\n');
+  await once(secure, 'data');
+  raw.write(Buffer.alloc(1000, 'garbage'));
+  await eventually('it is closed', async () => raw.destroyed || raw.readableEnded || undefined);
+});
+
+t.test('after RESET, the limits for strangers hold again', async (t) => {
+  const cluster = await RealCluster.start(1, []);
+  t.teardown(() => cluster.stop());
+  const client = await (await cluster.leader()).client();
+  await client.call('CONFIG', 'SET', 'requirepass', 'secret');
+  await client.call('RESET');
+  t.match(replyText(await client.call('DEL', ...'abcdefghijklmnopqrstuvwxyz')), /Protocol error/);
 });

@@ -1,3 +1,4 @@
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
@@ -30,7 +31,9 @@ export const AS_READER = 'raft.as-reader';
 const COMMON = { group: 'server', since: '0.3.0', complexity: 'O(N) with N rules' } as const;
 const MALFORMED = new ErrorReply('ERR malformed command');
 export const NO_SUCH_USER = 'There is no user of this name';
-const GONE = new ErrorReply('NOPERM the user of this connection does not exist any more');
+export const GONE: ErrorReply = new ErrorReply(
+  'NOPERM the user of this connection does not exist any more',
+);
 
 const NEEDS_NO_PASSWORD = new ErrorReply(
   'ERR This user needs no password. Who may use ACL SETUSER can give it one',
@@ -71,6 +74,7 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
     dataCommand<SetRequest>({
       ...COMMON,
       name: SET_USER,
+      changesUsersFor: 'acl|setuser',
       kind: 'write',
       arity: -2,
       flags: ['write'],
@@ -90,6 +94,7 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
     dataCommand<readonly string[]>({
       ...COMMON,
       name: DELETE_USERS,
+      changesUsersFor: 'acl|deluser',
       kind: 'write',
       arity: -2,
       flags: ['write'],
@@ -118,6 +123,7 @@ function setPassword(table: CommandTable): DataCommand {
   return dataCommand<PasswordRequest>({
     ...COMMON,
     name: SET_PASSWORD,
+    changesUsersFor: 'raft.password',
     kind: 'write',
     arity: 3,
     flags: ['write'],
@@ -142,6 +148,7 @@ function replaceUsers(table: CommandTable, name: string): DataCommand {
   return dataCommand<readonly string[]>({
     ...COMMON,
     name,
+    changesUsersFor: 'acl|load',
     kind: 'write',
     arity: -1,
     flags: ['write'],
@@ -149,18 +156,22 @@ function replaceUsers(table: CommandTable, name: string): DataCommand {
     syntax: '[username rules ...]',
     parse: (args) => readStrings(args, 1),
     run({ keyspace }, words): Reply {
-      if (name === FIRST_USERS && hasUsers(keyspace)) return OK;
-      const users = new Map<string, User>();
-      for (let i = 0; i + 1 < words.length; i += 2) {
-        const user = changedUser(undefined, splitRules(words[i + 1] ?? ''), table);
-        if (!isError(user)) users.set(words[i] ?? DEFAULT_USER, user);
-      }
-      // Who stays is not deleted in between, and keeps his connections.
-      for (const old of userNames(keyspace)) if (!users.has(old)) dropUser(keyspace, old);
-      for (const [user, rules] of users) keepUser(keyspace, user, rules);
+      if (name !== FIRST_USERS || !hasUsers(keyspace)) putUsers(keyspace, words, table);
       return OK;
     },
   });
+}
+
+/** Replaces all users. `words`: names and rules, in turns. */
+export function putUsers(keyspace: Keyspace, words: readonly string[], table: CommandLookup): void {
+  const users = new Map<string, User>();
+  for (let i = 0; i + 1 < words.length; i += 2) {
+    const user = changedUser(undefined, splitRules(words[i + 1] ?? ''), table);
+    if (!isError(user)) users.set(words[i] ?? DEFAULT_USER, user);
+  }
+  // Users that stay are not deleted in between, and keep their connections.
+  for (const old of userNames(keyspace)) if (!users.has(old)) dropUser(keyspace, old);
+  for (const [user, rules] of users) keepUser(keyspace, user, rules);
 }
 
 interface AsRequest {

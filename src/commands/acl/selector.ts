@@ -4,6 +4,7 @@ import { aclCategories } from '../categories.ts';
 import type { Command, CommandLookup, KeySpec } from '../command.ts';
 import { Glob } from '../glob.ts';
 import { keyUses } from '../key-positions.ts';
+import { SENTINEL_IN_RULES } from '../sentinel/sentinel.ts';
 import { accessOf } from '../server/variable-keys.ts';
 import { channelsOf } from './channels.ts';
 
@@ -163,7 +164,7 @@ export class Selector {
       this.#note(name, isAllowed);
       return null;
     }
-    const command = table.get(name);
+    const command = table.get(name) ?? everyCommand(table).find((one) => one.name === name);
     if (command !== undefined) {
       this.#set(command, isAllowed);
       this.#note(name, isAllowed);
@@ -289,9 +290,7 @@ function ruleOf({ text, reads, writes }: KeyPattern): string {
 }
 
 function everyCommand(table: CommandLookup): readonly Command[] {
-  return table
-    .list()
-    .flatMap((command) =>
-      command.kind === 'container' ? [command, ...command.subcommands] : [command],
-    );
+  return [...table.list(), SENTINEL_IN_RULES].flatMap((command) =>
+    command.kind === 'container' ? [command, ...command.subcommands] : [command],
+  );
 }

@@ -3,7 +3,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import type { ClientFacts } from '../local.ts';
+import type { ClientFacts, LocalUsers } from '../local.ts';
 import { type ClientType, readClientType } from './client-list.ts';
 
 const NO_SUCH_CLIENT: ErrorReply = new ErrorReply('ERR No such client');
@@ -74,15 +74,15 @@ function readFilters(context: LocalContext, args: Args): Filters | ErrorReply {
   const filters: Filters = { sparesOwn: true };
   for (let i = 2; i < args.count; i += 2) {
     if (i + 1 === args.count) return SYNTAX_ERROR;
-    const filter = readFilter(args, i, context.session.user);
+    const filter = readFilter(args, i, context.node.users);
     if (isError(filter)) return filter;
     Object.assign(filters, filter);
   }
   return filters;
 }
 
-/** Reads the filter named at `i`, whose value follows. `user` is the only user. */
-function readFilter(args: Args, i: number, user: string): Partial<Filters> | ErrorReply {
+/** Reads the filter named at `i`, whose value follows. */
+function readFilter(args: Args, i: number, users: LocalUsers): Partial<Filters> | ErrorReply {
   const value = i + 1;
   if (args.is(i, 'ID')) {
     const id = readInteger(args, value);
@@ -101,7 +101,7 @@ function readFilter(args: Args, i: number, user: string): Partial<Filters> | Err
   if (args.is(i, 'LADDR')) return { localAddress: args.string(value) };
   if (args.is(i, 'USER')) {
     const name = args.string(value);
-    return name === user ? { user } : new ErrorReply(`ERR No such user '${name}'`);
+    return users.has(name) ? { user: name } : new ErrorReply(`ERR No such user '${name}'`);
   }
   if (args.is(i, 'SKIPME')) {
     if (args.is(value, 'YES')) return { sparesOwn: true };

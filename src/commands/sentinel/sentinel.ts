@@ -54,7 +54,13 @@ const FOR_ADMINISTRATORS: readonly string[] = ['config', 'failover', 'monitor', 
  * name: there is only one to ask for.
  */
 export function sentinelCommand(sentinel: LocalSentinel): ContainerCommand {
-  const runs = answers(sentinel);
+  return commandWith(answers(sentinel));
+}
+
+/** For the rules of users, which are given on the port for data and may name it all the same. */
+export const SENTINEL_IN_RULES: ContainerCommand = commandWith({});
+
+function commandWith(runs: { readonly [K in Word]?: Run }): ContainerCommand {
   const subcommands = (Object.keys(FORMS) as Word[]).map((word): LocalCommand => {
     const [arity, since, syntax, summary] = FORMS[word];
     const admin = FOR_ADMINISTRATORS.includes(word) ? (['admin'] as const) : [];

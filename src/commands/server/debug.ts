@@ -20,6 +20,8 @@ const NO_DIGEST: string = '0'.repeat(40);
 
 /** Longer sleeps are cut to this. */
 const MAX_SLEEP_SECONDS = 60;
+/** A sleep this long is how people try a failover, so a leader hands over. */
+const FAILOVER_SECONDS = 5;
 
 interface Subcommand {
   readonly name: string;
@@ -127,7 +129,8 @@ export const debug: LocalCommand = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Looks into this node, or fills it, for tests. SLEEP holds up its own client alone.',
+  summary:
+    'Looks into this node, or fills it, for tests. SLEEP holds up its own client alone; from 5 seconds on, a leader hands over.',
   complexity: 'Depends on the subcommand',
   syntax: '',
   run(context, args) {
@@ -189,6 +192,7 @@ function sleep(context: LocalContext, args: Args): Reply | Deferred {
   const text = args.string(2);
   const seconds = /^\d*\.?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (Number.isNaN(seconds)) return NOT_A_NUMBER;
+  if (seconds >= FAILOVER_SECONDS) context.node.admin.transferLeader(0, () => {});
   const done = context.defer();
   context.node.after(Math.min(seconds, MAX_SLEEP_SECONDS) * 1000, () => done(OK));
   return DEFERRED;

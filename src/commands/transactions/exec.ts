@@ -54,14 +54,25 @@ function runExec(context: RunContext, request: ExecRequest): Reply {
   return replies;
 }
 
+/** Why a step may not run; null: it may. */
+type StepGate = (command: DataCommand, args: Args) => ErrorReply | null;
+
+/** The first refusal that a step of an encoded transaction meets; null: there is none. */
+export function refusedStep(table: CommandTable, args: Args, gate: StepGate): ErrorReply | null {
+  const request = new ExecReader(table, args, gate).read();
+  return isError(request) ? request : null;
+}
+
 /** Reads the words of {@link encodeExec} and checks everything, since another node wrote them. */
 class ExecReader {
   readonly #table: CommandTable;
   readonly #args: Args;
   readonly #part = new Args();
+  readonly #gate: StepGate | undefined;
   #at = 1;
 
-  constructor(table: CommandTable, args: Args) {
+  constructor(table: CommandTable, args: Args, gate?: StepGate) {
+    this.#gate = gate;
     this.#table = table;
     this.#args = args;
   }
@@ -92,7 +103,7 @@ class ExecReader {
     const command = this.#table.resolve(this.#part);
     if (isError(command)) return command;
     if (command.kind === 'local' || arityError(command, this.#part) !== null) return MALFORMED;
-    const request = command.parse(this.#part);
+    const request = this.#gate?.(command, this.#part) ?? command.parse(this.#part);
     const bytes = this.#part.totalSize();
     return isError(request) ? request : { db, command, request, words: count, bytes };
   }

@@ -35,6 +35,8 @@ export const FRAME_PLACES = 18;
 export const FRAME_PUBLISHED = 19;
 /** What the sender's clients have subscribed to: JSON, see {@link SubscriberReport}. */
 export const FRAME_SUBSCRIBERS = 20;
+/** The header names the user of the relayed commands that follow; empty: they are the node's own. */
+export const FRAME_PROXY_USER = 21;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

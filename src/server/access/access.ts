@@ -1,14 +1,16 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import { readUsers } from '../../commands/acl/acl-commands.ts';
-import { FIRST_USERS } from '../../commands/acl/internal-users.ts';
+import { AS_READER, AS_USER, FIRST_USERS, GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
 import { DEFAULT_USER, findUser, hasUsers, userNames } from '../../commands/acl/stored-users.ts';
 import { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.ts';
+import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
+import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { findMember } from '../../raft/configuration.ts';
@@ -23,10 +25,12 @@ import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
 import { LOADING } from '../errors.ts';
 import type { Node } from '../node/node.ts';
 import type { Clients } from '../session/clients.ts';
-import type { Session } from '../session/session.ts';
+import type { PendingReply, Session } from '../session/session.ts';
+import { ConfiguredUsers } from './configured-users.ts';
 import { Denials } from './denials.ts';
 import { DirectoryLogins } from './directory-logins.ts';
 import { Door } from './door.ts';
+import { whenAllKnow } from './news.ts';
 import { readUserFile, writeUserFile } from './user-file.ts';
 
 const REFUSALS = {
@@ -47,6 +51,7 @@ const USERS_PATIENCE = 10_000;
 const LISTENING = ['channel', 'pattern', 'shard'] as const;
 
 interface AccessHost extends OwnSessionHost {
+  readonly config: Config;
   readonly logger: Logger;
   readonly world: World;
   readonly settings: Settings;
@@ -66,6 +71,7 @@ export class Access implements LocalUsers {
   readonly #door: Door;
   readonly #own: OwnSession;
   readonly #directory: DirectoryLogins;
+  readonly #configured: ConfiguredUsers | null;
   #keyspace: Keyspace | null = null;
   #version = -1;
   /** It has known all its users before. */
@@ -79,6 +85,8 @@ export class Access implements LocalUsers {
     this.#denials = new Denials(host.world);
     this.#door = new Door(host.world.files, () => host.settings.dir);
     this.#own = new OwnSession(host, () => {});
+    const { userLines } = host.config;
+    this.#configured = userLines.length === 0 ? null : new ConfiguredUsers(host, this, userLines);
     this.#directory = new DirectoryLogins({
       world: host.world,
       settings: host.settings,
@@ -92,11 +100,16 @@ export class Access implements LocalUsers {
     });
   }
 
-  /** What the client may do; null: everything. Other nodes have asked this before they relay commands. */
+  /**
+   * What the client may do; null: everything. The leader asks this again for relayed commands: the
+   * other node may not know yet that a right was taken away.
+   */
   rights(session: Session): User | null {
     this.refresh();
-    const isClient = session.transport.kind === 'socket' && !session.isNode;
-    if (!this.#isLimited || !isClient) return null;
+    const { kind } = session.transport;
+    if (kind === 'own' || session.isNode || (kind === 'socket' && !this.#isLimited)) return null;
+    // Until then it may know less than the other node; the command waits, and comes here again.
+    if (kind === 'proxy' && this.#host.node.replica?.servesReads !== true) return null;
     const user = this.#users.get(session.user) ?? NOBODY;
     return user.isUnlimited ? null : user;
   }
@@ -104,6 +117,10 @@ export class Access implements LocalUsers {
   refuse(session: Session, command: Command, args: Args): ErrorReply | null {
     const rights = this.rights(session);
     if (rights === null) return null;
+    if (session.transport.kind === 'proxy') {
+      if (rights === NOBODY) return GONE;
+      if (this.#host.table.isInternal(command)) return this.#refuseInternal(session, command, args);
+    }
     // Where the leader is may know whoever has logged in.
     const isQuestion = session.transport.isForSentinel === true && !command.flags.includes('admin');
     if (isQuestion) return null;
@@ -115,6 +132,35 @@ export class Access implements LocalUsers {
     return new ErrorReply(
       `NOPERM this user has no permissions to run the '${command.name}' command`,
     );
+  }
+
+  /** Checks the client's commands that an internal one carries or stands for. */
+  #refuseInternal(session: Session, command: Command, args: Args): ErrorReply | null {
+    const { table } = this.#host;
+    if (command.name === AS_USER || command.name === AS_READER) {
+      const carried = args.rest(2);
+      const inner = table.resolveInternal(carried);
+      return isError(inner) ? inner : this.refuse(session, inner, carried);
+    }
+    if (command.name === EXEC_WRITE || command.name === EXEC_READ) {
+      return refusedStep(table, args, (step, words) => this.refuse(session, step, words));
+    }
+    const name = command.kind === 'write' ? command.changesUsersFor : undefined;
+    const typed = name === undefined ? undefined : table.get(name);
+    return typed === undefined ? null : this.refuse(session, typed, args);
+  }
+
+  /** Answers a command that has changed users, once the change holds on the other nodes too. */
+  acknowledge(pending: PendingReply, reply: Reply): void {
+    const { world, node } = this.#host;
+    const answer = (): void => pending.session.finish(pending, reply);
+    if (node.replica === null || isError(reply)) answer();
+    else whenAllKnow(world, node.replica, pending.index, answer);
+  }
+
+  has(name: string): boolean {
+    this.refresh();
+    return name === DEFAULT_USER || this.#users.has(name);
   }
 
   /** Rights may have been taken away since the commands of a transaction were queued. */
@@ -129,6 +175,7 @@ export class Access implements LocalUsers {
 
   /** Called periodically, so that {@link Door} knows it before the node stops. */
   settle(): boolean {
+    if (this.knowsUsers) this.#configured?.offer();
     return this.isOpen;
   }
 
@@ -137,7 +184,8 @@ export class Access implements LocalUsers {
     const { replica } = this.#host.node;
     // A snapshot that is being loaded has only some of the users.
     if (replica?.snapshots.isLoading === true) return;
-    const keyspace = replica?.keyspace ?? null;
+    const stored = replica?.keyspace ?? null;
+    const keyspace = this.#configured?.inForce(stored, this.knowsUsers) ?? stored;
     if (keyspace === this.#keyspace && (keyspace?.usersVersion ?? -1) === this.#version) return;
     this.#keyspace = keyspace;
     this.#version = keyspace?.usersVersion ?? -1;
@@ -176,6 +224,7 @@ export class Access implements LocalUsers {
 
   /** The first leader of a cluster that has no users takes them from its file. */
   leadershipChanged(leads: boolean): void {
+    if (leads) this.#configured?.offer();
     const keyspace = this.#host.node.replica?.keyspace;
     const mayBeFirst = leads && keyspace !== undefined && !hasUsers(keyspace);
     const text = mayBeFirst ? this.readFile() : null;
@@ -195,7 +244,11 @@ export class Access implements LocalUsers {
     // A node that starts cannot limit anybody before it knows its users.
     if (knowsUsers) this.#door.set(isOpen && user?.isUnlimited !== false);
     // Until a starting node has applied its log, it holds to what it knew before.
-    return (knowsUsers ? isOpen : this.#door.isOpen) && this.#host.settings.requirepass === '';
+    return (knowsUsers ? isOpen : this.#wasOpen) && this.#host.settings.requirepass === '';
+  }
+
+  get #wasOpen(): boolean {
+    return this.#door.isOpen && this.#configured?.limitsDefault !== true;
   }
 
   /** Not yet, if it has not read its log, or has joined and not received that of the others. */
@@ -232,7 +285,7 @@ export class Access implements LocalUsers {
   accepts(name: string, password: string): boolean {
     this.refresh();
     // It lets in only who can do everything without a password, too.
-    const isSure = this.knowsUsers || (name === DEFAULT_USER && this.#door.isOpen);
+    const isSure = this.knowsUsers || (name === DEFAULT_USER && this.#wasOpen);
     return isSure && this.#isRight(name, password);
   }
 

@@ -21,7 +21,7 @@ import type { Node } from '../node/node.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
-import { BlockReceiver, Explicit, Internal } from '../session/internal.ts';
+import { BlockReceiver, Explicit, Internal, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ, REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
 import { PendingReply } from '../session/session.ts';
@@ -245,8 +245,11 @@ export class Dispatcher {
   }
 
   /** A script or transaction of a user who may not do everything: each of its commands is checked. */
-  #asUser({ user }: Session, { command, args, sent, internal }: DataTask): DataTask {
+  #asUser({ user }: Session, task: DataTask): DataTask {
+    const { command, args, sent, internal } = task;
     const name = command.kind === 'write' ? AS_USER : AS_READER;
+    // The node that has relayed it has done this already.
+    if (command.name === name) return task;
     const wrapped = {
       command: this.#host.table.internal(name),
       args: Args.of([name, user, ...args.strings()]),
@@ -303,6 +306,8 @@ export class Dispatcher {
         pending.receiver = new BlockReceiver(session, pending);
         pending.sent = encodeArgs(task.args);
       }
+    } else if (task.command.kind !== 'local' && task.command.changesUsersFor !== undefined) {
+      if (session.transport.kind === 'socket') pending.receiver = new LoginReceiver(session);
     }
     return pending;
   }

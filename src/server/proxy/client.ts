@@ -7,6 +7,7 @@ import {
   FRAME_PROXY_COMMAND,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
+  FRAME_PROXY_USER,
   type Frame,
   frameHead,
 } from '../../replica/links/frame.ts';
@@ -187,6 +188,7 @@ export class ProxyClient {
       pending,
       lane: laneOf(session),
       body,
+      user: session.transport.kind === 'own' || session.isNode ? '' : session.user,
       since: now,
       waitsSince: now,
       way: null,
@@ -244,6 +246,10 @@ export class ProxyClient {
 
   #sendOn(way: Way, relay: Relay): void {
     const { pending, lane, body, since } = relay;
+    if (relay.user !== way.user) {
+      way.user = relay.user;
+      way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
+    }
     const request = this.#nextRequest++;
     lane.take(relay, way, this.#term);
     const now = this.#now;

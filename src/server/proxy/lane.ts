@@ -7,6 +7,8 @@ export class Way {
   readonly link: PeerLink;
   /** Term of the last command sent over it. */
   term: Term = NO_TERM;
+  /** User of the last command sent over it. */
+  user = '';
   /** The connection is gone, but what is still in it may arrive. */
   isBroken = false;
   /** When commands sent over it are given up, by this node's clock. */
@@ -40,6 +42,8 @@ export interface Relay {
   readonly lane: Lane;
   /** The command in RESP. */
   readonly body: Buffer;
+  /** Whose rights the leader is to check; empty: it is a node's own. */
+  readonly user: string;
   /** When this node received it. */
   readonly since: number;
   /** Since when it has been waiting to be sent. */

@@ -1,12 +1,12 @@
-import { Packr, Unpackr } from 'msgpackr';
+import { Packr } from 'msgpackr';
 import { asTerm, type Term } from '../../base/ids.ts';
+import { readNumbers } from '../../replica/links/packed-numbers.ts';
 
 /**
  * Frame headers on a proxy link, all of them lists of numbers. A command's body is the command in
  * RESP; a reply's body is the reply, encoded in the client's protocol.
  */
 const packr = new Packr({ useRecords: false });
-const unpackr = new Unpackr({ useRecords: false });
 
 export interface ProxyCommandHead {
   /** Identifies the client at the relaying node. */
@@ -28,7 +28,7 @@ export function packCommandHead(head: ProxyCommandHead): Buffer {
   return packr.pack([session, request, attempt, term, deadline, db, protocol]);
 }
 
-export function unpackCommandHead(bytes: Uint8Array): ProxyCommandHead | null {
+export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
   const numbers = unpackNumbers(bytes, 7);
   if (numbers === null) return null;
   const [session = 0, request = 0, attempt = 0, term = 0, deadline = 0, db = 0, protocol = 2] =
@@ -68,7 +68,7 @@ export function packReplyHead({ request, status, applied }: ProxyReplyHead): Buf
   return packr.pack([request, status, applied]);
 }
 
-export function unpackReplyHead(bytes: Uint8Array): ProxyReplyHead | null {
+export function unpackReplyHead(bytes: Buffer): ProxyReplyHead | null {
   const [request, status, applied] = unpackNumbers(bytes, 3) ?? [];
   if (request === undefined || applied === undefined) return null;
   switch (status) {
@@ -86,20 +86,9 @@ export function packNumbers(numbers: readonly number[]): Buffer {
   return packr.pack(numbers);
 }
 
-export function unpackNumbers(bytes: Uint8Array, count: number): readonly number[] | null {
-  let value: unknown;
-  try {
-    value = unpackr.unpack(bytes);
-  } catch {
-    return null;
-  }
-  if (!Array.isArray(value) || value.length !== count) return null;
-  const numbers: number[] = [];
-  for (const item of value) {
-    if (typeof item !== 'number' || !Number.isSafeInteger(item) || item < 0) return null;
-    numbers.push(item);
-  }
-  return numbers;
+export function unpackNumbers(bytes: Buffer, count: number): readonly number[] | null {
+  const numbers = readNumbers(bytes);
+  return numbers?.length === count ? numbers : null;
 }
 
 /** Why a blocked client no longer waits: CLIENT UNBLOCK in its two forms, or it has hung up. */

@@ -7,6 +7,7 @@ import {
   FRAME_PROXY_COMMAND,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
+  FRAME_PROXY_USER,
   FrameReader,
   frameHead,
 } from '../../replica/links/frame.ts';
@@ -150,6 +151,8 @@ export class ProxyServer implements ProxyLink {
   readonly #reader = new FrameReader();
   readonly #clients: Map<number, ProxiedClient> = new Map();
   readonly #args = new Args();
+  /** See {@link FRAME_PROXY_USER}. */
+  #user = '';
 
   constructor(host: ProxyServerHost, socket: Socket, onClosed: () => void) {
     this.#host = host;
@@ -203,6 +206,7 @@ export class ProxyServer implements ProxyLink {
         return;
       }
       if (frame.type === FRAME_PROXY_COMMAND) this.#command(frame.header, frame.body);
+      else if (frame.type === FRAME_PROXY_USER) this.#user = frame.header.latin1Slice();
       else if (frame.type === FRAME_PROXY_CLOSE) this.#forget(frame.header);
       else if (frame.type === FRAME_PROXY_UNBLOCK) this.#unblock(frame.header);
     }
@@ -222,6 +226,8 @@ export class ProxyServer implements ProxyLink {
     }
     if (!client.admits(head)) return;
     const { session } = client;
+    session.isNode = this.#user === '';
+    if (!session.isNode) session.user = this.#user;
     session.db = head.db;
     session.protocol = head.protocol;
     if (parseCommand(body, 0, body.length, this.#args) !== body.length) session.reply(MALFORMED);

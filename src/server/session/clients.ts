@@ -66,6 +66,13 @@ export class Clients {
     else if (connection.isStranger) this.#strangers.set(connection, this.#round);
   }
 
+  /** It is a guest again, whose time begins now. */
+  loggedOut(connection: Connection): void {
+    this.#strangers.delete(connection);
+    const { id, isSurplus } = connection.session;
+    if (!isSurplus && this.#connections.has(id)) this.#strangers.set(connection, this.#round);
+  }
+
   remove(connection: Connection): void {
     this.#connections.delete(connection.session.id);
     this.#strangers.delete(connection);

@@ -34,6 +34,7 @@ export interface ConnectionHost {
   /** Ends the session's blocking command: its reply follows. */
   endBlocked(session: Session): void;
   closed(connection: Connection): void;
+  readonly clients: { loggedOut(connection: Connection): void };
   /** False: no client is read now; {@link Connection.proceed} is called when that ends. */
   readonly isReading: boolean;
   readonly statistics: { netInput: number; netOutput: number };
@@ -88,7 +89,7 @@ export class Connection implements Transport, SocketEvents {
   readonly #host: ConnectionHost;
   readonly #parser: CommandParser;
   readonly #args = new Args();
-  /** Has never logged in though a password is required. */
+  /** Is not logged in though a password is required. */
   #strict: boolean;
   /** Arriving commands are kept until {@link proceed}. */
   #waits = false;
@@ -182,7 +183,7 @@ export class Connection implements Transport, SocketEvents {
   #process(): void {
     const { session } = this;
     // It may have logged in since, if the directory was asked.
-    if (this.#strict && session.authenticated) this.#trust();
+    this.#followLogin();
     let left = MAX_COMMANDS_PER_TURN;
     while (!session.closing && !this.#waits && this.#upgraded === null && !this.#closed) {
       if (left-- === 0) {
@@ -206,14 +207,17 @@ export class Connection implements Transport, SocketEvents {
       this.#inDispatch = true;
       this.#host.dispatch(session, this.#args);
       this.#inDispatch = false;
-      if (this.#strict && session.authenticated) this.#trust();
+      this.#followLogin();
     }
     if (!this.#closed) this.#keep();
   }
 
-  #trust(): void {
-    this.#strict = false;
+  /** The limits for strangers end with a login, and hold again after RESET. */
+  #followLogin(): void {
+    if (this.#strict !== this.session.authenticated) return;
+    this.#strict = !this.#strict;
     this.#parser.limits = this.#limits();
+    if (this.#strict) this.#host.clients.loggedOut(this);
   }
 
   secured(): void {
@@ -221,7 +225,7 @@ export class Connection implements Transport, SocketEvents {
     session.isSecure = true;
     const name = this.socket.security?.name ?? '';
     if (name !== '') this.#host.identify(session, name);
-    if (session.authenticated) this.#trust();
+    this.#followLogin();
   }
 
   #yield(): void {

@@ -44,7 +44,7 @@ export class BlockReceiver implements Receiver {
   }
 }
 
-/** For a login that takes a while: what comes behind it is for the user who logs in. */
+/** For a login or a change of users that takes a while: what comes behind it has the new rights. */
 export class LoginReceiver implements Receiver {
   readonly #session: Session;
 

@@ -451,7 +451,10 @@ export class PendingReply implements Proposal {
   applied(reply: Reply): void {
     if (this.command.kind === 'local') reply = this.session.runForced(this);
     if (this.session.tracking !== null) this.session.tracking.isSilent = false;
-    this.session.finish(this, reply);
+    const changesUsers =
+      this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;
+    if (changesUsers) this.session.host.access.acknowledge(this, reply);
+    else this.session.finish(this, reply);
   }
 
   outcomeUnknown(): void {
@@ -477,6 +480,8 @@ export interface SessionHost {
   putBack(pending: PendingReply, reply: Reply): void;
   complain(text: string): void;
   readonly pubsub: { forget(session: Session): void };
+  /** Answers a command that has changed users. */
+  readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
   /** No password is required. */
   readonly isOpen: boolean;
 }

@@ -297,6 +297,8 @@ export class RealSocket implements Socket {
   #watchErrors(raw: net.Socket): void {
     raw.on('error', (error: Error) => {
       this.#error ??= withReason(error);
+      // Node.js leaves an encrypted connection open after a bad record, and keeps all that follows.
+      raw.destroy();
     });
   }
 

@@ -80,7 +80,7 @@ export class RealTls {
       }
       events?.failed(refusal);
       // The handshake is over, so a client or node can only be told as an answer to a command.
-      socket.on('error', () => {});
+      socket.on('error', () => socket.destroy());
       socket.write(`-ERR no encryption: ${refusal}\r\n`);
       socket.destroySoon();
     });
@@ -148,8 +148,13 @@ function refusalOf(
 function stampOf(sources: readonly string[]): string {
   return sources
     .map((source) => {
-      const found = statSync(source, { throwIfNoEntry: false });
-      return found === undefined ? '' : `${found.ino} ${found.size} ${found.mtimeMs}`;
+      try {
+        const { ino, size, ctimeMs } = statSync(source);
+        return `${ino} ${size} ${ctimeMs}`;
+      } catch (error) {
+        // Reading it will fail too, and say why.
+        return messageOf(error);
+      }
     })
     .join('\n');
 }

@@ -35,6 +35,7 @@ function session(authenticated: boolean): Session {
     putBack: () => {},
     unblock: () => {},
     complain: () => {},
+    access: { acknowledge: () => {} },
     pubsub: { forget: () => {} },
     isOpen: true,
   };

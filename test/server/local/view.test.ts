@@ -1,4 +1,5 @@
 import t from 'tap';
+import { scene } from '../../sim/scene.ts';
 import { formed, send } from '../../support/sent.ts';
 
 const NOT_ALLOWED = /^ERR DEBUG command not allowed\. If the enable-debug-command option/;
@@ -69,4 +70,11 @@ t.test('MEMORY tells about the node', async (t) => {
   simulation.run(simulation.now + 50);
   t.match(stats.text, /peak\.allocated,\d+.*,keys\.count,1,/);
   t.type(doctor.text, 'string');
+});
+
+t.test('a leader that is told to sleep for long hands over', async (t) => {
+  const { cluster, leader, direct } = scene(1, ['--enable-debug-command', 'yes']);
+  direct.send(['DEBUG', 'SLEEP', '30'], () => {});
+  cluster.simulation.run(cluster.simulation.now + 500);
+  t.ok(cluster.leader() !== undefined && cluster.leader() !== leader);
 });

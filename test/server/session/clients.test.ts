@@ -25,6 +25,8 @@ const NO_PROCESS = {
 };
 
 class Host implements ConnectionHost {
+  readonly clients = { loggedOut: (): void => {} };
+  readonly access = { acknowledge: (): void => {} };
   readonly settings = {
     protoMaxBulkLen: 1000,
     clientQueryBufferLimit: 1000,

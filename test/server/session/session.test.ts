@@ -14,6 +14,7 @@ import {
 import { cpuClock } from '../../support/cpu-clock.ts';
 
 class Host implements SessionHost {
+  readonly access = { acknowledge: (): void => {} };
   ready = false;
   isOpen = true;
   closed = 0;

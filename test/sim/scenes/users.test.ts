@@ -217,3 +217,80 @@ for (const rule of ['off', '-@admin']) {
     t.equal(cluster.ask(loggedIn(all, leader.address, 'boss'), ['ACL', 'WHOAMI']), 'boss');
   });
 }
+
+t.test('a change of users holds on every node once it is acknowledged', async (t) => {
+  for (let seed = 20; seed < 25; seed++) {
+    const { cluster, relayed, followers } = scene(seed);
+    const clients = followers.map(({ address }) => cluster.client([address]));
+    for (const client of clients) cluster.ask(client, ['PING']);
+    for (const [i, client] of [...clients, ...clients].entries()) {
+      cluster.ask(relayed, ['ACL', 'SETUSER', 'ann', 'on', 'resetpass', `>secret${i + 1}`]);
+      t.same(pipeline(cluster, client, ['AUTH', 'ann', `secret${i}`]), ['WRONGPASS']);
+    }
+    const together = pipeline(
+      cluster,
+      relayed,
+      ['ACL', 'SETUSER', 'default', '-echo'],
+      ['ECHO', 'x'],
+    );
+    t.same(together, ['OK', 'NOPERM']);
+  }
+});
+
+t.test('a follower that lags behind lends nobody rights that are gone', async (t) => {
+  const all = scene(25);
+  const { cluster, direct, relayed, followers } = all;
+  const [{ address } = all.leader] = followers;
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '&*', '+@all']);
+  const ann = loggedIn(all, address, 'ann');
+  cluster.ask(ann, ['SET', 'k', 'old']);
+  cluster.ask(relayed, ['CONFIG', 'SET', 'raft.log-disable-apply', 'yes']);
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', '-set', '-acl']);
+  t.same(pipeline(cluster, ann, ['SET', 'k', 'new'], ['ACL', 'SETUSER', 'ann', '+set']), [
+    'NOPERM',
+    'NOPERM',
+  ]);
+  pipeline(cluster, ann, ['EVAL', "return redis.call('SET', 'k', 'new')", '0']);
+  pipeline(cluster, ann, ['MULTI'], ['SET', 'k', 'new'], ['EXEC']);
+  t.equal(cluster.ask(ann, ['GET', 'k']), 'old');
+  cluster.ask(direct, ['ACL', 'DELUSER', 'ann']);
+  t.same(pipeline(cluster, ann, ['GET', 'k']), ['NOPERM']);
+  t.equal(cluster.ask(relayed, ['GET', 'k']), 'old', 'others go on');
+});
+
+t.test('CLIENT KILL finds the connections of any user', async (t) => {
+  const all = scene(26);
+  const { cluster, direct, leader } = all;
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', 'on', '>secret', '+ping']);
+  cluster.ask(loggedIn(all, leader.address, 'ann'), ['PING']);
+  t.equal(cluster.ask(direct, ['CLIENT', 'KILL', 'USER', 'ann']), 1);
+});
+
+t.test('rules may name SENTINEL, though the port for data does not know it', async (t) => {
+  const { cluster, direct } = scene(27);
+  const rules = ['+sentinel', '-sentinel|failover', '+sentinel|nonsense'];
+  const replies = pipeline(
+    cluster,
+    direct,
+    ...rules.map((rule) => ['ACL', 'SETUSER', 'ann', rule]),
+  );
+  t.same(replies, ['OK', 'OK', 'ERR']);
+});
+
+t.test('users of the configuration are the first ones, and do not come back', async (t) => {
+  const all = scene(28, ['--user', 'ann', 'on', '>secret', '~box:*', '+get']);
+  const { cluster, direct } = all;
+  for (const { address } of cluster.nodes) {
+    const replies = pipeline(
+      cluster,
+      loggedIn(all, address, 'ann'),
+      ['GET', 'box:1'],
+      ['GET', 'bag:1'],
+    );
+    t.same(replies, [null, 'NOPERM']);
+  }
+  t.equal(cluster.ask(direct, ['ACL', 'DELUSER', 'ann']), 1);
+  for (const node of all.followers) handOver(cluster, node);
+  pass(cluster, 500);
+  t.same(cluster.ask(direct, ['ACL', 'USERS']), ['default']);
+});

@@ -1,0 +1,41 @@
+import type { LogIndex } from '../../base/ids.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { World } from '../../world/world.ts';
+
+/** A node that takes longer than this many ms, or has been silent for as long, is not waited for. */
+const PATIENCE = 500;
+const LOOK_INTERVAL = 1;
+
+/**
+ * Calls back when the other nodes know that entry `index` is committed. Logins are checked where the
+ * client is, so a change of users is acknowledged only then.
+ */
+export function whenAllKnow(
+  world: World,
+  replica: Replica,
+  index: LogIndex,
+  done: () => void,
+): void {
+  const { raft } = replica;
+  const began = world.clock.monotonic();
+  // A heartbeat tells of a commit only if its receiver has the entry; the answer shows that it arrived.
+  let barrier = Number.POSITIVE_INFINITY;
+  const look = (): void => {
+    const others = [...raft.progress()].filter(
+      ({ connected, state, lastContact }) =>
+        connected && state === 'replicate' && lastContact > began - PATIENCE,
+    );
+    const isKnown = others.every(({ readAcknowledged }) => readAcknowledged >= barrier);
+    if (isKnown || !replica.isLeader || world.clock.monotonic() > began + PATIENCE) {
+      done();
+      return;
+    }
+    if (others.every(({ match }) => match >= index)) {
+      // Again and again, because spared nodes are not asked in every round.
+      barrier = Math.min(barrier, raft.readIndex());
+      replica.turns.request();
+    }
+    world.timers.after(LOOK_INTERVAL, look);
+  };
+  look();
+}
