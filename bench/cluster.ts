@@ -1,9 +1,9 @@
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
-import { cpuSeconds } from './peers.ts';
+import { type Benchmark, cpuSeconds, requestsPerSecond } from './peers.ts';
 import { canCount, systemCalls } from './system-calls.ts';
 
 /**
@@ -12,12 +12,8 @@ import { canCount, systemCalls } from './system-calls.ts';
  * median ratio for each kind of load, and what depends less on the machine: CPU time and system calls per
  * request. ROUNDS=n, ONLY=part of a name, OPTIONS='more options of the nodes'.
  */
-interface Load {
+interface Load extends Benchmark {
   readonly name: string;
-  readonly test: 'set' | 'get';
-  readonly clients: number;
-  readonly pipeline: number;
-  readonly requests: number;
   readonly bar: number;
 }
 
@@ -44,19 +40,6 @@ function load(name: string, requests: number, bar: number): Load {
   };
 }
 
-/** Requests per second. */
-function measure(port: number, { test, clients, pipeline, requests }: Load): number {
-  const words = `-p ${port} -t ${test} -c ${clients} -P ${pipeline} -n ${requests} -d 64 -r 100000 --csv`;
-  const output = execFileSync('redis-benchmark', words.split(' '), {
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  const row = output.trim().split('\n').at(-1) ?? '';
-  const rate = Number((row.split(',')[1] ?? '').replaceAll('"', ''));
-  if (!(rate > 0)) throw new Error(`redis-benchmark printed ${output}`);
-  return rate;
-}
-
 /** One of the servers that are compared, and the processes that work for it. */
 interface Side {
   readonly port: number;
@@ -74,7 +57,7 @@ class Costs {
   measure({ port, pid, others }: Side, load: Load): void {
     const own = cpuSeconds(pid);
     const theirs = others.map(cpuSeconds);
-    this.rates.push(measure(port, load));
+    this.rates.push(requestsPerSecond(port, load));
     this.cpu.push(((cpuSeconds(pid) - own) * 1e6) / load.requests);
     const spent = others.map((other, i) => cpuSeconds(other) - (theirs[i] ?? 0));
     const mean = spent.reduce((sum, one) => sum + one, 0) / others.length;
@@ -144,8 +127,8 @@ async function compare(redis: Side, balsa: Side, rounds: number): Promise<readon
   for (const each of loads) {
     // Both start cold, and one of them is compiled while it runs.
     const warmUp = { ...each, requests: Math.ceil(each.requests / 3) };
-    measure(redis.port, warmUp);
-    measure(balsa.port, warmUp);
+    requestsPerSecond(redis.port, warmUp);
+    requestsPerSecond(balsa.port, warmUp);
   }
   for (let round = 1; round <= rounds; round++) {
     for (const row of rows) {
@@ -163,7 +146,7 @@ async function compare(redis: Side, balsa: Side, rounds: number): Promise<readon
         [row.redis, redis],
         [row.balsa, balsa],
       ] as const) {
-        const calls = await systemCalls(side.pid, () => measure(side.port, fewer));
+        const calls = await systemCalls(side.pid, () => requestsPerSecond(side.port, fewer));
         costs.calls = calls / fewer.requests;
       }
     }

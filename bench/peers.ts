@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -88,4 +88,27 @@ async function connect(port: number): Promise<RespClient> {
       await sleep(20);
     }
   }
+}
+
+/** A run of redis-benchmark, with 64-byte values and 100 k keys. */
+export interface Benchmark {
+  readonly test: 'set' | 'get';
+  readonly clients: number;
+  readonly pipeline: number;
+  readonly requests: number;
+}
+
+export function requestsPerSecond(
+  port: number,
+  { test, clients, pipeline, requests }: Benchmark,
+): number {
+  const words = `-p ${port} -t ${test} -c ${clients} -P ${pipeline} -n ${requests} -d 64 -r 100000 --csv`;
+  const output = execFileSync('redis-benchmark', words.split(' '), {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  const row = output.trim().split('\n').at(-1) ?? '';
+  const rate = Number((row.split(',')[1] ?? '').replaceAll('"', ''));
+  if (!(rate > 0)) throw new Error(`redis-benchmark printed ${output}`);
+  return rate;
 }

@@ -12,7 +12,8 @@ export function getU32(bytes: Uint8Array, at: number): number {
 
 /** Exact up to 2^53; larger values are rounded, which {@link Number.isSafeInteger} detects. */
 export function getU64(bytes: Uint8Array, at: number): number {
-  return getU32(bytes, at) + getU32(bytes, at + 4) * 4294967296;
+  const high = getU32(bytes, at + 4);
+  return high === 0 ? getU32(bytes, at) : getU32(bytes, at) + high * 4294967296;
 }
 
 export function putU32(bytes: Uint8Array, at: number, value: number): void {

@@ -14,6 +14,8 @@ import { type Records, readRecords, replayRecords } from './read-records.ts';
 
 /** Update the index file when it lags this many entries behind. */
 const INDEX_LAG = 4096;
+/** An index that lags further, as after a compaction, catches up by this many entries at a time. */
+const INDEX_STEP = 16_384;
 
 /** Made by {@link openLog}. */
 export interface LogParts {
@@ -344,7 +346,11 @@ export class Log {
 
   #noteDurable(): void {
     this.#durableLast = this.#writtenLast;
-    if (this.#durableLast - this.#indexFrom + 1 >= INDEX_LAG) this.#writeIndex(this.#durableLast);
+    if (this.#durableLast - this.#indexFrom + 1 >= INDEX_LAG) this.#advanceIndex(this.#durableLast);
+  }
+
+  #advanceIndex(towards: number): void {
+    this.#writeIndex(Math.min(towards, this.#indexFrom + INDEX_STEP));
   }
 
   #writeIndex(last: number): void {
@@ -360,7 +366,7 @@ export class Log {
     this.#index.close();
     this.#index = new IndexFile(this.#options.files, indexPath(this.path), header);
     this.#indexFrom = this.firstIndex;
-    this.#writeIndex(this.#writtenLast);
+    this.#advanceIndex(this.#writtenLast);
   }
 
   #source(): { path: string; file: LogFile; table: EntryTable } {

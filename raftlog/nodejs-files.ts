@@ -86,7 +86,7 @@ export class NodeFile implements LogFile {
     this.#syncing = true;
     fs.fdatasync(this.descriptor, (error) => {
       this.#syncing = false;
-      if (this.#closed) fs.closeSync(this.descriptor);
+      if (this.#closed) this.#release();
       done(error);
     });
   }
@@ -94,7 +94,13 @@ export class NodeFile implements LogFile {
   close(): void {
     this.#closed = true;
     // While the sync is running, the descriptor's number must not be given to another file.
-    if (!this.#syncing) fs.closeSync(this.descriptor);
+    if (!this.#syncing) this.#release();
+  }
+
+  #release(): void {
+    // Closing a file that has lost its name frees all its blocks, which takes long; nobody needs it any more.
+    if (fs.fstatSync(this.descriptor).nlink === 0) fs.close(this.descriptor, () => {});
+    else fs.closeSync(this.descriptor);
   }
 }
 

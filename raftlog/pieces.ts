@@ -44,15 +44,24 @@ export function indexPieces(
     const length = recordBytes(head, headAt);
     const term = recordTerm(head, headAt);
     const index = recordIndex(head, headAt);
-    if (index !== table.last + 1) return `record ${index} where ${table.last + 1} must follow`;
-    if (term < table.lastTerm || term > shape.maxTerm) {
-      return `record ${index} has term ${term}, not in ${table.lastTerm}..${shape.maxTerm}`;
+    if (index !== table.last + 1 || term < table.lastTerm || term > shape.maxTerm) {
+      return misfit({ index, term }, table, shape.maxTerm);
     }
     table.push(offset, length, recordChain(head, headAt), term);
     offset += length;
     at += length;
   }
   return offset === end ? null : `records have ${offset - shape.offset} bytes, not ${shape.bytes}`;
+}
+
+/** Apart, or V8 makes the text of the index for every record. */
+function misfit(
+  { index, term }: { readonly index: number; readonly term: number },
+  table: EntryTable,
+  maxTerm: number,
+): string {
+  if (index !== table.last + 1) return `record ${index} where ${table.last + 1} must follow`;
+  return `record ${index} has term ${term}, not in ${table.lastTerm}..${maxTerm}`;
 }
 
 export function totalBytes(pieces: readonly Uint8Array[]): number {

@@ -40,7 +40,7 @@ export function readRecords(
   const buffer = Buffer.allocUnsafe(total);
   let at = 0;
   for (let index = first; index <= fitting; ) {
-    const runEnd = endOfRun(table, index, fitting);
+    const runEnd = endOfRun(table, index, fitting, GAP_BYTES);
     at = readRun(source, index, runEnd, buffer, at);
     index = runEnd + 1;
   }
@@ -66,12 +66,12 @@ export function replayRecords(
   }
 }
 
-/** Last entry, up to `last`, close enough to its predecessor to be read with it. */
-function endOfRun(table: EntryTable, first: number, last: number): number {
+/** Last entry, up to `last`, before the first gap of more than `maxGap` bytes. */
+function endOfRun(table: EntryTable, first: number, last: number, maxGap: number): number {
   let index = first;
   while (index < last) {
     const gap = table.offset(index + 1) - table.offset(index) - table.bytes(index);
-    if (gap < 0 || gap > GAP_BYTES) break;
+    if (gap < 0 || gap > maxGap) break;
     index++;
   }
   return index;
@@ -97,9 +97,11 @@ function readRun(
   const raw = Buffer.allocUnsafe(span);
   fetch(source, raw, 0, span, start);
   let to = at;
-  for (let index = first; index <= last; index++) {
-    const from = table.offset(index) - start;
-    to += raw.copy(into, to, from, from + table.bytes(index));
+  for (let index = first; index <= last; ) {
+    const batchEnd = endOfRun(table, index, last, 0);
+    const until = table.offset(batchEnd) + table.bytes(batchEnd);
+    to += raw.copy(into, to, table.offset(index) - start, until - start);
+    index = batchEnd + 1;
   }
   return to;
 }

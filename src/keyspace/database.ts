@@ -313,9 +313,15 @@ export class Database {
     this.#table.reserve(keys);
   }
 
-  /** Restores a key as it was saved, with its old version. The key must not exist yet. */
-  restore(key: string, saved: SavedEntry): void {
-    const id = this.#table.add(key, saved.value);
+  /** Restores keys as they were saved, with their old versions. None of them may exist yet. */
+  restore(page: readonly SavedEntry[]): void {
+    const first = this.size;
+    for (const saved of page) this.#restore(saved);
+    this.#table.linkFrom(first);
+  }
+
+  #restore(saved: SavedEntry): void {
+    const id = this.#table.append(saved.key, saved.value);
     if (typeof saved.value === 'object') this.#expiry.follow(id, saved.value);
     this.#entries.setVersion(id, saved.version);
     this.#used(id, this.#state.clock);

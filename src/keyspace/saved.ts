@@ -4,6 +4,7 @@ import type { Value } from './value.ts';
 
 /** What a snapshot holds of a key, besides its name. */
 export interface SavedEntry {
+  readonly key: string;
   readonly value: Value;
   /** Milliseconds since the epoch. */
   readonly deadline: number | undefined;

@@ -1,7 +1,7 @@
 import type { LogIndex } from '../base/ids.ts';
 import { type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
 import type { Database, Keyspace } from './keyspace.ts';
-import type { SavedKeyspace } from './saved.ts';
+import type { SavedEntry, SavedKeyspace } from './saved.ts';
 import { ByteReader, Malformed } from './snapshot/byte-reader.ts';
 import { Changes, type SnapshotTotals } from './snapshot/changes.ts';
 import type { Parts } from './snapshot/parts.ts';
@@ -110,26 +110,24 @@ export class SnapshotLoading {
     if (database.size !== page << PAGE_BITS)
       throw new Malformed(`keys are missing before page ${page}`);
     const count = Math.min(PAGE_KEYS, keys - database.size);
-    for (let i = 0; i < count; i++) this.#key(database, from);
+    const saved: SavedEntry[] = [];
+    for (let i = 0; i < count; i++) saved.push(this.#key(database, database.size + i, from));
     from.end();
+    database.restore(saved);
+    this.keys += count;
     return database.pages;
   }
 
-  #key(database: Database, from: ByteReader): void {
+  #key(database: Database, entry: number, from: ByteReader): SavedEntry {
     const key = from.text();
     const version = from.varint();
     const deadline = from.byte() === 0 ? undefined : from.double();
     const value = decodeValue(from, this.#context);
     const isWhole = !(value instanceof Reference);
     if (!isWhole) {
-      this.#owners.set(value.id, { database, entry: database.size, reference: value });
+      this.#owners.set(value.id, { database, entry, reference: value });
     }
-    database.restore(key, {
-      value: isWhole ? value : 0,
-      deadline,
-      version: version as LogIndex,
-    });
-    this.keys++;
+    return { key, value: isWhole ? value : 0, deadline, version: version as LogIndex };
   }
 
   #nextValue(id: number): void {

@@ -7,10 +7,15 @@ export const PIPELINE_DELAY = 2;
 const MAX_DISK_TIME = 40;
 /** How much a single sync changes the usual time of the disk. */
 const DISK_WEIGHT = 0.2;
-/** Clients are waited for this fraction of the disk's time. */
+/** Clients are waited for this fraction of the disk's time, but at least {@link PIPELINE_DELAY}. */
 const RETURN_FRACTION = 0.5;
-/** Timers cannot keep to a shorter wait, in ms; and a disk that is so quick gains nothing by it. */
-const MIN_RETURN_WAIT = 1;
+/** Smaller batches are not worth a wait: with a disk that takes longer than the wait, and with others. */
+const MIN_BATCH_SLOW = 4;
+const MIN_BATCH_QUICK = 24;
+/** If more than this fraction of a batch arrives behind it, clients do not write in a loop. */
+const LATE_FRACTION = 0.25;
+/** What is left of the distrust after a wait that was worth it. */
+const FORGIVING = 0.75;
 /** After waiting in vain, twice as many batches as the last time do not wait, up to this many. */
 const MAX_SKIPPED = 256;
 
@@ -19,7 +24,7 @@ const MAX_SKIPPED = 256;
  *
  * A batch costs every node a sync, whatever its size. So entries gather while the previous batch is
  * under way. Clients that write in a loop then form two groups, each of which waits for the sync of
- * the other. With a slow disk it pays to let those that were just answered come back first. A lone
+ * the other. If they are many, or the disk is slow, it pays to let those that were just answered come back first. A lone
  * client is never waited for, and clients that do not come back are waited for ever more rarely.
  */
 export class Gathering {
@@ -34,6 +39,8 @@ export class Gathering {
   /** Where the log ends once the answered clients are back; 0: they are not waited for. */
   #expected = 0;
   #expectedBy = 0;
+  /** The batch under way has waited for them, and they came. */
+  #hasWaited = false;
   #skipped = 0;
   #toSkip = 0;
 
@@ -45,12 +52,9 @@ export class Gathering {
 
   /** The entries up to `last` leave. */
   left(now: MonotonicMs, last: LogIndex): void {
-    if (this.#expected > 0) {
-      const wasInVain = last < this.#expected;
-      this.#skipped = wasInVain ? Math.min(2 * this.#skipped + 1, MAX_SKIPPED) : this.#skipped >> 1;
-      this.#toSkip = wasInVain ? this.#skipped : 0;
-      this.#expected = 0;
-    }
+    if (last < this.#expected) this.#waitedInVain();
+    else if (this.#expected > 0) this.#hasWaited = true;
+    this.#expected = 0;
     this.#last = last;
     this.#leftAt = now;
     if (this.#timed !== NO_INDEX) return;
@@ -69,13 +73,24 @@ export class Gathering {
 
   /** The commit index has moved from `before` to `commit`, in a log that ends at `last`. */
   committed(now: MonotonicMs, before: LogIndex, commit: LogIndex, last: LogIndex): void {
-    const wait = this.#diskTime * RETURN_FRACTION;
-    if (commit < this.#last || wait < MIN_RETURN_WAIT) return;
+    if (commit < this.#last) return;
+    const answered = commit - before;
+    const waiting = last - commit;
+    if (this.#hasWaited && waiting > answered * LATE_FRACTION) this.#waitedInVain();
+    else if (this.#hasWaited) this.#skipped = Math.floor(this.#skipped * FORGIVING);
+    this.#hasWaited = false;
+    const least = this.#diskTime > PIPELINE_DELAY ? MIN_BATCH_SLOW : MIN_BATCH_QUICK;
+    if (answered + waiting < least) return;
     if (this.#toSkip > 0) {
       this.#toSkip--;
       return;
     }
-    this.#expected = last + (commit - before);
-    this.#expectedBy = now + wait;
+    this.#expected = last + answered;
+    this.#expectedBy = now + Math.max(PIPELINE_DELAY, this.#diskTime * RETURN_FRACTION);
+  }
+
+  #waitedInVain(): void {
+    this.#toSkip = this.#skipped;
+    this.#skipped = Math.min(2 * this.#skipped + 1, MAX_SKIPPED);
   }
 }

@@ -8,14 +8,15 @@ export function majority(count: number): number {
  * voters, this is the one on a quorum of disks. 0 without voters.
  */
 export function quorumValue(values: readonly number[]): number {
-  const needed = majority(values.length);
+  const count = values.length;
+  const needed = majority(count);
   let best = 0;
   // For a handful of values, counting is several times faster than sorting.
-  for (const value of values) {
-    if (value <= best) continue;
+  for (let i = 0; i < count; i++) {
+    const value = values[i] as number;
     let reached = 0;
-    for (const other of values) if (other >= value) reached++;
-    if (reached >= needed) best = value;
+    for (let k = 0; k < count; k++) if ((values[k] as number) >= value) reached++;
+    if (reached >= needed && value > best) best = value;
   }
   return best;
 }

@@ -27,8 +27,11 @@ export type ReplaceLog = (start: LogStart) => Log;
 
 const READ_BYTES = 4 * 1024 * 1024;
 
-/** Entries that all nodes have are evicted down to this many bytes. */
-const KEPT_CACHE_BYTES: number = 4 * 1024 * 1024;
+/**
+ * Entries that all nodes have are evicted down to this many bytes: so few that their memory dies young.
+ * Buffers that grow old make V8 collect the whole heap for every 64 MB of them.
+ */
+const KEPT_CACHE_BYTES: number = 128 * 1024;
 
 /** Receives one entry: its record is `start`..`end` of `buffer`. */
 export type EntryVisitor = (index: number, buffer: Buffer, start: number, end: number) => void;
@@ -138,8 +141,11 @@ export class LogStore implements LogSizes {
     const payload = at + RECORD_HEADER_BYTES;
     chunk.writeDoubleLE(time, payload);
     chunk[payload + TIME_BYTES] = db;
-    if (raw) args.buffer.copy(chunk, payload + COMMAND_HEAD_BYTES, args.rawStart, args.rawEnd);
-    else writeCommand(args, 0, chunk, payload + COMMAND_HEAD_BYTES);
+    const to = payload + COMMAND_HEAD_BYTES;
+    if (!raw) writeCommand(args, 0, chunk, to);
+    // Copying a part would make a view first.
+    else if (commandLength === args.buffer.length) chunk.set(args.buffer, to);
+    else args.buffer.copy(chunk, to, args.rawStart, args.rawEnd);
     this.#seal(chunk, at, index, term, ENTRY_COMMAND, payloadBytes);
     return size;
   }

@@ -7,6 +7,10 @@ import type { MemoryUse } from './world.ts';
  * last one.
  */
 const PRESSURE = 80 * 1024 * 1024;
+/** Growth of that memory at which a collection is started here, before V8 does at 64 MB. */
+const EARLY_PRESSURE = 40 * 1024 * 1024;
+/** A smaller heap is collected quickly in any case. */
+const LARGE_HEAP = 128 * 1024 * 1024;
 
 /**
  * How much memory this thread uses, and how much of it was alive at V8's last full collection.
@@ -16,6 +20,9 @@ export class Garbage {
   #collections = 0;
   #live: number;
   #liveHeap: number;
+  /** The least memory outside the heap since then. */
+  #leastExternal = Number.POSITIVE_INFINITY;
+  #isForestalling = false;
   readonly #sentinels: FinalizationRegistry<null>;
 
   constructor() {
@@ -29,6 +36,7 @@ export class Garbage {
 
   get use(): MemoryUse {
     const { heap, external } = this.#now();
+    this.#forestall(heap, external);
     return {
       heap,
       total: heap + external,
@@ -56,9 +64,22 @@ export class Garbage {
     }
   }
 
+  /**
+   * While V8's own limit is exceeded, every new buffer pays 5 to 10 ms of the collection, which adds up
+   * to a pause of a second with ten million keys. One that starts earlier runs in the background.
+   */
+  #forestall(heap: number, external: number): void {
+    this.#leastExternal = Math.min(this.#leastExternal, external);
+    if (this.#isForestalling || heap < LARGE_HEAP) return;
+    this.#isForestalling = external - this.#leastExternal > EARLY_PRESSURE;
+    if (this.#isForestalling) this.collect();
+  }
+
   #collected(): void {
     const { heap, external } = this.#now();
     this.#collections++;
+    this.#leastExternal = external;
+    this.#isForestalling = false;
     this.#liveHeap = heap;
     this.#live = heap + external;
     this.#sentinels.register({}, null);

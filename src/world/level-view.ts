@@ -22,6 +22,20 @@ interface OpenScan {
   readonly maxBytes: number;
 }
 
+/**
+ * Not a literal: V8 would see these survive a collection and put all later ones among the old objects,
+ * where they keep their buffers until the whole heap is collected.
+ */
+class Entry implements SnapshotEntry {
+  readonly key: Buffer;
+  readonly value: Buffer;
+
+  constructor(key: Buffer, value: Buffer) {
+    this.key = key;
+    this.value = value;
+  }
+}
+
 type ReadDone = (error: Error | null, entries: readonly SnapshotEntry[]) => void;
 
 /**
@@ -116,7 +130,7 @@ async function fetch(scan: Scan, query: RecordQuery, into: SnapshotEntry[]): Pro
     if (found.length === 0) return true;
     let taken = 0;
     for (const [key, value] of found) {
-      into.push({ key, value });
+      into.push(new Entry(key, value));
       taken += 1;
       bytes += key.length + value.length;
       if (bytes >= query.maxBytes) break;

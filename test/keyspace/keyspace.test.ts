@@ -256,7 +256,7 @@ t.test('a restored keyspace goes on like the one that was saved', async (t) => {
       const value = db.peek(key);
       if (value === undefined) throw new Error('the key is there');
       const entry = { value, deadline: db.deadline(key), version: asLogIndex(db.version(key)) };
-      restored.database(db.index).restore(key, entry);
+      restored.database(db.index).restore([{ ...entry, key }]);
     }
     for (const key of keys) t.equal(restored.database(db.index).version(key), db.version(key));
   }

@@ -51,7 +51,7 @@ t.test('with a slow disk, clients that were just answered are waited for', async
   t.equal(leaving(node), 10);
 });
 
-t.test('neither a lone client waits, nor do many with a quick disk', async (t) => {
+t.test('neither a lone client waits, nor do a few with a quick disk', async (t) => {
   for (const node of [leader(1, SYNC), leader(10, 0.2)]) {
     propose(node, 1);
     t.equal(leaving(node), 1);

@@ -20,7 +20,7 @@ export class ValueDigest {
   /** 40 hexadecimal digits. */
   of(value: Value): string {
     const db = this.#keyspace.database(0);
-    db.restore('', { value, deadline: undefined, version: NO_INDEX });
+    db.restore([{ key: '', value, deadline: undefined, version: NO_INDEX }]);
     const text = digest(this.#keyspace);
     db.clear();
     return text;

@@ -81,6 +81,24 @@ export class KeyTable<V> {
     return id;
   }
 
+  /** Adds a key that is known to be new. Before anything else is done, {@link linkFrom} must follow. */
+  append(key: string, value: V): number {
+    const id = this.entries.add(key, value);
+    this.entries.setWord(id, HASH, this.#hash.of(key));
+    return id;
+  }
+
+  /**
+   * Puts the appended entries, from `first` on, into their buckets. In a large table each bucket is a
+   * cache miss; in this short loop the processor waits for several at once.
+   */
+  linkFrom(first: number): void {
+    const { count } = this.entries;
+    for (let id = first; id < count; id++) this.#link(id, this.#hashAt(id));
+    while (count > this.#buckets) this.#split();
+    this.#lastKey = undefined;
+  }
+
   /** Removes entry `id`. Returns the old id of the entry that took its place, or -1. */
   remove(id: number): number {
     this.#unlink(id);

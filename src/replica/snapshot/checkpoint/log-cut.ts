@@ -9,9 +9,9 @@ import type { CheckpointSetup } from './setup.ts';
 const KEPT_FRACTION = 8;
 /** The same limit for entries that connected nodes still need. */
 const KEPT_FOR_OTHERS = 2;
-/** Bytes copied in one slice; then other work has its turn. */
-const STEP_BYTES: number = 256 * 1024;
-const PAUSE_MS = 2;
+/** Bytes by which one slice gains on the end of the log; then other work has its turn. */
+const STEP_BYTES: number = 64 * 1024;
+const PAUSE_MS = 1;
 
 /** Drops entries from the log that are in the newest snapshot. */
 export class LogCut {
@@ -99,17 +99,19 @@ export class LogCut {
     return base;
   }
 
-  #step(compaction: Compaction): void {
-    const { world } = this.#setup;
+  /** `before`: size of the log at the previous step. */
+  #step(compaction: Compaction, before: number = this.#setup.store.log.bytes): void {
+    const { world, store } = this.#setup;
+    const { bytes } = store.log;
     let isCopied: boolean;
     try {
-      isCopied = compaction.step(STEP_BYTES);
+      isCopied = compaction.step(STEP_BYTES + 2 * Math.max(0, bytes - before));
     } catch (error) {
       this.#failed(messageOf(error));
       return;
     }
     if (isCopied) this.#finish(compaction);
-    else this.#timer = world.timers.after(PAUSE_MS, () => this.#step(compaction));
+    else this.#timer = world.timers.after(PAUSE_MS, () => this.#step(compaction, bytes));
   }
 
   #finish(compaction: Compaction): void {

@@ -125,11 +125,12 @@ export class SnapshotDisk {
     const keys: Buffer[] = [];
     for (const place of places) {
       // All pieces of a record go together: a record must be there whole or not at all.
-      keys.push(...recordKeys(generation, place, this.#pieces.get(nameOf(place)) ?? 1));
+      const pieces = this.#pieces.size === 0 ? 1 : (this.#pieces.get(nameOf(place)) ?? 1);
+      keys.push(...recordKeys(generation, place, pieces));
     }
     this.removeKeys(keys, (error) => {
       // A retry must find all pieces again.
-      if (error === null && generation === this.generation) {
+      if (error === null && generation === this.generation && this.#pieces.size > 0) {
         for (const place of places) this.#pieces.delete(nameOf(place));
       }
       done(error);

@@ -2,11 +2,12 @@ import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import { SnapshotLoading } from '../../../keyspace/snapshot-loading.ts';
 import type { SnapshotEntry, SnapshotRange, StoreView } from '../../../world/snapshot-store.ts';
-import type { Timer, World } from '../../../world/world.ts';
+import type { World } from '../../../world/world.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { SnapshotError } from './errors.ts';
 import type { StoredMeta } from './meta.ts';
 import { type Piece, readPiece, recordRange } from './record.ts';
+import { behind } from './record-scan.ts';
 
 /** Limits of one read from the store. */
 const READ_ENTRIES = 2000;
@@ -44,7 +45,9 @@ export class SnapshotLoader {
   #view: StoreView | null;
   #candidate: Candidate | null = null;
   readonly #garbage: Buffer[] = [];
-  #timer: Timer | null = null;
+  /** What the store has read while the previous entries were still being loaded. */
+  #ahead: readonly SnapshotEntry[] | null = null;
+  #isSlicing = false;
   #stopped = false;
   readonly startedAt: number;
   /** Bytes of records read so far. */
@@ -85,7 +88,6 @@ export class SnapshotLoader {
 
   stop(): void {
     this.#stopped = true;
-    this.#timer?.cancel();
     this.#view?.close();
     this.#view = null;
   }
@@ -99,9 +101,27 @@ export class SnapshotLoader {
     this.#view.read({ ...range, limit: READ_ENTRIES, maxBytes: READ_BYTES }, (error, entries) => {
       if (this.#stopped) return;
       if (error !== null) this.#fail(error);
-      else if (entries.length === 0) this.#nextRange();
-      else this.#slice(entries, 0);
+      else if (this.#isSlicing) this.#ahead = entries;
+      else this.#load(entries);
     });
+  }
+
+  #load(entries: readonly SnapshotEntry[]): void {
+    const last = entries.at(-1);
+    if (last === undefined) {
+      this.#nextRange();
+      return;
+    }
+    this.#isSlicing = true;
+    this.#readAfter(last.key);
+    this.#slice(entries, 0);
+  }
+
+  #sliced(): void {
+    const entries = this.#ahead;
+    this.#ahead = null;
+    this.#isSlicing = false;
+    if (entries !== null) this.#load(entries);
   }
 
   #nextRange(): void {
@@ -123,9 +143,10 @@ export class SnapshotLoader {
     });
     if (this.#stopped) return;
     this.#tell();
-    this.#timer = this.#world.timers.after(0, () => {
+    this.#world.timers.turnEnd(() => {
+      if (this.#stopped) return;
       if (at + 1 < entries.length) this.#slice(entries, at + 1);
-      else this.#readAfter((entries.at(-1) as SnapshotEntry).key);
+      else this.#sliced();
     });
   }
 
@@ -139,7 +160,7 @@ export class SnapshotLoader {
 
   #readAfter(key: Buffer): void {
     const range = this.#ranges[0] as SnapshotRange;
-    this.#ranges[0] = { from: Buffer.concat([key, Buffer.alloc(1)]), to: range.to };
+    this.#ranges[0] = { from: behind(key), to: range.to };
     this.#read();
   }
 
