@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
+import { TestCertificates } from '../test/support/test-certificates.ts';
 import { type Benchmark, cpuSeconds, requestsPerSecond } from './peers.ts';
 import { canCount, systemCalls } from './system-calls.ts';
 
@@ -10,13 +11,24 @@ import { canCount, systemCalls } from './system-calls.ts';
  * A three-node balsa cluster with fsync against one redis-server that fsyncs each write, measured
  * alternately in one run by redis-benchmark: 64-byte values, 100 k keys. Prints requests per second and the
  * median ratio for each kind of load, and what depends less on the machine: CPU time and system calls per
- * request. ROUNDS=n, ONLY=part of a name, OPTIONS='more options of the nodes'.
+ * request. ROUNDS=n, ONLY=part of a name, OPTIONS='more options of the nodes'; LEASE=yes or TLS=yes
+ * for GET with leases, or with encrypted clients.
  */
 interface Load extends Benchmark {
   readonly name: string;
   readonly bar: number;
 }
 
+const HAS_LEASES = process.env['LEASE'] === 'yes';
+const IS_ENCRYPTED = process.env['TLS'] === 'yes';
+
+const LEASED: readonly Load[] = [
+  load('GET, 1 client', 60_000, 0.8),
+  load('GET, 50 clients', 300_000, 1),
+];
+const ENCRYPTED: readonly Load[] = [load('GET, 50 clients', 200_000, 0.6)];
+/** So that reads find their keys. */
+const FILLING = load('SET, 50 clients x 16', 400_000, 0);
 const LOADS: readonly Load[] = [
   load('SET, 1 client', 12_000, 0.45),
   load('SET, 50 clients', 150_000, 0.55),
@@ -37,6 +49,7 @@ function load(name: string, requests: number, bar: number): Load {
     pipeline: Number(pipeline),
     requests,
     bar,
+    isEncrypted: IS_ENCRYPTED,
   };
 }
 
@@ -65,10 +78,11 @@ class Costs {
   }
 }
 
-async function startRedis(dir: string): Promise<Side & { stop(): void }> {
+async function startRedis(dir: string, tls: readonly string[]): Promise<Side & { stop(): void }> {
   const port = await freePort();
-  const words = `--port ${port} --appendonly yes --appendfsync always --daemonize no --loglevel warning`;
-  const child = spawn('redis-server', ['--dir', dir, '--save', '', ...words.split(' ')], {
+  const ports = IS_ENCRYPTED ? `--port 0 --tls-port ${port}` : `--port ${port}`;
+  const words = `${ports} --appendonly yes --appendfsync always --daemonize no --loglevel warning`;
+  const child = spawn('redis-server', ['--dir', dir, '--save', '', ...words.split(' '), ...tls], {
     stdio: 'ignore',
   });
   await sleep(500);
@@ -122,8 +136,10 @@ function print(rows: readonly Row[], rounds: number): void {
 
 async function compare(redis: Side, balsa: Side, rounds: number): Promise<readonly Row[]> {
   const only = process.env['ONLY'] ?? '';
-  const loads = LOADS.filter(({ name }) => name.includes(only));
+  const plain = HAS_LEASES ? LEASED : LOADS;
+  const loads = (IS_ENCRYPTED ? ENCRYPTED : plain).filter(({ name }) => name.includes(only));
   const rows = loads.map((each) => ({ load: each, redis: new Costs(), balsa: new Costs() }));
+  for (const { port } of [redis, balsa]) requestsPerSecond(port, FILLING);
   for (const each of loads) {
     // Both start cold, and one of them is compiled while it runs.
     const warmUp = { ...each, requests: Math.ceil(each.requests / 3) };
@@ -157,9 +173,12 @@ async function compare(redis: Side, balsa: Side, rounds: number): Promise<readon
 async function main(): Promise<void> {
   const rounds = Number(process.env['ROUNDS'] ?? 3);
   const options = (process.env['OPTIONS'] ?? '').split(' ').filter((word) => word !== '');
-  const dir = temporaryFolder('bench');
-  const redis = await startRedis(dir);
-  const cluster = await RealCluster.start(3, options);
+  if (HAS_LEASES) options.push('--raft.quorum-reads', 'lease');
+  const certificates = IS_ENCRYPTED ? await TestCertificates.create() : null;
+  const tls = certificates === null ? [] : [...certificates.options(), '--tls-auth-clients', 'no'];
+  const dir = certificates?.folder ?? temporaryFolder('bench');
+  const redis = await startRedis(dir, tls);
+  const cluster = await RealCluster.start(3, [...options, ...tls]);
   try {
     print(await compare(redis, await sideOf(cluster), rounds), rounds);
   } finally {

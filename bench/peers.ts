@@ -96,14 +96,16 @@ export interface Benchmark {
   readonly clients: number;
   readonly pipeline: number;
   readonly requests: number;
+  readonly isEncrypted?: boolean;
 }
 
 export function requestsPerSecond(
   port: number,
-  { test, clients, pipeline, requests }: Benchmark,
+  { test, clients, pipeline, requests, isEncrypted }: Benchmark,
 ): number {
   const words = `-p ${port} -t ${test} -c ${clients} -P ${pipeline} -n ${requests} -d 64 -r 100000 --csv`;
-  const output = execFileSync('redis-benchmark', words.split(' '), {
+  const tls = isEncrypted === true ? ['--tls', '--insecure'] : [];
+  const output = execFileSync('redis-benchmark', [...words.split(' '), ...tls], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'pipe'],
   });

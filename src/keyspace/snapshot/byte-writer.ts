@@ -1,6 +1,8 @@
 const FIRST_BYTES = 64 * 1024;
 /** Most bytes of a safe integer as a varint. */
 const MAX_VARINT_BYTES = 8;
+/** Up to this many chars, a loop is faster than a call into the engine. */
+const LOOP_CHARS = 24;
 
 /** Writes numbers and texts one after another into a growing buffer that is reused. */
 export class ByteWriter {
@@ -38,10 +40,8 @@ export class ByteWriter {
     const bytes = this.#bytes;
     let at = this.#length;
     let left = value;
-    while (left >= 0x80) {
-      bytes[at++] = (left % 0x80) | 0x80;
-      left = Math.floor(left / 0x80);
-    }
+    // The low bits are exact for every safe integer; `%` would be a call.
+    for (; left >= 0x80; left = Math.floor(left / 0x80)) bytes[at++] = left | 0x80;
     bytes[at++] = left;
     this.#length = at;
   }
@@ -61,7 +61,11 @@ export class ByteWriter {
     const { length } = text;
     this.varint(length);
     this.#reserve(length);
-    this.#length += this.#bytes.latin1Write(text, this.#length, length);
+    const bytes = this.#bytes;
+    const at = this.#length;
+    if (length > LOOP_CHARS) bytes.latin1Write(text, at);
+    else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
+    this.#length += length;
   }
 
   /** Writes bytes without their length. */

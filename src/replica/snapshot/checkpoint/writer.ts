@@ -21,10 +21,10 @@ const QUICK_RECORDS = 2048;
 /** Without writes, after that: there may be reads. */
 const STEADY: Pace = { microseconds: 1000, records: 256, pause: 3 };
 /**
- * During writes. With 10,000 writes a second, p99 was 1.7 times what it is without a checkpoint;
- * with pauses of 2 ms it was 4 times, because the log shares the disk.
+ * During writes: an eighth of the time, in slices shorter than a commit. With a third, p99 was 4 times what
+ * it is without a checkpoint, because the log shares the disk.
  */
-const GENTLE: Pace = { microseconds: 1000, records: 256, pause: 8 };
+const GENTLE: Pace = { microseconds: 350, records: 96, pause: 2 };
 /** Records between two looks at the clock. */
 const SLICE_RECORDS = 8;
 /**

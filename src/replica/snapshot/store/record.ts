@@ -56,7 +56,8 @@ export function cutRecord(
   let sum = 0;
   for (let piece = 0; piece < pieces; piece++) {
     const key = recordKey(generation, place, piece);
-    const bytes = payload.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
+    const bytes =
+      pieces === 1 ? payload : payload.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
     const value = Buffer.allocUnsafe(VALUE_HEAD_BYTES + bytes.length);
     value.writeUInt16LE(pieces, SUM_BYTES);
     value.set(bytes, VALUE_HEAD_BYTES);
