@@ -287,7 +287,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     values: ['yes', 'lease', 'no'],
     change: 'any-time',
     legacy: ['quorum-reads'],
-    text: 'How a leader knows that it still leads when it answers a read. `yes`: it asks a majority. `lease`: faster; it relies on clocks that run at about the same speed and do not stop, as in a suspended virtual machine. `no`: it may return old data.',
+    text: 'How a leader knows that it still leads when it answers a read. `yes`: it asks a majority. `lease`: faster; it relies on clocks that run at about the same speed and do not stop, as in a suspended virtual machine, and on no node restarting at once with a shorter `raft.election-timeout` than it had. `no`: it may return old data.',
   },
   raftPubsub: {
     name: 'raft.pubsub',

@@ -24,8 +24,9 @@ const MAX_SKIPPED = 256;
  *
  * A batch costs every node a sync, whatever its size. So entries gather while the previous batch is
  * under way. Clients that write in a loop then form two groups, each of which waits for the sync of
- * the other. If they are many, or the disk is slow, it pays to let those that were just answered come back first. A lone
- * client is never waited for, and clients that do not come back are waited for ever more rarely.
+ * the other. If they are many, or the disk is slow, it pays to let those that were just answered come
+ * back first. A client that writes alone, one command at a time, never waits; clients that do not
+ * come back are waited for ever more rarely.
  */
 export class Gathering {
   /** The end of the newest batch, and when it left. */

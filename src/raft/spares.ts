@@ -22,7 +22,7 @@ export function chooseSpares(raft: RaftState): void {
     majority(voterIds(configuration).length) - (isVoter(configuration, raft.self) ? 1 : 0);
   const quick = [...raft.progress.values()]
     .filter((progress) => isPresent(raft, progress))
-    .sort((a, b) => rank(a) - rank(b))
+    .sort((a, b) => rank(raft, a) - rank(raft, b))
     .slice(0, others);
   for (const progress of raft.progress.values()) {
     progress.isSpared = quick.length === others && !quick.includes(progress);
@@ -45,6 +45,9 @@ function isPresent(raft: RaftState, { id, state, connected, lastContact }: Progr
 }
 
 /** Smaller is better. Small differences change nothing. */
-function rank({ answerTime, isSpared }: Progress): number {
-  return isSpared ? 2 * answerTime + CLEARLY_QUICKER : answerTime;
+function rank(raft: RaftState, { answerTime, isSpared, inflightCount, sentAt }: Progress): number {
+  // A node whose disk hangs answers heartbeats as quickly as ever.
+  const unanswered = inflightCount > 0 ? raft.now - sentAt : 0;
+  const time = unanswered > raft.options.heartbeatInterval ? unanswered : answerTime;
+  return isSpared ? 2 * time + CLEARLY_QUICKER : time;
 }

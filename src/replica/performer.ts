@@ -3,7 +3,7 @@ import type { Effects } from '../raft/effects.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { Peers } from './links/peers.ts';
 import type { LogStore } from './log-store.ts';
-import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
+import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
 import type { Turns } from './turns.ts';
@@ -16,7 +16,6 @@ interface PerformerSetup {
   readonly snapshots: Snapshots;
   readonly turns: Turns;
   readonly events: ReplicaEvents;
-  readonly settings: ReplicaSettings;
   /** Tells the core the time. */
   readonly wake: () => void;
 }
@@ -26,6 +25,7 @@ export class Performer {
   readonly #setup: PerformerSetup;
   /** The newest step that was given to the disk. */
   #sequence = 0;
+  #isPersisting = false;
   #isStopped = false;
 
   constructor(setup: PerformerSetup) {
@@ -40,10 +40,12 @@ export class Performer {
     const { snapshots, removed, forgotten } = effects;
     if (snapshots.length + removed.length + forgotten.length > 0) this.#tellNodes(effects);
     peers.flush();
+    this.#isPersisting = true;
     for (const step of effects.persists) {
       this.#sequence = step.sequence;
       store.persist(step, (error) => this.#persisted(step.sequence, error));
     }
+    this.#isPersisting = false;
     if (effects.transferFailed) events.transferFailed();
     roster.follow();
   }
@@ -65,14 +67,14 @@ export class Performer {
     if (this.#isStopped) return;
     // Nothing that this process wrote can be trusted any more, so it must not speak again.
     if (error !== null) fail(`the log cannot be written: ${error.message}`);
-    const { raft, turns, settings, wake } = this.#setup;
+    const { raft, turns, wake } = this.#setup;
     const { role, commit } = raft;
     wake();
     raft.persisted(sequence);
     // The answer that completes the majority is still to come, and brings its own turn.
     if (role === 'leader' && raft.commit === commit && commit < raft.durable) return;
-    // Without fsync, the answer comes from within `perform`; after an older step, more may follow.
-    const isUrgent = settings.raftLogFsync && sequence === this.#sequence;
+    // A log that does not sync answers from within `perform`; after an older step, more may follow.
+    const isUrgent = !this.#isPersisting && sequence === this.#sequence;
     if (isUrgent) turns.beginUrgent();
     turns.request();
     if (isUrgent) turns.endUrgent();

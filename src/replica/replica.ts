@@ -154,10 +154,10 @@ export class Replica {
   }
 
   #makePerformer(): Performer {
-    const { raft, store, peers, roster, snapshots, turns, settings } = this;
+    const { raft, store, peers, roster, snapshots, turns } = this;
     const events = this.#events;
     const wake = (): MonotonicMs => this.#wake();
-    return new Performer({ raft, store, peers, roster, snapshots, turns, settings, events, wake });
+    return new Performer({ raft, store, peers, roster, snapshots, turns, events, wake });
   }
 
   #makeReception(): Reception {

@@ -1,3 +1,4 @@
+import { assert } from '../base/assert.ts';
 import type { Timer, Timers } from '../world/world.ts';
 
 /** Milliseconds between chores while commands keep a node busy. */
@@ -17,6 +18,8 @@ export class Turns {
   #isWanted = false;
   #isScheduled = false;
   #isUrgent = false;
+  /** Invariant: turns do not nest. */
+  #isRunning = false;
   #isStopped = false;
 
   constructor(timers: Timers, turn: () => void) {
@@ -52,7 +55,7 @@ export class Turns {
 
   /** An event of the world begins that clients may wait for: a peer's message, an answer of the disk. */
   beginUrgent(): void {
-    this.#isUrgent = true;
+    this.#isUrgent = !this.#isRunning;
   }
 
   /** If that event alone has asked for a turn, it is taken at once. */
@@ -64,12 +67,16 @@ export class Turns {
   readonly #run = (): void => {
     this.#isScheduled = false;
     this.#isWanted = false;
-    if (!this.#isStopped) this.#turn();
+    if (this.#isStopped) return;
+    assert(!this.#isRunning, 'a turn ends before the next begins');
+    this.#isRunning = true;
+    this.#turn();
+    this.#isRunning = false;
   };
 
   /** Makes sure of a turn with chores by `due`. The timer is set again only if that is sooner. */
   arm(due: number, now: number): void {
-    if (this.#timer !== null && this.#due <= due && this.#due > now) return;
+    if (this.#timer !== null && this.#due <= due) return;
     this.#timer?.cancel();
     this.#due = due;
     this.#timer = this.#timers.after(Math.max(1, Math.ceil(due - now)), this.#elapsed);

@@ -111,3 +111,14 @@ t.test('a node that is asked for a pre-vote, and alone can win, campaigns at onc
   t.equal(node.role, 'pre-candidate');
   t.end();
 });
+
+t.test('a node that answers heartbeats, but stores nothing, is not counted on', (t) => {
+  const node = chosen();
+  node.raft.propose();
+  node.take();
+  for (let i = 0; i < 3; i++) {
+    node.answered(2, 2, 0).acknowledged(3, 2, node.raft.last).wait(INTERVAL).take();
+  }
+  t.equal(node.progressOf(3)?.isSpared, false);
+  t.end();
+});

@@ -107,8 +107,12 @@ export class Reads {
     const { replica } = this.#attached;
     const quorum = how !== 'no';
     const isLeased = how === 'lease' && replica.liveness.lease.isHeld;
-    if (isLeased) this.#time = replica.clock.read();
-    else if (this.#barrier === 0) {
+    if (isLeased) {
+      const time = replica.clock.read();
+      // More may be due by now than the time entry of an earlier read has deleted.
+      if (time !== this.#time) this.#timeIndex = NO_INDEX;
+      this.#time = time;
+    } else if (this.#barrier === 0) {
       this.#barrier = quorum ? replica.raft.readIndex() : -1;
       this.#time = replica.clock.read();
       replica.turns.request();
