@@ -97,7 +97,7 @@ export function* readDirectives(
     const words = splitLine(line);
     if (words === null) {
       throw configError(
-        { words: [], shown: line, place },
+        { words: [], shown: withoutSecrets(line.split(/\s+/), line), place },
         'Unbalanced quotes in configuration line',
       );
     }

@@ -6,6 +6,9 @@ import { wholeTable } from '../commands/whole-table.ts';
 import { isError } from '../resp/reply.ts';
 import { configError, type Directive } from './directives.ts';
 
+/** A quoted rule that is about no command, key or channel. */
+const PERHAPS_PASSWORD = / '[^-+~%&].*':/;
+
 /** Checks the `user` directives, and returns them as lines of a file of users. Throws `LaunchError`. */
 export function userLines(directives: readonly Directive[], aclfile: string): string[] {
   if (directives.length === 0) return [];
@@ -29,7 +32,7 @@ export function userLines(directives: readonly Directive[], aclfile: string): st
       rules.filter((rule) => rule[0] !== '>'),
       table,
     );
-    if (isError(user)) throw refusal(user.text.slice('ERR '.length));
+    if (isError(user)) throw refusal(user.text.slice('ERR '.length).replace(PERHAPS_PASSWORD, ':'));
     const missing = missingRole(user, (role) => role === DEFAULT_USER || names.includes(role));
     if (missing !== undefined) throw refusal(`role:${missing}: ${NO_SUCH_USER}`);
     return ['user', name, ...rules].join(' ');

@@ -99,7 +99,7 @@ export class Server
   #nextSessionId = 1;
   readonly pubsub: Exchange = new Exchange(this);
   /** Sessions of other nodes' clients. */
-  readonly #relayed: Set<Session> = new Set();
+  readonly relayed: Set<Session> = new Set();
   readonly #output: Output;
 
   constructor(setup: ServerSetup) {
@@ -226,7 +226,7 @@ export class Server
       transport,
       authenticated: this.isOpen,
     });
-    if (transport.kind === 'proxy') this.#relayed.add(session);
+    if (transport.kind === 'proxy') this.relayed.add(session);
     return session;
   }
 
@@ -257,7 +257,7 @@ export class Server
   sessionClosed(session: Session): void {
     const { pause } = this.dispatcher;
     for (const holds of [this.held, this.#flow, pause]) holds.remove(session.transport);
-    this.#relayed.delete(session);
+    this.relayed.delete(session);
     this.saving.backups.closed(session);
     this.pubsub.forget(session);
     if (session.blockedOn?.state === REPLY_OF_WRITE)
@@ -455,7 +455,7 @@ export class Server
     for (const { session } of this.clients.all()) {
       if (!this.#shutdown.isAskedBy(session)) count += session.unanswered;
     }
-    for (const session of this.#relayed) count += session.unanswered;
+    for (const session of this.relayed) count += session.unanswered;
     return count;
   }
 

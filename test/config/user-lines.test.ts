@@ -14,6 +14,8 @@ t.test('a wrong user line ends the start, and its password is not shown', async 
     ['user ann >secret role:nobody', /role:nobody/],
     ['user ann ">secret +@all"', /hash/],
     ['user ann <secret', /no password/],
+    ['user ann secret', /Syntax/],
+    ['user ann ">secret', /quotes/],
     ['user', /name/],
     ['user ann >secret\naclfile users.acl', /aclfile/],
   ] as const) {

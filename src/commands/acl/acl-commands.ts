@@ -251,7 +251,7 @@ const save: LocalCommand = {
 /** Names and rules from the lines of a file, or the first mistake. */
 export function readUsers(
   text: string,
-  users: Hashes,
+  users: Pick<LocalUsers, 'hash' | 'openChannels'>,
   table: CommandLookup,
 ): readonly string[] | ErrorReply {
   const words: string[] = [];
@@ -265,6 +265,7 @@ export function readUsers(
       return new ErrorReply(`${where} it does not begin with 'user' and a name`);
     }
     const hashed = rules.map((rule) => withoutPassword(users, rule));
+    if (users.openChannels && !rules.some((rule) => rule[0] === '&')) hashed.unshift('allchannels');
     const user = changedUser(undefined, hashed, table);
     if (isError(user)) return new ErrorReply(`${where} ${user.text.slice('ERR '.length)}`);
     words.push(name, user.describe());

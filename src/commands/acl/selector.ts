@@ -225,6 +225,11 @@ export class Selector {
     return null;
   }
 
+  /** Whether any command might read this key. */
+  readsKey(key: string): boolean {
+    return this.#hasAllKeys || this.#opens(key, { effects: ['access'] });
+  }
+
   opensChannel(name: string, isPattern: boolean): boolean {
     if (this.#hasAllChannels) return true;
     return this.#channels.some((pattern) =>

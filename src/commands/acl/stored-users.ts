@@ -79,6 +79,9 @@ export function keepUser(keyspace: Keyspace, name: string, user: User): void {
 export function dropUser(keyspace: Keyspace, name: string): boolean {
   if (!keyspace.programs.has(PREFIX + name)) return false;
   keyspace.programs.delete(PREFIX + name);
+  // Without any, the cluster would look new, and take its first users from a file again.
+  if (!keyspace.programs.has(PREFIX + DEFAULT_USER))
+    keyspace.programs.set(PREFIX + DEFAULT_USER, DEFAULT_RULES);
   keyspace.goneUsers.add(name);
   keyspace.usersVersion++;
   return true;

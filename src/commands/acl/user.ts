@@ -151,6 +151,10 @@ export class User {
     return (this.#all ?? this.#selectors).some((one) => one.opensChannel(name, isPattern));
   }
 
+  readsKey(key: string): boolean {
+    return (this.#all ?? this.#selectors).some((one) => one.readsKey(key));
+  }
+
   get flags(): readonly string[] {
     const flags = [this.isOn ? 'on' : 'off'];
     if (this.needsNoPassword) flags.push('nopass');

@@ -41,6 +41,9 @@ const REFUSALS = {
     'NOPERM this user has no permissions to access one of the channels used as arguments',
   ),
 } as const;
+const LIMITED_MEANWHILE = new ErrorReply(
+  'NOPERM the rights of this user have changed while the command waited',
+);
 /** For clients whose user has just been deleted. */
 const NOBODY = new User();
 const DIGITS_PER_WORD = 8;
@@ -58,6 +61,8 @@ interface AccessHost extends OwnSessionHost {
   readonly table: CommandTable;
   readonly clients: Clients;
   readonly node: Node;
+  /** Clients of other nodes. */
+  readonly relayed: ReadonlySet<Session>;
   complain(text: string): void;
 }
 
@@ -107,7 +112,10 @@ export class Access implements LocalUsers {
   rights(session: Session): User | null {
     this.refresh();
     const { kind } = session.transport;
-    if (kind === 'own' || session.isNode || (kind === 'socket' && !this.#isLimited)) return null;
+    if (session.isNode) return null;
+    // A connection that is closing may be that of a deleted user.
+    const isPresent = !session.closing || session.user === DEFAULT_USER;
+    if (kind === 'socket' && !this.#isLimited && isPresent) return null;
     // Until then it may know less than the other node; the command waits, and comes here again.
     if (kind === 'proxy' && this.#host.node.replica?.servesReads !== true) return null;
     const user = this.#users.get(session.user) ?? NOBODY;
@@ -116,10 +124,22 @@ export class Access implements LocalUsers {
 
   refuse(session: Session, command: Command, args: Args): ErrorReply | null {
     const rights = this.rights(session);
-    if (rights === null) return null;
-    if (session.transport.kind === 'proxy') {
-      if (rights === NOBODY) return GONE;
-      if (this.#host.table.isInternal(command)) return this.#refuseInternal(session, command, args);
+    return rights === null ? null : this.#refuse(rights, session, command, args);
+  }
+
+  /** The same for a command that was to be relayed, and runs here because this node leads by now. */
+  refuseLate({ session, user, command }: PendingReply, args: Args): ErrorReply | null {
+    this.refresh();
+    const rights = this.#users.get(user) ?? NOBODY;
+    if (user === '' || rights.isUnlimited) return null;
+    if (command.kind !== 'local' && command.runsOthers === true && !carriesUser(command))
+      return LIMITED_MEANWHILE;
+    return this.#refuse(rights, session, command, args);
+  }
+
+  #refuse(rights: User, session: Session, command: Command, args: Args): ErrorReply | null {
+    if (this.#host.table.isInternal(command)) {
+      return rights === NOBODY ? GONE : this.#refuseInternal(rights, session, command, args);
     }
     // Where the leader is may know whoever has logged in.
     const isQuestion = session.transport.isForSentinel === true && !command.flags.includes('admin');
@@ -135,19 +155,19 @@ export class Access implements LocalUsers {
   }
 
   /** Checks the client's commands that an internal one carries or stands for. */
-  #refuseInternal(session: Session, command: Command, args: Args): ErrorReply | null {
+  #refuseInternal(rights: User, session: Session, command: Command, args: Args): ErrorReply | null {
     const { table } = this.#host;
-    if (command.name === AS_USER || command.name === AS_READER) {
+    if (carriesUser(command)) {
       const carried = args.rest(2);
       const inner = table.resolveInternal(carried);
-      return isError(inner) ? inner : this.refuse(session, inner, carried);
+      return isError(inner) ? inner : this.#refuse(rights, session, inner, carried);
     }
     if (command.name === EXEC_WRITE || command.name === EXEC_READ) {
-      return refusedStep(table, args, (step, words) => this.refuse(session, step, words));
+      return refusedStep(table, args, (step, words) => this.#refuse(rights, session, step, words));
     }
     const name = command.kind === 'write' ? command.changesUsersFor : undefined;
     const typed = name === undefined ? undefined : table.get(name);
-    return typed === undefined ? null : this.refuse(session, typed, args);
+    return typed === undefined ? null : this.#refuse(rights, session, typed, args);
   }
 
   /** Answers a command that has changed users, once the change holds on the other nodes too. */
@@ -187,6 +207,11 @@ export class Access implements LocalUsers {
     const stored = replica?.keyspace ?? null;
     const keyspace = this.#configured?.inForce(stored, this.knowsUsers) ?? stored;
     if (keyspace === this.#keyspace && (keyspace?.usersVersion ?? -1) === this.#version) return;
+    this.#takeOver(keyspace);
+  }
+
+  #takeOver(keyspace: Keyspace | null): void {
+    const before = this.#keyspace;
     this.#keyspace = keyspace;
     this.#version = keyspace?.usersVersion ?? -1;
     this.#users.clear();
@@ -201,8 +226,15 @@ export class Access implements LocalUsers {
       const user = this.#users.get(session.user);
       // A new user of the same name is somebody else. The default user is always there.
       const isGone = session.user !== DEFAULT_USER && keyspace.goneUsers.has(session.user);
-      const mayStay = user !== undefined && !isGone && mayWait(user, session);
+      const isOther =
+        !session.isNode && this.#configured?.isReplaced(session.user, before, keyspace) === true;
+      const mayStay = user !== undefined && !isGone && !isOther && mayWait(user, session);
       if (!mayStay || !this.#mayListen(user, session)) this.#end(session);
+    }
+    for (const session of this.#host.relayed) {
+      if (session.blockedOn === null || session.isNode) continue;
+      if (mayWait(this.#users.get(session.user) ?? NOBODY, session)) continue;
+      this.#host.node.replica?.blocked.end(session.blockedOn.index, 'error');
     }
     keyspace.goneUsers.clear();
     this.#directory.usersChanged();
@@ -396,6 +428,10 @@ export class Access implements LocalUsers {
   writeFile(text: string): ErrorReply | null {
     return writeUserFile(this.#host.world.files, this.#host.settings.aclfile, text);
   }
+}
+
+function carriesUser({ name }: Command): boolean {
+  return name === AS_USER || name === AS_READER;
 }
 
 /** Whether a client that waits for data, perhaps for days, might still send its command. */

@@ -64,6 +64,11 @@ export class ConfiguredUsers {
     return this.#state === 'in force' ? this.#keyspace : null;
   }
 
+  /** Whether a login that `before` has allowed proves nothing in `now`: its user is another there. */
+  isReplaced(name: string, before: Keyspace | null, now: Keyspace): boolean {
+    return before === this.#keyspace && rulesOf(before, name) !== rulesOf(now, name);
+  }
+
   /** Called periodically once the log is read: gives them to the cluster, or tells that it has others. */
   offer(): void {
     const { replica } = this.#host.node;
@@ -71,9 +76,10 @@ export class ConfiguredUsers {
       return;
     if (this.inForce(replica.keyspace, true) !== null) {
       this.#isOffered = true;
-      // With the default user, so that the cluster never looks again as if it had had none.
-      const first = [DEFAULT_USER, rulesOf(this.#keyspace, DEFAULT_USER) ?? ''];
-      this.#own.run(Args.of([FIRST_USERS, ...first, ...this.#words]));
+      this.#host.logger.notice(
+        'If the cluster has no users yet, it gets those of this configuration',
+      );
+      this.#own.run(Args.of([FIRST_USERS, ...this.#words]));
       return;
     }
     this.#isCompared = true;

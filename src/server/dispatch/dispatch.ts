@@ -40,6 +40,7 @@ export interface DispatchHost {
   readonly reads: Reads;
   readonly proxy: ProxyClient;
   readonly facts: GateFacts;
+  readonly access: { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
   readonly statistics: { readonly observer: Observer };
   readonly pubsub: { readonly tracking: Tracking };
   localContext(session: Session): ServerContext;
@@ -451,7 +452,7 @@ export class Dispatcher {
     const args = new Args();
     if (replica === null || command.kind === 'local') return;
     parseCommand(body, 0, body.length, args);
-    const request = this.#parse(command, args);
+    const request = this.#host.access.refuseLate(pending, args) ?? this.#parse(command, args);
     pending.request = request;
     if (isError(request)) session.finish(pending, request);
     else if (command.kind === 'read' && !pending.isPatient) {

@@ -23,6 +23,7 @@ export class OwnSession implements Transport {
 
   run(args: Args, db = 0): void {
     this.#session ??= this.#host.newSession(this);
+    this.#session.isNode = true;
     this.#session.db = db;
     this.#host.dispatchOwn(this.#session, args, this.#receive);
   }

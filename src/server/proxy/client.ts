@@ -188,7 +188,6 @@ export class ProxyClient {
       pending,
       lane: laneOf(session),
       body,
-      user: session.transport.kind === 'own' || session.isNode ? '' : session.user,
       since: now,
       waitsSince: now,
       way: null,
@@ -246,8 +245,8 @@ export class ProxyClient {
 
   #sendOn(way: Way, relay: Relay): void {
     const { pending, lane, body, since } = relay;
-    if (relay.user !== way.user) {
-      way.user = relay.user;
+    if (pending.user !== way.user) {
+      way.user = pending.user;
       way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
     }
     const request = this.#nextRequest++;

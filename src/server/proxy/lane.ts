@@ -42,8 +42,6 @@ export interface Relay {
   readonly lane: Lane;
   /** The command in RESP. */
   readonly body: Buffer;
-  /** Whose rights the leader is to check; empty: it is a node's own. */
-  readonly user: string;
   /** When this node received it. */
   readonly since: number;
   /** Since when it has been waiting to be sent. */

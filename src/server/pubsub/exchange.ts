@@ -5,6 +5,7 @@ import type { Message } from '../../keyspace/outbox.ts';
 import type { SubscriberReport } from '../../replica/links/published.ts';
 import type { PubSubEvents } from '../../replica/replica-setup.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
 import { redirect } from '../dispatch/routing.ts';
 import type { Node } from '../node/node.ts';
 import type { Clients } from '../session/clients.ts';
@@ -24,6 +25,7 @@ interface ExchangeHost {
   readonly config: Config;
   readonly node: Node;
   readonly clients: Clients;
+  readonly access: Pick<Access, 'rights'>;
   readonly sentinel: { readonly subscriptions: Subscriptions };
 }
 
@@ -48,6 +50,7 @@ export class Exchange implements PubSubEvents {
     this.#server = server;
     this.tracking = new Tracking({
       client: (id) => server.clients.get(id)?.session,
+      mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
       maxKeys: MAX_TRACKED_KEYS,
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),
     });

@@ -29,6 +29,7 @@ interface Sent {
 interface TrackingHost {
   /** A client of this node. */
   client(id: number): Session | undefined;
+  mayRead(session: Session, key: string): boolean;
   /** Most keys that are remembered for clients. */
   readonly maxKeys: number;
   /** The first client begins, or the last one ends. */
@@ -172,7 +173,10 @@ export class Tracking implements LocalTracking, KeyObserver {
   turnEnded(): void {
     if (this.#isReplaced) this.forgetAll();
     if (this.#news.size === 0) return;
-    for (const [session, keys] of this.#news) this.#tell(session, [...keys]);
+    for (const [session, keys] of this.#news) {
+      const readable = [...keys].filter((key) => this.#host.mayRead(session, key));
+      if (readable.length > 0) this.#tell(session, readable);
+    }
     this.#news.clear();
   }
 

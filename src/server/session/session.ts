@@ -387,6 +387,8 @@ export class PendingReply implements Proposal {
   readonly command: DataCommand | LocalCommand;
   request: unknown;
   readonly db: number;
+  /** Whose rights count, whoever logs in behind it; empty: it is a node's own. */
+  readonly user: string;
   /** A later HELLO does not change how this reply is encoded. */
   protocol: 2 | 3;
   /** Write: its entry. Read: the index that must be applied before it runs. */
@@ -429,6 +431,7 @@ export class PendingReply implements Proposal {
     this.command = command;
     this.request = request;
     this.db = session.db;
+    this.user = session.isNode ? '' : session.user;
     this.protocol = session.protocol;
     this.silent = state !== PUSHED && session.takeSilence();
   }

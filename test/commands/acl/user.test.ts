@@ -60,7 +60,10 @@ t.test('letters whose last byte looks like a blank stay whole', async (t) => {
   const [name, other] = ['voilà', 'Ååà'].map((text) => Buffer.from(text).toString('latin1'));
   const rules = `on resetchannels &${name} -@all role:${other}`;
   t.equal(userOf(rules).describe(), rules);
-  const users = { hash: (password: string) => Buffer.from(password).toString('hex') };
+  const users = {
+    openChannels: false,
+    hash: (password: string) => Buffer.from(password).toString('hex'),
+  };
   const hash = 'a'.repeat(64);
   const lines = [`user ${other}`, ` user ann ${rules}`, '  # a comment', ' ', `user x #${hash}  `];
   t.same(readUsers(lines.join('\r\n'), users, table), [

@@ -100,3 +100,17 @@ t.test('a read that the client chose is tracked although it waited for a leader'
   pass(cluster, 500);
   t.same(invalid, ['key']);
 });
+
+t.test('a broadcast names only keys that the user may read', async (t) => {
+  const { cluster, direct, leader } = scene(9);
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', 'on', '>secret', '~box:*', '+@all']);
+  const heard: Reply[] = [];
+  const hello = ['HELLO', '3', 'AUTH', 'ann', 'secret'];
+  const ann = cluster.client([leader.address], 0, true, [hello], ({ items }) =>
+    heard.push(items[1] ?? null),
+  );
+  cluster.ask(ann, ['CLIENT', 'TRACKING', 'ON', 'BCAST']);
+  cluster.ask(direct, ['MSET', 'box:1', 'a', 'bag:1', 'b']);
+  pass(cluster, 100);
+  t.same(heard, [['box:1']]);
+});

@@ -149,7 +149,8 @@ t.test('who waits for what is now forbidden does not get it', async (t) => {
     cluster.ask(direct, ['RPUSH', 'for:ann', 'secret']);
     cluster.ask(direct, ['RPUSH', 'for:bob', 'job']);
     pass(cluster, 300);
-    t.equal(ann?.reply, 'unknown');
+    // Its own node closes the connection; the leader ends a relayed wait even before that.
+    t.match(ann?.reply, /^(unknown|UNBLOCKED)$/);
     t.same(bob?.reply, ['for:bob', 'job']);
     t.equal(cluster.ask(direct, ['DEL', 'for:ann']), 1, 'it is still there');
     cluster.ask(direct, ['ACL', 'SETUSER', 'ann', '~*']);
@@ -293,4 +294,34 @@ t.test('users of the configuration are the first ones, and do not come back', as
   for (const node of all.followers) handOver(cluster, node);
   pass(cluster, 500);
   t.same(cluster.ask(direct, ['ACL', 'USERS']), ['default']);
+});
+
+t.test('a deleted user that waits through a lagging follower takes nothing', async (t) => {
+  const all = scene(29);
+  const { cluster, direct, relayed, followers } = all;
+  const [{ address } = all.leader] = followers;
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '&*', '+@all']);
+  const waiting = new Pending(loggedIn(all, address, 'ann'), 'BLPOP', 'q', '0');
+  pass(cluster, 100);
+  cluster.ask(relayed, ['CONFIG', 'SET', 'raft.log-disable-apply', 'yes']);
+  cluster.ask(direct, ['ACL', 'DELUSER', 'ann']);
+  t.same(pipeline(cluster, direct, ['RPUSH', 'q', 'x'], ['LLEN', 'q']), [1, 1]);
+  t.not(waiting.reply, 'nothing yet');
+});
+
+t.test('the held command of a deleted user does not run when its node comes to lead', async (t) => {
+  const all = scene(30);
+  const { cluster, direct, relayed, followers } = all;
+  const [follower = all.leader] = followers;
+  cluster.ask(direct, ['ACL', 'SETUSER', 'ann', 'on', '>secret', '~*', '&*', '+@all']);
+  const ann = loggedIn(all, follower.address, 'ann');
+  cluster.ask(ann, ['PING']);
+  cluster.ask(relayed, ['CONFIG', 'SET', 'raft.log-disable-apply', 'yes']);
+  cluster.ask(direct, ['ACL', 'DELUSER', 'ann']);
+  cluster.ask(direct, ['RAFT.TRANSFER_LEADER', String(follower.server?.node.replica?.self)]);
+  ann.send(['SET', 'k', 'v'], () => {});
+  pass(cluster, 50);
+  cluster.ask(relayed, ['CONFIG', 'SET', 'raft.log-disable-apply', 'no']);
+  pass(cluster, 100);
+  t.equal(cluster.ask(relayed, ['GET', 'k']), null);
 });
