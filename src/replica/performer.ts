@@ -74,7 +74,7 @@ export class Performer {
     // The answer that completes the majority is still to come, and brings its own turn.
     if (role === 'leader' && raft.commit === commit && commit < raft.durable) return;
     // A log that does not sync answers from within `perform`; after an older step, more may follow.
-    const isUrgent = !this.#isPersisting && sequence === this.#sequence;
+    const isUrgent = role !== 'leader' && !this.#isPersisting && sequence === this.#sequence;
     if (isUrgent) turns.beginUrgent();
     turns.request();
     if (isUrgent) turns.endUrgent();

@@ -6,7 +6,7 @@ const CHORES_INTERVAL = 5;
 
 /**
  * When a replica ends its turn: after all readable sockets, at a deadline, or right after an event
- * that clients wait for. Most turns only move commands on; some also do the chores, everything that
+ * that its leader awaits. Most turns only move commands on; some also do the chores, everything that
  * has to be looked at now and then.
  */
 export class Turns {
@@ -53,7 +53,10 @@ export class Turns {
     return true;
   }
 
-  /** An event of the world begins that clients may wait for: a peer's message, an answer of the disk. */
+  /**
+   * An event begins whose outcome the leader waits for: its message, or an answer of the disk. Not for
+   * the leader itself, which gains more by reading its clients first.
+   */
   beginUrgent(): void {
     this.#isUrgent = !this.#isRunning;
   }

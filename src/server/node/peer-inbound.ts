@@ -37,7 +37,8 @@ export class PeerInbound {
   data(chunk: Buffer): void {
     this.#owesAnswer = true;
     this.#reader.push(chunk);
-    const turns = this.#setup.node.replica?.turns;
+    const { replica } = this.#setup.node;
+    const turns = replica?.isLeader === false ? replica.turns : undefined;
     turns?.beginUrgent();
     this.#readFrames();
     turns?.endUrgent();
