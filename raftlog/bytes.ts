@@ -30,110 +30,75 @@ export function putU64(bytes: Uint8Array, at: number, value: number): void {
 }
 
 /**
- * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), sixteen bytes per step. Sixteen tables,
+ * CRC-32C (Castagnoli, reflected polynomial 0x82f63b78), sixteen bytes per step. Sixteen tables of 256,
  * one per distance from the end of the step, make the lookups of a step independent of each other.
  */
-const TABLES: readonly Int32Array[] = makeTables();
+const TABLES: Int32Array = makeTables();
 
-const T0 = table(0);
-const T1 = table(1);
-const T2 = table(2);
-const T3 = table(3);
-const T4 = table(4);
-const T5 = table(5);
-const T6 = table(6);
-const T7 = table(7);
-const T8 = table(8);
-const T9 = table(9);
-const T10 = table(10);
-const T11 = table(11);
-const T12 = table(12);
-const T13 = table(13);
-const T14 = table(14);
-const T15 = table(15);
+/** Making a view takes about as long as this many bytes do without one. */
+const VIEW_WORTH_BYTES = 96;
+/** A larger buffer must not be kept alive for the sake of its view. */
+const MAX_REMEMBERED_BYTES = 8 * 1024 * 1024;
+
+/** The last buffer, and a view that reads four of its bytes at once: records come many to a buffer. */
+const remembered: { bytes: Uint8Array; view: DataView } = {
+  bytes: new Uint8Array(0),
+  view: new DataView(new ArrayBuffer(0)),
+};
 
 /**
  * CRC-32C of `bytes[from .. to)`, as an unsigned 32-bit number. `seed` is the CRC of the preceding
  * bytes, or 0 to start.
  */
 export function crc32c(bytes: Uint8Array, from: number, to: number, seed: number): number {
-  let c = ~seed;
+  // Half of all unsigned numbers would be objects on their way through a call.
+  return ~advance(~seed, bytes, from, to) >>> 0;
+}
+
+function advance(state: number, bytes: Uint8Array, from: number, to: number): number {
+  let c = state;
   let i = from;
-  const steps = to - 15;
-  while (i < steps) {
-    const x = c ^ word(bytes, i);
-    c =
-      at(T15, x & 255) ^
-      at(T14, (x >>> 8) & 255) ^
-      at(T13, (x >>> 16) & 255) ^
-      at(T12, x >>> 24) ^
-      at(T11, bytes[i + 4] as number) ^
-      at(T10, bytes[i + 5] as number) ^
-      at(T9, bytes[i + 6] as number) ^
-      at(T8, bytes[i + 7] as number) ^
-      at(T7, bytes[i + 8] as number) ^
-      at(T6, bytes[i + 9] as number) ^
-      at(T5, bytes[i + 10] as number) ^
-      at(T4, bytes[i + 11] as number) ^
-      at(T3, bytes[i + 12] as number) ^
-      at(T2, bytes[i + 13] as number) ^
-      at(T1, bytes[i + 14] as number) ^
-      at(T0, bytes[i + 15] as number);
-    i += 16;
+  if (bytes === remembered.bytes || to - from > VIEW_WORTH_BYTES) {
+    const view = bytes === remembered.bytes ? remembered.view : viewOf(bytes);
+    for (; i + 16 <= to; i += 16) {
+      c =
+        fold(view.getInt32(i + 12, true), 0) ^
+        fold(view.getInt32(i + 8, true), 4) ^
+        fold(view.getInt32(i + 4, true), 8) ^
+        fold(view.getInt32(i, true) ^ c, 12);
+    }
   }
-  // Headers are short, so the remainder matters as much as the steps of sixteen.
-  if (to - i >= 8) {
-    const x = c ^ word(bytes, i);
-    c =
-      at(T7, x & 255) ^
-      at(T6, (x >>> 8) & 255) ^
-      at(T5, (x >>> 16) & 255) ^
-      at(T4, x >>> 24) ^
-      at(T3, bytes[i + 4] as number) ^
-      at(T2, bytes[i + 5] as number) ^
-      at(T1, bytes[i + 6] as number) ^
-      at(T0, bytes[i + 7] as number);
-    i += 8;
-  }
-  if (to - i >= 4) {
-    const x = c ^ word(bytes, i);
-    c = at(T3, x & 255) ^ at(T2, (x >>> 8) & 255) ^ at(T1, (x >>> 16) & 255) ^ at(T0, x >>> 24);
-    i += 4;
-  }
-  while (i < to) c = at(T0, (c ^ (bytes[i++] as number)) & 255) ^ (c >>> 8);
-  return ~c >>> 0;
+  for (; i + 4 <= to; i += 4) c = fold(getU32(bytes, i) ^ c, 0);
+  for (; i < to; i++) c = (TABLES[(c ^ (bytes[i] as number)) & 255] as number) ^ (c >>> 8);
+  return c;
 }
 
-function at(from: Int32Array, i: number): number {
-  return from[i] as number;
-}
-
-function word(bytes: Uint8Array, i: number): number {
+/** The share of four bytes that are `distance` bytes before the end of a step. */
+function fold(word: number, distance: number): number {
+  const at = distance << 8;
   return (
-    (bytes[i] as number) |
-    ((bytes[i + 1] as number) << 8) |
-    ((bytes[i + 2] as number) << 16) |
-    ((bytes[i + 3] as number) << 24)
+    (TABLES[at + 768 + (word & 255)] as number) ^
+    (TABLES[at + 512 + ((word >>> 8) & 255)] as number) ^
+    (TABLES[at + 256 + ((word >>> 16) & 255)] as number) ^
+    (TABLES[at + (word >>> 24)] as number)
   );
 }
 
-function table(distance: number): Int32Array {
-  return TABLES[distance] as Int32Array;
+function viewOf(bytes: Uint8Array): DataView {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (view.buffer.byteLength <= MAX_REMEMBERED_BYTES) {
+    remembered.bytes = bytes;
+    remembered.view = view;
+  }
+  return view;
 }
 
-function makeTables(): readonly Int32Array[] {
-  const first = new Int32Array(256);
-  for (let i = 0; i < 256; i++) {
-    let c = i;
+function makeTables(): Int32Array {
+  const tables = new Int32Array(16 * 256);
+  for (let i = 0; i < tables.length; i++) {
+    let c = i < 256 ? i : (tables[i - 256] as number);
     for (let bit = 0; bit < 8; bit++) c = c & 1 ? (c >>> 1) ^ 0x82f63b78 : c >>> 1;
-    first[i] = c;
-  }
-  const tables = [first];
-  for (let distance = 1; distance < 16; distance++) {
-    const nearer = tables[distance - 1] as Int32Array;
-    const next = new Int32Array(256);
-    for (let i = 0; i < 256; i++) next[i] = at(first, at(nearer, i) & 255) ^ (at(nearer, i) >>> 8);
-    tables.push(next);
+    tables[i] = c;
   }
   return tables;
 }

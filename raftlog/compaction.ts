@@ -50,7 +50,7 @@ export class Compaction {
   #copied: { readonly last: number; readonly chain: number };
   /** Some copied entries have since been truncated from the log. */
   #mustTruncate = false;
-  #finishing = false;
+  #syncing = false;
   #ended = false;
   #removed = false;
 
@@ -84,12 +84,25 @@ export class Compaction {
   }
 
   /**
+   * Syncs what has been copied, so that the disk does not get all of it at once in the end. Optional. No
+   * step may be taken until `done`; on error the compaction is over and the log is unchanged.
+   */
+  flush(done: AppendCallback): void {
+    this.#check();
+    this.#syncing = true;
+    this.#sync(done, () => {
+      this.#syncing = false;
+      done(null);
+    });
+  }
+
+  /**
    * Copies the rest and puts the new file in place. Appends wait during the short last part. On
    * error the log is unchanged, unless {@link Log.failure} is set.
    */
   finish(done: AppendCallback): void {
     this.#check();
-    this.#finishing = true;
+    this.#syncing = true;
     // Appends continue while the bulk is synced; then only what they added is left to copy.
     this.#sync(done, () => {
       this.#host.commit.hold(() => {
@@ -110,7 +123,7 @@ export class Compaction {
     if (this.#ended) return;
     this.#ended = true;
     // The file stays open while it is being synced, but its name must be free for the next one.
-    if (this.#finishing) this.#removeFile();
+    if (this.#syncing) this.#removeFile();
     else this.#giveUp();
   }
 
@@ -234,7 +247,7 @@ export class Compaction {
   }
 
   #check(): void {
-    if (this.#ended || this.#finishing) throw this.#over();
+    if (this.#ended || this.#syncing) throw this.#over();
   }
 
   #over(): RaftLogError {

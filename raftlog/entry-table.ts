@@ -1,5 +1,16 @@
 import type { Base } from './layout.ts';
 
+const PAGE_BITS = 12;
+const PAGE_ENTRIES: number = 1 << PAGE_BITS;
+const PAGE_MASK: number = PAGE_ENTRIES - 1;
+
+/** The table grows by pages: doubling it would stop all nodes of a cluster at the same entry. */
+class Page {
+  readonly offsets: Float64Array = new Float64Array(PAGE_ENTRIES);
+  readonly lengths: Uint32Array = new Uint32Array(PAGE_ENTRIES);
+  readonly chains: Uint32Array = new Uint32Array(PAGE_ENTRIES);
+}
+
 /**
  * Offset, length, chain and term of every entry in the log. Takes 16 bytes of memory per entry,
  * plus two numbers per change of term.
@@ -7,9 +18,7 @@ import type { Base } from './layout.ts';
 export class EntryTable {
   readonly base: Base;
   #count = 0;
-  #offsets: Float64Array = new Float64Array(64);
-  #lengths: Uint32Array = new Uint32Array(64);
-  #chains: Uint32Array = new Uint32Array(64);
+  readonly #pages: Page[] = [];
   /** Entries from `#runFirst[i]` on have term `#runTerm[i]`, up to the next run. */
   readonly #runFirst: number[];
   readonly #runTerm: number[];
@@ -39,17 +48,20 @@ export class EntryTable {
 
   /** File offset of the record of `index`. */
   offset(index: number): number {
-    return this.#offsets[index - this.base.index - 1] as number;
+    const place = index - this.base.index - 1;
+    return this.#page(place).offsets[place & PAGE_MASK] as number;
   }
 
   /** Length of the record in bytes, header included. */
   bytes(index: number): number {
-    return this.#lengths[index - this.base.index - 1] as number;
+    const place = index - this.base.index - 1;
+    return this.#page(place).lengths[place & PAGE_MASK] as number;
   }
 
   chain(index: number): number {
     if (index === this.base.index) return this.base.chain;
-    return this.#chains[index - this.base.index - 1] as number;
+    const place = index - this.base.index - 1;
+    return this.#page(place).chains[place & PAGE_MASK] as number;
   }
 
   term(index: number): number {
@@ -69,10 +81,12 @@ export class EntryTable {
   }
 
   push(offset: number, bytes: number, chain: number, term: number): void {
-    if (this.#count === this.#offsets.length) this.#grow();
-    this.#offsets[this.#count] = offset;
-    this.#lengths[this.#count] = bytes;
-    this.#chains[this.#count] = chain;
+    if (this.#count >>> PAGE_BITS === this.#pages.length) this.#pages.push(new Page());
+    const page = this.#page(this.#count);
+    const at = this.#count & PAGE_MASK;
+    page.offsets[at] = offset;
+    page.lengths[at] = bytes;
+    page.chains[at] = chain;
     if (term !== this.lastTerm) {
       this.#runFirst.push(this.base.index + this.#count + 1);
       this.#runTerm.push(term);
@@ -98,16 +112,7 @@ export class EntryTable {
     }
   }
 
-  #grow(): void {
-    const room = this.#count * 2;
-    const offsets = new Float64Array(room);
-    offsets.set(this.#offsets);
-    this.#offsets = offsets;
-    const lengths = new Uint32Array(room);
-    lengths.set(this.#lengths);
-    this.#lengths = lengths;
-    const chains = new Uint32Array(room);
-    chains.set(this.#chains);
-    this.#chains = chains;
+  #page(place: number): Page {
+    return this.#pages[place >>> PAGE_BITS] as Page;
   }
 }

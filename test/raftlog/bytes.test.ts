@@ -41,3 +41,19 @@ t.test('crc32c of two parts, one seeding the other, is the CRC of both together'
     t.equal(crc32c(bytes, cut, bytes.length, front), of(bytes));
   }
 });
+
+t.test('crc32c agrees with it in views of buffers that take turns, and change', async (t) => {
+  const memory = Buffer.from(Array.from({ length: 900 }, (_, i) => (i * i + 13) & 255));
+  const views = [memory.subarray(3, 400), memory.subarray(401)];
+  const wrong: number[] = [];
+  for (let length = 0; length < 300; length++) {
+    for (const view of views) {
+      const from = length % 7;
+      view[from] = length;
+      for (const to of [view.length, from + length]) {
+        if (crc32c(view, from, to, 1) !== slow(view.subarray(from, to), 1)) wrong.push(length);
+      }
+    }
+  }
+  t.same(wrong, []);
+});

@@ -254,3 +254,29 @@ t.test('random work with compactions keeps the log equal to a plain list', async
     );
   }
 });
+
+t.test('a flush holds up no append, and the compaction goes on behind it', async (t) => {
+  const { files, log } = logOf(['a', 'b', 'c']);
+  const compaction = log.compact(1);
+  const outcomes: (Error | null)[] = [];
+  compaction.step(1000);
+  compaction.flush((error) => outcomes.push(error));
+  t.throws(() => compaction.step(1));
+  appendNow(files, log, { term: 2, first: 3, texts: ['C', 'd'] });
+  t.strictSame(outcomes, [null]);
+  t.equal(finishNow(files, compaction), null);
+  t.equal(textsOf(reopen(files.afterPowerCut(() => 'lost'))), 'b C d');
+});
+
+t.test('a compaction that is given up during a flush leaves the log as it was', async (t) => {
+  const { files, log } = logOf(['a', 'b', 'c']);
+  const compaction = log.compact(1);
+  const outcomes: (Error | null)[] = [];
+  compaction.flush((error) => outcomes.push(error));
+  compaction.abort();
+  files.completeSyncs();
+  t.match(outcomes, [{ code: 'RAFTLOG_CLOSED' }]);
+  t.equal(files.exists(`${PATH}.new`), false);
+  t.equal(textsOf(log), 'a b c');
+  t.equal(finishNow(files, log.compact(2)), null);
+});

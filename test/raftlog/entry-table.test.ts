@@ -53,3 +53,16 @@ t.test('truncating above the last entry changes nothing', async (t) => {
   t.equal(table.last, 11);
   t.equal(table.term(11), 3);
 });
+
+t.test('a table of several pages is cut and filled again across their borders', async (t) => {
+  const table = new EntryTable({ index: 5, term: 1, chain: 0 });
+  for (let index = 6; index <= 10_000; index++) table.push(index, index, index, 1);
+  table.truncate(4000);
+  for (let index = 4000; index <= 14_000; index++) table.push(2 * index, 2 * index, 2 * index, 2);
+  const wrong: number[] = [];
+  for (let index = 6; index <= 14_000; index++) {
+    const found = [table.offset(index), table.bytes(index), table.chain(index)];
+    if (found.some((number) => number !== (index < 4000 ? index : 2 * index))) wrong.push(index);
+  }
+  t.same(wrong, []);
+});
