@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster, type RealNode } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
 import { fill, keyOf, percentile, SteadyWrites } from './loads/steady.ts';
-import { residentBytes } from './peers.ts';
+import { cpuSeconds, residentBytes } from './peers.ts';
 import { batchOf, Pipeline } from './pipeline.ts';
 
 /**
@@ -15,12 +15,16 @@ const RATE = Number(process.env['RATE'] ?? 10_000);
 const NODES = Number(process.env['NODES'] ?? 1);
 const CALM_MS = 8000;
 const CHANGED = 1000;
+const SCATTERED = 50_000;
+const SCATTERED_ROUNDS = 5;
+/** Milliseconds in which old records are deleted and the store compacts. */
+const AFTERMATH_MS = 4000;
 const MB = 1024 * 1024;
 const NEVER = ['--raft.log-max-file-size', '0', '--raft.snapshot-max-dirty', '0'];
 
-async function change(port: number): Promise<void> {
+async function change(port: number, keys: number = CHANGED): Promise<void> {
   const pipeline = new Pipeline(port);
-  const words = Array.from({ length: CHANGED }, () => [
+  const words = Array.from({ length: keys }, () => [
     ...['SET', keyOf(Math.floor(Math.random() * KEYS)), 'x'.repeat(64)],
   ]);
   await pipeline.run(batchOf(words));
@@ -102,6 +106,22 @@ async function increments(port: number, client: RespClient): Promise<void> {
   );
 }
 
+/** CPU time of all threads, for keys that change all over the dataset. */
+async function costPerKey(node: RealNode, client: RespClient): Promise<void> {
+  const pid = node.process?.pid ?? 0;
+  let seconds = 0;
+  await sleep(2 * AFTERMATH_MS);
+  for (let round = 0; round < SCATTERED_ROUNDS; round++) {
+    await change(node.port, SCATTERED);
+    const before = cpuSeconds(pid);
+    await compact(client);
+    await sleep(AFTERMATH_MS);
+    seconds += cpuSeconds(pid) - before;
+  }
+  const each = (seconds * 1e6) / (SCATTERED * SCATTERED_ROUNDS);
+  show(`checkpoint of ${SCATTERED} changed keys`, `${each.toFixed(1)} µs of CPU for each`);
+}
+
 async function restart(node: RealNode): Promise<void> {
   await node.stop();
   const started = performance.now();
@@ -165,6 +185,7 @@ async function main(): Promise<void> {
   console.log(`${KEYS} keys, ${RATE} writes/s, ${NODES} node(s)`);
   await underLoad(leader, client);
   await increments(leader.port, client);
+  await costPerKey(leader, client);
   if (NODES > 1) await lagging(cluster);
   else await restart(leader);
   client.close();

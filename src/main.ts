@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import { encryptsLinks } from './replica/links/peer-link.ts';
@@ -7,7 +8,7 @@ import { type LifeOrders, ProofOfLife } from './replica/proof-of-life.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { holdFolder } from './world/folder-lock.ts';
 import { LogOutput } from './world/log-output.ts';
-import { availableMemory, heapMegabytes } from './world/memory-limits.ts';
+import { availableMemory, heapMegabytes, uncollectedMegabytes } from './world/memory-limits.ts';
 import { RealNetwork } from './world/network/real-network.ts';
 import { RealRandom } from './world/real.ts';
 import { RealClock, RealTimers } from './world/real-clock.ts';
@@ -33,6 +34,8 @@ class MainThread {
   constructor() {
     const memory = availableMemory();
     const start: ServerStart = { memory, pulse: this.#pulse.count };
+    // For heaps made from now on; `resourceLimits` has no word for it.
+    setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
     this.#server = new Worker(new URL('./server-thread.js', import.meta.url), {
       argv: process.argv.slice(2),
       workerData: start,

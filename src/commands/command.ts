@@ -284,8 +284,43 @@ export type Command = DataCommand | LocalCommand | ContainerCommand;
  * know.
  */
 export function dataCommand<Request>(command: DataCommand<Request>): DataCommand {
-  return command as DataCommand;
+  return Object.assign({ ...BLANK }, command) as DataCommand;
 }
+
+/**
+ * Every field of a data command. Copies of it have one shape, whichever fields are set: V8 reads a
+ * field quickly only where it meets at most four.
+ */
+const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
+  name: undefined,
+  kind: undefined,
+  arity: undefined,
+  flags: undefined,
+  keys: undefined,
+  getKeys: undefined,
+  channels: undefined,
+  group: undefined,
+  since: undefined,
+  summary: undefined,
+  complexity: undefined,
+  syntax: undefined,
+  categories: undefined,
+  tips: undefined,
+  deprecated: undefined,
+  refused: undefined,
+  isForSubscribers: undefined,
+  standsAlone: undefined,
+  immediate: undefined,
+  parse: undefined,
+  run: undefined,
+  blocking: undefined,
+  deniesOom: undefined,
+  runsOthers: undefined,
+  changesUsersFor: undefined,
+  isScan: undefined,
+  isPaired: undefined,
+  isOfNode: undefined,
+};
 
 /** The commands, as `CommandTable` provides them. */
 export interface CommandLookup {

@@ -2,27 +2,21 @@ import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import { accessWord, idleSeconds } from './accesses.ts';
 import { Candidates, WEIGHT_UNIT } from './candidates.ts';
+import type { TypeName } from './collection.ts';
 import { Expiry } from './expiry.ts';
 import { History, NEVER_EQUAL } from './history.ts';
 import { KeyPages } from './key-pages.ts';
 import type { KeyChange } from './observer.ts';
-import type { SavedEntry } from './saved.ts';
+import type { SavedEntry, SavedText } from './saved.ts';
 import type { SharedState } from './state.ts';
-import {
-  ACCESSED,
-  CHUNK_MASK,
-  DEADLINE,
-  type Entries,
-  HASH,
-  KEY_WORDS,
-  WEIGHT,
-} from './tables/entries.ts';
+import { ACCESSED, DEADLINE, HASH, WEIGHT } from './tables/entries.ts';
+import { KeyEntries } from './tables/key-entries.ts';
 import type { KeyHash } from './tables/key-hash.ts';
 import { KeyTable } from './tables/key-table.ts';
 import { sampleId } from './tables/sample.ts';
-import type { Value } from './value.ts';
+import { typeName, type Value } from './value.ts';
 import { noteLost } from './value-codec.ts';
-import { keyBytes } from './weight.ts';
+import { keyBytes, textKeyBytes } from './weight.ts';
 
 /** If more keys are removed at once, they are not remembered one by one, to save time. */
 export const MAX_GONE_AT_ONCE = 100_000;
@@ -30,6 +24,7 @@ export const MAX_GONE_AT_ONCE = 100_000;
 const WEIGHED_SAMPLES = 1;
 
 type Visit = (key: string, value: Value, deadline: number | undefined) => void;
+type NameVisit = (key: string, type: TypeName) => void;
 
 /**
  * One numbered database: keys (latin1 strings, one char per byte), values, deadlines.
@@ -48,7 +43,7 @@ export class Database {
   readonly hash: KeyHash;
   readonly #state: SharedState;
   #table: KeyTable<Value>;
-  #entries: Entries<Value>;
+  #entries: KeyEntries;
   #expiry: Expiry;
   #pages: KeyPages;
   /** Its part of the state's weight. */
@@ -61,8 +56,8 @@ export class Database {
     this.index = index;
     this.hash = hash;
     this.#state = state;
-    this.#table = new KeyTable<Value>(hash, KEY_WORDS, 0);
-    this.#entries = this.#table.entries;
+    this.#entries = new KeyEntries();
+    this.#table = new KeyTable(hash, this.#entries);
     this.#expiry = new Expiry(state, this.#entries);
     this.#pages = this.#newPages(pagesId);
   }
@@ -85,6 +80,11 @@ export class Database {
   /** Number of keys with a deadline. */
   get deadlines(): number {
     return this.#expiry.keys;
+  }
+
+  /** Memory that names and short texts take outside the heap. */
+  get cellBytes(): number {
+    return this.#entries.cellBytes;
   }
 
   // Reads.
@@ -188,6 +188,14 @@ export class Database {
 
   /** Visits every key, in id order. `visit` must not add or remove keys. */
   forEach(visit: Visit): void {
+    for (let id = 0; id < this.size; id++) {
+      if (this.#expiry.isGone(id)) continue;
+      visit(this.#entries.key(id), this.#expiry.value(id), this.#expiry.of(id));
+    }
+  }
+
+  /** The same without reading the values. */
+  forEachName(visit: NameVisit): void {
     for (let id = 0; id < this.size; id++) this.#visit(id, visit);
   }
 
@@ -197,7 +205,7 @@ export class Database {
    * in between; a call visits one bucket, which holds about one key. Positions are unsigned 32-bit
    * integers and mean the same on every node with the same hash seed.
    */
-  scan(position: number, visit: Visit): number {
+  scan(position: number, visit: NameVisit): number {
     return this.#table.scan(position, (id) => this.#visit(id, visit));
   }
 
@@ -215,7 +223,7 @@ export class Database {
     if (id === -1) {
       this.#add(key, value, changes);
     } else {
-      this.#put(id, value, changes);
+      this.#put(id, key, value, changes);
       if (this.#entries.word(id, DEADLINE) !== 0) this.#expiry.clear(id);
     }
   }
@@ -224,13 +232,13 @@ export class Database {
   update(key: string, value: Value, changes = 1): void {
     const id = this.#findLive(key);
     if (id === -1) this.#add(key, value, changes);
-    else this.#put(id, value, changes);
+    else this.#put(id, key, value, changes);
   }
 
   /** Notes that the value of an existing key was changed in place. */
   touch(key: string, changes = 1): void {
     const id = this.#findLive(key);
-    if (id !== -1) this.#changed(id, changes);
+    if (id !== -1) this.#edited(id, key, changes);
   }
 
   /** Like {@link touch}, for a change that WATCH ignores. */
@@ -238,7 +246,7 @@ export class Database {
     const id = this.#findLive(key);
     if (id === -1) return;
     const version = this.#entries.version(id);
-    this.#changed(id, changes);
+    this.#edited(id, key, changes);
     this.#entries.setVersion(id, version);
   }
 
@@ -274,7 +282,7 @@ export class Database {
     const id = this.#findLive(key);
     if (id === -1) return false;
     this.#expiry.set(id, deadline);
-    this.#changed(id, changes, 'deadline');
+    this.#edited(id, key, changes, 'deadline');
     return true;
   }
 
@@ -282,7 +290,7 @@ export class Database {
   persist(key: string): boolean {
     const id = this.#findLive(key);
     if (id === -1 || !this.#expiry.clear(id)) return false;
-    this.#changed(id, 1, 'persisted');
+    this.#edited(id, key, 1, 'persisted');
     return true;
   }
 
@@ -298,8 +306,8 @@ export class Database {
     this.#state.weight -= this.#weight;
     this.#weight = 0;
     this.#state.changes.emptied(this.#pages);
-    this.#table = new KeyTable<Value>(this.hash, KEY_WORDS, 0);
-    this.#entries = this.#table.entries;
+    this.#entries = new KeyEntries();
+    this.#table = new KeyTable(this.hash, this.#entries);
     this.#expiry = new Expiry(this.#state, this.#entries);
     this.#pages = this.#newPages();
     this.#state.interests.noteDatabase(this.index);
@@ -314,26 +322,36 @@ export class Database {
   }
 
   /** Restores keys as they were saved, with their old versions. None of them may exist yet. */
-  restore(page: readonly SavedEntry[]): void {
+  restore(page: readonly (SavedEntry | SavedText)[]): void {
     const first = this.size;
-    for (const saved of page) this.#restore(saved);
+    const accessed = accessWord(this.#state.clock);
+    for (const saved of page) {
+      const id = 'text' in saved ? this.#restoreText(saved) : this.#restoreEntry(saved);
+      this.#entries.setVersion(id, saved.version);
+      this.#entries.setWord(id, ACCESSED, accessed);
+      if (saved.deadline !== undefined) this.#expiry.set(id, saved.deadline);
+    }
     this.#table.linkFrom(first);
   }
 
-  #restore(saved: SavedEntry): void {
-    const id = this.#table.append(saved.key, saved.value);
-    if (typeof saved.value === 'object') this.#expiry.follow(id, saved.value);
-    this.#entries.setVersion(id, saved.version);
-    this.#used(id, this.#state.clock);
-    this.#weigh(id, saved.value);
-    if (saved.deadline !== undefined) this.#expiry.set(id, saved.deadline);
+  #restoreEntry({ key, value }: SavedEntry): number {
+    const id = this.#entries.add(key, value);
+    this.#entries.setWord(id, HASH, this.hash.of(key));
+    this.#follow(id, key, value);
+    return id;
+  }
+
+  #restoreText({ name, text }: SavedText): number {
+    const id = this.#entries.addText(name, text);
+    this.#entries.setWord(id, HASH, this.hash.ofBytes(name.block.bytes, name.start, name.length));
+    this.#setWeight(id, textKeyBytes(name.length, text.length));
+    return id;
   }
 
   /** Sets the value of entry `id`, which was restored without it. */
   restoreValue(id: number, value: Value): void {
     this.#entries.setValue(id, value);
-    if (typeof value === 'object') this.#expiry.follow(id, value);
-    this.#weigh(id, value);
+    this.#follow(id, this.#entries.key(id), value);
   }
 
   /**
@@ -351,7 +369,7 @@ export class Database {
     this.#meet(id);
     const { gone, isEmpty } = this.#expiry.expireFields(id, limit);
     if (isEmpty) this.#remove(id, 'fields-gone');
-    else this.#changed(id, 0, 'fields-expired');
+    else this.#edited(id, this.#entries.key(id), 0, 'fields-expired');
     return gone;
   }
 
@@ -401,21 +419,22 @@ export class Database {
     return this.#table.find(key);
   }
 
-  #visit(id: number, visit: Visit): void {
-    if (this.#expiry.isGone(id)) return;
-    visit(this.#entries.key(id), this.#expiry.value(id), this.#expiry.of(id));
+  #visit(id: number, visit: NameVisit): void {
+    if (!this.#expiry.isGone(id)) visit(this.#entries.key(id), typeName(this.#entries.outline(id)));
   }
 
   /** Notes that a write may change the entry or its value. */
   #meet(id: number): void {
     this.#pages.beforeKey(id);
-    const value = this.#entries.value(id);
+    const value = this.#entries.outline(id);
     if (typeof value === 'object') this.#state.changes.found(value);
   }
 
   #add(key: string, value: Value, changes: number): void {
     this.#pages.beforeKey(this.size);
-    this.#changed(this.#table.add(key, value), changes, 'added');
+    const id = this.#table.add(key, value);
+    this.#follow(id, key, value);
+    this.#changed(id, key, changes, 'added');
   }
 
   #remove(id: number, how: KeyChange = 'deleted'): void {
@@ -423,7 +442,7 @@ export class Database {
     observer?.changed(this.index, this.#entries.key(id), how);
     this.#meet(id);
     this.#pages.beforeKey(this.size - 1);
-    noteLost(this.#entries.value(id), changes);
+    noteLost(this.#entries.outline(id), changes);
     this.#setWeight(id, 0);
     if (!interests.isEmpty) interests.note(this.index, this.#entries.key(id));
     this.#noteGone(id);
@@ -436,12 +455,14 @@ export class Database {
     this.#entries.setWord(id, ACCESSED, this.#state.accesses.next(word, now));
   }
 
-  #weigh(id: number, value: Value): void {
-    const bytes = keyBytes(this.#entries.key(id), value, WEIGHED_SAMPLES);
-    this.#setWeight(id, Math.ceil(bytes / WEIGHT_UNIT));
+  /** Updates what depends on the value: its first field deadline, and its weight. */
+  #follow(id: number, key: string, value: Value): void {
+    if (typeof value === 'object' || this.#expiry.hasFields(id)) this.#expiry.follow(id, value);
+    this.#setWeight(id, keyBytes(key, value, WEIGHED_SAMPLES));
   }
 
-  #setWeight(id: number, weight: number): void {
+  #setWeight(id: number, bytes: number): void {
+    const weight = Math.ceil(bytes / WEIGHT_UNIT);
     const more = weight - this.#entries.word(id, WEIGHT);
     if (more === 0) return;
     this.#entries.setWord(id, WEIGHT, weight);
@@ -449,24 +470,27 @@ export class Database {
     this.#state.weight += more;
   }
 
-  #put(id: number, value: Value, changes: number): void {
-    const old = this.#entries.value(id);
+  #put(id: number, key: string, value: Value, changes: number): void {
+    const old = this.#entries.outline(id);
     if (typeof old === 'object' && old !== value) noteLost(old, this.#state.changes);
-    this.#entries.chunk(id).values[id & CHUNK_MASK] = value;
-    this.#changed(id, changes);
+    this.#entries.setValue(id, value);
+    this.#follow(id, key, value);
+    this.#changed(id, key, changes, 'changed');
   }
 
-  #changed(id: number, changes: number, how: KeyChange = 'changed'): void {
+  /** The key has kept its value, which may have changed in place. */
+  #edited(id: number, key: string, changes: number, how: KeyChange = 'changed'): void {
+    const value = this.#entries.outline(id);
+    if (typeof value === 'object') this.#follow(id, key, value);
+    this.#changed(id, key, changes, how);
+  }
+
+  #changed(id: number, key: string, changes: number, how: KeyChange): void {
     const state = this.#state;
-    const value = this.#entries.value(id);
-    if (typeof value === 'object' || this.#expiry.hasFields(id)) {
-      this.#expiry.follow(id, value);
-    }
-    if (!state.interests.isEmpty) state.interests.note(this.index, this.#entries.key(id));
-    state.observer?.changed(this.index, this.#entries.key(id), how);
+    if (!state.interests.isEmpty) state.interests.note(this.index, key);
+    state.observer?.changed(this.index, key, how);
     this.#entries.setVersion(id, state.index);
     this.#used(id, state.clock);
-    this.#weigh(id, value);
     state.dirty += changes;
   }
 }

@@ -2,9 +2,8 @@ import type { Expiry } from './expiry.ts';
 import type { ByteWriter } from './snapshot/byte-writer.ts';
 import type { Changes } from './snapshot/changes.ts';
 import { Parts } from './snapshot/parts.ts';
-import type { Entries } from './tables/entries.ts';
-import type { Value } from './value.ts';
-import { encodeValue } from './value-codec.ts';
+import type { KeyEntries } from './tables/key-entries.ts';
+import { encodeValue, TAG_TEXT } from './value-codec.ts';
 
 /**
  * Keys per page, as a power of two: few, so that one changed key costs little; several, so that a
@@ -14,7 +13,7 @@ export const PAGE_BITS = 3;
 export const PAGE_KEYS: number = 1 << PAGE_BITS;
 
 interface Keys {
-  readonly entries: Entries<Value>;
+  readonly entries: KeyEntries;
   readonly expiry: Expiry;
 }
 
@@ -49,12 +48,15 @@ export class KeyPages extends Parts {
     const to = Math.min(from + PAGE_KEYS, entries.count);
     if (from >= to) return false;
     for (let id = from; id < to; id++) {
-      into.text(entries.key(id));
+      entries.writeKey(id, into);
       into.varint(entries.version(id));
       const deadline = expiry.of(id);
       into.byte(deadline === undefined ? 0 : 1);
       if (deadline !== undefined) into.double(deadline);
-      encodeValue(entries.value(id), into, { changes: this.#changes, home: this });
+      if (entries.hasText(id)) {
+        into.byte(TAG_TEXT);
+        entries.writeText(id, into);
+      } else encodeValue(entries.value(id), into, { changes: this.#changes, home: this });
     }
     return true;
   }

@@ -101,6 +101,13 @@ export class Keyspace {
     return EMPTY_BYTES + this.#state.weight * WEIGHT_UNIT;
   }
 
+  /** Memory that the names and short texts of clients' keys take outside the heap. */
+  get cellBytes(): number {
+    let bytes = 0;
+    for (const database of this.#databases) bytes += database.cellBytes;
+    return bytes;
+  }
+
   /** When and how often keys are used on this node. */
   get accesses(): Accesses {
     return this.#state.accesses;
@@ -240,7 +247,10 @@ export class Keyspace {
   /** The earliest deadline in all databases, including keys that are gone but not deleted yet. */
   nextDeadline(): number | undefined {
     if (this.#state.earliestDeadline === Number.POSITIVE_INFINITY) return undefined;
-    return this.#earliest()?.nextDeadline();
+    const deadline = this.#earliest()?.nextDeadline();
+    // That of a deleted key would bring every read here, until the next entry.
+    this.#state.earliestDeadline = deadline ?? Number.POSITIVE_INFINITY;
+    return deadline;
   }
 
   /** Whether a time entry at `now` would delete anything. */

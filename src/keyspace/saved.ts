@@ -1,14 +1,21 @@
+import type { Span } from '../base/bytes.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { StreamLimits } from './stream/limits.ts';
 import type { Value } from './value.ts';
 
-/** What a snapshot holds of a key, besides its name. */
+/** What a snapshot holds of a key. */
 export interface SavedEntry {
   readonly key: string;
   readonly value: Value;
   /** Milliseconds since the epoch. */
   readonly deadline: number | undefined;
   readonly version: LogIndex;
+}
+
+/** The same for a key whose name and text fit a cell, and so need never be strings. */
+export interface SavedText extends Pick<SavedEntry, 'deadline' | 'version'> {
+  readonly name: Span;
+  readonly text: Span;
 }
 
 /** What a snapshot holds of a keyspace, besides keys and large values. */

@@ -1,14 +1,16 @@
+import { textIn } from '../base/bytes.ts';
 import type { LogIndex } from '../base/ids.ts';
 import { type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
 import type { Database, Keyspace } from './keyspace.ts';
-import type { SavedEntry, SavedKeyspace } from './saved.ts';
+import type { SavedEntry, SavedKeyspace, SavedText } from './saved.ts';
 import { ByteReader, Malformed } from './snapshot/byte-reader.ts';
 import { Changes, type SnapshotTotals } from './snapshot/changes.ts';
 import type { Parts } from './snapshot/parts.ts';
 import type { LoadContext, ValueLoader } from './snapshot/value-form.ts';
 import type { RecordPlace } from './snapshot/writing.ts';
+import { MAX_CELL_CHARS } from './tables/key-entries.ts';
 import type { Value } from './value.ts';
-import { decodeValue, Reference } from './value-codec.ts';
+import { decodeValue, Reference, TAG_TEXT } from './value-codec.ts';
 
 /** What a snapshot says about itself, besides the keyspace's state. */
 export interface SnapshotFacts {
@@ -110,7 +112,7 @@ export class SnapshotLoading {
     if (database.size !== page << PAGE_BITS)
       throw new Malformed(`keys are missing before page ${page}`);
     const count = Math.min(PAGE_KEYS, keys - database.size);
-    const saved: SavedEntry[] = [];
+    const saved: (SavedEntry | SavedText)[] = [];
     for (let i = 0; i < count; i++) saved.push(this.#key(database, database.size + i, from));
     from.end();
     database.restore(saved);
@@ -118,16 +120,20 @@ export class SnapshotLoading {
     return database.pages;
   }
 
-  #key(database: Database, entry: number, from: ByteReader): SavedEntry {
-    const key = from.text();
-    const version = from.varint();
+  #key(database: Database, entry: number, from: ByteReader): SavedEntry | SavedText {
+    const name = from.span();
+    const version = from.varint() as LogIndex;
     const deadline = from.byte() === 0 ? undefined : from.double();
-    const value = decodeValue(from, this.#context);
+    const text = from.skip(TAG_TEXT) ? from.span() : null;
+    if (text !== null && Math.max(name.length, text.length) <= MAX_CELL_CHARS) {
+      return { name, text, deadline, version };
+    }
+    const value = text !== null ? textIn(text) : decodeValue(from, this.#context);
     const isWhole = !(value instanceof Reference);
     if (!isWhole) {
       this.#owners.set(value.id, { database, entry, reference: value });
     }
-    return { key, value: isWhole ? value : 0, deadline, version: version as LogIndex };
+    return { key: textIn(name), value: isWhole ? value : 0, deadline, version };
   }
 
   #nextValue(id: number): void {

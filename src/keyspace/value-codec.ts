@@ -21,7 +21,7 @@ export type ObjectValue = Exclude<Value, number | bigint | string>;
 
 /** The first byte of a value. These numbers are on disk forever. */
 const TAG_INTEGER = 1;
-const TAG_TEXT = 2;
+export const TAG_TEXT = 2;
 const TAG_RAW_STRING = 3;
 const TAG_HASH = 4;
 const TAG_LIST = 5;

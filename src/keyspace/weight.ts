@@ -1,8 +1,9 @@
 import type { StringValue } from './string/value.ts';
+import { cellBytesFor, fitsCell, keyCellBytes } from './tables/key-entries.ts';
 import { isString, type Value } from './value.ts';
 
 /** Approximate bytes of a key besides its name and value: its columns, and its share of the table. */
-const KEY_BYTES = 56;
+const KEY_BYTES = 48;
 /** The header of a JS string; its chars follow, rounded up to words. */
 const STRING_BYTES = 16;
 const WORD_BYTES = 8;
@@ -18,8 +19,22 @@ const SMALL_INTEGER: number = 2 ** 30;
  * elements, 0: on all.
  */
 export function keyBytes(key: string, value: Value, samples: number): number {
-  const own = isString(value) ? stringBytes(value) : value.memory(samples);
-  return KEY_BYTES + textBytes(key.length) + own;
+  return KEY_BYTES + keyCellBytes(key, value) + heapBytes(key, samples) + heapBytes(value, samples);
+}
+
+/** The same for a name and a text of these lengths, which fit a cell. */
+export function textKeyBytes(name: number, text: number): number {
+  return KEY_BYTES + cellBytesFor(name, text);
+}
+
+/** Bytes of the string that reading a name or a value from its cell has made; 0 if it is in none. */
+export function copiedBytes(value: Value | undefined): number {
+  return typeof value === 'string' && fitsCell(value) ? textBytes(value.length) : 0;
+}
+
+function heapBytes(value: Value, samples: number): number {
+  if (fitsCell(value)) return 0;
+  return WORD_BYTES + (isString(value) ? stringBytes(value) : value.memory(samples));
 }
 
 function stringBytes(value: StringValue): number {

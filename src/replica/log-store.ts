@@ -4,7 +4,6 @@ import {
   recordBytes,
   recordChain,
   recordKind,
-  recordTerm,
   sealRecord,
 } from '../../raftlog/index.ts';
 import { assert } from '../base/assert.ts';
@@ -92,19 +91,17 @@ export class LogStore implements LogSizes {
     const base = asLogIndex(first - 1);
     const terms = new TermIndex(base, asTerm(log.term(base)));
     const configurations: ConfigurationAt[] = snapshot === null ? [] : [snapshot.configuration];
-    const known = snapshot?.index ?? 0;
-    let runEnd = 0;
-    let runTerm = log.term(base);
-    this.visit(first, log.lastIndex, (index, buffer, start, end) => {
-      const term = recordTerm(buffer, start);
-      if (term !== runTerm && runEnd > 0) terms.append(asLogIndex(runEnd), asTerm(runTerm));
-      runTerm = term;
-      runEnd = index;
-      if (index > known && recordKind(buffer, start) === ENTRY_CONFIGURATION) {
+    for (let index = first; index <= log.lastIndex; index++) {
+      const term = log.term(index);
+      const endsRun = index === log.lastIndex || log.term(index + 1) !== term;
+      if (endsRun) terms.append(asLogIndex(index), asTerm(term));
+    }
+    const unknown = Math.max(first, (snapshot?.index ?? 0) + 1);
+    this.visit(unknown, log.lastIndex, (index, buffer, start, end) => {
+      if (recordKind(buffer, start) === ENTRY_CONFIGURATION) {
         configurations.push(configurationOf(index, buffer, start, end));
       }
     });
-    if (runEnd > 0) terms.append(asLogIndex(runEnd), asTerm(runTerm));
     return {
       hardState: { term: asTerm(log.hardState.term), vote: asNodeId(log.hardState.vote) },
       log: terms,

@@ -383,13 +383,13 @@ export class Replica {
       this.membership.promoteReady();
       this.membership.followMoves();
     }
-    if (this.#hasDeadlines && this.raft.acceptsProposals && this.appender.timeIsDue(now)) {
+    if (this.#hasDeadlines() && this.raft.acceptsProposals && this.appender.timeIsDue(now)) {
       this.appender.time();
     }
   }
 
   /** Whether any key or blocked command may become due. */
-  get #hasDeadlines(): boolean {
+  #hasDeadlines(): boolean {
     return this.waiters.count > 0 || this.keyspace.nextDeadline() !== undefined;
   }
 
@@ -466,7 +466,7 @@ export class Replica {
     const { raftPeriodicInterval } = this.#settings;
     let due = Math.min(this.raft.deadline, now + raftPeriodicInterval, this.space.deadline);
     due = Math.min(due, this.#outcomesDue);
-    if (this.isLeader && this.#hasDeadlines) {
+    if (this.isLeader && this.#hasDeadlines()) {
       due = Math.min(due, now + TIME_ENTRY_INTERVAL);
     }
     return due;

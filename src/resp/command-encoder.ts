@@ -1,5 +1,6 @@
+import { putText } from '../base/bytes.ts';
 import type { Args } from './args.ts';
-import { CR, digitsOf, LF, putHeader, putText } from './put.ts';
+import { CR, digitsOf, LF, putHeader } from './put.ts';
 
 const STAR = 42;
 const DOLLAR = 36;

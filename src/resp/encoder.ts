@@ -1,6 +1,7 @@
 import { assert, fail, unreachable } from '../base/assert.ts';
+import { putText } from '../base/bytes.ts';
 import { formatDouble } from './numbers.ts';
-import { CR, LF, LOOP_CHARS, putHeader, putText } from './put.ts';
+import { CR, LF, putHeader } from './put.ts';
 import { OK, type Reply } from './reply.ts';
 
 /** Size of a writer's first buffer. */
@@ -96,11 +97,7 @@ export class ReplyWriter {
     if (this.buffer.length - this.length < size + FRAME_BYTES) this.#grow(size + FRAME_BYTES);
     const buffer = this.buffer;
     let at = putHeader(buffer, this.length, DOLLAR, size);
-    if (size <= LOOP_CHARS) {
-      for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
-    } else {
-      buffer.latin1Write(text, at);
-    }
+    putText(buffer, at, text);
     at += size;
     buffer[at] = CR;
     buffer[at + 1] = LF;

@@ -1,19 +1,6 @@
-/** Up to this many chars, a loop is faster than a call into the engine. */
-export const LOOP_CHARS = 24;
-
 export const CR = 13;
 export const LF = 10;
 const ZERO = 48;
-
-/** Writes chars as bytes. The caller has made room. */
-export function putText(buffer: Buffer, at: number, text: string): void {
-  const size = text.length;
-  if (size <= LOOP_CHARS) {
-    for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
-  } else {
-    buffer.latin1Write(text, at);
-  }
-}
 
 /** Writes `type value CRLF` for 0 ≤ `value` < 2^31 and returns its end. The caller has made room. */
 export function putHeader(buffer: Buffer, at: number, type: number, value: number): number {

@@ -52,6 +52,7 @@ export class Housekeeper {
       statistics: server.statistics,
       now: () => server.now(),
       unappliedBytes: () => server.node.replica?.unappliedBytes ?? 0,
+      cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
       applied: () => server.node.replica?.applied ?? 0,
       save: () => {
         if (!server.settings.raftSnapshotDisable) server.saving.save(() => {});

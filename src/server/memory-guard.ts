@@ -39,6 +39,11 @@ export interface MemoryGuardSetup {
   readonly now: () => number;
   /** Bytes proposed and not applied yet. */
   readonly unappliedBytes: () => number;
+  /**
+   * Bytes of keys outside the heap. They count as part of it, so that its limit bounds a dataset of
+   * small values of any type.
+   */
+  readonly cellBytes: () => number;
   /** Changes with each applied entry. */
   readonly applied: () => number;
   /** Takes a snapshot if entries are new: deleted large values stay in memory until it lacks them. */
@@ -105,7 +110,10 @@ export class MemoryGuard {
     this.#netInput = statistics.netInput;
     this.#use = memory.memory();
     if (this.#use.collections !== this.#collections) this.#collected(now());
-    const { heap, total, live, liveHeap } = this.#use;
+    const { total, live } = this.#use;
+    const cells = this.#setup.cellBytes();
+    const heap = this.#use.heap + cells;
+    const liveHeap = this.#use.liveHeap + cells;
     const { usable } = memory.limits;
     this.peak = Math.max(this.peak, total);
     const coming = GROWTH * unappliedBytes();

@@ -20,7 +20,7 @@ import { Access } from './access/access.ts';
 import { Dispatcher, type DispatchHost } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
 import type { GateFacts } from './dispatch/gates.ts';
-import { Reads } from './dispatch/reads.ts';
+import { Reads, slotOf } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { redirect } from './dispatch/routing.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
@@ -419,7 +419,7 @@ export class Server
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
     else if (this.connectionOf(session)?.isSentAway === true) session.finish(pending, NO_REPLY);
     else if (pending.sent !== null) this.proxy.forward(pending, pending.sent);
-    else session.finish(pending, redirect(replica, session.isSecure, pending.hashSlot));
+    else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
   }
 
   transferFailed(): void {

@@ -42,7 +42,7 @@ interface Fixture {
   readonly settings: { maxmemoryClients: number };
   readonly evictor: { isFull: boolean };
   readonly statistics: { commands: number; netInput: number };
-  readonly state: { now: number; unapplied: number; applied: number; saves: number };
+  readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
   /** Some time later. */
   later(): void;
 }
@@ -52,7 +52,7 @@ function fixture(usable = 7000 * MB): Fixture {
   const settings = { maxmemoryClients: 0 };
   const evictor = { isFull: false };
   const statistics = { commands: 0, netInput: 0 };
-  const state = { now: 0, unapplied: 0, applied: 0, saves: 0 };
+  const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0 };
   const guard = new MemoryGuard({
     memory: process,
     settings,
@@ -60,6 +60,7 @@ function fixture(usable = 7000 * MB): Fixture {
     statistics,
     now: () => state.now,
     unappliedBytes: () => state.unapplied,
+    cellBytes: () => state.cells,
     applied: () => state.applied,
     save: () => state.saves++,
   });
@@ -203,3 +204,13 @@ t.test(
     t.equal(guard.clientBytes, 5 * MB);
   },
 );
+
+t.test('keys outside the heap count against its limit, until they are deleted', async (t) => {
+  const { guard, state, later } = fixture();
+  state.cells = heapForData(HEAP);
+  later();
+  t.match(guard.refusal?.text, /^OOM /);
+  state.cells = 0;
+  later();
+  t.equal(guard.refusal, null);
+});

@@ -1,4 +1,4 @@
-import { typeName } from '../../keyspace/value.ts';
+import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
@@ -34,9 +34,10 @@ function runScan(context: RunContext, request: ScanRequest): Reply {
   budget.find(Math.min(count, db.size));
   const isWanted = filterOf(budget.aside, pattern);
   const keys: string[] = [];
-  const next = scanSome(db, { cursor: request.cursor, count }, (key, value) => {
-    if (type !== undefined && typeName(value) !== type) return;
-    if (isWanted(key)) keys.push(key);
+  const next = scanSome(db, { cursor: request.cursor, count }, (key, found) => {
+    if ((type !== undefined && found !== type) || !isWanted(key)) return;
+    budget.aside.spendBytes(copiedBytes(key));
+    keys.push(key);
   });
   return [next, keys];
 }
@@ -45,8 +46,10 @@ function runKeys(context: RunContext, pattern: string | undefined): Reply {
   context.budget.look(context.db.size);
   const isWanted = filterOf(context.budget, pattern);
   const keys: string[] = [];
-  context.db.forEach((key) => {
-    if (isWanted(key)) keys.push(key);
+  context.db.forEachName((key) => {
+    if (!isWanted(key)) return;
+    context.budget.spendBytes(copiedBytes(key));
+    keys.push(key);
   });
   return keys;
 }

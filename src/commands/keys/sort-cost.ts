@@ -1,6 +1,7 @@
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { lengthOf, type StringValue } from '../../keyspace/string/value.ts';
 import type { Value } from '../../keyspace/value.ts';
+import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Budget } from '../budget.ts';
 import type { Lookup } from './sort-pattern.ts';
 
@@ -17,7 +18,9 @@ export function chargedLookup(budget: Budget, lookup: Lookup): Lookup {
   return (key): Value | undefined => {
     budget.find(1);
     budget.spendSteps(key.length * STEPS_OF_A_NAMED_BYTE);
-    return lookup(key);
+    const value = lookup(key);
+    budget.spendBytes(copiedBytes(value));
+    return value;
   };
 }
 

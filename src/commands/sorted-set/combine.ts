@@ -1,6 +1,6 @@
 import { SetValue } from '../../keyspace/set/value.ts';
 import type { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
-import { MEMBER_WORDS } from '../../keyspace/tables/entries.ts';
+import { Entries, MEMBER_WORDS } from '../../keyspace/tables/entries.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { KeyTable } from '../../keyspace/tables/key-table.ts';
 import { type Budget, charsOf } from '../budget.ts';
@@ -78,7 +78,7 @@ export function union(
   aggregate: Aggregate,
   budget: Budget,
 ): Elements {
-  const scores = new KeyTable<number>(hash, MEMBER_WORDS, Number.NaN);
+  const scores = new KeyTable<number>(hash, new Entries(MEMBER_WORDS, Number.NaN));
   for (const source of bySize(sources)) {
     source.forEach((member, unweighted) => {
       const score = weighted(unweighted, source.weight);
@@ -142,7 +142,7 @@ export function difference(hash: KeyHash, sources: readonly Source[], budget: Bu
     return sorted(elements, budget);
   }
   budget.find(total);
-  const left = new KeyTable<number>(hash, MEMBER_WORDS, Number.NaN);
+  const left = new KeyTable<number>(hash, new Entries(MEMBER_WORDS, Number.NaN));
   first.forEach((member, score) => {
     budget.text(member.length);
     left.add(member, score);

@@ -1,5 +1,6 @@
 import { lengthOf, sliceOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
+import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
@@ -26,6 +27,7 @@ function runMget(context: RunContext, keys: readonly string[]): Reply {
   context.budget.answer(keys.length);
   return keys.map((key) => {
     const value = context.db.lookupRead(key, context.now);
+    context.budget.spendBytes(copiedBytes(value));
     return value !== undefined && isString(value) ? answerOf(context, value) : null;
   });
 }

@@ -1,4 +1,5 @@
 import type { Database } from '../../keyspace/keyspace.ts';
+import { copiedBytes } from '../../keyspace/weight.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -44,6 +45,8 @@ function runExec(context: RunContext, request: ExecRequest): Reply {
     if (refusal === null) {
       try {
         reply = runStep(inner, step);
+        // Unlike a script, a transaction keeps all that it reads.
+        if (typeof reply === 'string') context.budget.owe(copiedBytes(reply));
       } catch (error) {
         reply = refusalOf(error);
         if (!(error instanceof Overspent && error.isAside)) refusal = reply;

@@ -1,6 +1,6 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
 import { DeadlineHeap } from '../tables/deadline-heap.ts';
-import { DEADLINE, EXPIRING_MEMBER_WORDS } from '../tables/entries.ts';
+import { DEADLINE, Entries, EXPIRING_MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { KeyTable } from '../tables/key-table.ts';
 import { type FieldStore, NEVER } from './fields.ts';
@@ -23,7 +23,7 @@ export class TableFields implements FieldStore {
 
   constructor(hash: KeyHash) {
     this.#hash = hash;
-    this.#table = new KeyTable<string>(hash, EXPIRING_MEMBER_WORDS, '');
+    this.#table = new KeyTable<string>(hash, new Entries(EXPIRING_MEMBER_WORDS, ''));
   }
 
   /** A table with the same content and order that no snapshot holds. */

@@ -1,5 +1,5 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
-import { MEMBER_WORDS } from '../tables/entries.ts';
+import { Entries, MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { KeyTable } from '../tables/key-table.ts';
 
@@ -9,7 +9,7 @@ export class SetTable extends KeyTable<null> {
   parts: TableParts | undefined = undefined;
 
   constructor(hash: KeyHash) {
-    super(hash, MEMBER_WORDS, null);
+    super(hash, new Entries(MEMBER_WORDS, null));
   }
 
   override add(member: string): number {

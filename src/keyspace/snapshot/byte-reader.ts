@@ -1,3 +1,5 @@
+import { Block, type Span } from '../../base/bytes.ts';
+
 /** A record holds something that cannot have been written. */
 export class Malformed extends Error {
   override readonly name = 'Malformed';
@@ -7,6 +9,7 @@ export class Malformed extends Error {
 export class ByteReader {
   readonly #bytes: Buffer;
   #at: number;
+  #block: Block | null = null;
 
   constructor(bytes: Buffer, at = 0) {
     this.#bytes = bytes;
@@ -23,8 +26,10 @@ export class ByteReader {
   }
 
   varint(): number {
-    let value = 0;
-    let scale = 1;
+    let value = this.byte();
+    if (value < 0x80) return value;
+    value &= 0x7f;
+    let scale = 0x80;
     for (;;) {
       const byte = this.byte();
       value += (byte & 0x7f) * scale;
@@ -57,6 +62,23 @@ export class ByteReader {
     const start = this.#at;
     this.#at += length;
     return this.#bytes.latin1Slice(start, this.#at);
+  }
+
+  /** Like {@link text}, but leaves it where it is. */
+  span(): Span {
+    const length = this.varint();
+    this.#demand(length);
+    const start = this.#at;
+    this.#at += length;
+    this.#block ??= new Block(this.#bytes);
+    return { block: this.#block, start, length };
+  }
+
+  /** Reads the next byte only if it is this one. */
+  skip(byte: number): boolean {
+    if (this.#bytes[this.#at] !== byte) return false;
+    this.#at++;
+    return true;
   }
 
   /** A view on `length` bytes. */

@@ -2,6 +2,8 @@ import { assert } from '../../base/assert.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
 const FIRST_PARTS = 8;
+/** If at least one part in this many has changed, all are gone through to find them in order. */
+const SWEPT_ONE_IN = 256;
 
 /** The record of a part. */
 export interface WrittenRecord {
@@ -53,6 +55,12 @@ export abstract class Parts {
   /** Parts that changed for the snapshot being written; those before `#next` are done. */
   #pending: number[] = [];
   #next = 0;
+  /**
+   * Parts from `#sweepAt` up to `#sweepEnd` may also have changed for it. The store keeps records sorted:
+   * those that come in any other order, it rewrites several times.
+   */
+  #sweepAt = 0;
+  #sweepEnd = 0;
 
   constructor(changes: ChangeLog, id: number = changes.newId()) {
     this.changes = changes;
@@ -102,8 +110,9 @@ export abstract class Parts {
   /** Everything changed so far goes into the snapshot about to be written. */
   freeze(): void {
     assert(!this.hasPending, 'one snapshot is written at a time');
-    this.#pending = this.dirty;
-    this.#next = 0;
+    this.forgetPending();
+    if (this.dirty.length * SWEPT_ONE_IN >= this.capacity) this.#sweepEnd = this.capacity;
+    else this.#pending = this.dirty;
     this.dirty = [];
   }
 
@@ -128,11 +137,15 @@ export abstract class Parts {
   }
 
   get hasPending(): boolean {
-    return this.#next < this.#pending.length;
+    return this.#sweepAt < this.#sweepEnd || this.#next < this.#pending.length;
   }
 
   /** Takes the next part that the snapshot being written needs; -1 if none is left. */
   takePending(): number {
+    while (this.#sweepAt < this.#sweepEnd) {
+      const part = this.#sweepAt++;
+      if (this.isPending(part)) return part;
+    }
     while (this.#next < this.#pending.length) {
       const part = this.#pending[this.#next++] as number;
       if (this.isPending(part)) return part;
@@ -144,6 +157,8 @@ export abstract class Parts {
   forgetPending(): void {
     this.#pending = [];
     this.#next = 0;
+    this.#sweepAt = 0;
+    this.#sweepEnd = 0;
   }
 
   isPending(part: number): boolean {
@@ -160,6 +175,9 @@ export abstract class Parts {
   /** The snapshot being written was given up: its remaining parts belong to the next one. */
   thaw(): void {
     const left = this.#pending.slice(this.#next);
+    for (let part = this.#sweepAt; part < this.#sweepEnd; part++) {
+      if (this.#changed[part] === this.changes.epoch - 1) left.push(part);
+    }
     this.forgetPending();
     for (const part of left) this.before(part);
   }

@@ -1,5 +1,5 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
-import { MEMBER_WORDS } from '../tables/entries.ts';
+import { Entries, MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { KeyTable } from '../tables/key-table.ts';
 import { newScores } from './ranked-nodes.ts';
@@ -19,7 +19,7 @@ export function newLarge(hash: KeyHash): Large {
 
 function newTable(hash: KeyHash): KeyTable<number> {
   // NaN, which is never stored, makes the value columns arrays of doubles.
-  return new KeyTable<number>(hash, MEMBER_WORDS, Number.NaN);
+  return new KeyTable<number>(hash, new Entries(MEMBER_WORDS, Number.NaN));
 }
 
 /** A large set of these elements, which must be in order; faster than adding them one by one. */

@@ -9,14 +9,14 @@ import type { LogIndex } from '../../base/ids.ts';
  */
 export class Entries<V> {
   /** 32-bit words per entry: how many of those named below it has. */
-  readonly stride: number;
+  readonly #stride: number;
   readonly #empty: V;
   readonly #chunks: Chunk<V>[] = [];
   #count = 0;
 
   /** `empty` fills the places without a value. */
   constructor(stride: number, empty: V) {
-    this.stride = stride;
+    this.#stride = stride;
     this.#empty = empty;
   }
 
@@ -25,38 +25,42 @@ export class Entries<V> {
   }
 
   /** The chunk of entry `id`; inside it the entry has position `id & CHUNK_MASK`. */
-  chunk(id: number): Chunk<V> {
+  #chunk(id: number): Chunk<V> {
     // Every id in use is < count, so its chunk exists.
     return this.#chunks[id >>> CHUNK_BITS] as Chunk<V>;
   }
 
   key(id: number): string {
-    return this.chunk(id).keys[id & CHUNK_MASK] as string;
+    return this.#chunk(id).key(id & CHUNK_MASK);
+  }
+
+  hasKey(id: number, key: string): boolean {
+    return this.key(id) === key;
   }
 
   value(id: number): V {
-    return this.chunk(id).values[id & CHUNK_MASK] as V;
+    return this.#chunk(id).value(id & CHUNK_MASK);
   }
 
   setValue(id: number, value: V): void {
-    this.chunk(id).values[id & CHUNK_MASK] = value;
+    this.#chunk(id).setValue(id & CHUNK_MASK, value);
   }
 
   /** One of the words named below. */
   word(id: number, word: number): number {
-    return this.chunk(id).words[(id & CHUNK_MASK) * this.stride + word] as number;
+    return this.#chunk(id).words[(id & CHUNK_MASK) * this.#stride + word] as number;
   }
 
   setWord(id: number, word: number, value: number): void {
-    this.chunk(id).words[(id & CHUNK_MASK) * this.stride + word] = value;
+    this.#chunk(id).words[(id & CHUNK_MASK) * this.#stride + word] = value;
   }
 
   version(id: number): LogIndex {
-    return this.chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] as LogIndex;
+    return this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] as LogIndex;
   }
 
   setVersion(id: number, version: LogIndex): void {
-    this.chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] = version;
+    this.#chunk(id).versions[(id & CHUNK_MASK) * VERSION_STRIDE + VERSION] = version;
   }
 
   /** Adds an entry with zero in every column but key and value. */
@@ -67,49 +71,43 @@ export class Entries<V> {
     if (chunk === undefined) {
       chunk = new Chunk<V>(
         id === 0 ? FIRST_CHUNK_ENTRIES : CHUNK_ENTRIES,
-        this.stride,
+        this.#stride,
         this.#empty,
       );
       this.#chunks.push(chunk);
-    } else if (at >= chunk.keys.length) {
-      chunk = chunk.doubled(this.stride, this.#empty);
+    } else if (at >= chunk.capacity) {
+      chunk = chunk.doubled(this.#stride);
       this.#chunks[id >>> CHUNK_BITS] = chunk;
     }
-    chunk.keys[at] = key;
-    chunk.values[at] = value;
+    chunk.setKey(at, key);
+    chunk.setValue(at, value);
     return id;
   }
 
-  /** Removes the last entry. Its columns must have been copied first if they are still needed. */
-  dropLast(): void {
-    const id = --this.#count;
-    const at = id & CHUNK_MASK;
-    const chunk = this.chunk(id);
-    chunk.keys[at] = '';
-    chunk.values[at] = this.#empty;
-    chunk.words.fill(0, at * this.stride, (at + 1) * this.stride);
-    // Keeps one empty chunk, so that a count that swings around a border does not create chunks.
-    if (at === 0 && this.#chunks.length > (id >>> CHUNK_BITS) + 1) this.#chunks.pop();
-  }
-
-  /** Copies all columns of entry `from` over those of entry `to`. */
-  move(from: number, to: number): void {
-    const source = this.chunk(from);
-    const target = this.chunk(to);
-    const f = from & CHUNK_MASK;
-    const t = to & CHUNK_MASK;
-    target.keys[t] = source.keys[f] as string;
-    target.values[t] = source.values[f] as V;
-    const { stride } = this;
+  /** Removes an entry. The last one takes its place, with all its columns. */
+  remove(id: number): void {
+    const last = --this.#count;
+    const source = this.#chunk(last);
+    const target = this.#chunk(id);
+    const from = last & CHUNK_MASK;
+    const to = id & CHUNK_MASK;
+    target.setKey(to, source.key(from));
+    target.setValue(to, source.value(from));
+    source.setKey(from, '');
+    source.setValue(from, this.#empty);
+    const stride = this.#stride;
     for (let i = 0; i < stride; i++) {
-      target.words[t * stride + i] = source.words[f * stride + i] as number;
+      target.words[to * stride + i] = source.words[from * stride + i] as number;
+      source.words[from * stride + i] = 0;
     }
+    // Keeps one empty chunk, so that a count that swings around a border does not create chunks.
+    if (from === 0 && this.#chunks.length > (last >>> CHUNK_BITS) + 1) this.#chunks.pop();
   }
 }
 
 const CHUNK_BITS = 14;
 const CHUNK_ENTRIES: number = 1 << CHUNK_BITS;
-export const CHUNK_MASK: number = CHUNK_ENTRIES - 1;
+const CHUNK_MASK: number = CHUNK_ENTRIES - 1;
 /** First size of the first chunk, which then doubles: a small database stays small. */
 const FIRST_CHUNK_ENTRIES = 16;
 
@@ -120,39 +118,64 @@ export const NEXT = 1;
 export const DEADLINE = 2;
 /** Word of a key: when and how often it is used, as `Accesses` writes it. */
 export const ACCESSED = 3;
-/** Words 4 and 5 are one double, the version: position `4 * at + VERSION` of `versions`. */
-const VERSION_STRIDE = 4;
+/** Words 4 and 5 are one double, the version: position `5 * at + VERSION` of `versions`. */
+const VERSION_STRIDE = 5;
 const VERSION = 2;
 /** Place in the heap of hash field deadlines, like {@link DEADLINE}. */
 export const FIELD_DEADLINE = 6;
 /** Word of a key: what it and its value take in memory, in units of 8 bytes. */
 export const WEIGHT = 7;
+/** Words of a key: the slab that has its cell, and where the cell begins. */
+export const SLAB = 8;
+export const CELL = 9;
 
 /** Words of a member of a collection, of a member that can expire, and of a key. */
 export const MEMBER_WORDS = 2;
 export const EXPIRING_MEMBER_WORDS = 3;
-export const KEY_WORDS = 8;
+export const KEY_WORDS = 10;
 
 class Chunk<V> {
-  readonly keys: string[];
-  readonly values: V[];
+  readonly capacity: number;
   readonly words: Int32Array;
   readonly versions: Float64Array;
+  readonly #empty: V;
+  /** Null as long as all are empty. */
+  #keys: string[] | null = null;
+  #values: V[] | null = null;
 
-  constructor(entries: number, stride: number, empty: V) {
-    this.keys = new Array<string>(entries).fill('');
-    this.values = new Array<V>(entries).fill(empty);
-    this.words = new Int32Array(entries * stride);
+  constructor(capacity: number, stride: number, empty: V) {
+    this.capacity = capacity;
+    this.#empty = empty;
+    this.words = new Int32Array(capacity * stride);
     // Used only if entries have a version, and then the stride is even.
-    this.versions = new Float64Array(this.words.buffer, 0, (entries * stride) >>> 1);
+    this.versions = new Float64Array(this.words.buffer, 0, (capacity * stride) >>> 1);
   }
 
-  doubled(stride: number, empty: V): Chunk<V> {
-    const old = this.keys.length;
-    const chunk = new Chunk<V>(old * 2, stride, empty);
-    for (let i = 0; i < old; i++) {
-      chunk.keys[i] = this.keys[i] as string;
-      chunk.values[i] = this.values[i] as V;
+  key(at: number): string {
+    return this.#keys === null ? '' : (this.#keys[at] as string);
+  }
+
+  setKey(at: number, key: string): void {
+    if (this.#keys === null && key === '') return;
+    this.#keys ??= new Array<string>(this.capacity).fill('');
+    this.#keys[at] = key;
+  }
+
+  value(at: number): V {
+    return this.#values === null ? this.#empty : (this.#values[at] as V);
+  }
+
+  setValue(at: number, value: V): void {
+    if (this.#values === null && value === this.#empty) return;
+    this.#values ??= new Array<V>(this.capacity).fill(this.#empty);
+    this.#values[at] = value;
+  }
+
+  doubled(stride: number): Chunk<V> {
+    const chunk = new Chunk<V>(this.capacity * 2, stride, this.#empty);
+    for (let at = 0; at < this.capacity; at++) {
+      chunk.setKey(at, this.key(at));
+      chunk.setValue(at, this.value(at));
     }
     chunk.words.set(this.words);
     return chunk;

@@ -22,7 +22,15 @@ export class KeyHash {
 
   /** 32 bits, signed. */
   of(key: string): number {
-    const length = key.length;
+    return this.#of(key, null, 0, key.length);
+  }
+
+  /** The same for the key in `length` bytes from `start` on. */
+  ofBytes(bytes: Uint8Array, start: number, length: number): number {
+    return this.#of('', bytes, start, length);
+  }
+
+  #of(key: string, bytes: Uint8Array | null, start: number, length: number): number {
     let v0 = this.#k0;
     let v1 = this.#k1;
     let v2 = 0x6c796765 ^ v0;
@@ -32,21 +40,10 @@ export class KeyHash {
     // One loop, so that the step is inline: a call would cost more than the step.
     for (let at = 0, step = 0; step <= FINAL_STEPS; at += 4) {
       let word = 0;
-      if (at < whole) {
-        word =
-          key.charCodeAt(at) |
-          (key.charCodeAt(at + 1) << 8) |
-          (key.charCodeAt(at + 2) << 16) |
-          (key.charCodeAt(at + 3) << 24);
-      } else {
-        if (step === 0) {
-          word = length << 24;
-          for (let i = at, shift = 0; i < length; i++, shift += 8) {
-            word |= key.charCodeAt(i) << shift;
-          }
-        } else if (step === 1) {
-          v2 ^= 0xff;
-        }
+      if (at < whole) word = bytes === null ? fourChars(key, at) : fourBytes(bytes, start + at);
+      else {
+        if (step === 0) word = lastWord(key, bytes, start, length);
+        else if (step === 1) v2 ^= 0xff;
         step++;
       }
       v3 ^= word;
@@ -64,4 +61,30 @@ export class KeyHash {
     }
     return v1 ^ v3;
   }
+}
+
+function fourChars(key: string, at: number): number {
+  return (
+    key.charCodeAt(at) |
+    (key.charCodeAt(at + 1) << 8) |
+    (key.charCodeAt(at + 2) << 16) |
+    (key.charCodeAt(at + 3) << 24)
+  );
+}
+
+function fourBytes(bytes: Uint8Array, at: number): number {
+  return (
+    (bytes[at] as number) |
+    ((bytes[at + 1] as number) << 8) |
+    ((bytes[at + 2] as number) << 16) |
+    ((bytes[at + 3] as number) << 24)
+  );
+}
+
+function lastWord(key: string, bytes: Uint8Array | null, start: number, length: number): number {
+  let word = length << 24;
+  for (let i = length & ~3, shift = 0; i < length; i++, shift += 8) {
+    word |= (bytes === null ? key.charCodeAt(i) : (bytes[start + i] as number)) << shift;
+  }
+  return word;
 }

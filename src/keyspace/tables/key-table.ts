@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import { CHUNK_MASK, Entries, HASH, NEXT } from './entries.ts';
+import { type Entries, HASH, NEXT } from './entries.ts';
 import type { KeyHash } from './key-hash.ts';
 
 /** Minimum number of buckets. A power of two. */
@@ -21,7 +21,6 @@ export const SCAN_POSITIONS: number = 0x100000000;
  */
 export class KeyTable<V> {
   readonly entries: Entries<V>;
-  readonly #stride: number;
   readonly #hash: KeyHash;
   /** First entry of each bucket or -1. Its length is a capacity, a power of two. */
   #heads: Int32Array = new Int32Array(MIN_BUCKETS).fill(-1);
@@ -35,11 +34,10 @@ export class KeyTable<V> {
   #lastHash = 0;
   #lastId = -1;
 
-  /** `stride`: words per entry; `empty`: fills the places without a value. */
-  constructor(hash: KeyHash, stride: number, empty: V) {
+  /** `entries` must be empty. */
+  constructor(hash: KeyHash, entries: Entries<V>) {
     this.#hash = hash;
-    this.#stride = stride;
-    this.entries = new Entries(stride, empty);
+    this.entries = entries;
   }
 
   /** Prepares an empty table for `count` keys, so that it need not grow step by step. */
@@ -57,12 +55,9 @@ export class KeyTable<V> {
     if (key === this.#lastKey) return this.#lastId;
     const hash = this.#hash.of(key);
     let id = this.#heads[this.#bucketOf(hash)] as number;
-    while (id !== -1) {
-      const chunk = this.entries.chunk(id);
-      const at = id & CHUNK_MASK;
-      const word = at * this.#stride;
-      if (chunk.words[word + HASH] === hash && chunk.keys[at] === key) break;
-      id = chunk.words[word + NEXT] as number;
+    const { entries } = this;
+    while (id !== -1 && !(entries.word(id, HASH) === hash && entries.hasKey(id, key))) {
+      id = entries.word(id, NEXT);
     }
     this.#lastKey = key;
     this.#lastHash = hash;
@@ -81,16 +76,9 @@ export class KeyTable<V> {
     return id;
   }
 
-  /** Adds a key that is known to be new. Before anything else is done, {@link linkFrom} must follow. */
-  append(key: string, value: V): number {
-    const id = this.entries.add(key, value);
-    this.entries.setWord(id, HASH, this.#hash.of(key));
-    return id;
-  }
-
   /**
-   * Puts the appended entries, from `first` on, into their buckets. In a large table each bucket is a
-   * cache miss; in this short loop the processor waits for several at once.
+   * Takes over the entries from `first` on: new keys that were added past the table, with their hashes. In
+   * a large table each bucket is a cache miss; in this short loop the processor waits for several at once.
    */
   linkFrom(first: number): void {
     const { count } = this.entries;
@@ -103,13 +91,9 @@ export class KeyTable<V> {
   remove(id: number): number {
     this.#unlink(id);
     const last = this.entries.count - 1;
-    if (id !== last) {
-      const hash = this.#hashAt(last);
-      this.#unlink(last);
-      this.entries.move(last, id);
-      this.#link(id, hash);
-    }
-    this.entries.dropLast();
+    if (id !== last) this.#unlink(last);
+    this.entries.remove(id);
+    if (id !== last) this.#link(id, this.#hashAt(id));
     this.#lastKey = undefined;
     while (this.#buckets > MIN_BUCKETS && this.entries.count * 2 < this.#buckets) this.#merge();
     return id === last ? -1 : last;
@@ -149,10 +133,8 @@ export class KeyTable<V> {
 
   #link(id: number, hash: number): void {
     const bucket = this.#bucketOf(hash);
-    const words = this.entries.chunk(id).words;
-    const at = (id & CHUNK_MASK) * this.#stride;
-    words[at + HASH] = hash;
-    words[at + NEXT] = this.#heads[bucket] as number;
+    this.entries.setWord(id, HASH, hash);
+    this.entries.setWord(id, NEXT, this.#heads[bucket] as number);
     this.#heads[bucket] = id;
   }
 

@@ -88,7 +88,7 @@ export class FrameReader {
       const from = this.#buffer;
       if (needed > from.length || from.length > INITIAL_BYTES) {
         // Double the buffer, but take no more than the incoming frame needs.
-        const enough = Math.max(needed, this.#expected);
+        const enough = Math.max(needed, this.#expected());
         const size = needed > from.length ? Math.min(needed * 2, enough) : needed;
         this.#buffer = Buffer.allocUnsafe(Math.max(INITIAL_BYTES, size));
       }
@@ -106,7 +106,7 @@ export class FrameReader {
   }
 
   /** Size of the incoming frame; 0 until its head has arrived. */
-  get #expected(): number {
+  #expected(): number {
     if (this.#end - this.#start < FRAME_HEAD_BYTES) return 0;
     return LENGTH_BYTES + Math.min(this.#buffer.readUInt32LE(this.#start), MAX_FRAME_BYTES);
   }

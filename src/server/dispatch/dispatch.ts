@@ -26,7 +26,7 @@ import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ, REPLY_OF_WRITE } from '../session/
 import type { Session } from '../session/session.ts';
 import { PendingReply } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
-import { GATES, type Gate, type GateFacts, INTERNAL_GATES } from './gates.ts';
+import { allGates, type GateFacts, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
 import { firstKeySlot, type Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
@@ -102,7 +102,7 @@ export class Dispatcher {
       else this.#refused(session, command);
       return;
     }
-    const refusal = this.#refuse(session, command, args);
+    const refusal = arityError(command, args) ?? allGates(command, session, this.#host.facts, args);
     if (refusal !== null) {
       observer.refuse(command, false);
       this.#refused(session, command.refused?.(refusal) ?? refusal);
@@ -131,22 +131,6 @@ export class Dispatcher {
     const refusal = this.#routing.cannotQueue(command) ?? session.transaction?.queue(command, args);
     if (refusal === null) session.reply(QUEUED);
     else if (refusal !== undefined) this.#refused(session, refusal);
-  }
-
-  /** Checks arity and gates. */
-  #refuse(
-    session: Session,
-    command: DataCommand | LocalCommand,
-    args: Args,
-    gates: readonly Gate[] = GATES,
-  ): ErrorReply | null {
-    const arity = arityError(command, args);
-    if (arity !== null) return arity;
-    for (const gate of gates) {
-      const refusal = gate(command, session, this.#host.facts, args);
-      if (refusal !== null) return refusal;
-    }
-    return null;
   }
 
   /** Runs one of this node's own commands, past all gates. */
@@ -353,8 +337,8 @@ export class Dispatcher {
       session.reply(command);
       return;
     }
-    const gates = isInternal ? INTERNAL_GATES : GATES;
-    const refusal = this.#refuse(session, command, args, gates);
+    const gates = isInternal ? internalGates : allGates;
+    const refusal = arityError(command, args) ?? gates(command, session, this.#host.facts, args);
     if (refusal !== null) session.reply(refusal);
     else if (session.transaction !== null) this.#refused(session, NOT_IN_TRANSACTION);
     else if (command.immediate === true) session.reply(cannotBeForced(command));

@@ -31,27 +31,12 @@ export const MEMORY_FULL: ErrorReply = new ErrorReply(
 
 export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');
 
-/** Returns null if the command passes. Gates read flags, never names. */
-export type Gate = (
-  command: Command,
-  session: Session,
-  facts: GateFacts,
-  args: Args,
-) => ErrorReply | null;
+// A gate returns null if the command passes. Gates read flags, never names.
 
 function authenticated(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
   if (session.authenticated || command.flags.includes('no_auth')) return null;
   const mayAsk = session.transport.isForSentinel === true && facts.answersStrangers;
   return mayAsk && !command.flags.includes('admin') ? null : NOAUTH;
-}
-
-function permitted(
-  command: Command,
-  session: Session,
-  facts: GateFacts,
-  args: Args,
-): ErrorReply | null {
-  return facts.access.refuse(session, command, args);
 }
 
 /** In RESP2 its client could not tell replies from messages. */
@@ -74,12 +59,12 @@ function enoughRoom(command: Command, session: Session): ErrorReply | null {
   return MAX_CLIENTS;
 }
 
-function enoughMemory(command: Command, _session: Session, facts: GateFacts): ErrorReply | null {
+function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
   return command.flags.includes('denyoom') ? facts.outOfMemory : null;
 }
 
 /** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */
-function enoughDisk(command: Command, _session: Session, facts: GateFacts): ErrorReply | null {
+function enoughDisk(command: Command, facts: GateFacts): ErrorReply | null {
   return command.flags.includes('write') ? facts.logRefusal : null;
 }
 
@@ -98,15 +83,38 @@ function servesSubscribers(
  * In this order, after lookup and the arity check, before the arguments are parsed. Leadership is
  * checked last, by the dispatcher, because the result may be to wait.
  */
-export const GATES: readonly Gate[] = [
-  enoughRoom,
-  authenticated,
-  permitted,
-  notListening,
-  servesSubscribers,
-  enoughMemory,
-  enoughDisk,
-];
+export function allGates(
+  command: Command,
+  session: Session,
+  facts: GateFacts,
+  args: Args,
+): ErrorReply | null {
+  // Not a list: V8 inlines only calls that always go to the same function.
+  return (
+    mayEnter(command, session, facts) ??
+    facts.access.refuse(session, command, args) ??
+    canBeServed(command, session, facts)
+  );
+}
 
 /** For internal commands, each of which stands for one that the client's user may run. */
-export const INTERNAL_GATES: readonly Gate[] = GATES.filter((gate) => gate !== permitted);
+export function internalGates(
+  command: Command,
+  session: Session,
+  facts: GateFacts,
+): ErrorReply | null {
+  return mayEnter(command, session, facts) ?? canBeServed(command, session, facts);
+}
+
+function mayEnter(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+  return enoughRoom(command, session) ?? authenticated(command, session, facts);
+}
+
+function canBeServed(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+  return (
+    notListening(command, session) ??
+    servesSubscribers(command, session, facts) ??
+    enoughMemory(command, facts) ??
+    enoughDisk(command, facts)
+  );
+}

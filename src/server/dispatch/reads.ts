@@ -120,7 +120,7 @@ export class Reads {
     pending.barrier = quorum && !isLeased ? this.#barrier : 0;
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? replica.raft.commit : NO_INDEX, pending.session.lastWrite);
-    pending.hashSlot = firstKeySlot(command, args);
+    pending.route = routeOf(command, args, pending.request);
     if (!this.#seesDue(command, args, pending.db)) return;
     if (!replica.raft.acceptsProposals || replica.space.isStuck) {
       // No time entry can be appended, so the read sees the dataset at the log's own time.
@@ -322,6 +322,17 @@ export class Reads {
 /** Whether some keys are only found by running the command. */
 function isUnknown(spec: KeySpec): boolean {
   return 'unknown' in spec;
+}
+
+/** The slot is hardly ever needed. If the request is just the key, that is kept in its place. */
+function routeOf(command: DataCommand, args: Args, request: unknown): PendingReply['route'] {
+  const isKey = typeof request === 'string' && command.arity === 2 && command.keys !== undefined;
+  return isKey ? request : firstKeySlot(command, args);
+}
+
+/** The cluster slot that MOVED names for a read. */
+export function slotOf({ route }: PendingReply): number {
+  return typeof route === 'number' ? route : keySlot(Buffer.from(route, 'latin1'), 0, route.length);
 }
 
 /** The cluster slot of the first key; 0 if there is none. */

@@ -33,7 +33,7 @@ export class WriteBackpressure {
   hold(holder: Holder, args: Args): boolean {
     if (!this.#isFull) {
       const { settings, housekeeper } = this.#server;
-      const isTooMuch = this.#unapplied > settings.raftMaxUncommittedSize;
+      const isTooMuch = this.#unapplied() > settings.raftMaxUncommittedSize;
       if (!isTooMuch && !housekeeper.evictor.isBehind) return false;
       this.#isFull = true;
     }
@@ -54,7 +54,7 @@ export class WriteBackpressure {
     const { settings, facts } = this.#server;
     // Without disk space they would wait for long; a retry refuses them.
     if (facts.logRefusal === null) {
-      if (this.#unapplied > settings.raftMaxUncommittedSize / 2 || evictor.isBehind) return;
+      if (this.#unapplied() > settings.raftMaxUncommittedSize / 2 || evictor.isBehind) return;
     }
     this.#isFull = false;
     // A holder that is held again goes to the end, but then it is full and this loop ends.
@@ -65,7 +65,7 @@ export class WriteBackpressure {
     }
   }
 
-  get #unapplied(): number {
+  #unapplied(): number {
     return this.#server.node.replica?.unappliedBytes ?? 0;
   }
 }

@@ -46,14 +46,14 @@ export class Evictor {
     return Math.max(this.#peak, this.used);
   }
 
-  get #excess(): number {
+  #excess(): number {
     const { maxmemory } = this.#host.settings;
     return maxmemory === 0 ? 0 : this.used - maxmemory;
   }
 
   /** The dataset is above the limit, and evicting cannot help. */
   get isFull(): boolean {
-    if (this.#excess <= 0) return false;
+    if (this.#excess() <= 0) return false;
     const { settings, node } = this.#host;
     const { replica } = node;
     if (replica === null || evictionOrder(settings) === null) return true;
@@ -87,7 +87,7 @@ export class Evictor {
     if (replica === null) return;
     const { settings } = this.#host;
     this.#peak = this.peak;
-    const excess = evictionOrder(settings) === null ? 0 : this.#excess;
+    const excess = evictionOrder(settings) === null ? 0 : this.#excess();
     this.#watch(excess > 0);
     if (excess <= 0 || !replica.servesReads || !replica.raft.acceptsProposals) return;
     if (replica.space.refusal !== null) return;

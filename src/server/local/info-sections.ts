@@ -72,7 +72,7 @@ export function clients({ clients: open, settings, proxy, held, node }: InfoSour
   ];
 }
 
-export function memory({ world, settings, housekeeper }: InfoSource): Fields {
+export function memory({ world, settings, node, housekeeper }: InfoSource): Fields {
   const { limits } = world.process;
   const { total, heap } = world.process.memory();
   const { used, peak } = housekeeper.evictor;
@@ -86,7 +86,7 @@ export function memory({ world, settings, housekeeper }: InfoSource): Fields {
     ...withHuman('maxmemory', settings.maxmemory),
     ['maxmemory_policy', settings.maxmemoryPolicy],
     ['mem_fragmentation_ratio', (resident / total).toFixed(2)],
-    ['heap_used', heap],
+    ['heap_used', heap + (node.replica?.keyspace.cellBytes ?? 0)],
     ['heap_and_buffers_used', total],
     ['heap_limit', limits.heap],
     ['writes_refused', housekeeper.outOfMemory === null ? 0 : 1],

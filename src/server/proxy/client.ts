@@ -95,7 +95,7 @@ export class ProxyClient {
     return this.#outstanding.size;
   }
 
-  get #now(): number {
+  #now(): number {
     return this.#setup.world.clock.monotonic();
   }
 
@@ -162,7 +162,7 @@ export class ProxyClient {
   }
 
   #retire(way: Way, patience: number): void {
-    way.endsAt = this.#now + patience;
+    way.endsAt = this.#now() + patience;
     this.#oldWays.push(way);
     this.#armSweeper();
   }
@@ -183,7 +183,7 @@ export class ProxyClient {
     this.stats.requests++;
     const { session } = pending;
     pending.state = REPLY_FROM_ELSEWHERE;
-    const now = this.#now;
+    const now = this.#now();
     const relay: Relay = {
       pending,
       lane: laneOf(session),
@@ -203,7 +203,7 @@ export class ProxyClient {
   }
 
   #wait(relay: Relay): void {
-    relay.waitsSince = this.#now;
+    relay.waitsSince = this.#now();
     relay.lane.wait(relay);
     this.#lanes.add(relay.lane);
     this.#waiting++;
@@ -219,7 +219,7 @@ export class ProxyClient {
         if (lane.sent > 0) return;
         this.#unwait(lane);
         this.#setup.runHere(relay.pending, relay.body);
-      } else if (relay.since <= this.#now - this.#setup.settings.raftProxyResponseTimeout) {
+      } else if (relay.since <= this.#now() - this.#setup.settings.raftProxyResponseTimeout) {
         this.#unwait(lane);
         this.#refuse(relay);
       } else {
@@ -251,7 +251,7 @@ export class ProxyClient {
     }
     const request = this.#nextRequest++;
     lane.take(relay, way, this.#term);
-    const now = this.#now;
+    const now = this.#now();
     const left = since + this.#setup.settings.raftProxyResponseTimeout - now;
     const header = packCommandHead({
       request,
@@ -277,12 +277,12 @@ export class ProxyClient {
 
   #heard(link: PeerLink, leaderTime: number): void {
     if (this.#way !== null) {
-      this.#way.heard(leaderTime, this.#now);
+      this.#way.heard(leaderTime, this.#now());
       return;
     }
     // To accept this connection the leader has closed the previous one: nothing comes out of that any more.
     this.#endWays((way) => way.link === link);
-    this.#way = new Way(link, leaderTime, this.#now);
+    this.#way = new Way(link, leaderTime, this.#now());
     for (const lane of this.#lanes) this.#send(lane);
   }
 
@@ -342,7 +342,7 @@ export class ProxyClient {
       lanes.add(lane);
       const { command, isPatient } = pending;
       const isRead = command.kind === 'read' && !publishes(command) && !isPatient;
-      const isRecent = relay.since + this.#setup.settings.raftProxyResponseTimeout > this.#now;
+      const isRecent = relay.since + this.#setup.settings.raftProxyResponseTimeout > this.#now();
       if (isRead && isRecent && !withWrites.has(lane) && !pending.session.gone) this.#wait(relay);
       else {
         withWrites.add(lane);
@@ -399,7 +399,7 @@ export class ProxyClient {
 
   #sweep(): void {
     this.#sweeper = null;
-    const now = this.#now;
+    const now = this.#now();
     const { raftProxyResponseTimeout, raftElectionHold } = this.#setup.settings;
     this.#endWays((way) => way.endsAt <= now);
     const [first] = this.#outstanding.values();

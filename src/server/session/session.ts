@@ -399,8 +399,8 @@ export class PendingReply implements Proposal {
   barrier = 0;
   /** Read: the log's time when it arrived. */
   time: UnixMs = asUnixMs(0);
-  /** Read: the cluster slot of its first key, which MOVED names; 0 without keys. */
-  hashSlot = 0;
+  /** Read: for MOVED, its first key or the cluster slot of that; 0 without keys. */
+  route: string | number = 0;
   /**
    * The command in RESP, if it may be needed again: a read that another node may run when this one
    * no longer leads, or a blocking command.

@@ -9,10 +9,11 @@ t.test('MEMORY USAGE grows with the key and the value', async (t) => {
   h.call('SET', 'b', '9223372036854775807');
   h.call('SET', 'c', 'x'.repeat(100));
   h.call('SET', 'd', 'x'.repeat(100_000));
+  h.call('SET', 'e', '');
   h.call('SET', 'k'.repeat(100), '1');
   t.ok(usage('a') > 50 && usage('a') < 100);
   t.ok(usage('b') > usage('a'));
-  t.ok(usage('c') >= usage('a') + 100);
+  t.ok(usage('c') >= usage('e') + 96);
   t.ok(usage('d') >= 100_000 && usage('d') < 101_000);
   t.ok(usage('k'.repeat(100)) >= usage('a') + 96);
 });

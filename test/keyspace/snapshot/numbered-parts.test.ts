@@ -105,7 +105,7 @@ t.test('one that goes while its record has still to be written is written later'
   writing.commit();
   t.equal(setting.content, '1a 2b');
   t.equal(setting.add('d').part, 1);
-  t.equal(setting.save(), '3c 1d');
+  t.equal(setting.save(), '1d 3c');
 });
 
 t.test('one that has gone is not in the snapshot after one that was given up', async (t) => {

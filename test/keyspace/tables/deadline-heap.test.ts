@@ -1,13 +1,14 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { DeadlineHeap } from '../../../src/keyspace/tables/deadline-heap.ts';
-import { CHUNK_MASK, DEADLINE, KEY_WORDS } from '../../../src/keyspace/tables/entries.ts';
+import { DEADLINE } from '../../../src/keyspace/tables/entries.ts';
+import { KeyEntries } from '../../../src/keyspace/tables/key-entries.ts';
 import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
 import { KeyTable } from '../../../src/keyspace/tables/key-table.ts';
 import type { Value } from '../../../src/keyspace/value.ts';
 
 function setUp(): { table: KeyTable<Value>; heap: DeadlineHeap } {
-  const table = new KeyTable<Value>(new KeyHash({ high: 1, low: 2 }), KEY_WORDS, 0);
+  const table = new KeyTable<Value>(new KeyHash({ high: 1, low: 2 }), new KeyEntries());
   return { table, heap: new DeadlineHeap(table.entries, DEADLINE) };
 }
 
@@ -16,7 +17,7 @@ function drain(table: KeyTable<Value>, heap: DeadlineHeap): string[] {
   const keys: string[] = [];
   while (heap.size > 0) {
     const id = heap.minId();
-    keys.push(`${heap.min()} ${table.entries.chunk(id).keys[id & CHUNK_MASK]}`);
+    keys.push(`${heap.min()} ${table.entries.key(id)}`);
     heap.clear(id);
     if (table.remove(id) !== -1) heap.renumbered(id);
   }

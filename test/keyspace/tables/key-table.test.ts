@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
-import { CHUNK_MASK, KEY_WORDS } from '../../../src/keyspace/tables/entries.ts';
+import { KeyEntries } from '../../../src/keyspace/tables/key-entries.ts';
 import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
 import { KeyTable, reverseBits } from '../../../src/keyspace/tables/key-table.ts';
 import type { Value } from '../../../src/keyspace/value.ts';
@@ -8,11 +8,11 @@ import type { Value } from '../../../src/keyspace/value.ts';
 const hash = new KeyHash({ high: 1, low: 2 });
 
 function keyAt(table: KeyTable<Value>, id: number): string {
-  return table.entries.chunk(id).keys[id & CHUNK_MASK] ?? '';
+  return table.entries.key(id);
 }
 
 function valueAt(table: KeyTable<Value>, id: number): Value | undefined {
-  return table.entries.chunk(id).values[id & CHUNK_MASK];
+  return table.entries.value(id);
 }
 
 /** Everything a scan from the beginning visits, in order. */
@@ -27,7 +27,7 @@ function scanAll(table: KeyTable<Value>): string[] {
 
 t.test('a table agrees with a Map through random adds and removes', async (t) => {
   const random = new Prng(3, 4);
-  const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+  const table = new KeyTable<Value>(hash, new KeyEntries());
   const model = new Map<string, Value>();
   for (let step = 0; step < 60_000; step++) {
     const key = `k${random.below(step < 30_000 ? 20_000 : 60_000)}`;
@@ -51,10 +51,10 @@ t.test('a table agrees with a Map through random adds and removes', async (t) =>
 
 t.test('a table that was prepared for some keys is like any other', async (t) => {
   for (const prepared of [0, 1, 16, 17, 1000, 1024, 1025, 50_000]) {
-    const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+    const table = new KeyTable<Value>(hash, new KeyEntries());
     table.reserve(prepared);
     for (let i = 0; i < 3000; i++) table.add(`k${i}`, i);
-    const plain = new KeyTable<Value>(hash, KEY_WORDS, 0);
+    const plain = new KeyTable<Value>(hash, new KeyEntries());
     for (let i = 0; i < 3000; i++) plain.add(`k${i}`, i);
     t.same(scanAll(table).sort(), scanAll(plain).sort());
     for (let i = 0; i < 3000; i += 2) table.remove(table.find(`k${i}`));
@@ -64,7 +64,7 @@ t.test('a table that was prepared for some keys is like any other', async (t) =>
 });
 
 t.test('a table shrinks to nothing and grows again', async (t) => {
-  const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+  const table = new KeyTable<Value>(hash, new KeyEntries());
   for (let round = 0; round < 3; round++) {
     for (let i = 0; i < 40_000; i++) table.add(`k${i}`, i);
     for (let i = 0; i < 40_000; i++) table.remove(table.find(`k${i}`));
@@ -74,7 +74,7 @@ t.test('a table shrinks to nothing and grows again', async (t) => {
 });
 
 t.test('entries have no holes and remove says which entry moved', async (t) => {
-  const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+  const table = new KeyTable<Value>(hash, new KeyEntries());
   for (const key of ['a', 'b', 'c']) table.add(key, key);
   t.equal(table.remove(table.find('a')), 2, 'c took the place of a');
   t.equal(table.find('c'), 0);
@@ -85,7 +85,7 @@ t.test('entries have no holes and remove says which entry moved', async (t) => {
 t.test('a scan visits each key that stays exactly once while others come and go', async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const random = new Prng(seed, 9);
-    const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+    const table = new KeyTable<Value>(hash, new KeyEntries());
     const stay = 1 + random.below(2000);
     for (let i = 0; i < stay; i++) table.add(`stay${i}`, i);
     const others: string[] = [];
@@ -118,8 +118,8 @@ t.test('a scan visits each key that stays exactly once while others come and go'
 });
 
 t.test('positions mean the same in tables with the same seed and other histories', async (t) => {
-  const grown = new KeyTable<Value>(hash, KEY_WORDS, 0);
-  const shrunk = new KeyTable<Value>(hash, KEY_WORDS, 0);
+  const grown = new KeyTable<Value>(hash, new KeyEntries());
+  const shrunk = new KeyTable<Value>(hash, new KeyEntries());
   for (let i = 0; i < 5000; i++) shrunk.add(`gone${i}`, i);
   for (let i = 0; i < 1000; i++) {
     grown.add(`k${i}`, i);
@@ -138,7 +138,7 @@ t.test('positions mean the same in tables with the same seed and other histories
 });
 
 t.test('any number is taken as a position', async (t) => {
-  const table = new KeyTable<Value>(hash, KEY_WORDS, 0);
+  const table = new KeyTable<Value>(hash, new KeyEntries());
   for (let i = 0; i < 100; i++) table.add(`k${i}`, i);
   for (const position of [1, 12345, 0x7fffffff, 0x80000000, 0xffffffff]) {
     const next = table.scan(position, () => {});

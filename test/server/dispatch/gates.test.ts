@@ -5,7 +5,7 @@ import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { LOG_FULL } from '../../../src/replica/log-space.ts';
 import { Args } from '../../../src/resp/args.ts';
 import type { ErrorReply } from '../../../src/resp/reply.ts';
-import { GATES, type GateFacts } from '../../../src/server/dispatch/gates.ts';
+import { allGates, type GateFacts } from '../../../src/server/dispatch/gates.ts';
 import { Session } from '../../../src/server/session/session.ts';
 
 const TABLE = wholeTable();
@@ -44,11 +44,7 @@ function session(authenticated: boolean): Session {
 
 /** The first refusal, in the order of the gates. */
 function refusal(command: Command, facts: GateFacts, authenticated = true): ErrorReply | null {
-  for (const gate of GATES) {
-    const refused = gate(command, session(authenticated), facts, new Args());
-    if (refused !== null) return refused;
-  }
-  return null;
+  return allGates(command, session(authenticated), facts, new Args());
 }
 
 function named(name: string): Command {

@@ -1,4 +1,6 @@
 import t from 'tap';
+import { dataCommands } from '../../../src/commands/data-commands.ts';
+import { Args } from '../../../src/resp/args.ts';
 import { REPLY_OF_READ } from '../../../src/server/session/reply-state.ts';
 import { PendingReply, Session, type Transport } from '../../../src/server/session/session.ts';
 import { Simulation } from '../../sim/machine/sim-world.ts';
@@ -76,4 +78,24 @@ t.test('reads do not wait for writes that were cut off the log', async (t) => {
   const read = send(client, 'GET', 'a');
   simulation.run(simulation.now + 500);
   t.equal(read.text, '0');
+});
+
+t.test('a read that loses its leader is redirected with the slot of its key', async (t) => {
+  const { simulation, cluster, leader, followers } = formed(2, 3);
+  const client = cluster.client([leader.address], 0, false);
+  cluster.ask(client, ['SET', 'foo', '0']);
+  for (const { machine } of followers) simulation.network.cut(leader.machine.name, machine.name);
+  const reads = [send(client, 'GET', 'foo'), send(client, 'HGET', '{foo}x', 'field')];
+  cluster.until('another node leads', () => followers.some((node) => node.leads));
+  simulation.network.healAll();
+  simulation.run(simulation.now + 3000);
+  for (const { text } of reads) t.match(text, /^MOVED 12182 /);
+});
+
+t.test('a request that is only a text is the key, if that is the only argument', async (t) => {
+  for (const command of dataCommands) {
+    if (command.kind !== 'read' || command.arity !== 2 || command.keys === undefined) continue;
+    const request = command.parse(Args.of([command.name, 'Key']));
+    if (typeof request === 'string') t.equal(request, 'Key', command.name);
+  }
 });

@@ -79,7 +79,7 @@ t.test('volatile-ttl evicts what expires next', async (t) => {
   pass(cluster, 100);
   const replies = pipeline(cluster, direct, ...sets(0, 100).map(([, key = '']) => ['EXISTS', key]));
   const left = replies.filter((reply) => reply === 1).length;
-  t.ok(left > 30 && left < 60, `${left}`);
+  t.ok(left > 50 && left < 70, `${left} keys of 160 bytes`);
   t.ok(replies.slice(-20).every((reply) => reply === 1));
 });
 

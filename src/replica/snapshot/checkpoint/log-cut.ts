@@ -12,12 +12,17 @@ const KEPT_FOR_OTHERS = 2;
 /** Bytes by which one slice gains on the end of the log; then other work has its turn. */
 const STEP_BYTES: number = 64 * 1024;
 const PAUSE_MS = 1;
+/** The pause while entries are appended. */
+const GENTLE_PAUSE_MS = 3;
+/** Bytes copied between two syncs, for each of which the log has to wait. */
+const SYNC_BYTES: number = 1024 * 1024;
 
 /** Drops entries from the log that are in the newest snapshot. */
 export class LogCut {
   readonly #setup: Omit<CheckpointSetup, 'keyspace' | 'waiters' | 'applied' | 'membership'>;
   #compaction: Compaction | null = null;
   #timer: Timer | null = null;
+  #unsynced = 0;
   #done: Answer = () => {};
 
   constructor(setup: CheckpointSetup) {
@@ -103,32 +108,42 @@ export class LogCut {
   #step(compaction: Compaction, before: number = this.#setup.store.log.bytes): void {
     const { world, store } = this.#setup;
     const { bytes } = store.log;
+    const share = STEP_BYTES + 2 * Math.max(0, bytes - before);
     let isCopied: boolean;
     try {
-      isCopied = compaction.step(STEP_BYTES + 2 * Math.max(0, bytes - before));
+      isCopied = compaction.step(share);
     } catch (error) {
       this.#failed(messageOf(error));
       return;
     }
+    this.#unsynced += share;
+    const next = (): void => this.#step(compaction, bytes);
     if (isCopied) this.#finish(compaction);
-    else this.#timer = world.timers.after(PAUSE_MS, () => this.#step(compaction, bytes));
+    else if (this.#unsynced >= SYNC_BYTES) compaction.flush(this.#whenSynced(compaction, next));
+    else this.#timer = world.timers.after(bytes > before ? GENTLE_PAUSE_MS : PAUSE_MS, next);
+  }
+
+  #whenSynced(compaction: Compaction, next: () => void): (error: Error | null) => void {
+    return (error) => {
+      if (this.#compaction !== compaction) return;
+      this.#unsynced = 0;
+      if (error === null) next();
+      else this.#failed(error.message);
+    };
   }
 
   #finish(compaction: Compaction): void {
     const { store, log, raft } = this.#setup;
-    compaction.finish((error) => {
-      if (this.#compaction !== compaction) return;
-      if (error !== null) {
-        this.#failed(error.message);
-        return;
-      }
-      this.#compaction = null;
-      const base = asLogIndex(compaction.base.index);
-      raft.compacted(base);
-      store.forget(base);
-      log(`the log begins behind entry ${base} now`);
-      this.#done(null);
-    });
+    compaction.finish(
+      this.#whenSynced(compaction, () => {
+        this.#compaction = null;
+        const base = asLogIndex(compaction.base.index);
+        raft.compacted(base);
+        store.forget(base);
+        log(`the log begins behind entry ${base} now`);
+        this.#done(null);
+      }),
+    );
   }
 
   /** Aborts a running cut; the log stays as it is. */

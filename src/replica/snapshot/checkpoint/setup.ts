@@ -44,24 +44,37 @@ export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'lost';
 
 /** Typical size of a part of the dataset, to estimate how much there is to write. */
 const USUAL_PART_BYTES = 1024;
+/** Part of a limit by which the checkpoints of two nodes are apart, and how many nodes differ. */
+const STAGGER = 0.05;
+const STAGGERED_NODES = 5;
 
 /**
  * Why a checkpoint is due without a request, with `entries` applied since the newest snapshot;
  * null: it is not.
  */
 export function dueReason(
-  { settings, store, keyspace }: CheckpointSetup,
+  { settings, store, keyspace, raft }: CheckpointSetup,
   snapshot: LogIndex,
   entries: number,
 ): CheckpointReason | null {
   if (settings.raftSnapshotDisable || entries <= 1) return null;
-  const size = settings.raftLogMaxFileSize;
+  const share = shareOfLimits(raft);
+  const size = settings.raftLogMaxFileSize * share;
   // Entries kept for a node that lags are no reason for one snapshot after another.
   const { bytes } = store.log;
   if (size > 0 && bytes > size && store.log.bytesAfter(snapshot) > size / 2) return 'log size';
   const dirty = keyspace.changes.dirtyParts * USUAL_PART_BYTES;
-  const most = settings.raftSnapshotMaxDirty;
+  const most = settings.raftSnapshotMaxDirty * share;
   return most > 0 && dirty > most ? 'changes' : null;
+}
+
+/**
+ * All nodes would reach the limits with the same entry, and be slow together. So each begins a little
+ * earlier than the member before it, and a majority is usually undisturbed.
+ */
+function shareOfLimits({ configuration, self }: Raft): number {
+  const position = configuration.members.findIndex(({ id }) => id === self);
+  return 1 - (Math.max(0, position) % STAGGERED_NODES) * STAGGER;
 }
 
 /** A blocked command, as stored in a snapshot. */

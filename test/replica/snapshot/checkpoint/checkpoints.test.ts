@@ -169,3 +169,29 @@ t.test('a log that is too long is cut by itself, once nothing forbids it', async
   t.equal(node.info('raft_snapshots_created'), '1');
   t.ok(Number(node.info('raft_file_size')) < size / 2);
 });
+
+t.test('the nodes take their checkpoints one after another', async (t) => {
+  const { cluster, leader, followers } = formed(31, 3);
+  const nodes = [leader, ...followers].map((node) => new NodeConsole(cluster, node));
+  for (const node of nodes) node.ask('CONFIG SET raft.log-max-file-size 2000000');
+  for (let i = 0; i < 450; i++) nodes[0]?.ask(`SET k ${'x'.repeat(5000)}`);
+  cluster.converge();
+  const [last = 0, middle = 0, first = 0] = nodes.map((node) =>
+    Number(node.info('raft_snapshot_last_idx')),
+  );
+  t.ok(first > 340 && middle > first + 10 && last > middle + 10, `${[first, middle, last]}`);
+});
+
+t.test('a cut that keeps megabytes, and syncs them in steps, keeps all of them', async (t) => {
+  const { simulation, leader, node } = oneNode(32);
+  node.ask('CONFIG SET raft.snapshot-delay 2');
+  node.fill();
+  const index = Number(node.info('raft_current_index'));
+  node.ask('CONFIG SET raft.log-max-file-size 0');
+  node.ask('BGSAVE');
+  for (let i = 0; i < 60; i++) node.ask(`SET k${i} ${'x'.repeat(50_000)}`);
+  simulation.run(simulation.now + 5000);
+  const log = leader.server?.node.replica?.store.log;
+  t.equal(log?.firstIndex, index + 1);
+  t.equal(log?.read(index + 1, index + 60, 2 ** 22).last, index + 60);
+});

@@ -1,0 +1,46 @@
+/** Up to this many chars, a loop is faster than a call into the engine. */
+const LOOP_CHARS = 24;
+
+/** Writes latin1 chars as bytes. The caller has made room. */
+export function putText(buffer: Buffer, at: number, text: string): void {
+  const size = text.length;
+  if (size <= LOOP_CHARS) {
+    for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
+  } else {
+    buffer.latin1Write(text, at);
+  }
+}
+
+/** A buffer, and a view that moves four of its bytes at a time. */
+export class Block {
+  readonly bytes: Buffer;
+  readonly view: DataView;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  /**
+   * Copies `length` bytes from `start` to `at` of `target`; the two ranges must not overlap. For up to some
+   * hundred bytes: `Buffer.copy` makes an object first, which takes longer than that.
+   */
+  copy(start: number, length: number, target: Block, at: number): void {
+    const from = this.view;
+    const to = target.view;
+    let i = 0;
+    for (; i + 4 <= length; i += 4) to.setInt32(at + i, from.getInt32(start + i, true), true);
+    for (; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
+  }
+}
+
+/** A text that has not been made a string. */
+export interface Span {
+  readonly block: Block;
+  readonly start: number;
+  readonly length: number;
+}
+
+export function textIn({ block, start, length }: Span): string {
+  return block.bytes.latin1Slice(start, start + length);
+}
