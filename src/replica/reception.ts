@@ -5,6 +5,7 @@ import type { ClockTalk } from './clock-talk.ts';
 import {
   FRAME_CLOCK,
   FRAME_FORGOTTEN,
+  FRAME_HANDOVER,
   FRAME_MESSAGE,
   FRAME_PLACES,
   FRAME_PUBLISHED,
@@ -77,6 +78,9 @@ export class Reception {
       case FRAME_FORGOTTEN:
         if (frame.header.length === 8) this.#hasForgotten(frame.header.readDoubleLE(0));
         return frame.header.length === 8;
+      case FRAME_HANDOVER:
+        if (frame.header.length === 8) this.#handOver(from, frame.header.readDoubleLE(0));
+        return frame.header.length === 8;
       default:
         return false;
     }
@@ -115,6 +119,13 @@ export class Reception {
     // A new node is told the time before it knows the members of its cluster.
     const isStranger = members.length > 0 && findMember(raft.configuration, from) === undefined;
     return isStranger || clockTalk.heard(from, from === raft.leader, header);
+  }
+
+  /** A refusal needs no answer: the sender does not wait for long. */
+  #handOver(to: NodeId, term: number): void {
+    const { raft, wake, turns } = this.#setup;
+    wake();
+    if (term === raft.term && raft.transfer(to) === null) turns.requestChores();
   }
 
   /** The leader relies on entries that this node had acknowledged. */

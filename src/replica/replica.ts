@@ -18,6 +18,7 @@ import { Applier } from './applier.ts';
 import { ApplyJournal } from './apply-journal.ts';
 import { ApplyLoop } from './apply-loop.ts';
 import { BlockedCommands } from './blocked-commands.ts';
+import { Candidacy } from './candidacy.ts';
 import { ClockTalk } from './clock-talk.ts';
 import { CommitCallbacks } from './commit-callbacks.ts';
 import type { Frame } from './links/frame.ts';
@@ -82,6 +83,7 @@ export class Replica {
   readonly #clockTalk: ClockTalk;
   readonly #waits = new CommitCallbacks();
   readonly turns: Turns;
+  readonly candidacy: Candidacy;
   readonly #performer: Performer;
   readonly #applyLoop: ApplyLoop;
   #role: Raft['role'] = 'follower';
@@ -146,6 +148,7 @@ export class Replica {
     this.snapshots = this.#makeSnapshots(setup);
     const { appender, roster } = this;
     this.membership = new Membership({ raft, appender, roster, waits: this.#waits, appended });
+    this.candidacy = new Candidacy({ raft, peers: this.peers, turns: this.turns, world });
     this.#reception = this.#makeReception();
     this.#performer = this.#makePerformer();
     this.roster.follow();
@@ -271,11 +274,6 @@ export class Replica {
     const refusal = this.raft.transfer(target);
     this.touch();
     return refusal;
-  }
-
-  campaign(): void {
-    this.raft.campaign();
-    this.touch();
   }
 
   /** Appends a client's command, if {@link servesReads} and {@link Raft.acceptsProposals}. */
@@ -483,6 +481,7 @@ export class Replica {
   stop(done: (error: Error | null) => void): void {
     this.#stopped = true;
     this.turns.stop();
+    this.candidacy.stop();
     this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();

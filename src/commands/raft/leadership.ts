@@ -32,7 +32,7 @@ export const raftTransferLeader: LocalCommand = raftCommand({
 
 export const raftTimeoutNow: LocalCommand = raftCommand({
   name: 'raft.timeout_now',
-  summary: 'Lets this node stand for election at once.',
+  summary: 'Lets this node stand for election; a leader gets 200 ms to hand over first.',
   syntax: '',
   run({ node }, args) {
     if (args.count !== 1) return wrongArity('raft.timeout_now');

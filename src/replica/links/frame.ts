@@ -37,6 +37,8 @@ export const FRAME_PUBLISHED = 19;
 export const FRAME_SUBSCRIBERS = 20;
 /** The header names the user of the relayed commands that follow; empty: they are the node's own. */
 export const FRAME_PROXY_USER = 21;
+/** The sender wants to succeed the leader of the term in the header (f64). */
+export const FRAME_HANDOVER = 22;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

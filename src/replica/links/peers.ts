@@ -1,10 +1,16 @@
-import type { LogIndex, NodeId } from '../../base/ids.ts';
+import type { LogIndex, NodeId, Term } from '../../base/ids.ts';
 import type { Message as Published } from '../../keyspace/outbox.ts';
 import type { Member } from '../../raft/configuration.ts';
 import type { Message } from '../../raft/message.ts';
 import type { Address, World } from '../../world/world.ts';
 import type { LogStore } from '../log-store.ts';
-import { FRAME_FORGOTTEN, FRAME_PLACES, FRAME_REMOVED, frameHead } from './frame.ts';
+import {
+  FRAME_FORGOTTEN,
+  FRAME_HANDOVER,
+  FRAME_PLACES,
+  FRAME_REMOVED,
+  frameHead,
+} from './frame.ts';
 import type { PeerHello, PeerKeys } from './handshake.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
 import { messageFrame, type SubscriberReport, sendSubscribers } from './published.ts';
@@ -106,9 +112,16 @@ export class Peers {
 
   /** Tells a node that it lacks entries it had acknowledged. */
   sendForgotten(id: NodeId, match: LogIndex): void {
-    const header = Buffer.alloc(8);
-    header.writeDoubleLE(match, 0);
-    this.#links.get(id)?.send([frameHead(FRAME_FORGOTTEN, header, 0)]);
+    this.#links.get(id)?.send([numberFrame(FRAME_FORGOTTEN, match)]);
+  }
+
+  /** Asks the leader of `term` to hand over to this node. False: there is no link to it. */
+  askForHandover(leader: NodeId, term: Term): boolean {
+    const link = this.#links.get(leader);
+    if (link?.connected !== true) return false;
+    link.send([numberFrame(FRAME_HANDOVER, term)]);
+    link.flush();
+    return true;
   }
 
   /** Tells all nodes the new addresses of others. */
@@ -141,4 +154,10 @@ export class Peers {
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
   }
+}
+
+function numberFrame(type: number, value: number): Buffer {
+  const header = Buffer.alloc(8);
+  header.writeDoubleLE(value, 0);
+  return frameHead(type, header, 0);
 }

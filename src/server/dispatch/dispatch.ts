@@ -44,8 +44,11 @@ export interface DispatchHost {
   readonly statistics: { readonly observer: Observer };
   readonly pubsub: { readonly tracking: Tracking };
   localContext(session: Session): ServerContext;
-  /** What can be asked on `raft.sentinel-port`. */
-  readonly sentinel: { readonly table: CommandTable };
+  readonly sentinel: {
+    /** What can be asked on `raft.sentinel-port`. */
+    readonly table: CommandTable;
+    sendsAway(replica: Replica, session: Session): boolean;
+  };
   /** Holds the command until a leader is known; false if it must be refused now. */
   hold(session: Session, args: Args): boolean;
   countError(reply: Reply): void;
@@ -372,6 +375,7 @@ export class Dispatcher {
     if (session.transport.kind === 'proxy' && !replica.isLeader) {
       session.reply(NOT_RUN_HERE);
     } else if (!replica.isLeader && replica.leader !== NO_NODE) {
+      if (this.#host.sentinel.sendsAway(replica, session)) return;
       if (this.#readStale(session, replica, task)) return;
       if (session.hasWaitingRead) {
         // The read waits for this node to catch up, or for a write's fate, and must not see later commands.

@@ -135,7 +135,7 @@ export class Admin implements RaftAdmin {
   timeoutNow(): Reply {
     const { replica } = this.#server.node;
     if (replica === null) return this.stateError() ?? NO_CLUSTER;
-    replica.campaign();
+    replica.candidacy.begin();
     return OK;
   }
 

@@ -8,6 +8,7 @@ import type { Timer } from '../../world/world.ts';
 import { type ContextHost, LocalServices } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
 import { Subscriptions } from '../pubsub/subscriptions.ts';
+import type { Session } from '../session/session.ts';
 import { masterChanged, replicaChanged, type SentinelEvent, switched } from './events.ts';
 import { SentinelView } from './view.ts';
 
@@ -94,8 +95,7 @@ export class Sentinel implements LocalSentinel {
       admin.transferLeader(0, done);
       return;
     }
-    // Raft lets a follower stand for election at any time; it wins if it has all that was acknowledged.
-    node.replica?.campaign();
+    node.replica?.candidacy.begin();
     done(OK);
   }
 
@@ -141,6 +141,13 @@ export class Sentinel implements LocalSentinel {
       for (const { session } of sentAway) session.closeAfterReply();
       this.#host.touch();
     });
+  }
+
+  /** Whether this client must go. It may send a command before the turn ends in which that is decided. */
+  sendsAway(replica: Replica, { id }: Session): boolean {
+    if (!this.#hasLed) return false;
+    this.leadershipChanged(replica);
+    return this.#host.clients.get(id)?.isSentAway === true;
   }
 
   /** Called periodically: tells which followers have come and gone. */

@@ -2,6 +2,7 @@ import t from 'tap';
 import { Simulation } from '../../sim/machine/sim-world.ts';
 import type { SimClient } from '../../sim/sim-client.ts';
 import { SimCluster } from '../../sim/sim-cluster.ts';
+import { formed, send } from '../../support/sent.ts';
 
 const SENTINEL_PORT = 26379;
 
@@ -73,4 +74,22 @@ t.test('questions wait no longer than there is no leader, also if it is the old 
   simulation.run(simulation.now + 500);
   t.ok(isAnswered);
   t.end();
+});
+
+t.test('a command that arrives together with word of the next leader gets no MOVED', async (t) => {
+  const { simulation, cluster, leader, followers } = formed(3, 3, [
+    '--raft.sentinel-port',
+    `${SENTINEL_PORT}`,
+  ]);
+  const program = cluster.client([leader.address], 0, false);
+  cluster.ask(program, ['INCR', 'n']);
+  cluster.converge();
+  const admin = cluster.client(followers.map(({ address }) => address));
+  leader.machine.pause(700);
+  cluster.ask(admin, ['RAFT.TIMEOUT_NOW']);
+  simulation.run(simulation.now + 600);
+  t.ok(followers.some((node) => node.leads));
+  const late = send(program, 'INCR', 'n');
+  simulation.run(simulation.now + 1000);
+  t.match(late.text, /connection/);
 });
