@@ -13,12 +13,19 @@ export function putText(buffer: Buffer, at: number, text: string): void {
 
 /** A buffer, and a view that moves four of its bytes at a time. */
 export class Block {
-  readonly bytes: Buffer;
-  readonly view: DataView;
+  bytes: Buffer;
+  view: DataView;
 
   constructor(bytes: Buffer) {
     this.bytes = bytes;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  /** Continues, with the same content, at the beginning of other memory. */
+  moveTo(memory: Buffer): void {
+    memory.set(this.bytes);
+    this.bytes = memory.subarray(0, this.bytes.length);
+    this.view = new DataView(memory.buffer, memory.byteOffset, this.bytes.length);
   }
 
   /**

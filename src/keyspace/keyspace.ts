@@ -101,9 +101,9 @@ export class Keyspace {
     return EMPTY_BYTES + this.#state.weight * WEIGHT_UNIT;
   }
 
-  /** Memory that the names and short texts of clients' keys take outside the heap. */
+  /** Memory that the names and short texts of keys take outside the heap. */
   get cellBytes(): number {
-    let bytes = 0;
+    let bytes = this.programs.cellBytes;
     for (const database of this.#databases) bytes += database.cellBytes;
     return bytes;
   }

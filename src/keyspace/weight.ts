@@ -27,11 +27,6 @@ export function textKeyBytes(name: number, text: number): number {
   return KEY_BYTES + cellBytesFor(name, text);
 }
 
-/** Bytes of the string that reading a name or a value from its cell has made; 0 if it is in none. */
-export function copiedBytes(value: Value | undefined): number {
-  return typeof value === 'string' && fitsCell(value) ? textBytes(value.length) : 0;
-}
-
 function heapBytes(value: Value, samples: number): number {
   if (fitsCell(value)) return 0;
   return WORD_BYTES + (isString(value) ? stringBytes(value) : value.memory(samples));

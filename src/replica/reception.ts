@@ -22,6 +22,9 @@ import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
 import type { Turns } from './turns.ts';
 
+/** Milliseconds after a handover that failed until another is tried: each holds up all writes. */
+const HANDOVER_INTERVAL = 30_000;
+
 interface ReceptionSetup {
   readonly raft: Raft;
   readonly store: LogStore;
@@ -42,6 +45,8 @@ export class Reception {
   readonly #setup: ReceptionSetup;
   /** Since the process started. */
   readonly stats = { appends: 0, appendsWithEntries: 0 };
+  /** The last one that was begun on request. */
+  #handover = { term: 0, at: 0 };
 
   constructor(setup: ReceptionSetup) {
     this.#setup = setup;
@@ -125,7 +130,11 @@ export class Reception {
   #handOver(to: NodeId, term: number): void {
     const { raft, wake, turns } = this.#setup;
     wake();
-    if (term === raft.term && raft.transfer(to) === null) turns.requestChores();
+    const isTooSoon =
+      term === this.#handover.term && raft.now < this.#handover.at + HANDOVER_INTERVAL;
+    if (term !== raft.term || isTooSoon || raft.transfer(to) !== null) return;
+    this.#handover = { term, at: raft.now };
+    turns.requestChores();
   }
 
   /** The leader relies on entries that this node had acknowledged. */

@@ -13,7 +13,7 @@ import type { Replica } from '../replica/replica.ts';
 import type { ReplicaEvents } from '../replica/replica-setup.ts';
 import type { Args } from '../resp/args.ts';
 import { FOREIGN_COMMAND } from '../resp/foreign.ts';
-import { ErrorReply, isError, NO_REPLY, type Reply } from '../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../resp/reply.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { World } from '../world/world.ts';
 import { Access } from './access/access.ts';
@@ -417,7 +417,7 @@ export class Server
   #moveRead(replica: Replica, pending: PendingReply): void {
     const { session } = pending;
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
-    else if (this.connectionOf(session)?.isSentAway === true) session.finish(pending, NO_REPLY);
+    else if (this.connectionOf(session)?.isSentAway === true) session.drop(pending);
     else if (pending.sent !== null) this.proxy.forward(pending, pending.sent);
     else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
   }

@@ -7,8 +7,8 @@ import type { MemoryUse } from './world.ts';
  * last one.
  */
 const PRESSURE = 80 * 1024 * 1024;
-/** Growth of that memory at which a collection is started here, before V8 does at 64 MB. */
-const EARLY_PRESSURE = 40 * 1024 * 1024;
+/** Growth of that memory at which one is started here, before V8 does at 64 MB: an arena adds 32. */
+const EARLY_PRESSURE = 30 * 1024 * 1024;
 /** A smaller heap is collected quickly in any case. */
 const LARGE_HEAP = 128 * 1024 * 1024;
 

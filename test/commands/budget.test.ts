@@ -149,19 +149,3 @@ t.test('what a part of a scan comes to depends on the node, and ends nothing els
   t.notSame(spent[0]?.reply, spent[1]?.reply, 'tables differ');
   t.equal(spent[0]?.spent, spent[1]?.spent);
 });
-
-t.test('copies of short names and texts count where a reply keeps many', async (t) => {
-  const h = new Harness();
-  h.entryBytes = 300_000;
-  const many = Array.from({ length: 1000 }, () => 'k');
-  h.call('SET', 'k', 'x'.repeat(500));
-  h.call('RPUSH', 'l', ...many);
-  for (let i = 0; i < 1000; i++) h.call('SET', String(i).padStart(500, 'n'), '');
-  const refused = { error: /^ERR .*too much memory/ };
-  t.match(h.call('MGET', ...many), refused);
-  t.match(h.call('SORT', 'l', 'BY', 'nosort', 'GET', '*'), refused);
-  t.match(h.call('KEYS', '*'), refused);
-  t.match(h.call('SCAN', '0', 'COUNT', '5000'), refused);
-  t.match(h.call(...transaction(...many.map((key) => ['GET', key]))), { 999: refused });
-  t.same(h.call('KEYS', 'k'), ['k'], 'what is only looked at does not');
-});

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { FRAME_HANDOVER } from '../../src/replica/links/frame.ts';
 import { formed, type Sent, send } from '../support/sent.ts';
 
 /** By then, what a node may have promised before its start no longer binds it. */
@@ -33,4 +34,22 @@ t.test('a leader that does not answer is not waited for long', async (t) => {
   cluster.ask(cluster.client([follower.address]), ['RAFT.TIMEOUT_NOW']);
   simulation.run(simulation.now + 300);
   t.ok(follower.leads);
+});
+
+t.test('a handover that has failed is not tried again and again', async (t) => {
+  const { simulation, cluster, leader, followers } = formed(3, 3);
+  simulation.run(simulation.now + SETTLED);
+  const replica = leader.server?.node.replica;
+  const stuck = followers[0]?.server?.node.replica?.self;
+  if (!replica || stuck === undefined) throw new Error('the nodes run');
+  followers[0]?.machine.pause(10_000);
+  const header = Buffer.alloc(8);
+  header.writeDoubleLE(replica.raft.term);
+  const holdsWrites = (): boolean => {
+    replica.receive(stuck, { type: FRAME_HANDOVER, header, body: Buffer.alloc(0) });
+    return !replica.raft.acceptsProposals;
+  };
+  t.ok(holdsWrites());
+  cluster.until('it is given up', () => replica.raft.acceptsProposals);
+  t.notOk(holdsWrites());
 });

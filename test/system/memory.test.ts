@@ -76,3 +76,29 @@ t.test('a node that dies for want of memory says so last, and ends with 1', asyn
   t.equal(await node.exited(30_000), 1);
   t.match(node.log.trimEnd().split('\n').at(-1), /# Out of memory: the heap is full/);
 });
+
+t.test('one short value that is read very often does not fill the heap', async (t) => {
+  const node = await nodeWithHeap(130);
+  await node.start();
+  await node.call('RAFT.CLUSTER', 'INIT');
+  const client = await node.client();
+  t.teardown(() => client.close());
+  const value = 'v'.repeat(512);
+  await client.call('SET', 'k', value);
+  await client.call('RPUSH', 'l', ...Array.from({ length: 5000 }, () => 'k'));
+  const sort = ['SORT', 'l', 'BY', 'nosort', 'GET', '*'];
+  const count = async (...words: string[]): Promise<number> => {
+    const items = [await client.call(...words)].flat(2);
+    return items.filter((item) => item === value).length;
+  };
+  t.equal(
+    await count(...sort, ...' GET *'.repeat(59).trim().split(' ')),
+    300_000,
+    'by one command',
+  );
+  await client.call('MULTI');
+  for (let i = 0; i < 60; i++) await client.call(...sort);
+  t.equal(await count('EXEC'), 300_000, 'by a transaction');
+  const counts = await Promise.all(Array.from({ length: 64 }, () => count(...sort)));
+  t.same(new Set(counts), new Set([5000]), 'by writes whose replies wait');
+});

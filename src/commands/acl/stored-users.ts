@@ -53,7 +53,7 @@ function remember(rules: string, user: User): User {
 /** In the order of their names. */
 export function userNames({ programs }: Keyspace): readonly string[] {
   const names = new Set([DEFAULT_USER]);
-  programs.forEach((key) => {
+  programs.forEachName((key) => {
     if (key.startsWith(PREFIX)) names.add(key.slice(PREFIX.length));
   });
   return [...names].sort();
@@ -62,7 +62,7 @@ export function userNames({ programs }: Keyspace): readonly string[] {
 /** Whether anybody has made or changed one. */
 export function hasUsers({ programs }: Keyspace): boolean {
   let isFound = false;
-  programs.forEach((key) => {
+  programs.forEachName((key) => {
     isFound ||= key.startsWith(PREFIX);
   });
   return isFound;

@@ -1,4 +1,3 @@
-import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
@@ -35,9 +34,7 @@ function runScan(context: RunContext, request: ScanRequest): Reply {
   const isWanted = filterOf(budget.aside, pattern);
   const keys: string[] = [];
   const next = scanSome(db, { cursor: request.cursor, count }, (key, found) => {
-    if ((type !== undefined && found !== type) || !isWanted(key)) return;
-    budget.aside.spendBytes(copiedBytes(key));
-    keys.push(key);
+    if ((type === undefined || found === type) && isWanted(key)) keys.push(key);
   });
   return [next, keys];
 }
@@ -47,9 +44,7 @@ function runKeys(context: RunContext, pattern: string | undefined): Reply {
   const isWanted = filterOf(context.budget, pattern);
   const keys: string[] = [];
   context.db.forEachName((key) => {
-    if (!isWanted(key)) return;
-    context.budget.spendBytes(copiedBytes(key));
-    keys.push(key);
+    if (isWanted(key)) keys.push(key);
   });
   return keys;
 }

@@ -1,8 +1,8 @@
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { lengthOf, type StringValue } from '../../keyspace/string/value.ts';
 import type { Value } from '../../keyspace/value.ts';
-import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Budget } from '../budget.ts';
+import { SharedTexts } from '../shared-texts.ts';
 import type { Lookup } from './sort-pattern.ts';
 
 /** Bytes per element while it is sorted, and per stored element besides its text. */
@@ -15,12 +15,12 @@ const STEPS_OF_A_NAMED_BYTE = 2;
 
 /** Looks up keys at the expense of `budget`. */
 export function chargedLookup(budget: Budget, lookup: Lookup): Lookup {
+  const texts = new SharedTexts();
   return (key): Value | undefined => {
     budget.find(1);
     budget.spendSteps(key.length * STEPS_OF_A_NAMED_BYTE);
     const value = lookup(key);
-    budget.spendBytes(copiedBytes(value));
-    return value;
+    return typeof value === 'string' ? texts.keep(value) : value;
   };
 }
 

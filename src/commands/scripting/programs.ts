@@ -65,7 +65,7 @@ export function keepScript(keyspace: Keyspace, hash: string, source: string): vo
   let count = 0;
   let oldest = '';
   let version = Number.POSITIVE_INFINITY;
-  programs.forEach((name) => {
+  programs.forEachName((name) => {
     if (!name.startsWith(RUN)) return;
     count++;
     const since = programs.version(name);
@@ -79,7 +79,7 @@ export function keepScript(keyspace: Keyspace, hash: string, source: string): vo
 
 export function forgetScripts({ programs }: Keyspace): void {
   const names: string[] = [];
-  programs.forEach((name) => {
+  programs.forEachName((name) => {
     if (name.startsWith(RUN) || name.startsWith(LOADED)) names.push(name);
   });
   for (const name of names) programs.delete(name, 0);

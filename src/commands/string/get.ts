@@ -1,11 +1,11 @@
 import { lengthOf, sliceOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
-import { copiedBytes } from '../../keyspace/weight.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { WRONG_TYPE } from '../errors.ts';
+import { SharedTexts } from '../shared-texts.ts';
 import { answerOf, readString } from './lookup.ts';
 
 const KEY_READ: readonly KeySpec[] = [
@@ -25,10 +25,10 @@ function runGet(context: RunContext, key: string): Reply {
 
 function runMget(context: RunContext, keys: readonly string[]): Reply {
   context.budget.answer(keys.length);
+  const texts = new SharedTexts();
   return keys.map((key) => {
     const value = context.db.lookupRead(key, context.now);
-    context.budget.spendBytes(copiedBytes(value));
-    return value !== undefined && isString(value) ? answerOf(context, value) : null;
+    return value !== undefined && isString(value) ? texts.keep(answerOf(context, value)) : null;
   });
 }
 

@@ -1,5 +1,4 @@
 import type { Database } from '../../keyspace/keyspace.ts';
-import { copiedBytes } from '../../keyspace/weight.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -7,6 +6,7 @@ import { Overspent, refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
+import { SharedTexts } from '../shared-texts.ts';
 import { runStep, type Step, StepContext } from '../step.ts';
 
 /** A key that must not have changed since it was watched. */
@@ -38,6 +38,7 @@ function runExec(context: RunContext, request: ExecRequest): Reply {
     if (!keyspace.database(db).isUnchanged(key, version)) return NULL_ARRAY;
   }
   const inner = new StepContext(context);
+  const texts = new SharedTexts();
   const replies: Reply[] = [];
   let refusal: ErrorReply | null = null;
   for (const step of request.steps) {
@@ -45,14 +46,12 @@ function runExec(context: RunContext, request: ExecRequest): Reply {
     if (refusal === null) {
       try {
         reply = runStep(inner, step);
-        // Unlike a script, a transaction keeps all that it reads.
-        if (typeof reply === 'string') context.budget.owe(copiedBytes(reply));
       } catch (error) {
         reply = refusalOf(error);
         if (!(error instanceof Overspent && error.isAside)) refusal = reply;
       }
     }
-    if (context.isAnswered) replies.push(reply);
+    if (context.isAnswered) replies.push(texts.keep(reply));
   }
   return replies;
 }

@@ -1,4 +1,5 @@
 import { Block } from '../../base/bytes.ts';
+import { Arenas, FRAME_BYTES } from './arenas.ts';
 
 /** A cell begins with the number of its owner; the rest is the owner's to fill. */
 export const OWNER_BYTES = 4;
@@ -6,9 +7,8 @@ export const OWNER_BYTES = 4;
 const GRAIN = 8;
 /** Sizes differ by at least one part in two to the power of this, so that there are few of them. */
 const SIZE_BITS = 4;
-/** The slabs of a size double, so that a small database stays small. */
-const FIRST_SLAB_CELLS = 8;
-const MAX_SLAB_BYTES = 256 * 1024;
+/** The slabs of a size double up to a frame, so that a small database stays small. */
+const FIRST_SLAB_CELLS = 2;
 
 /** Size of the smallest cell that has this many bytes, its owner's number included. */
 export function cellBytes(bytes: number): number {
@@ -23,8 +23,8 @@ export class Slab extends Block {
   /** Invariant: the bytes before this are cells in use, without gaps. */
   end = 0;
 
-  constructor(number: number, size: number, cells: number) {
-    super(Buffer.allocUnsafeSlow(size * cells));
+  constructor(number: number, size: number, memory: Buffer) {
+    super(memory.subarray(0, memory.length - (memory.length % size)));
     this.number = number;
     this.cellBytes = size;
   }
@@ -54,6 +54,7 @@ export class Cells {
   /** By their numbers. */
   readonly #slabs: (Slab | null)[] = [];
   readonly #freeNumbers: number[] = [];
+  readonly #arenas = new Arenas();
   /** Of all slabs. */
   bytes = 0;
 
@@ -104,21 +105,25 @@ export class Cells {
   }
 
   #extend(shelf: Shelf, size: number): Slab {
-    const cells = Math.min(FIRST_SLAB_CELLS * 2 ** shelf.slabs.length, MAX_SLAB_BYTES / size);
-    const slab = shelf.spare ?? this.#create(size, Math.floor(cells));
+    const slab = shelf.spare ?? this.#create(size, FIRST_SLAB_CELLS * 2 ** shelf.slabs.length);
     shelf.spare = null;
     shelf.slabs.push(slab);
     return slab;
   }
 
   #create(size: number, cells: number): Slab {
-    const slab = new Slab(this.#freeNumbers.pop() ?? this.#slabs.length, size, cells);
+    const number = this.#freeNumbers.pop() ?? this.#slabs.length;
+    const make = (memory: Buffer): Slab => new Slab(number, size, memory);
+    const bytes = size * cells;
+    const slab =
+      bytes < FRAME_BYTES ? make(Buffer.allocUnsafeSlow(bytes)) : this.#arenas.take(make);
     this.#slabs[slab.number] = slab;
     this.bytes += slab.bytes.length;
     return slab;
   }
 
   #drop(slab: Slab): void {
+    this.#arenas.release(slab);
     this.#slabs[slab.number] = null;
     this.#freeNumbers.push(slab.number);
     this.bytes -= slab.bytes.length;

@@ -16,7 +16,8 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
-import { MAX_UNREAD_REPLY_BYTES, type Session, type Transport } from '../session/session.ts';
+import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
+import type { Session, Transport } from '../session/session.ts';
 import {
   ANSWERED,
   ANSWERED_LATE,

@@ -11,7 +11,8 @@ import {
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
-import { MAX_UNREAD_REPLY_BYTES, type Session, type Transport } from './session.ts';
+import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
+import type { Session, Transport } from './session.ts';
 
 export interface ConnectionSettings {
   readonly protoMaxBulkLen: number;

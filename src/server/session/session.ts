@@ -11,10 +11,12 @@ import {
 import { Queue } from '../../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { LocalSession, ReplyMode } from '../../commands/local.ts';
+import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { Proposal } from '../../replica/proposals.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import type { Holder } from '../dispatch/election-hold.ts';
+import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import type { ClientSubscriptions } from './client-subscriptions.ts';
 import type { ClientTracking } from './client-tracking.ts';
 import { NOTHING } from './placeholder.ts';
@@ -26,15 +28,6 @@ import type { Watches } from './watches.ts';
 const REPLY_TOO_LARGE = new ErrorReply(
   `ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`,
 );
-
-/** A client with this many unanswered commands is not read further until some are answered. */
-const MAX_PENDING_COMMANDS = 65_536;
-
-/** The same for relayed commands: another node sends their replies, whether or not the client reads. */
-const MAX_RELAYED_COMMANDS = 2048;
-
-/** A client with this many unread bytes of replies gets no more until it reads them. */
-export const MAX_UNREAD_REPLY_BYTES: number = 16 * 1024 * 1024;
 
 /** The session's commands that another node runs. */
 export interface RelayLane {
@@ -109,6 +102,10 @@ export class Session implements LocalSession {
   readonly #queue = new Queue<PendingReply>();
   /** Its reads; an answered one stays until it is the first. */
   readonly #reads = new Queue<PendingReply>();
+  /** Of the replies that wait in the queue. */
+  #texts: SharedTexts | null = null;
+  /** Position of the first command that was dropped; 0: none was. */
+  #gap = 0;
   #nextOrder = 1;
   /** Pending commands after which no more are read. */
   #window = MAX_PENDING_COMMANDS;
@@ -282,22 +279,36 @@ export class Session implements LocalSession {
   /** A reply that was pending has arrived. */
   finish(pending: PendingReply, raw: Reply): void {
     const reply = pending.received(raw);
-    // Even if it is answered at once: otherwise commands behind waiting reads would wait forever.
-    pending.state = REPLY_READY;
     if (this.#queue.first !== pending || this.leavesUnread) {
-      pending.reply = reply;
+      this.#keep(pending, reply);
       return;
     }
+    // Though it is answered at once: otherwise commands behind waiting reads would wait forever.
+    pending.state = REPLY_READY;
     this.#answer(pending, reply);
     if (this.#queue.length > 0) this.drain();
     else if (this.closing) this.host.dirty(this);
   }
 
+  /** Leaves a command unanswered, and all behind it: the client would take the next reply for this one. */
+  drop(pending: PendingReply): void {
+    this.#gap ||= pending.order;
+    this.finish(pending, NOT_COMMITTED);
+  }
+
+  #keep(pending: PendingReply, reply: Reply): void {
+    this.#texts ??= new SharedTexts();
+    pending.reply = this.#texts.keep(reply);
+    pending.state = REPLY_READY;
+  }
+
   #answer(pending: PendingReply, reply: Reply): void {
     this.#queue.shift();
     if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
+    if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
-    if (!pending.silent) this.#write(reply, pending.protocol);
+    const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
+    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol);
     // Nothing to send, but there is room to read on.
     else if (!this.isDirty) this.host.dirty(this);
   }
@@ -321,25 +332,13 @@ export class Session implements LocalSession {
   /**
    * A write is about to be applied: reads queued before it must not see it. They may run with an
    * unconfirmed barrier: the write was appended after they arrived, and a majority has it, so this
-   * node led when they arrived.
+   * node led when they arrived. `failure`: its fate is unknown, and they get this instead.
    */
-  runReadsBefore(pending: PendingReply): void {
+  runReadsBefore(pending: PendingReply, failure: Reply = null): void {
     for (;;) {
       const earlier = this.#firstWaitingRead();
       if (earlier === undefined || earlier.order > pending.order) break;
-      earlier.reply = earlier.received(this.host.runRead(earlier));
-      earlier.state = REPLY_READY;
-    }
-    if (this.#queue.first?.state === REPLY_READY) this.drain();
-  }
-
-  /** The write of `pending` may still be applied, and reads before it must not see it. */
-  failReadsBefore(pending: PendingReply, reply: Reply): void {
-    for (;;) {
-      const earlier = this.#firstWaitingRead();
-      if (earlier === undefined || earlier.order > pending.order) break;
-      earlier.reply = earlier.received(reply);
-      earlier.state = REPLY_READY;
+      this.#keep(earlier, earlier.received(failure ?? this.host.runRead(earlier)));
     }
     if (this.#queue.first?.state === REPLY_READY) this.drain();
   }
@@ -463,7 +462,7 @@ export class PendingReply implements Proposal {
   outcomeUnknown(): void {
     // The entry may be truncated: reads must not wait for the log to reach its index again.
     if (this.session.lastWrite === this.index) this.session.lastWrite = NO_INDEX;
-    this.session.failReadsBefore(this, NOT_COMMITTED);
+    this.session.runReadsBefore(this, NOT_COMMITTED);
     this.session.finish(this, NOT_COMMITTED);
   }
 }

@@ -38,7 +38,7 @@ t.test('a cell is large enough, and wastes little', async (t) => {
 t.test('memory is given back, whichever cells are freed', async (t) => {
   const marked = new Marked();
   const random = new Prng(1, 2);
-  const count = 100_000;
+  const count = 250_000;
   for (let owner = 0; owner < count; owner++) marked.add(owner, owner % 2 === 0 ? 88 : 512);
   const full = marked.cells.bytes;
   t.ok(full >= count * 300 && full < count * 310);

@@ -93,3 +93,18 @@ t.test('a command that arrives together with word of the next leader gets no MOV
   simulation.run(simulation.now + 1000);
   t.match(late.text, /connection/);
 });
+
+t.test('a read that is dropped with its client does not get the reply behind it', async (t) => {
+  const { simulation, cluster, leader, followers } = formed(4, 3, [
+    '--raft.sentinel-port',
+    `${SENTINEL_PORT}`,
+  ]);
+  const program = cluster.client([leader.address], 0, false);
+  cluster.ask(program, ['SET', 'a', '1']);
+  for (const { machine } of followers) simulation.network.cut(leader.machine.name, machine.name);
+  const sent = [send(program, 'GET', 'a'), send(program, 'PING')];
+  cluster.until('another node leads', () => followers.some((node) => node.leads));
+  simulation.network.healAll();
+  simulation.run(simulation.now + 3000);
+  for (const { text } of sent) t.match(text, /connection/);
+});

@@ -116,7 +116,8 @@ export class LogCut {
       this.#failed(messageOf(error));
       return;
     }
-    this.#unsynced += share;
+    // Without appends there is nobody whom a long sync would hold up.
+    if (bytes > before) this.#unsynced += share;
     const next = (): void => this.#step(compaction, bytes);
     if (isCopied) this.#finish(compaction);
     else if (this.#unsynced >= SYNC_BYTES) compaction.flush(this.#whenSynced(compaction, next));

@@ -190,6 +190,8 @@ t.test('a cut that keeps megabytes, and syncs them in steps, keeps all of them',
   node.ask('CONFIG SET raft.log-max-file-size 0');
   node.ask('BGSAVE');
   for (let i = 0; i < 60; i++) node.ask(`SET k${i} ${'x'.repeat(50_000)}`);
+  while (node.info('raft_snapshots_created') === '0') simulation.run(simulation.now + 2);
+  for (let i = 0; i < 200; i++) node.ask(`SET k ${'x'.repeat(20_000)}`);
   simulation.run(simulation.now + 5000);
   const log = leader.server?.node.replica?.store.log;
   t.equal(log?.firstIndex, index + 1);

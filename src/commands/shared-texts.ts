@@ -1,0 +1,42 @@
+import { MAX_CELL_CHARS } from '../keyspace/tables/key-entries.ts';
+import type { Reply } from '../resp/reply.ts';
+
+/** Copies of this many bytes are kept as they are: looking for equal ones takes time. */
+const UNSHARED_BYTES = 1024 * 1024;
+/** A `Map` ends at twice as many. */
+const MAX_SHARED_TEXTS = 2 ** 23;
+const STRING_BYTES = 16;
+
+/**
+ * For whoever keeps much of what was read. Each read of a short name or text makes a copy, so a small
+ * request that names one key very often could fill the heap. Equal copies become one string here; different
+ * ones have room, since cells count against the heap's limit. No result depends on this.
+ */
+export class SharedTexts {
+  #bytes = 0;
+  #texts: Map<string, string> | null = null;
+
+  /** An equal reply, to keep in its place. The first is never searched, however large. */
+  keep<R extends Reply>(reply: R): R {
+    if (this.#bytes > UNSHARED_BYTES) return this.#shared(reply) as R;
+    this.#bytes += copiedBytes(reply);
+    return reply;
+  }
+
+  #shared(reply: Reply): Reply {
+    if (Array.isArray(reply)) return reply.map((item) => this.#shared(item));
+    if (typeof reply !== 'string' || reply.length > MAX_CELL_CHARS) return reply;
+    this.#texts ??= new Map();
+    const known = this.#texts.get(reply);
+    if (known === undefined && this.#texts.size < MAX_SHARED_TEXTS) this.#texts.set(reply, reply);
+    return known ?? reply;
+  }
+}
+
+function copiedBytes(reply: Reply): number {
+  if (typeof reply === 'string')
+    return reply.length > MAX_CELL_CHARS ? 0 : STRING_BYTES + reply.length;
+  let bytes = 0;
+  if (Array.isArray(reply)) for (const item of reply) bytes += copiedBytes(item);
+  return bytes;
+}
