@@ -1,9 +1,11 @@
 import { fail } from '../base/assert.ts';
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { Scripts } from '../lua/scripts.ts';
 import type { Command } from './command.ts';
 import { CommandTable } from './command-table.ts';
 import { dataCommands } from './data-commands.ts';
 import { internalCommands } from './internal-commands.ts';
+import { Level1Rules } from './level-1/rules.ts';
 import { localCommands } from './local-commands.ts';
 import { evalCommands } from './scripting/eval.ts';
 import { fcallCommands } from './scripting/fcall.ts';
@@ -14,8 +16,9 @@ import { command } from './server/command.ts';
 
 /** The table of all commands. `scripts` is asked when the first script runs. */
 export function wholeTable(
-  scripts: () => Scripts = () => fail('there is no Lua here'),
+  scripts: (level: FeatureLevel) => Scripts = () => fail('there is no Lua here'),
   aboutThisNode: readonly Command[] = [...localCommands, command],
+  level: () => FeatureLevel = () => NEWEST_LEVEL,
 ): CommandTable {
   const engine = new ScriptEngine(scripts);
   const scripting = [
@@ -25,7 +28,11 @@ export function wholeTable(
     functionCommand(engine),
   ];
   const all = [...dataCommands, ...scripting, ...aboutThisNode];
-  const table = new CommandTable(all, internalCommands);
+  const level1 = new Level1Rules(engine, level);
+  const table = new CommandTable(
+    all.map((one) => level1.apply(one)),
+    (self) => internalCommands(self).map((one) => level1.applyToData(one)),
+  );
   engine.attach(table);
   return table;
 }

@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { Accesses } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
@@ -47,6 +48,8 @@ export class Keyspace {
    * never set. Replicated, like everything else here.
    */
   entryBytes: number | undefined;
+  /** Whose rules apply to the next entry. Replicated; it only rises. */
+  level: FeatureLevel = NEWEST_LEVEL;
   /** Set through the log, so the same on every node. */
   streamLimits: StreamLimits = DEFAULT_STREAM_LIMITS;
 

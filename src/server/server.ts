@@ -112,7 +112,7 @@ export class Server
     const { world, settings, logger } = this;
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
-    this.table = wholeTable(world.scripts);
+    this.table = wholeTable(world.scripts, undefined, () => this.node.level);
     this.statistics = new Statistics(world, this.config);
     this.#complaints = new Complaints(
       () => this.now(),

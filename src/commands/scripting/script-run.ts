@@ -1,4 +1,5 @@
 import { fail } from '../../base/assert.ts';
+import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Script, Scripts } from '../../lua/scripts.ts';
 import type { Args } from '../../resp/args.ts';
@@ -35,11 +36,11 @@ const MAX_LUA_STEPS = 5_000_000_000;
 
 /** Lua, and the commands that scripts can call. */
 export class ScriptEngine {
-  readonly #scripts: () => Scripts;
+  readonly #scripts: (level: FeatureLevel) => Scripts;
   #table: CommandLookup | null = null;
 
   /** `scripts` is asked when the first script runs. */
-  constructor(scripts: () => Scripts) {
+  constructor(scripts: (level: FeatureLevel) => Scripts) {
     this.#scripts = scripts;
   }
 
@@ -53,7 +54,7 @@ export class ScriptEngine {
   }
 
   get scripts(): Scripts {
-    return this.#scripts();
+    return this.#scripts(NEWEST_LEVEL);
   }
 
   run(context: RunContext, script: Script, isReadOnly: boolean): Reply {

@@ -1,3 +1,4 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -43,6 +44,11 @@ export class Node {
 
   get replica(): Replica | null {
     return this.#replica;
+  }
+
+  /** The feature level as of the last applied entry. */
+  get level(): FeatureLevel {
+    return this.#replica?.keyspace.level ?? NEWEST_LEVEL;
   }
 
   set joining(on: boolean) {

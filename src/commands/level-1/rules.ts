@@ -1,0 +1,48 @@
+import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type Command, type DataCommand, dataCommand } from '../command.ts';
+import type { ScriptEngine } from '../scripting/script-run.ts';
+import { DATA_OVERRIDES } from './data.ts';
+import type { Overrides } from './override.ts';
+import { scriptingOverrides } from './scripting.ts';
+import { TRANSACTION_OVERRIDES } from './transactions.ts';
+
+/** Makes commands follow the rules of level 1 while the cluster is at that level. */
+export class Level1Rules {
+  readonly #overrides: Overrides;
+  readonly #level: () => FeatureLevel;
+
+  /** `level` is that of this node's keyspace, which `parse` cannot see. */
+  constructor(engine: ScriptEngine, level: () => FeatureLevel) {
+    this.#overrides = {
+      ...DATA_OVERRIDES,
+      ...TRANSACTION_OVERRIDES,
+      ...scriptingOverrides(engine),
+    };
+    this.#level = level;
+  }
+
+  apply(command: Command): Command {
+    if (command.kind === 'local') return command;
+    if (command.kind !== 'container') return this.applyToData(command);
+    const subcommands = command.subcommands.map((sub) =>
+      sub.kind === 'local' ? sub : this.applyToData(sub),
+    );
+    return { ...command, subcommands };
+  }
+
+  /** A command that is the same at all levels is returned as it is, and so pays nothing. */
+  applyToData(current: DataCommand): DataCommand {
+    const override = this.#overrides[current.name];
+    if (override === undefined) return current;
+    const { rejects, run } = override;
+    return dataCommand({
+      ...current,
+      parse: (args) =>
+        (this.#level() === FIRST_LEVEL ? rejects?.(args) : null) ?? current.parse(args),
+      run: (context, request) =>
+        run !== undefined && context.keyspace.level === FIRST_LEVEL
+          ? run(context, request, current)
+          : current.run(context, request),
+    });
+  }
+}
