@@ -60,18 +60,24 @@ export class StepContext implements RunContext {
 
 /** Runs one step. A command that would wait returns what it has when nothing comes. */
 export function runStep(context: StepContext, step: Step): Reply {
-  const { db, command, request, words, bytes } = step;
+  const { command, words, bytes } = step;
   context.budget.spendSteps(words * STEPS_OF_A_WORD);
   context.budget.text(bytes);
   context.budget.spendBytes(words * BYTES_OF_A_WORD);
+  const reply = runUncharged(context, step);
+  // Longer replies are measured only in part, and how much of them may differ between nodes.
+  const payer = command.isScan === true ? context.budget.aside : context.budget;
+  payer.oweSteps(Math.min(replyBytes(reply), MAX_REPLY_BYTES) * STEPS_OF_A_REPLIED_BYTE);
+  return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
+}
+
+/** Runs the command of a step, which pays only what it would pay on its own. */
+export function runUncharged(context: StepContext, { db, command, request, words }: Step): Reply {
   context.db = context.keyspace.database(db);
   context.keyspace.narrator?.begins(command);
   const { stopwatch } = context;
   const startedAt = stopwatch?.start(command, words <= FEW_WORDS) ?? 0;
   const reply = command.run(context, request);
   stopwatch?.stop(command, startedAt, reply);
-  // Longer replies are measured only in part, and how much of them may differ between nodes.
-  const payer = command.isScan === true ? context.budget.aside : context.budget;
-  payer.oweSteps(Math.min(replyBytes(reply), MAX_REPLY_BYTES) * STEPS_OF_A_REPLIED_BYTE);
-  return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
+  return reply;
 }

@@ -1,4 +1,4 @@
-import type { Database } from '../../keyspace/keyspace.ts';
+import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -25,18 +25,24 @@ export interface ExecRequest {
 const ABORTED = 'EXECABORT Transaction discarded because of: ';
 const MALFORMED = new ErrorReply('ERR malformed transaction');
 
-/**
- * Returns only null if a watched key has changed; otherwise runs every step, whatever those before
- * it returned. Once the budget is spent, that step and all later ones only return the error.
- */
-function runExec(context: RunContext, request: ExecRequest): Reply {
-  const { keyspace } = context;
+/** The reply if a database does not exist or a watched key has changed; otherwise null. */
+export function failedCheck(keyspace: Keyspace, request: ExecRequest): Reply {
   const { count } = keyspace;
   if (request.watches.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   if (request.steps.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   for (const { db, key, version } of request.watches) {
     if (!keyspace.database(db).isUnchanged(key, version)) return NULL_ARRAY;
   }
+  return null;
+}
+
+/**
+ * Returns only null if a watched key has changed; otherwise runs every step, whatever those before
+ * it returned. Once the budget is spent, that step and all later ones only return the error.
+ */
+function runExec(context: RunContext, request: ExecRequest): Reply {
+  const failure = failedCheck(context.keyspace, request);
+  if (failure !== null) return failure;
   const inner = new StepContext(context);
   const texts = new SharedTexts();
   const replies: Reply[] = [];
