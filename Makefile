@@ -15,7 +15,7 @@ TLS ?= no
 ONLY ?=
 BENCH ?= resp commands keyspace-memory sim cluster families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
-SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members)
+SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases)
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots
 
 # Tests print their seed; without SEED= the long random ones draw a new one.

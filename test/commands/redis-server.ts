@@ -36,18 +36,19 @@ export class RedisServer {
     socket.on('close', () => this.#settle?.(new Error('redis-server has closed the connection')));
   }
 
-  static async start(): Promise<RedisServer> {
+  /** `program`: another than the one on the PATH, such as `redis8()`. */
+  static async start(program: string = 'redis-server'): Promise<RedisServer> {
     const folder = mkdtempSync(join(tmpdir(), 'balsa-redis-'));
     const deadline = Date.now() + START_MS;
     let port = await freePort();
-    let server = startOn(port, folder);
+    let server = startOn(program, port, folder);
     for (;;) {
       // If another process took the port first, ours has exited, and the answer is not from it.
       const socket = await tryConnect(port);
       if (server.exitCode !== null) {
         socket?.destroy();
         port = await freePort();
-        server = startOn(port, folder);
+        server = startOn(program, port, folder);
       } else if (socket !== undefined) {
         return new RedisServer(server, folder, port, socket);
       }
@@ -109,9 +110,9 @@ export class RedisServer {
   }
 }
 
-function startOn(port: number, folder: string): ChildProcess {
+function startOn(program: string, port: number, folder: string): ChildProcess {
   const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
-  return spawn('redis-server', options, { stdio: 'ignore' });
+  return spawn(program, options, { stdio: 'ignore' });
 }
 
 /** Parses one RESP2 reply; undefined if it is incomplete. */
