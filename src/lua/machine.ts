@@ -81,6 +81,10 @@ export class LuaMachine {
     this.#strings = new StringTable(x, this.#state);
   }
 
+  get memoryBytes(): number {
+    return this.#x.lua_gc(this.#state, KILOBYTES_IN_USE, 0) * 1024 + this.#memory.imageBytes;
+  }
+
   /** Called from time to time while Lua runs. */
   #look(state: number): void {
     const used = this.#x.lua_gc(state, KILOBYTES_IN_USE, 0) * 1024;
@@ -169,6 +173,7 @@ export class LuaMachine {
       if (problem !== null) return problem;
       this.#x.lua_gc(this.#state, COLLECT_ALL, 0);
       this.#memory.keep(source, name);
+      this.#begin();
     }
     return null;
   }

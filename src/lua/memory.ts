@@ -52,6 +52,10 @@ export class LuaMemory {
     this.reset();
   }
 
+  get imageBytes(): number {
+    return this.#imageBytes;
+  }
+
   #view(): Uint8Array {
     return new Uint8Array(this.#x.memory.buffer);
   }

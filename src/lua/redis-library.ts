@@ -17,6 +17,8 @@ export interface ScriptHost {
   work(steps: number): void;
   /** `level` is 0 (debug) to 3 (warning). */
   log(level: number, text: string): void;
+  /** 32 random bits, the same on every node. Asked at the first `math.random` without a seed. */
+  seed?(): number;
 }
 
 /** The running script, as the functions of `redis` see it. */

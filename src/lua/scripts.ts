@@ -61,6 +61,11 @@ export class Scripts {
     this.#machine = new LuaMachine(program, [...redis, ...libraries]);
   }
 
+  /** Bytes of Lua's heap after the last script, and of the cache of compiled scripts. */
+  get memoryBytes(): number {
+    return this.#machine.memoryBytes;
+  }
+
   /** Null, or why this is no program, as EVAL answers it. */
   check(source: string): ErrorReply | null {
     this.#begin(NO_HOST);

@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../base/feature-level.ts';
 import type { MonotonicMs, UnixMs } from '../base/ids.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
 import type { Scripts } from '../lua/scripts.ts';
@@ -21,7 +22,7 @@ export interface World {
   /** Where accounts are that this cluster does not keep. */
   readonly directory: Directory;
   /** Lua, for the commands that run it. */
-  readonly scripts: () => Scripts;
+  readonly scripts: (level: FeatureLevel) => Scripts;
 }
 
 export interface Clock {
