@@ -210,6 +210,12 @@ export interface Stopwatch {
   waits(command: DataCommand): void;
   /** What the slow command was, and whose: the session or proposal that it came with, or null. */
   explain(words: Args | readonly string[], from: object | null): void;
+  /** A script is about to run a command. `args` are valid only during the call. */
+  scriptCalls?(command: DataCommand | LocalCommand, args: Args, db: number): void;
+  /** A script has called `redis.log`; `level` is 0 (debug) to 3 (warning). */
+  scriptLogs?(level: number, text: string): void;
+  /** A command is rejected, or fails because its arguments are invalid (`isMisread`). */
+  refuse?(command: DataCommand | LocalCommand, isMisread: boolean): void;
 }
 
 /** What a blocking command waits for when `run` returns a {@link WaitReply}. */

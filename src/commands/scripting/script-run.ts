@@ -9,8 +9,9 @@ import { Overspent } from '../budget.ts';
 import type { CommandLookup, DataCommand, RunContext } from '../command.ts';
 import { arityError } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';
+import { runLevel1Step } from '../level-1/step.ts';
 import { publishes } from '../pubsub/publish.ts';
-import { runStep, StepContext } from '../step.ts';
+import { StepContext } from '../step.ts';
 import { runWholeScan } from './whole-scan.ts';
 
 const UNKNOWN = new ErrorReply('ERR Unknown Redis command called from script');
@@ -85,6 +86,7 @@ class ScriptRun implements ScriptHost {
     }
     if (arityError(command, args) !== null) return WRONG_ARITY;
     if (command.flags.includes('noscript')) return NOT_ALLOWED;
+    this.#context.stopwatch?.scriptCalls?.(command, args, this.#db);
     if (command.kind === 'local') return this.#local(command.name, args);
     const denial = this.#context.rights?.check(command, args) ?? null;
     if (denial !== null) return DENIED[denial.reason];
@@ -109,7 +111,7 @@ class ScriptRun implements ScriptHost {
     }
     const bytes = args.totalSize();
     const step = { db: this.#db, command, request, words: args.count, bytes };
-    const reply = runStep(context, step);
+    const reply = runLevel1Step(context, step);
     if (command.isOfNode === true) return reply === null ? null : 0;
     // How many clients get a message is different on each node.
     return publishes(command) ? 0 : reply;
@@ -154,5 +156,7 @@ class ScriptRun implements ScriptHost {
     this.#context.budget.spendSteps(steps);
   }
 
-  log(_level: number, _text: string): void {}
+  log(level: number, text: string): void {
+    this.#context.stopwatch?.scriptLogs?.(level, text);
+  }
 }
