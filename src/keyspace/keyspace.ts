@@ -3,6 +3,7 @@ import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { Accesses } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
+import type { ChangeChecksum } from './change-checksum.ts';
 import { Database } from './database.ts';
 import type { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
@@ -109,6 +110,10 @@ export class Keyspace {
     let bytes = this.programs.cellBytes;
     for (const database of this.#databases) bytes += database.cellBytes;
     return bytes;
+  }
+
+  get checksum(): ChangeChecksum {
+    return this.#state.checksum;
   }
 
   /** When and how often keys are used on this node. */

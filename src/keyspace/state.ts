@@ -1,5 +1,6 @@
 import { asUnixMs, type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import { Accesses } from './accesses.ts';
+import { ChangeChecksum } from './change-checksum.ts';
 import { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Changes } from './snapshot/changes.ts';
@@ -31,6 +32,7 @@ export class SharedState {
   evicted = 0;
   /** What all keys and values take in memory, in units of 8 bytes. An estimate of this node. */
   weight = 0;
+  readonly checksum: ChangeChecksum = new ChangeChecksum();
   readonly accesses: Accesses = new Accesses();
   /** Keys that blocked commands wait for. */
   readonly interests: Interests = new Interests();
