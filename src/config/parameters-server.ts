@@ -148,7 +148,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 1048576,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Largest single argument a client may send.',
+    text: 'Largest single argument a client may send. The value of the leader also limits how far a string can grow, up to 512 MB.',
   },
   clientQueryBufferLimit: {
     name: 'client-query-buffer-limit',
@@ -349,6 +349,15 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     separator: ' ',
     change: 'any-time',
     text: 'Percentiles that INFO latencystats shows.',
+  },
+  hllSparseMaxBytes: {
+    name: 'hll-sparse-max-bytes',
+    type: 'memory',
+    default: 3000,
+    min: 0,
+    max: INT64_MAX,
+    change: 'any-time',
+    text: 'Size at which a HyperLogLog turns dense. The value of the leader applies.',
   },
   streamNodeMaxEntries: {
     name: 'stream-node-max-entries',

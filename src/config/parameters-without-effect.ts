@@ -158,7 +158,6 @@ const IGNORED: readonly (readonly [reason: string, defaults: Readonly<Record<str
         'zset-max-ziplist-entries': '128',
         'zset-max-listpack-value': '64',
         'zset-max-ziplist-value': '64',
-        'hll-sparse-max-bytes': '3000',
         activerehashing: 'yes',
         activedefrag: 'no',
         'jemalloc-bg-thread': 'yes',

@@ -41,6 +41,8 @@ export interface Settings extends TlsSettings, LdapSettings {
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;
   readonly raftInit: boolean;
+  /** 0: no limit. */
+  readonly raftMaxFeatureLevel: number;
   readonly raftLogFilename: string;
   /** See {@link parseSlotConfig}. */
   readonly raftSlotConfig: string;
@@ -135,6 +137,7 @@ export interface Settings extends TlsSettings, LdapSettings {
   readonly latencyMonitorThreshold: number;
   readonly latencyTracking: boolean;
   readonly latencyTrackingInfoPercentiles: readonly string[];
+  readonly hllSparseMaxBytes: number;
   readonly streamNodeMaxEntries: number;
   readonly streamNodeMaxBytes: number;
   /** Classes of events, each once, in a fixed order. */

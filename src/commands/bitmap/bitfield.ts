@@ -8,7 +8,14 @@ import { SYNTAX_ERROR } from '../errors.ts';
 import { findString, readString, spendGrowth } from '../string/lookup.ts';
 import { byteOf } from './bits.ts';
 import { type Field, fit, type Overflow, readField, small, writeField } from './field.ts';
-import { BIT_OFFSET_ERROR, editable, MAX_BITS, noteEdit, readableOf } from './value.ts';
+import {
+  BIT_OFFSET_ERROR,
+  editable,
+  isPastLimit,
+  MAX_BITS,
+  noteEdit,
+  readableOf,
+} from './value.ts';
 
 interface GetOperation {
   readonly kind: 'get';
@@ -108,6 +115,7 @@ function parseBitfieldRo(args: Args): BitfieldRequest | ErrorReply {
 }
 
 function runBitfieldRo(context: RunContext, { key, operations }: BitfieldRequest): Reply {
+  if (operations.some(({ field }) => isPastLimit(context, field.offset))) return BIT_OFFSET_ERROR;
   const value = readString(context, key);
   if (isError(value)) return value;
   const readable = readableOf(value);
@@ -117,6 +125,7 @@ function runBitfieldRo(context: RunContext, { key, operations }: BitfieldRequest
 /** A write grows the string first, even if every operation then fails. */
 function runBitfield(context: RunContext, request: BitfieldRequest): Reply {
   const { key, operations, length } = request;
+  if (operations.some(({ field }) => isPastLimit(context, field.offset))) return BIT_OFFSET_ERROR;
   const old = findString(context.db, key);
   if (isError(old)) return old;
   if (length === 0) {

@@ -3,7 +3,15 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { findString, readString, spendGrowth } from '../string/lookup.ts';
 import { byteOf } from './bits.ts';
-import { byteOrZero, editable, noteEdit, readableOf, readBitOffset } from './value.ts';
+import {
+  BIT_OFFSET_ERROR,
+  byteOrZero,
+  editable,
+  isPastLimit,
+  noteEdit,
+  readableOf,
+  readBitOffset,
+} from './value.ts';
 
 interface GetbitRequest {
   readonly key: string;
@@ -26,6 +34,7 @@ function parseSetbit(args: Args): SetbitRequest | ErrorReply {
 
 function runSetbit(context: RunContext, request: SetbitRequest): Reply {
   const { key, offset, bit } = request;
+  if (isPastLimit(context, offset)) return BIT_OFFSET_ERROR;
   const old = findString(context.db, key);
   if (isError(old)) return old;
   const readable = readableOf(old);
@@ -47,6 +56,7 @@ function parseGetbit(args: Args): GetbitRequest | ErrorReply {
 }
 
 function runGetbit(context: RunContext, { key, offset }: GetbitRequest): Reply {
+  if (isPastLimit(context, offset)) return BIT_OFFSET_ERROR;
   const value = readString(context, key);
   if (isError(value)) return value;
   return (byteOrZero(readableOf(value), byteOf(offset)) & maskOf(offset)) === 0 ? 0 : 1;

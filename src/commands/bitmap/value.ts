@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { parseInteger } from '../../resp/numbers.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 
 /** Bits a string can have; every bit offset is below this. */
 export const MAX_BITS: number = 2 ** 32;
@@ -51,4 +52,9 @@ export function noteEdit(
 export function readBitOffset(args: Args, i: number): number | ErrorReply {
   const offset = Number(parseInteger(args.buffer, args.start(i), args.end(i)) ?? -1);
   return offset < 0 || offset >= MAX_BITS ? BIT_OFFSET_ERROR : offset;
+}
+
+/** Whether a bit lies past `proto-max-bulk-len`. */
+export function isPastLimit({ keyspace }: RunContext, offset: number): boolean {
+  return offset >= 8 * limitsOf(keyspace).protoMaxBulkLen;
 }

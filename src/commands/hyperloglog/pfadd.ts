@@ -3,6 +3,7 @@ import { placeOf, RANK_SHIFT } from '../../keyspace/string/hyperloglog-hash.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_AN_EDIT } from './lookup.ts';
 
 interface PfaddRequest {
@@ -19,11 +20,11 @@ function parsePfadd(args: Args): PfaddRequest {
   return { key: args.string(1), places };
 }
 
-function runPfadd({ db, budget }: RunContext, { key, places }: PfaddRequest): Reply {
+function runPfadd({ keyspace, db, budget }: RunContext, { key, places }: PfaddRequest): Reply {
   const found = findHyperloglog(db, key);
   if (isError(found)) return found;
   budget.spendSteps(STEPS_OF_AN_EDIT);
-  const edit = new HyperloglogEdit(found);
+  const edit = new HyperloglogEdit(found, limitsOf(keyspace));
   let changes = found === undefined ? 1 : 0;
   for (const place of places) {
     const raised = edit.raise(place >>> RANK_SHIFT, place & ((1 << RANK_SHIFT) - 1));

@@ -5,6 +5,7 @@ import type { Args } from '../../resp/args.ts';
 import { isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_A_MERGE } from './lookup.ts';
 
 const STEPS_OF_A_RAISE = 2000;
@@ -22,7 +23,10 @@ function parsePfmerge(args: Args): PfmergeRequest {
 }
 
 /** The result is dense if any of the HyperLogLogs is, including the destination. */
-function runPfmerge({ db, budget }: RunContext, { destination, sources }: PfmergeRequest): Reply {
+function runPfmerge(
+  { keyspace, db, budget }: RunContext,
+  { destination, sources }: PfmergeRequest,
+): Reply {
   const target = findHyperloglog(db, destination);
   if (isError(target)) return target;
   budget.spendSteps((2 + sources.length) * STEPS_OF_A_MERGE);
@@ -38,7 +42,7 @@ function runPfmerge({ db, budget }: RunContext, { destination, sources }: Pfmerg
   }
   // Each change goes through the whole sparse form.
   if (!dense) budget.spendSteps(registers.filter((rank) => rank > 0).length * STEPS_OF_A_RAISE);
-  const edit = new HyperloglogEdit(target);
+  const edit = new HyperloglogEdit(target, limitsOf(keyspace));
   if (dense) {
     if (!edit.setAll(registers)) return CORRUPT;
   } else {

@@ -31,7 +31,9 @@ function runAppend(context: RunContext, request: AppendRequest): Reply {
     return part.length;
   }
   const length = lengthOf(old) + part.length;
-  return checkLength(length) ?? writePart({ context, key, old, offset: lengthOf(old), part });
+  return (
+    checkLength(context, length) ?? writePart({ context, key, old, offset: lengthOf(old), part })
+  );
 }
 
 function parseSetrange(args: Args): SetrangeRequest | ErrorReply {
@@ -47,7 +49,7 @@ function runSetrange(context: RunContext, request: SetrangeRequest): Reply {
   if (isError(old)) return old;
   // Nothing to write: the string is not even padded to the offset.
   if (part.length === 0) return old === undefined ? 0 : lengthOf(old);
-  const tooLong = checkLength(offset + part.length);
+  const tooLong = checkLength(context, offset + part.length);
   if (tooLong !== null) return tooLong;
   spendGrowth(context, old, offset);
   return writePart({ context, key, old, offset, part });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { CommonSubsequence, wordsOf } from './common-subsequence.ts';
 import { readString } from './lookup.ts';
 
@@ -19,9 +20,6 @@ interface LcsOptions {
   /** Shorter matches are omitted. */
   readonly minimum: number;
 }
-
-/** Redis's table of lengths takes four bytes per pair of positions, and at most this much. */
-const MAX_TABLE_BYTES: number = 512 * 1024 * 1024;
 
 /** Bytes per match in a reply. */
 const MATCH_BYTES = 300;
@@ -73,8 +71,9 @@ function runLcs(context: RunContext, request: LcsRequest): Reply {
   if (isError(first) || isError(second)) return NOT_STRINGS;
   const { options } = request;
   if (isError(options)) return options;
+  // Redis's table of lengths takes four bytes per pair of positions.
   const tableBytes = 4 * (sizeOf(first) + 1) * (sizeOf(second) + 1);
-  if (tableBytes > MAX_TABLE_BYTES) return TOO_LONG;
+  if (tableBytes > limitsOf(context.keyspace).protoMaxBulkLen) return TOO_LONG;
   const words = (sizeOf(first) + 1) * (wordsOf(sizeOf(second)) + 1);
   context.budget.spendSteps((words + sizeOf(second)) * STEPS_OF_A_WORD);
   const wantsPairs = options.answer !== 'length';

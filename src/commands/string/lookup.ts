@@ -1,15 +1,11 @@
 import type { Database } from '../../keyspace/database.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
-import {
-  lengthOf,
-  MAX_STRING_BYTES,
-  replyOf,
-  type StringValue,
-} from '../../keyspace/string/value.ts';
+import { lengthOf, replyOf, type StringValue } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
 import { STRING_TOO_LONG, WRONG_TYPE } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 
 const RAW_BYTES = 400;
 
@@ -50,6 +46,6 @@ export function findString(db: Database, key: string): StringValue | undefined |
   return value === undefined || isString(value) ? value : WRONG_TYPE;
 }
 
-export function checkLength(length: number): ErrorReply | null {
-  return length > MAX_STRING_BYTES ? STRING_TOO_LONG : null;
+export function checkLength({ keyspace }: RunContext, length: number): ErrorReply | null {
+  return length > limitsOf(keyspace).protoMaxBulkLen ? STRING_TOO_LONG : null;
 }

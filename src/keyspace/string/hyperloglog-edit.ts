@@ -1,9 +1,9 @@
+import { type DataLimits, DEFAULT_LIMITS } from '../limits.ts';
 import { denseOf, toDense } from './hyperloglog.ts';
 import {
   emptyHyperloglog,
   HEAD_BYTES,
   isDense,
-  MAX_SPARSE_BYTES,
   MAX_SPARSE_RANK,
   MAX_VALUE_RUN,
   MOST_SPARSE_BYTES,
@@ -33,6 +33,7 @@ export type Raised = 'raised' | 'kept' | 'corrupt';
  * same as Redis's after the same changes.
  */
 export class HyperloglogEdit {
+  readonly #maxSparseBytes: number;
   #raw: RawString;
   /** Bytes of the sparse form in `scratch`; 0 if the form is dense and in `#raw`. */
   #sparse = 0;
@@ -44,7 +45,8 @@ export class HyperloglogEdit {
   #beforeFrom = 0;
 
   /** `value` must look like a HyperLogLog and is edited in place; undefined: creates a new one. */
-  constructor(value: RawString | undefined) {
+  constructor(value: RawString | undefined, limits: DataLimits = DEFAULT_LIMITS) {
+    this.#maxSparseBytes = limits.hllSparseMaxBytes;
     this.#raw = value ?? emptyHyperloglog();
     if (isDense(this.#raw)) return;
     this.#sparse = this.#raw.length;
@@ -139,7 +141,7 @@ export class HyperloglogEdit {
     const middle = putRun(replacement, left, { rank, length: 1 });
     const bytes = putRun(replacement, middle, { rank: old, length: to - register - 1 });
     const grown = length + bytes - (next - at);
-    if (grown > length && grown > MAX_SPARSE_BYTES) return 'full';
+    if (grown > length && grown > this.#maxSparseBytes) return 'full';
     if (grown !== length) scratch.copyWithin(at + bytes, next, length);
     for (let i = 0; i < bytes; i++) scratch[at + i] = replacement[i] as number;
     this.#sparse = grown;

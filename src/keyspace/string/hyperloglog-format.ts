@@ -23,8 +23,6 @@ export const DENSE = 0;
 const SPARSE = 1;
 
 export const DENSE_BYTES: number = HEAD_BYTES + (REGISTERS * 6) / 8;
-/** Maximum size of the sparse form by Redis's defaults. */
-export const MAX_SPARSE_BYTES = 3000;
 /** Anything longer has too many registers, whatever the runs. */
 export const MOST_SPARSE_BYTES: number = HEAD_BYTES + 2 * REGISTERS;
 

@@ -1,0 +1,36 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { NO_TERM, type Term } from '../../base/ids.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { areSameLimits, type DataLimits } from '../../keyspace/limits.ts';
+import { Args } from '../../resp/args.ts';
+import { copyLimits, formatLimits, limitsOf, setDataLimits } from './stored.ts';
+
+/** Puts the leader's data limits into the log before the first write that they affect. */
+export class DataLimitsWatch {
+  readonly #settings: DataLimits;
+  /** The term in which the settings were last checked, and their values then. */
+  #term: Term = NO_TERM;
+  #checked: DataLimits;
+
+  /** `settings` change in place. */
+  constructor(settings: DataLimits) {
+    this.#settings = settings;
+    this.#checked = copyLimits(settings);
+  }
+
+  /**
+   * The command to append before a client's write; nearly always null. All entries of earlier terms
+   * must be applied to `keyspace`.
+   */
+  news(term: Term, keyspace: Keyspace): Args | null {
+    const isSameTerm = term === this.#term;
+    if (isSameTerm && areSameLimits(this.#settings, this.#checked)) return null;
+    if (keyspace.level === FIRST_LEVEL) return null;
+    // Within a term, what this leader has appended may not be applied yet.
+    const logged = formatLimits(isSameTerm ? this.#checked : limitsOf(keyspace));
+    this.#term = term;
+    this.#checked = copyLimits(this.#settings);
+    const wanted = formatLimits(this.#checked);
+    return wanted === logged ? null : Args.of([setDataLimits.name, wanted]);
+  }
+}
