@@ -163,6 +163,8 @@ export interface CommandFacts {
 
 /** What a user may do. */
 export interface Rights {
+  /** The user's name, for error messages. */
+  readonly userName?: string;
   /** Null: it may run this. Otherwise what stands against it. */
   check(
     command: Command,
@@ -195,6 +197,21 @@ export interface RunContext {
   readonly isAnswered: boolean;
   /** Measures the commands of a transaction or a script. */
   readonly stopwatch?: Stopwatch | undefined;
+  /** Absent: a log entry that carries no answers. */
+  readonly scriptNode?: ScriptNode | undefined;
+  /** A script has called this command. Never set at level 1. */
+  readonly isInScript?: boolean;
+}
+
+/** Where a script runs, and how it learns what is not part of the replicated state. */
+export interface ScriptNode {
+  /**
+   * Only an `entry` runs on every node and may change anything. In a `dry-run` the leader finds out
+   * which questions an entry will ask.
+   */
+  readonly mode: 'entry' | 'leader-read' | 'follower-read' | 'dry-run';
+  /** The reply to a command such as INFO; undefined if the entry does not carry it. */
+  answer(command: DataCommand | LocalCommand, args: Args, db: number): Reply | undefined;
 }
 
 /** Measures commands where they run. Only this node's statistics depend on it. */
@@ -214,6 +231,8 @@ export interface Stopwatch {
   scriptCalls?(command: DataCommand | LocalCommand, args: Args, db: number): void;
   /** A script has called `redis.log`; `level` is 0 (debug) to 3 (warning). */
   scriptLogs?(level: number, text: string): void;
+  /** A command of a script has failed, and the script's reply is not that error. */
+  scriptCatches?(error: ErrorReply): void;
   /** A command is rejected, or fails because its arguments are invalid (`isMisread`). */
   refuse?(command: DataCommand | LocalCommand, isMisread: boolean): void;
 }
