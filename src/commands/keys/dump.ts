@@ -1,7 +1,7 @@
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import { buildValue } from '../../keyspace/rdb/build.ts';
-import { dumpValue, hasGoodFooter } from '../../keyspace/rdb/dump.ts';
+import { dumpValue, hasGoodFooter, unsupportedType } from '../../keyspace/rdb/dump.ts';
 import { isString, sizeOf } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -18,8 +18,10 @@ const BUSY_KEY: ErrorReply = new ErrorReply('BUSYKEY Target key name already exi
 const BAD_TTL: ErrorReply = new ErrorReply('ERR Invalid TTL value, must be >= 0');
 const BAD_IDLE_TIME: ErrorReply = new ErrorReply('ERR Invalid IDLETIME value, must be >= 0');
 const BAD_FREQUENCY: ErrorReply = new ErrorReply('ERR Invalid FREQ value, must be >= 0 and <= 255');
-const BAD_FOOTER: ErrorReply = new ErrorReply('ERR DUMP payload version or checksum are wrong');
-const BAD_DATA: ErrorReply = new ErrorReply('ERR Bad data format');
+export const BAD_FOOTER: ErrorReply = new ErrorReply(
+  'ERR DUMP payload version or checksum are wrong',
+);
+export const BAD_DATA: ErrorReply = new ErrorReply('ERR Bad data format');
 
 const STEPS_OF_A_BYTE = 4;
 /** Bytes per element while its value is written. */
@@ -48,31 +50,48 @@ interface RestoreOptions {
   frequency: number | undefined;
 }
 
-interface RestoreRequest {
-  readonly key: string;
+interface RestoreContent {
   readonly restored: Restored;
   /** Milliseconds; 0: no deadline. */
   readonly ttl: number;
+}
+
+interface RestoreRequest {
+  readonly key: string;
+  /** An error is reported only if the key is free. */
+  readonly content: RestoreContent | ErrorReply;
   readonly options: RestoreOptions;
 }
 
-/**
- * `RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME s] [FREQ n]`. A bad payload is rejected
- * here, before anything is logged and before the key is looked up, unless it unpacks to very much.
- */
+/** `RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME s] [FREQ n]`. */
 function parseRestore(args: Args): RestoreRequest | ErrorReply {
   const options = parseOptions(args);
   if (isError(options)) return options;
-  const ttl = readNumber(args, 2);
+  const content = parseContent(args);
+  // With REPLACE the key does not matter, so a bad payload need not be logged.
+  return isError(content) && options.replace ? content : { key: args.string(1), content, options };
+}
+
+function parseContent(args: Args): RestoreContent | ErrorReply {
+  const ttl = parseTtl(args);
   if (isError(ttl)) return ttl;
-  if (ttl < 0) return BAD_TTL;
   const payload = args.buffer.subarray(args.start(3), args.end(3));
   if (!hasGoodFooter(payload)) return BAD_FOOTER;
   const restored = readRestored(payload);
-  return restored === undefined ? BAD_DATA : { key: args.string(1), restored, ttl, options };
+  if (restored !== undefined) return { restored, ttl };
+  const type = unsupportedType(payload);
+  if (type === undefined) return BAD_DATA;
+  return new ErrorReply(
+    `${BAD_DATA.text}: the payload holds ${type}, which balsa does not support`,
+  );
 }
 
-function parseOptions(args: Args): RestoreOptions | ErrorReply {
+export function parseTtl(args: Args): number | ErrorReply {
+  const ttl = readNumber(args, 2);
+  return isError(ttl) || ttl >= 0 ? ttl : BAD_TTL;
+}
+
+export function parseOptions(args: Args): RestoreOptions | ErrorReply {
   const options: RestoreOptions = {
     replace: false,
     absolute: false,
@@ -104,14 +123,15 @@ function parseOptions(args: Args): RestoreOptions | ErrorReply {
 
 function runRestore(context: RunContext, request: RestoreRequest): Reply {
   const { db, now } = context;
-  const { key, options } = request;
+  const { key, content, options } = request;
   if (!options.replace && db.lookupWrite(key) !== undefined) return BUSY_KEY;
-  const value = unpackRestored(request.restored, context.budget);
+  if (isError(content)) return content;
+  const value = unpackRestored(content.restored, context.budget);
   if (value === undefined) return BAD_DATA;
   const built = buildValue(value, { hash: db.hash, now });
   if (built.kind === 'malformed') return BAD_DATA;
-  const deadline = deadlineOf(request, now);
-  if (deadline > MAX_DEADLINE && request.ttl !== 0) return invalidExpire('restore');
+  const deadline = deadlineOf(content.ttl, options, now);
+  if (deadline > MAX_DEADLINE && content.ttl !== 0) return invalidExpire('restore');
   if (built.kind === 'gone' || deadline <= now) {
     if (db.delete(key)) db.tell(key, 'del');
     return OK;
@@ -128,7 +148,7 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   return OK;
 }
 
-function deadlineOf({ ttl, options }: RestoreRequest, now: number): number {
+function deadlineOf(ttl: number, options: RestoreOptions, now: number): number {
   if (ttl === 0) return Number.POSITIVE_INFINITY;
   return options.absolute ? ttl : ttl + now;
 }

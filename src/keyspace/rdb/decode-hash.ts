@@ -35,6 +35,20 @@ export function decodeDeadlineListpack(reader: Reader, withBase: boolean): RdbHa
   return hash(pairs, deadlines);
 }
 
+/** Reads Valkey's form: each field and value is followed by its deadline, or -1. */
+export function decodeValkeyHash(reader: Reader): RdbHash {
+  const pairs: string[] = [];
+  const deadlines: number[] = [];
+  for (let left = reader.count(10); left > 0; left--) {
+    pairs.push(reader.text(), reader.text());
+    const given = Number(reader.int64());
+    demand(given >= -1, 'a negative deadline');
+    // Here 0 means none, and deadlines end in the year 10889; Valkey has all 63 bits.
+    deadlines.push(given === -1 ? 0 : Math.min(Math.max(given, 1), MAX_FIELD_DEADLINE));
+  }
+  return hash(pairs, deadlines);
+}
+
 function readBase(reader: Reader): number {
   const base = reader.int64();
   demand(typeof base === 'number' && base >= 0 && base <= MAX_FIELD_DEADLINE + 1, 'no time');

@@ -6,8 +6,11 @@ import { ID_BYTES, idText, readId, unpackId } from './packed-id.ts';
 import type { RdbConsumer, RdbGroup, RdbPending, RdbStream } from './rdb-value.ts';
 import type { Reader } from './reader.ts';
 
-/** 1: Redis 5; 2: Redis 7.0, adds entries ever added; 3: Redis 7.2, adds consumers' active times. */
-type StreamForm = 1 | 2 | 3;
+/**
+ * 1: Redis 5; 2: Redis 7.0, adds entries ever added; 3: Redis 7.2, adds consumers' active times;
+ * 4: Redis 8.6, adds idempotent producers; 5: Redis 8.8, adds entries released by XNACK.
+ */
+type StreamForm = 1 | 2 | 3 | 4 | 5;
 
 /** Counts are signed 64-bit integers. */
 const MAX_COUNT: bigint = 2n ** 63n - 1n;
@@ -44,8 +47,26 @@ export function decodeStream(reader: Reader, form: StreamForm): RdbStream {
     names.add(group.name);
     groups.push(group);
   }
+  if (form >= 4) skipProducers(reader);
   const saved = nodes.map((node) => node.saved);
   return { type: 'stream', nodes: saved, lastId, maxDeletedId, entriesAdded, groups };
+}
+
+/** Skips what `XADD IDMP` remembers of its producers. No command here could use it. */
+function skipProducers(reader: Reader): void {
+  // How long and how many ids are remembered.
+  reader.unsigned();
+  reader.unsigned();
+  for (let producers = reader.count(2); producers > 0; producers--) {
+    reader.bytes();
+    for (let ids = reader.count(3); ids > 0; ids--) {
+      reader.bytes();
+      readId(reader);
+    }
+  }
+  // How many were added, and how many were duplicates.
+  reader.unsigned();
+  reader.unsigned();
 }
 
 function readNodes(reader: Reader): DecodedNode[] {
@@ -107,8 +128,24 @@ function readGroup(
     count -= consumer.pending.length;
     consumers.push(consumer);
   }
+  if (form >= 5) {
+    const released = readOwned(reader, pending);
+    count -= released.length;
+    if (released.length > 0) adoptReleased(consumers, released);
+  }
   demand(count === 0, 'a pending entry without a consumer');
   return { name, lastId, entriesRead, consumers };
+}
+
+/**
+ * Entries released by XNACK are pending without an owner, which Redis shows as an empty name. Here
+ * the consumer of that name holds them. Their delivery time is 0, so any claim gets them at once.
+ */
+function adoptReleased(consumers: RdbConsumer[], released: readonly RdbPending[]): void {
+  const at = consumers.findIndex(({ name }) => name === '');
+  const owner = consumers[at];
+  if (owner === undefined) consumers.push({ name: '', seenAt: 0, activeAt: -1, pending: released });
+  else consumers[at] = { ...owner, pending: [...owner.pending, ...released] };
 }
 
 function readEntriesRead(reader: Reader): Uint64 {
@@ -125,6 +162,11 @@ function readConsumer(
   const name = reader.text();
   const seenAt = readTime(reader, 0);
   const activeAt = form >= 3 ? readTime(reader, -1) : seenAt;
+  return { name, seenAt, activeAt, pending: readOwned(reader, pending) };
+}
+
+/** Reads ids of pending entries, and marks these as owned. */
+function readOwned(reader: Reader, pending: ReadonlyMap<string, Unowned>): RdbPending[] {
   const own: RdbPending[] = [];
   for (let left = reader.count(ID_BYTES); left > 0; left--) {
     const id = unpackId(Buffer.from(reader.raw(ID_BYTES), 'latin1'));
@@ -133,7 +175,7 @@ function readConsumer(
     each.owned = true;
     own.push(each.pending);
   }
-  return { name, seenAt, activeAt, pending: own };
+  return own;
 }
 
 /** A time in ms since the epoch. */

@@ -1,4 +1,4 @@
-import { decodeDeadlineHash, decodeDeadlineListpack } from './decode-hash.ts';
+import { decodeDeadlineHash, decodeDeadlineListpack, decodeValkeyHash } from './decode-hash.ts';
 import { decodeStream } from './decode-stream.ts';
 import { readIntset } from './intset.ts';
 import { readListpack } from './listpack.ts';
@@ -22,7 +22,12 @@ import {
   RDB_STREAM,
   RDB_STREAM_2,
   RDB_STREAM_3,
+  RDB_STREAM_4,
+  RDB_STREAM_5,
   RDB_STRING,
+  RDB_VALKEY_HASH_DEADLINES,
+  RDB_VERSION_7_4,
+  RDB_VERSION_VALKEY_9,
   RDB_ZSET,
   RDB_ZSET_2,
   RDB_ZSET_LISTPACK,
@@ -35,7 +40,23 @@ import { readZiplist } from './ziplist.ts';
 import { readZipmap } from './zipmap.ts';
 
 /** Reads a value whose first byte was `type`. Throws `Malformed` if it is not one. */
-export function decodeValue(type: number, reader: Reader): RdbValue {
+export function decodeValue(
+  type: number,
+  reader: Reader,
+  version: number = RDB_VERSION_7_4,
+): RdbValue {
+  if (version === RDB_VERSION_VALKEY_9) {
+    if (type === RDB_VALKEY_HASH_DEADLINES) return decodeValkeyHash(reader);
+    demand(type < RDB_VALKEY_HASH_DEADLINES, 'a value of an unknown type');
+  } else if (version > RDB_VERSION_7_4) {
+    if (type === RDB_STREAM_4) return decodeStream(reader, 4);
+    if (type === RDB_STREAM_5) return decodeStream(reader, 5);
+  }
+  return decodeCommon(type, reader);
+}
+
+/** The types up to Redis 7.4. */
+function decodeCommon(type: number, reader: Reader): RdbValue {
   switch (type) {
     case RDB_STRING:
       return { type: 'string', value: reader.value() };

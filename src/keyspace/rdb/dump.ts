@@ -3,7 +3,13 @@ import { crc64 } from './crc64.ts';
 import { decodeValue } from './decode.ts';
 import { encodeValue, type RdbForm } from './encode.ts';
 import { Allowance, demand, Malformed } from './malformed.ts';
-import { RDB_VERSION_7_4 } from './rdb-type.ts';
+import {
+  RDB_ARRAY,
+  RDB_MODULE,
+  RDB_MODULE_EARLY,
+  RDB_VERSION_8_8,
+  RDB_VERSION_VALKEY_9,
+} from './rdb-type.ts';
 import type { RdbValue } from './rdb-value.ts';
 import { Reader } from './reader.ts';
 import { TooLarge, Writer } from './writer.ts';
@@ -31,10 +37,25 @@ export function dumpValue(value: Value, form: RdbForm = 'oldest'): Buffer | unde
   }
 }
 
+/** The RDB version in the footer; undefined if the payload is too short to have one. */
+export function versionOf(payload: Buffer): number | undefined {
+  const footer = payload.length - FOOTER_BYTES;
+  return footer < 0 ? undefined : payload.readUInt16LE(footer);
+}
+
+/** What a payload with a good footer holds, if it is a type of Redis that balsa lacks. */
+export function unsupportedType(payload: Buffer): string | undefined {
+  const [type] = payload;
+  if (type === RDB_MODULE || type === RDB_MODULE_EARLY)
+    return 'a module value (such as JSON, a Bloom filter or a vector set)';
+  return type === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8 ? 'an array' : undefined;
+}
+
 /** Whether the version is known and the checksum correct. */
 export function hasGoodFooter(payload: Buffer): boolean {
-  const footer = payload.length - FOOTER_BYTES;
-  if (footer < 0 || payload.readUInt16LE(footer) > RDB_VERSION_7_4) return false;
+  const version = versionOf(payload);
+  if (version === undefined) return false;
+  if (version > RDB_VERSION_8_8 && version !== RDB_VERSION_VALKEY_9) return false;
   const end = payload.length - CHECKSUM_BYTES;
   const { low, high } = crc64(payload, 0, end);
   return payload.readInt32LE(end) === low && payload.readInt32LE(end + 4) === high;
@@ -50,7 +71,7 @@ export function readDump(
 ): RdbValue | undefined {
   const reader = new Reader(payload, 0, payload.length - FOOTER_BYTES, allowance);
   try {
-    const value = decodeValue(reader.byte(), reader);
+    const value = decodeValue(reader.byte(), reader, versionOf(payload));
     demand(reader.remaining === 0, 'more than a value');
     return value;
   } catch (error) {

@@ -5,6 +5,8 @@ export const RDB_SET = 2;
 export const RDB_ZSET = 3;
 export const RDB_HASH = 4;
 export const RDB_ZSET_2 = 5;
+export const RDB_MODULE_EARLY = 6;
+export const RDB_MODULE = 7;
 export const RDB_HASH_ZIPMAP = 9;
 export const RDB_LIST_ZIPLIST = 10;
 export const RDB_SET_INTSET = 11;
@@ -23,10 +25,19 @@ export const RDB_HASH_DEADLINES_EARLY = 22;
 export const RDB_HASH_DEADLINES_LISTPACK_EARLY = 23;
 export const RDB_HASH_DEADLINES = 24;
 export const RDB_HASH_DEADLINES_LISTPACK = 25;
+export const RDB_STREAM_4 = 26;
+export const RDB_STREAM_5 = 27;
+export const RDB_ARRAY = 28;
+/** From 22 on, Valkey numbers its types independently of Redis. */
+export const RDB_VALKEY_HASH_DEADLINES = 22;
 
 /** The RDB version that Redis 7.0 reads and writes. */
 export const RDB_VERSION_7_0 = 10;
 /** Adds when stream consumers were active: the version of Redis 7.2. */
 export const RDB_VERSION_7_2 = 11;
-/** Adds field deadlines: the version of Redis 7.4, and the latest one read here. */
+/** Adds field deadlines: the version of Redis 7.4. */
 export const RDB_VERSION_7_4 = 12;
+/** The version of Redis 8.8, and the latest one of Redis read here. */
+export const RDB_VERSION_8_8 = 14;
+/** The version of Valkey 9. Earlier releases write that of Redis 7.2. */
+export const RDB_VERSION_VALKEY_9 = 80;
