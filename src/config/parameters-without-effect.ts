@@ -207,8 +207,6 @@ const IGNORED: readonly (readonly [reason: string, defaults: Readonly<Record<str
         'enable-protected-configs': 'no',
         'enable-module-command': 'no',
         'ignore-warnings': '',
-        'tracking-table-max-keys': '1000000',
-        'acllog-max-len': '128',
         'propagation-error-behavior': 'ignore',
         server_cpulist: '',
         bio_cpulist: '',

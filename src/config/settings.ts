@@ -1,6 +1,7 @@
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import type { LogLevel } from '../base/logger.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
+import type { DataLimits } from '../keyspace/limits.ts';
 
 /** The parts of the Raft implementation whose steps `raft.trace` writes to the log. */
 export type TraceFlag = 'node' | 'conn' | 'raftlib' | 'raftlog' | 'generic' | 'migration';
@@ -36,7 +37,7 @@ export type EvictionPolicy =
  * Sizes are in bytes, times in the unit given there. Limits beyond 2^53 are rounded. Strings hold
  * one byte per char, as on the wire, except for file names, which are text.
  */
-export interface Settings extends TlsSettings, LdapSettings {
+export interface Settings extends TlsSettings, LdapSettings, DataLimits {
   readonly raftId: number;
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;
@@ -114,7 +115,6 @@ export interface Settings extends TlsSettings, LdapSettings {
   readonly clusterAnnounceHostname: string;
   readonly clusterAnnouncePort: number;
   readonly clusterAnnounceTlsPort: number;
-  readonly protoMaxBulkLen: number;
   readonly clientQueryBufferLimit: number;
   readonly clientOutputBufferLimit: BufferLimits;
   readonly databases: number;
@@ -137,7 +137,8 @@ export interface Settings extends TlsSettings, LdapSettings {
   readonly latencyMonitorThreshold: number;
   readonly latencyTracking: boolean;
   readonly latencyTrackingInfoPercentiles: readonly string[];
-  readonly hllSparseMaxBytes: number;
+  readonly trackingTableMaxKeys: number;
+  readonly acllogMaxLen: number;
   readonly streamNodeMaxEntries: number;
   readonly streamNodeMaxBytes: number;
   /** Classes of events, each once, in a fixed order. */
