@@ -7,6 +7,8 @@ export class Interests {
   readonly #waiting: Map<string, number> = new Map();
   /** In the order of their first change since the last {@link take}. */
   readonly #changed: Set<string> = new Set();
+  /** Set around a change that cannot end any wait, so that it is not noted. */
+  isMuted: boolean = false;
 
   get isEmpty(): boolean {
     return this.#waiting.size === 0;
@@ -24,6 +26,7 @@ export class Interests {
 
   /** A key was created, changed or deleted. */
   note(db: number, key: string): void {
+    if (this.isMuted) return;
     const name = interestName(db, key);
     if (this.#waiting.has(name)) this.#changed.add(name);
   }

@@ -3,6 +3,7 @@ import type { Consumer, ConsumerGroup } from '../../keyspace/stream/group.ts';
 import { Stream } from '../../keyspace/stream/stream.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
+import { rerunsOnEveryChange } from '../level-1/data-waiters.ts';
 import { findAs, readAs } from '../lookup.ts';
 
 /** The stream at `key` for a read, if there is one. */
@@ -36,9 +37,21 @@ export function findGroup(
   return group === undefined ? undefined : { stream, group };
 }
 
-/** Records a change to a group of the stream at `key`; as in Redis, WATCH ignores it. */
-export function noteGroupChange(db: Database, key: string, changes = 1): void {
+/**
+ * Records a change to a group of the stream at `key` that gives blocked readers nothing to read, so
+ * they are not rerun. As in Redis, WATCH ignores it.
+ */
+export function noteGroupChange({ keyspace, db }: RunContext, key: string, changes = 1): void {
+  keyspace.interests.isMuted = !rerunsOnEveryChange(keyspace);
   db.touchAside(key, changes);
+  keyspace.interests.isMuted = false;
+}
+
+/** Records that entries were removed, which gives blocked readers nothing to read either. */
+export function noteRemoval({ keyspace, db }: RunContext, key: string, removed: number): void {
+  keyspace.interests.isMuted = !rerunsOnEveryChange(keyspace);
+  db.touch(key, removed);
+  keyspace.interests.isMuted = false;
 }
 
 /** The time of the log entry in whole ms. */

@@ -25,7 +25,7 @@ function runAck(context: RunContext, { key, group: name, ids }: AckRequest): Rep
   for (const id of ids) {
     if (found.group.acknowledge(id)) acknowledged++;
   }
-  if (acknowledged > 0) noteGroupChange(context.db, key, acknowledged);
+  if (acknowledged > 0) noteGroupChange(context, key, acknowledged);
   return acknowledged;
 }
 

@@ -93,7 +93,7 @@ function runAutoclaim(context: RunContext, request: AutoclaimRequest): Reply {
   for (const id of chosen.gone) found.group.acknowledge(id);
   const changes = found.group.consumers.length - consumers;
   if (changes > 0) context.db.tell(key, CONSUMER_CREATED);
-  noteGroupChange(context.db, key, changes + chosen.alive.length + chosen.gone.length);
+  noteGroupChange(context, key, changes + chosen.alive.length + chosen.gone.length);
   return [idReply(chosen.next), replies, chosen.gone.map(idReply)];
 }
 

@@ -130,7 +130,7 @@ function runClaim(context: RunContext, request: ClaimRequest): Reply {
   // As in Redis, a new last id counts as a change only if no entry is claimed with it.
   const changes = Math.max(replies.length + gone, isAhead ? 1 : 0);
   if (group.consumers.length > consumers) context.db.tell(key, CONSUMER_CREATED);
-  noteGroupChange(context.db, key, group.consumers.length - consumers + changes);
+  noteGroupChange(context, key, group.consumers.length - consumers + changes);
   return replies;
 }
 

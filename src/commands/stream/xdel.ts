@@ -3,7 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { readIds } from './ids.ts';
-import { findStream } from './lookup.ts';
+import { findStream, noteRemoval } from './lookup.ts';
 
 interface DelRequest {
   readonly key: string;
@@ -24,7 +24,7 @@ function runDel(context: RunContext, { key, ids }: DelRequest): Reply {
   for (const id of ids) {
     if (stream.delete(id)) deleted++;
   }
-  if (deleted > 0) context.db.touch(key, deleted);
+  if (deleted > 0) noteRemoval(context, key, deleted);
   return deleted;
 }
 

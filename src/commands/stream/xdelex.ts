@@ -2,7 +2,7 @@ import { deleteReferenced } from '../../keyspace/stream/references.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
-import { findStream, noteGroupChange } from './lookup.ts';
+import { findStream, noteGroupChange, noteRemoval } from './lookup.ts';
 import { type Deletion, readDeletion } from './references.ts';
 
 /** What became of each entry, as numbers in the reply. */
@@ -21,7 +21,8 @@ function parseDelete(args: Args, group: string | null): DeleteRequest | ErrorRep
   return { key: args.string(1), group, ids, references };
 }
 
-function runDelete({ db, budget }: RunContext, request: DeleteRequest): Reply {
+function runDelete(context: RunContext, request: DeleteRequest): Reply {
+  const { db, budget } = context;
   const { key, ids, references } = request;
   const stream = findStream(db, key);
   if (isError(stream)) return stream;
@@ -38,8 +39,8 @@ function runDelete({ db, budget }: RunContext, request: DeleteRequest): Reply {
     if (outcome === 'deleted') deleted++;
     return OUTCOMES[outcome];
   });
-  if (deleted > 0) db.touch(key, deleted);
-  else if (acknowledged > 0) noteGroupChange(db, key);
+  if (deleted > 0) noteRemoval(context, key, deleted);
+  else if (acknowledged > 0) noteGroupChange(context, key);
   return outcomes;
 }
 

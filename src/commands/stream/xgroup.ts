@@ -128,7 +128,7 @@ function runCreate(context: RunContext, request: CreateRequest): Reply {
   stream.addGroup(new ConsumerGroup(name, lastId, possibleRead(stream, entriesRead)));
   if (found === undefined) oweForm(context.budget, undefined, stream);
   if (found === undefined) db.set(key, stream);
-  else noteGroupChange(db, key);
+  else noteGroupChange(context, key);
   return OK;
 }
 
@@ -156,7 +156,7 @@ function runSetId(context: RunContext, request: SetIdRequest): Reply {
   const { stream, group } = found;
   group.lastId = request.id === 'end' ? stream.lastId : request.id;
   group.entriesRead = possibleRead(stream, request.entriesRead);
-  noteGroupChange(context.db, request.key);
+  context.db.touchAside(request.key);
   return OK;
 }
 
@@ -165,7 +165,7 @@ function runDestroy(context: RunContext, { key, group }: GroupName): Reply {
   if (stream === undefined) return NO_STREAM;
   if (isError(stream)) return stream;
   if (!stream.removeGroup(group)) return 0;
-  noteGroupChange(context.db, key);
+  context.db.touchAside(key);
   return 1;
 }
 
@@ -176,7 +176,7 @@ function runCreateConsumer(context: RunContext, request: ConsumerRequest): Reply
   if (group.consumer(request.consumer) !== undefined) return 0;
   spendConsumer(context, group);
   group.addConsumer(request.consumer, timeOf(context));
-  noteGroupChange(context.db, request.key);
+  noteGroupChange(context, request.key);
   return 1;
 }
 
@@ -188,7 +188,7 @@ function runDeleteConsumer(context: RunContext, request: ConsumerRequest): Reply
   if (consumer === undefined) return 0;
   context.budget.find(consumer.pending.size);
   const pending = group.removeConsumer(consumer);
-  noteGroupChange(context.db, request.key);
+  noteGroupChange(context, request.key);
   return pending;
 }
 

@@ -94,7 +94,7 @@ function runReadGroup(context: RunContext, request: ReadGroupRequest): Reply {
       if (entries.length > 0) pairs.push([key, entries]);
     }
     const changes = group.consumers.length - consumers + pairs.length - answered;
-    noteGroupChange(context.db, key, changes);
+    noteGroupChange(context, key, changes);
   }
   const waits = pairs.length === 0 && request.block !== undefined;
   return waits ? new WaitReply(request) : streamsReply(pairs);

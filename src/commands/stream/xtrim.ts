@@ -4,7 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import { findStream } from './lookup.ts';
+import { findStream, noteRemoval } from './lookup.ts';
 import { trimStream } from './references.ts';
 import { TrimOptions } from './trim-options.ts';
 
@@ -36,7 +36,7 @@ function runTrim(context: RunContext, request: TrimRequest): Reply {
   if (stream === undefined) return 0;
   if (isError(stream)) return stream;
   const removed = trimStream(context, stream, request);
-  if (removed > 0) context.db.touch(request.key, removed);
+  if (removed > 0) noteRemoval(context, request.key, removed);
   return removed;
 }
 

@@ -1,0 +1,52 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RespClient } from '../test/support/resp-client.ts';
+import { cpuSeconds, type Peer, startBalsa, startRedis } from './peers.ts';
+
+/**
+ * CPU time of a server while many consumers of one group block in XREADGROUP: for all to start
+ * waiting, for each XADD that serves one, and for each XACK with XDEL. CONSUMERS=2000.
+ */
+const CONSUMERS: number = Number(process.env['CONSUMERS'] ?? 2000);
+const ENTRIES: number = Math.ceil(CONSUMERS / 10);
+const POLL_MS = 100;
+
+async function cpuMs({ pid }: Peer, work: () => Promise<void>): Promise<number> {
+  const before = cpuSeconds(pid);
+  await work();
+  return (cpuSeconds(pid) - before) * 1000;
+}
+
+async function measure(peer: Peer): Promise<void> {
+  const { client } = peer;
+  await client.ok('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
+  const consumers: RespClient[] = [];
+  while (consumers.length < CONSUMERS) consumers.push(await RespClient.connect(peer.port));
+  const waiting = await cpuMs(peer, async () => {
+    for (const [i, consumer] of consumers.entries()) {
+      consumer.send('XREADGROUP', 'GROUP', 'g', `c${i}`, 'BLOCK', '0', 'STREAMS', 's', '>');
+    }
+    while (Number((await client.info('clients'))['blocked_clients']) < CONSUMERS)
+      await sleep(POLL_MS);
+    // A write is answered after all earlier ones are applied.
+    await client.ok('DEL', 'none');
+  });
+  const adding = await cpuMs(peer, async () => {
+    for (let i = 1; i <= ENTRIES; i++) await client.ok('XADD', 's', `${i}`, 'f', 'v');
+  });
+  const finishing = await cpuMs(peer, async () => {
+    for (let i = 1; i <= ENTRIES; i++) {
+      if ((await client.ok('XACK', 's', 'g', `${i}`)) !== 1)
+        throw new Error(`Entry ${i} was not delivered`);
+      await client.ok('XDEL', 's', `${i}`);
+    }
+  });
+  console.log(
+    `${peer.name}: ${CONSUMERS} consumers start waiting in ${waiting.toFixed(0)} ms of CPU; ` +
+      `XADD ${(adding / ENTRIES).toFixed(2)} ms; XACK and XDEL ${(finishing / ENTRIES).toFixed(2)} ms`,
+  );
+  for (const connection of [client, ...consumers]) connection.close();
+  await peer.stop();
+}
+
+await measure(await startBalsa());
+await measure(await startRedis({ logging: true }));
