@@ -109,7 +109,7 @@ function digits(value: number, width: number): string {
   return String(value).padStart(width, '0');
 }
 
-/** Keeps outside text from looking like log lines of its own. */
+/** Keeps outside text from looking like log lines of its own, or moving a terminal's cursor. */
 function oneLine(text: string): string {
-  return text.replace(/[\r\n]+/g, ' ');
+  return text.replace(/[\r\n]+/g, ' ').replace(/[^\t -~\xa0-\u2027\u202a-\uffff]/g, '?');
 }

@@ -168,7 +168,15 @@ export interface ClientFacts {
   readonly lastCommand: string;
   readonly queryBuffer: number;
   readonly outputBuffer: number;
+  /** Completed ones, those of its scripts included. */
   readonly totalCommands: number;
+  /** Bytes received from it, and sent to it. */
+  readonly netInput: number;
+  readonly netOutput: number;
+  /** The client that gets its invalidations; 0: itself; -1: tracking is off. */
+  readonly redirect: number;
+  /** Bytes of the commands queued since MULTI. */
+  readonly queuedBytes: number;
   readonly type: 'normal' | 'replica' | 'pubsub';
   /** Numbers of channels, patterns and shard channels. */
   readonly subscriptions: readonly [number, number, number];

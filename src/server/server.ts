@@ -9,7 +9,6 @@ import type { Config } from '../config/config.ts';
 import type { Settings } from '../config/settings.ts';
 import type { UnblockHow } from '../replica/entry.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
-import type { Replica } from '../replica/replica.ts';
 import type { ReplicaEvents } from '../replica/replica-setup.ts';
 import type { Args } from '../resp/args.ts';
 import { FOREIGN_COMMAND } from '../resp/foreign.ts';
@@ -20,14 +19,14 @@ import { Access } from './access/access.ts';
 import { Dispatcher, type DispatchHost } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
 import type { GateFacts } from './dispatch/gates.ts';
-import { Reads, slotOf } from './dispatch/reads.ts';
+import { moveRead } from './dispatch/move-read.ts';
+import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
-import { redirect } from './dispatch/routing.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
-import { NOT_RUN_HERE } from './errors.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { Listeners } from './listeners.ts';
 import { Admin } from './local/admin.ts';
+import { closeFiles } from './local/close-files.ts';
 import { LocalServices, ServerContext } from './local/context.ts';
 import { Saving } from './local/saving.ts';
 import { type Asker, Shutdown } from './local/shutdown.ts';
@@ -48,8 +47,6 @@ import { type PendingReply, Session, type SessionHost, type Transport } from './
 import { Statistics } from './statistics.ts';
 import { Voucher } from './voucher.ts';
 
-/** Milliseconds that a stopping server waits for its files to close. */
-const CLOSE_PATIENCE = 3000;
 const RAFT_LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning'];
 
 export interface ServerSetup {
@@ -408,18 +405,9 @@ export class Server
     this.admin.leadershipChanged(replica);
     this.#shutdown.leadershipChanged(replica);
     if (!replica.isLeader && replica.leader !== NO_NODE) {
-      this.reads.moveParked((pending) => this.#moveRead(replica, pending));
+      this.reads.moveParked((pending) => moveRead(this, replica, pending));
       this.held.retry();
     }
-  }
-
-  /** Sends an unanswered read to the next leader, or redirects its client there. */
-  #moveRead(replica: Replica, pending: PendingReply): void {
-    const { session } = pending;
-    if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
-    else if (this.connectionOf(session)?.isSentAway === true) session.drop(pending);
-    else if (pending.sent !== null) this.proxy.forward(pending, pending.sent);
-    else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
   }
 
   transferFailed(): void {
@@ -482,17 +470,6 @@ export class Server
     // Clients whose commands were being relayed have just been answered.
     this.#output.flush();
     for (const connection of [...this.clients.all()]) connection.socket.end();
-    // Everything acknowledged is already stored.
-    const patience = this.world.timers.after(CLOSE_PATIENCE, () => {
-      this.logger.warning('The disk does not answer: not waiting for it any more');
-      this.#exited(1);
-    });
-    this.node.stop((error) => {
-      patience.cancel();
-      if (error !== null) this.logger.warning(`closing the log failed: ${error.message}`);
-      if (archive) this.node.archive();
-      this.logger.warning('balsa is now ready to exit, bye bye...');
-      this.#exited(error === null && !this.#isUnfit ? 0 : 1);
-    });
+    closeFiles(this, archive, (isClean) => this.#exited(isClean && !this.#isUnfit ? 0 : 1));
   }
 }

@@ -7,6 +7,15 @@ const SAMPLES = 16;
 const SAMPLE_INTERVAL = 100;
 const MAX_ERROR_CODES = 128;
 
+/** A longer first word is no code. */
+const MAX_CODE_LENGTH = 31;
+
+/** The first word of an error. Scripts choose it, and it becomes part of a field name in INFO. */
+function errorCode(text: string): string {
+  const end = text.slice(0, MAX_CODE_LENGTH + 1).search(/[ \r\n]/);
+  return end < 0 ? 'ERR' : text.slice(0, end).replace(/[#:]|[^!-~]/g, '_');
+}
+
 /** INFO's counters, since the process started or CONFIG RESETSTAT. */
 export class Statistics {
   readonly #world: World;
@@ -31,8 +40,7 @@ export class Statistics {
   countError(reply: Reply): void {
     if (!isError(reply)) return;
     this.errors++;
-    const space = reply.text.indexOf(' ');
-    const code = space < 0 ? reply.text : reply.text.slice(0, space);
+    const code = errorCode(reply.text);
     if (this.errorCodes.has(code) || this.errorCodes.size < MAX_ERROR_CODES) {
       this.errorCodes.set(code, (this.errorCodes.get(code) ?? 0) + 1);
     }

@@ -28,7 +28,7 @@ import {
   REPLACE_USERS,
   SET_USER,
 } from './internal-users.ts';
-import { type Denial, type Selector, SPACE } from './selector.ts';
+import { type Denial, type Selector, SPACE, SYNTAX } from './selector.ts';
 import { DEFAULT_USER, findUser, rulesOf, userNames } from './stored-users.ts';
 import { joinSelectors, splitRules, type User } from './user.ts';
 
@@ -46,6 +46,7 @@ const BAD_BITS = new ErrorReply(
   'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number ' +
     'up to 4096',
 );
+const SPACED_RULE = /^[+-].*[ \t-\r]|^\(.*[\t-\r]/s;
 const MAX_BITS = 4096;
 const DEFAULT_BITS = 256;
 const DEFAULT_LOG = 10;
@@ -75,6 +76,9 @@ const setUser: LocalCommand = {
         `ERR Unmatched parenthesis in acl selector starting at '${rules.open}'.`,
       );
     }
+    // Users are stored as text, where white space would begin another rule.
+    const spaced = rules.find((rule) => SPACED_RULE.test(rule));
+    if (spaced !== undefined) return brokenRule(spaced);
     const before = keyspace === null ? undefined : rulesOf(keyspace, name);
     const first = before === undefined && users.openChannels ? ['allchannels'] : [];
     const changes = [...first, ...rules.map((rule) => withoutPassword(users, rule))];
@@ -84,6 +88,10 @@ const setUser: LocalCommand = {
     return context.internal(argsOf(SET_USER, name, ...changes));
   },
 };
+
+function brokenRule(rule: string): ErrorReply {
+  return new ErrorReply(`ERR Error in ACL SETUSER modifier '${rule}': ${SYNTAX}`);
+}
 
 function asTyped(error: ErrorReply, typed: readonly string[], sent: readonly string[]): ErrorReply {
   const at = sent.findIndex((rule) => error.text.includes(`'${rule}'`));
@@ -191,9 +199,9 @@ const generate: LocalCommand = {
 };
 
 /** What DRYRUN says. */
-function explained({ reason, object }: Denial): string {
-  if (reason === 'command') return `This user has no permissions to run the '${object}' command`;
-  return `This user has no permissions to access the '${object}' ${reason}`;
+function explained(user: string, { reason, object }: Denial): string {
+  if (reason === 'command') return `User ${user} has no permissions to run the '${object}' command`;
+  return `User ${user} has no permissions to access the '${object}' ${reason}`;
 }
 
 const dryRun: LocalCommand = {
@@ -214,7 +222,7 @@ const dryRun: LocalCommand = {
     const arity = arityError(command, inner);
     if (arity !== null) return arity;
     const denial = user.check(command, inner);
-    return denial === null ? OK : explained(denial);
+    return denial === null ? OK : explained(name, denial);
   },
 };
 

@@ -78,7 +78,8 @@ function listing(clients: readonly ClientFacts[]): Reply {
 }
 
 /**
- * The line of Redis 7.4. Fields without a counterpart here (descriptors, parts of buffers) are kept
+ * The line of Redis 7.4, and the totals of Redis 8.
+ * Fields without a counterpart here (descriptors, parts of buffers) are kept
  * for programs that expect them, with the number that Redis uses for "none".
  */
 function describe(client: ClientFacts): string {
@@ -100,20 +101,23 @@ function describe(client: ClientFacts): string {
     ['qbuf', client.queryBuffer],
     ['qbuf-free', 0],
     ['argv-mem', 0],
-    ['multi-mem', 0],
+    ['multi-mem', client.queuedBytes],
     ['rbs', 0],
     ['rbp', 0],
     ['obl', client.outputBuffer],
     ['oll', 0],
     ['omem', client.outputBuffer],
-    ['tot-mem', client.queryBuffer + client.outputBuffer],
+    ['tot-mem', client.queryBuffer + client.outputBuffer + client.queuedBytes],
     ['events', client.outputBuffer > 0 ? 'rw' : 'r'],
     ['cmd', client.lastCommand],
     ['user', client.user],
-    ['redir', -1],
+    ['redir', client.redirect],
     ['resp', client.protocol],
     ['lib-name', client.libraryName],
     ['lib-ver', client.libraryVersion],
+    ['tot-net-in', client.netInput],
+    ['tot-net-out', client.netOutput],
+    ['tot-cmds', client.totalCommands],
   ];
   return `${fields.map(([name, value]) => `${name}=${value}`).join(' ')}\n`;
 }

@@ -1,7 +1,7 @@
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { localBudget } from '../budget.ts';
-import type { ContainerCommand, LocalCommand } from '../command.ts';
+import type { ContainerCommand, LocalCommand, LocalContext } from '../command.ts';
 import { Glob } from '../glob.ts';
 import { helpCommand } from '../help.ts';
 import type { SubscriptionKind } from './kinds.ts';
@@ -27,9 +27,20 @@ function names(kind: SubscriptionKind): LocalCommand['run'] {
   };
 }
 
+/**
+ * Cluster clients add up the counts of all nodes, or of all masters, while a client with one address
+ * needs the total there. So a follower tells cluster clients 0, and the leader counts for it.
+ */
+function leavesCountToLeader({ node, session }: LocalContext): boolean {
+  return node.role === 'follower' && (session.readOnly || session.knowsCluster);
+}
+
 function counts(kind: SubscriptionKind): LocalCommand['run'] {
-  return ({ node }, args): Reply =>
-    readStrings(args, 2).flatMap((name) => [name, node.subscriptions.count(kind, name)]);
+  return (context, args): Reply =>
+    readStrings(args, 2).flatMap((name) => [
+      name,
+      leavesCountToLeader(context) ? 0 : context.node.subscriptions.count(kind, name),
+    ]);
 }
 
 const SUBCOMMANDS: readonly LocalCommand[] = [
@@ -55,7 +66,8 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
     since: '2.8.0',
     summary: 'Counts the patterns that clients have subscribed to, on all nodes.',
     syntax: '',
-    run: ({ node }) => node.subscriptions.names('pattern').length,
+    run: (context) =>
+      leavesCountToLeader(context) ? 0 : context.node.subscriptions.names('pattern').length,
   }),
   subcommand({
     name: 'pubsub|shardchannels',

@@ -82,7 +82,6 @@ export const subscriptionCommands: readonly LocalCommand[] = FORMS.map(
     ...(kind === 'shard' ? SHARD_CHANNELS : {}),
     ...(ends ? {} : { channels: kind === 'pattern' ? ('patterns' as const) : ('all' as const) }),
     isForSubscribers: true,
-    standsAlone: true,
     run({ node, session }, args) {
       const names = readStrings(args, 1);
       if (ends) node.subscriptions.end(session, kind, names);

@@ -66,11 +66,15 @@ function readExample(context: LocalContext, args: Args): Example | ErrorReply {
   return { command, args: example };
 }
 
+function needsKeys({ command }: Example): boolean {
+  return !command.flags.includes('no_mandatory_keys');
+}
+
 function runGetkeys(context: LocalContext, args: Args): Reply {
   const example = readExample(context, args);
   if (isError(example)) return example;
   const uses = keyUses(example.command, example.args);
-  if (uses.length === 0) return INVALID_ARGUMENTS;
+  if (uses.length === 0 && needsKeys(example)) return INVALID_ARGUMENTS;
   return uses.map(({ position }) => example.args.string(position));
 }
 
@@ -78,7 +82,7 @@ function runGetkeysandflags(context: LocalContext, args: Args): Reply {
   const example = readExample(context, args);
   if (isError(example)) return example;
   const uses = keyUses(example.command, example.args);
-  if (uses.length === 0) return INVALID_ARGUMENTS;
+  if (uses.length === 0 && needsKeys(example)) return INVALID_ARGUMENTS;
   return uses.map(({ position, spec }) => {
     const access = spec.variable === true ? accessOf(example.command.name, example.args) : null;
     return [example.args.string(position), keyFlagsReply(access ?? spec)];

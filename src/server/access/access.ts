@@ -34,12 +34,8 @@ import { whenAllKnow } from './news.ts';
 import { readUserFile, writeUserFile } from './user-file.ts';
 
 const REFUSALS = {
-  key: new ErrorReply(
-    'NOPERM this user has no permissions to access one of the keys used as arguments',
-  ),
-  channel: new ErrorReply(
-    'NOPERM this user has no permissions to access one of the channels used as arguments',
-  ),
+  key: new ErrorReply('NOPERM No permissions to access a key'),
+  channel: new ErrorReply('NOPERM No permissions to access a channel'),
 } as const;
 const LIMITED_MEANWHILE = new ErrorReply(
   'NOPERM the rights of this user have changed while the command waited',
@@ -150,7 +146,7 @@ export class Access implements LocalUsers {
     this.#denials.note({ ...denial, context, session });
     if (denial.reason !== 'command') return REFUSALS[denial.reason];
     return new ErrorReply(
-      `NOPERM this user has no permissions to run the '${command.name}' command`,
+      `NOPERM User ${session.user} has no permissions to run the '${denial.object}' command`,
     );
   }
 

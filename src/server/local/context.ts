@@ -1,4 +1,4 @@
-import type { LocalContext } from '../../commands/command.ts';
+import type { LocalCommand, LocalContext } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import {
   type Copies,
@@ -9,13 +9,15 @@ import {
   type NamedLogin,
 } from '../../commands/local.ts';
 import type { Args } from '../../resp/args.ts';
-import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { ReplyWriter } from '../../resp/encoder.ts';
+import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { BlockReceiver, Explicit, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
 import { PendingReply } from '../session/session.ts';
 import type { Queued } from '../session/transaction.ts';
 import { Transactions } from '../session/transactions.ts';
+import type { Statistics } from '../statistics.ts';
 import type { LocalView } from './view.ts';
 
 const NOT_IN_TRANSACTION = new ErrorReply(
@@ -24,6 +26,7 @@ const NOT_IN_TRANSACTION = new ErrorReply(
 const NO_REPLY_OF_ITS_OWN = new ErrorReply('ERR command has no reply of its own');
 
 export interface ContextHost {
+  readonly statistics: Statistics;
   touch(): void;
   onBug(command: string, error: unknown): ErrorReply;
 }
@@ -50,11 +53,24 @@ export class LocalServices {
   run(session: Session, { command, args }: Queued): Reply {
     if (command.kind !== 'local' || session.gone) return null;
     if (command.immediate === true) return NO_REPLY_OF_ITS_OWN;
+    const { observer } = this.server.statistics;
+    const startedAt = observer.start(command, true);
+    const reply = this.#runInside(session, command, args);
+    if (observer.stop(command, startedAt, reply)) observer.explain(args, session);
+    return reply;
+  }
+
+  #runInside(session: Session, command: LocalCommand, args: Args): Reply {
+    const confirmations = command.group === 'pubsub' ? new ReplyWriter() : null;
+    session.confirmations = confirmations;
     try {
       const reply = command.run(new ServerContext(this, session, true), args);
-      return reply instanceof Deferred ? NO_REPLY_OF_ITS_OWN : reply;
+      if (!(reply instanceof Deferred)) return reply;
+      return confirmations === null ? NO_REPLY_OF_ITS_OWN : new EncodedReply(confirmations.view());
     } catch (error) {
       return this.server.onBug(command.name, error);
+    } finally {
+      session.confirmations = null;
     }
   }
 }

@@ -76,7 +76,12 @@ function sectionText(node: InfoSource, section: Section | undefined): string {
 }
 
 function linesOf(title: string, fields: Fields): string {
-  return `# ${title}\r\n${fields.map(([name, value]) => `${name}:${value}\r\n`).join('')}`;
+  return `# ${title}\r\n${fields.map(([name, value]) => lineOf(name, value)).join('')}`;
+}
+
+/** Values may come from clients and other nodes, and must not begin lines of their own. */
+function lineOf(name: string, value: string | number): string {
+  return `${name}:${String(value).replace(/[\r\n]/g, ' ')}\r\n`;
 }
 
 /** RAFT.INFO of the module's older generations: the same facts, named without `raft_`. */

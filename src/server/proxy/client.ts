@@ -17,6 +17,7 @@ import { EncodedReply, ErrorReply } from '../../resp/reply.ts';
 import type { Timer, World } from '../../world/world.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
+import { decoded } from '../session/transactions.ts';
 import { type Lane, laneOf, type Relay, Way } from './lane.ts';
 import {
   ANSWERED_LATE,
@@ -36,6 +37,8 @@ const BAD_REPLY = new ErrorReply('ERR bad reply from leader');
 
 /** Relayed and unanswered commands, over all clients of this node; more are refused. */
 const MAX_PROXY_OUTSTANDING = 100_000;
+/** The first byte of an encoded error. */
+const MINUS = 45;
 const SWEEP_INTERVAL = 100;
 /** Of the election timeout: a node that leads no more answers within this, unless it stands still. */
 const LEFT_FRACTION = 0.4;
@@ -304,6 +307,7 @@ export class ProxyClient {
       pending.session.hasSeen(head.applied);
       if (frame.body.length === 0) this.stats.failedResponses++;
       const reply = frame.body.length === 0 ? BAD_REPLY : new EncodedReply(frame.body);
+      if (frame.body[0] === MINUS) pending.session.host.countError(decoded(reply));
       pending.session.finish(pending, reply);
     }
     this.#send(lane);

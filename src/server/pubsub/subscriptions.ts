@@ -60,6 +60,8 @@ export class Subscriptions implements LocalSubscriptions {
   readonly #budget = new Budget(DEFAULT_ENTRY_BYTES, undefined, MAX_STEPS_PER_MATCH);
   readonly #others: Map<NodeId, Map<string, SubscriberCount>> = new Map();
   readonly #nodes: OtherNodes;
+  /** Called when the number of a name's subscribers may have changed, on any node. */
+  onChange: (kind: SubscriptionKind, name: string) => void = () => {};
 
   constructor(nodes: OtherNodes) {
     this.#nodes = nodes;
@@ -76,12 +78,12 @@ export class Subscriptions implements LocalSubscriptions {
     const { subscriptions } = session;
     for (const name of names) {
       if (name.length > MAX_NAME_BYTES) {
-        session.reply(NAME_TOO_LONG);
+        refuse(session, NAME_TOO_LONG);
         continue;
       }
       const isNew = !subscriptions[kind].has(name);
       if (isNew && !session.authenticated && subscriptions.count(kind) >= MAX_NAMES_OF_STRANGER) {
-        session.reply(TOO_MANY_NAMES);
+        refuse(session, TOO_MANY_NAMES);
         continue;
       }
       if (isNew) {
@@ -98,6 +100,7 @@ export class Subscriptions implements LocalSubscriptions {
     subscribers.add(session);
     all.set(name, subscribers);
     this.#nodes.changed([[kind, name, subscribers.size]]);
+    this.onChange(kind, name);
   }
 
   end(session: Session, kind: SubscriptionKind, names: readonly string[]): void {
@@ -120,6 +123,7 @@ export class Subscriptions implements LocalSubscriptions {
       this.#subscribers[kind].delete(name);
     }
     this.#nodes.changed([[kind, name, subscribers.size]]);
+    this.onChange(kind, name);
   }
 
   /** This node's clients that have subscribed to anything. */
@@ -196,6 +200,7 @@ export class Subscriptions implements LocalSubscriptions {
 
   /** `isWhole`: what was known of this node before is out of date. */
   heard(from: NodeId, counts: readonly SubscriberCount[], isWhole: boolean): void {
+    const outdated = isWhole ? (this.#others.get(from)?.values() ?? []) : [];
     const known = isWhole ? new Map() : (this.#others.get(from) ?? new Map());
     for (const count of counts) {
       const key = count[0] + count[1];
@@ -203,6 +208,7 @@ export class Subscriptions implements LocalSubscriptions {
       else known.delete(key);
     }
     this.#others.set(from, known);
+    for (const [kind, name] of [...outdated, ...counts]) this.onChange(kind, name);
   }
 
   /** Sends a message to this node's subscribers. */
@@ -218,8 +224,15 @@ export class Subscriptions implements LocalSubscriptions {
 }
 
 function confirm(session: Session, word: string, name: string | null, count: number): void {
+  const reply = new PushReply([word, name, count]);
   // CLIENT REPLY silences replies, and this is none.
-  session.push(new PushReply([word, name, count]));
+  if (session.confirmations === null) session.push(reply);
+  else session.confirmations.write(reply, session.protocol);
+}
+
+function refuse(session: Session, error: ErrorReply): void {
+  if (session.confirmations === null) session.reply(error);
+  else session.confirmations.write(error, session.protocol);
 }
 
 /** Encodes the message once for all who get it. */

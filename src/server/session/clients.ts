@@ -37,6 +37,8 @@ export class Clients {
   /** In reserved places. */
   readonly #surplus: Map<Connection, number> = new Map();
   #round = 0;
+  /** Clients closed because of `maxmemory-clients`. */
+  evicted = 0;
 
   constructor(notice: (text: string) => void, world: Pick<World, 'clock' | 'process'>) {
     this.#notice = notice;
@@ -98,8 +100,8 @@ export class Clients {
     if (seconds === 0) return;
     const limit = this.#world.clock.monotonic() - seconds * 1000;
     for (const connection of [...this.#connections.values()]) {
-      const { pending, subscriptions } = connection.session;
-      const busy = pending > 0 || subscriptions !== null || connection.isHeld;
+      const { pending, subscriptions, isMonitor } = connection.session;
+      const busy = pending > 0 || subscriptions !== null || isMonitor || connection.isHeld;
       if (!busy && connection.lastInteraction < limit) connection.close();
     }
   }
@@ -163,6 +165,7 @@ export class Clients {
       if (connection.session.noEvict) continue;
       const { heldBytes, session } = connection;
       total -= heldBytes;
+      this.evicted++;
       this.#notice(
         `client ${session.id} (${connection.socket.remote.host}) closed: all clients together hold more than ` +
           `${Math.floor(limit)} bytes, this one ${heldBytes}; see maxmemory-clients`,
@@ -191,7 +194,11 @@ export class Clients {
         lastCommand: session.lastCommand,
         queryBuffer: connection.queryBufferBytes,
         outputBuffer: socket.buffered + session.out.length,
-        totalCommands: session.commands,
+        totalCommands: connection.completedCommands,
+        netInput: connection.netInput,
+        netOutput: connection.netOutput,
+        redirect: session.tracking?.options.redirect ?? -1,
+        queuedBytes: session.transaction?.bytes ?? 0,
         type: session.subscriptions === null ? 'normal' : 'pubsub',
         subscriptions: session.subscriptions?.sizes ?? [0, 0, 0],
         queued: session.transaction?.commands.length ?? -1,
@@ -209,12 +216,16 @@ function isGuest({ session, isStranger }: Connection): boolean {
 function flagsOf(connection: Connection): string {
   const { session } = connection;
   let flags = '';
+  if (session.isMonitor) flags += 'O';
+  if (session.subscriptions !== null) flags += 'P';
+  if (session.transaction !== null) flags += 'x';
+  if (connection.isHeld || session.blockedOn !== null) flags += 'b';
+  if (session.tracking !== null) flags += 't';
+  if (session.tracking?.isRedirectBroken === true) flags += 'R';
+  if (session.tracking?.options.isBroadcast === true) flags += 'B';
   if (session.closing) flags += 'c';
   if (session.readOnly) flags += 'r';
-  if (session.transaction !== null) flags += 'x';
-  if (session.subscriptions !== null) flags += 'P';
   if (session.noEvict) flags += 'e';
   if (session.noTouch) flags += 'T';
-  if (connection.isHeld || session.blockedOn !== null) flags += 'b';
   return flags === '' ? 'N' : flags;
 }

@@ -87,6 +87,8 @@ export class Connection implements Transport, SocketEvents {
   readonly session: Session;
   readonly connectedAt: MonotonicMs;
   lastInteraction: MonotonicMs;
+  netInput = 0;
+  netOutput = 0;
   readonly #host: ConnectionHost;
   readonly #parser: CommandParser;
   readonly #args = new Args();
@@ -160,6 +162,12 @@ export class Connection implements Transport, SocketEvents {
     return this.isForSentinel && !this.#host.settings.raftSentinelAuth;
   }
 
+  get completedCommands(): number {
+    const { commands, scriptCommands, blockedOn } = this.session;
+    const unfinished = Number(this.#inDispatch || this.isHeld) + Number(blockedOn !== null);
+    return commands + scriptCommands - unfinished;
+  }
+
   get isHeld(): boolean {
     return this.#held !== null;
   }
@@ -172,6 +180,7 @@ export class Connection implements Transport, SocketEvents {
     if (this.session.closing) return;
     this.lastInteraction = this.#host.now();
     this.#host.statistics.netInput += chunk.length;
+    this.netInput += chunk.length;
     this.#parser.push(chunk);
     if (!this.#waits) this.#process();
     else if (this.#parser.error === '') this.#keep();
@@ -348,6 +357,7 @@ export class Connection implements Transport, SocketEvents {
     const { length } = session.out;
     if (length > 0) {
       this.#host.statistics.netOutput += length;
+      this.netOutput += length;
       if (this.socket.write(session.out.buffer, length)) session.out.reset();
       else session.out.release();
       session.unread = this.socket.buffered;

@@ -10,13 +10,14 @@ import {
 } from '../../base/ids.ts';
 import { Queue } from '../../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
-import type { LocalSession, ReplyMode } from '../../commands/local.ts';
+import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { Proposal } from '../../replica/proposals.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import type { Holder } from '../dispatch/election-hold.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
+import { ClientOptions } from './client-options.ts';
 import type { ClientSubscriptions } from './client-subscriptions.ts';
 import type { ClientTracking } from './client-tracking.ts';
 import { NOTHING } from './placeholder.ts';
@@ -39,25 +40,10 @@ export interface RelayLane {
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
  * order of the commands; one that arrives while the queue is empty is written at once.
  */
-export class Session implements LocalSession {
+export class Session extends ClientOptions implements LocalSession {
   readonly id: number;
   readonly host: SessionHost;
   readonly transport: Transport;
-  name = '';
-  libraryName = '';
-  libraryVersion = '';
-  db = 0;
-  protocol: 2 | 3 = 2;
-  user = 'default';
-  authenticated: boolean;
-  isSecure = false;
-  /** It has asked for the nodes of the cluster, so it understands MOVED. */
-  knowsCluster = false;
-  isNode = false;
-  readOnly = false;
-  replyMode: ReplyMode = 'on';
-  noEvict = false;
-  noTouch = false;
   /** Connected beyond `maxclients`: may administrate, or turn out to be a node. */
   isSurplus = false;
   /** Sends no more commands: the connection closes when everything is answered. */
@@ -75,11 +61,15 @@ export class Session implements LocalSession {
   lastWrite: LogIndex = NO_INDEX;
   lastCommand = 'NULL';
   commands = 0;
+  /** Commands that its scripts have run. */
+  scriptCommands = 0;
   /** Between MULTI and EXEC. */
   transaction: Transaction | null = null;
   watches: Watches | null = null;
   /** Null: none. */
   subscriptions: ClientSubscriptions | null = null;
+  /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
+  confirmations: ReplyWriter | null = null;
   /** Null: it does not keep what it reads. */
   tracking: ClientTracking | null = null;
   /** The blocking command it waits in, from the moment it was sent off. */
@@ -118,6 +108,7 @@ export class Session implements LocalSession {
     readonly transport: Transport;
     readonly authenticated: boolean;
   }) {
+    super();
     this.id = setup.id;
     this.host = setup.host;
     this.transport = setup.transport;
@@ -165,13 +156,6 @@ export class Session implements LocalSession {
     this.unread = 0;
     this.#maxUnread = MAX_UNREAD_REPLY_BYTES;
     this.drain();
-  }
-
-  /** Whether the reply to the command being read must not be sent. */
-  takeSilence(): boolean {
-    if (this.replyMode === 'on') return false;
-    if (this.replyMode === 'skip-next') this.replyMode = 'on';
-    return true;
   }
 
   get hasWaitingRead(): boolean {
@@ -360,17 +344,7 @@ export class Session implements LocalSession {
   reset(): void {
     this.forgetTransaction();
     this.host.pubsub.forget(this);
-    this.name = '';
-    this.db = 0;
-    this.protocol = 2;
-    this.readOnly = false;
-    // After CLIENT REPLY SKIP, this very command gets no reply.
-    if (this.replyMode === 'off') this.replyMode = 'on';
-    this.noEvict = false;
-    this.noTouch = false;
-    this.authenticated = this.host.isOpen;
-    this.isNode = false;
-    this.user = 'default';
+    this.resetOptions(this.host.isOpen);
   }
 }
 
