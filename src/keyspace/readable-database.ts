@@ -1,0 +1,194 @@
+import { NO_INDEX, type UnixMs } from '../base/ids.ts';
+import type { Prng } from '../base/prng.ts';
+import { idleSeconds } from './accesses.ts';
+import { Candidates } from './candidates.ts';
+import type { TypeName } from './collection.ts';
+import { Expiry } from './expiry.ts';
+import { History, NEVER_EQUAL } from './history.ts';
+import type { SharedState } from './state.ts';
+import { ACCESSED } from './tables/entries.ts';
+import { KeyEntries } from './tables/key-entries.ts';
+import type { KeyHash } from './tables/key-hash.ts';
+import { KeyTable } from './tables/key-table.ts';
+import { sampleId } from './tables/sample.ts';
+import { typeName, type Value } from './value.ts';
+
+type Visit = (key: string, value: Value, deadline: number | undefined) => void;
+type NameVisit = (key: string, type: TypeName) => void;
+
+/** The keys of a database and the reads on them, which change no replicated state. */
+export abstract class ReadableDatabase {
+  /** Its number. SWAPDB changes it, so code that keeps a database across commands keeps the number. */
+  index: number;
+  /** For collections created here, so that clients cannot choose members that collide. */
+  readonly hash: KeyHash;
+  /** What happened to all keys under its number at once. */
+  history: History = new History();
+  protected readonly state: SharedState;
+  protected table: KeyTable<Value>;
+  protected entries: KeyEntries;
+  protected expiry: Expiry;
+
+  constructor(index: number, state: SharedState, hash: KeyHash) {
+    this.index = index;
+    this.hash = hash;
+    this.state = state;
+    this.entries = new KeyEntries();
+    this.table = new KeyTable(hash, this.entries);
+    this.expiry = new Expiry(state, this.entries);
+  }
+
+  /** Number of keys, including those that are due and will be deleted by the next time entries. */
+  get size(): number {
+    return this.entries.count;
+  }
+
+  /** Number of keys with a deadline. */
+  get deadlines(): number {
+    return this.expiry.keys;
+  }
+
+  /** Memory that names and short texts take outside the heap. */
+  get cellBytes(): number {
+    return this.entries.cellBytes;
+  }
+
+  /** The value of a key for a read at `now`. Counts a hit or a miss, and notes the access. */
+  lookupRead(key: string, now: UnixMs): Value | undefined {
+    const id = this.#live(key);
+    if (id === -1) {
+      this.state.misses++;
+      this.tell(key, 'keymiss');
+      return undefined;
+    }
+    this.state.hits++;
+    this.used(id, now);
+    return this.expiry.value(id);
+  }
+
+  /** Like {@link read}, but leaves no trace. */
+  peek(key: string): Value | undefined {
+    const id = this.#live(key);
+    return id === -1 ? undefined : this.expiry.value(id);
+  }
+
+  has(key: string): boolean {
+    return this.#live(key) !== -1;
+  }
+
+  /** A key's deadline in ms since the epoch; undefined if it has none or does not exist. */
+  deadline(key: string): number | undefined {
+    const id = this.#live(key);
+    if (id === -1) return undefined;
+    return this.expiry.of(id);
+  }
+
+  /** Seconds since the key was last read or written; undefined if it does not exist. */
+  idleSeconds(key: string, now: UnixMs): number | undefined {
+    const id = this.#live(key);
+    if (id === -1) return undefined;
+    return idleSeconds(this.entries.word(id, ACCESSED), now);
+  }
+
+  /** How often the key is used, from 0 to 255; undefined if it does not exist. */
+  frequency(key: string, now: UnixMs): number | undefined {
+    const id = this.#live(key);
+    if (id === -1) return undefined;
+    return this.state.accesses.frequency(this.entries.word(id, ACCESSED), now);
+  }
+
+  /** Its keys as eviction sees them. */
+  get candidates(): Candidates {
+    return new Candidates(this.table, this.expiry, this.state.accesses);
+  }
+
+  /**
+   * The version that WATCH keeps: the log position of the key's last change or, if it does not
+   * exist, the current position, negated.
+   */
+  version(key: string): number {
+    const id = this.#live(key);
+    if (id === -1) return NO_INDEX - this.state.index;
+    // Some fields are gone but not deleted yet; their deletion will be another change.
+    if (this.expiry.isPartlyGone(id)) return NEVER_EQUAL;
+    return this.history.present(this.entries.version(id));
+  }
+
+  /**
+   * Whether a key is unchanged since it had this version. Deleted keys are remembered by hash, not
+   * by name, so a collision may report a change that did not happen, but none is ever missed.
+   */
+  isUnchanged(key: string, version: number): boolean {
+    const id = this.table.find(key);
+    const changed = id === -1 ? NO_INDEX : this.history.present(this.entries.version(id));
+    if (id !== -1 && !this.expiry.isGone(id)) {
+      return changed === version && !this.expiry.isPartlyGone(id);
+    }
+    if (version > 0) return false;
+    const gone = this.state.lastOfDeleted(this.index, this.hash.of(key));
+    return Math.max(changed, gone, this.history.clearedAt) <= -version;
+  }
+
+  /**
+   * Whether a read of `key` at `now` needs a time entry first: by the log the key (or a field of
+   * it) exists, by the clock its deadline has passed.
+   */
+  isDue(key: string, now: UnixMs): boolean {
+    if (this.expiry.isEmpty) return false;
+    const id = this.#live(key);
+    return id !== -1 && this.expiry.isDue(id, now);
+  }
+
+  /** The earliest deadline of a key or field, including those gone but not deleted; or Infinity. */
+  nextDeadline(): number {
+    return this.expiry.next();
+  }
+
+  /** A random key, all equally likely; undefined if there is none. */
+  randomKey(random: Prng): string | undefined {
+    const id = sampleId(random, this.size, (at) => this.expiry.isGone(at));
+    return id === -1 ? undefined : this.entries.key(id);
+  }
+
+  /** Visits the keys with ids `from` to `to` - 1, in order. `visit` must not add or remove keys. */
+  forEach(visit: Visit, from = 0, to: number = this.size): void {
+    for (let id = from; id < to; id++) {
+      if (this.expiry.isGone(id)) continue;
+      visit(this.entries.key(id), this.expiry.value(id), this.expiry.of(id));
+    }
+  }
+
+  /** The same without reading the values. */
+  forEachName(visit: NameVisit): void {
+    for (let id = 0; id < this.size; id++) this.#visit(id, visit);
+  }
+
+  /**
+   * Visits some keys from `position` on and returns where to continue, 0 at the end. A key that
+   * exists from the first call (position 0) to the last is visited exactly once, whatever changes
+   * in between; a call visits one bucket, which holds about one key. Positions are unsigned 32-bit
+   * integers and mean the same on every node with the same hash seed.
+   */
+  scan(position: number, visit: NameVisit): number {
+    return this.table.scan(position, (id) => this.#visit(id, visit));
+  }
+
+  /** Gives subscribers Redis's name for what a command did to a key, if the command's own is not it. */
+  tell(key: string, event: string): void {
+    this.state.narrator?.told(this.index, key, event);
+  }
+
+  protected used(id: number, now: UnixMs): void {
+    const word = this.entries.word(id, ACCESSED);
+    this.entries.setWord(id, ACCESSED, this.state.accesses.next(word, now));
+  }
+
+  #live(key: string): number {
+    const id = this.table.find(key);
+    return id !== -1 && this.expiry.isGone(id) ? -1 : id;
+  }
+
+  #visit(id: number, visit: NameVisit): void {
+    if (!this.expiry.isGone(id)) visit(this.entries.key(id), typeName(this.entries.outline(id)));
+  }
+}
