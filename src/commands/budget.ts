@@ -96,6 +96,11 @@ export class Budget {
     return this.#aside;
   }
 
+  /** Steps since {@link begin}, including those owed. */
+  get spentSteps(): number {
+    return (this.#isNoted ? this.#maxSteps : Math.min(NOTED_STEPS, this.#maxSteps)) - this.#steps;
+  }
+
   /** Work that is done or about to be done. */
   spendSteps(count: number): void {
     this.#steps -= count;

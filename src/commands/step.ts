@@ -4,7 +4,7 @@ import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import { MAX_REPLY_BYTES, replyBytes } from '../resp/encoder.ts';
 import { type Reply, WaitReply } from '../resp/reply.ts';
 import type { Budget } from './budget.ts';
-import type { DataCommand, Rights, RunContext, Stopwatch } from './command.ts';
+import type { DataCommand, Rights, RunContext, ScriptNode, Stopwatch } from './command.ts';
 
 /** Basic cost of each word; commands that cost more charge for it themselves. */
 const STEPS_OF_A_WORD = 800;
@@ -35,6 +35,7 @@ export class StepContext implements RunContext {
   db: Database;
   readonly stopwatch: Stopwatch | undefined;
   rights: Rights | undefined;
+  scriptNode: ScriptNode | undefined;
   readonly #whole: RunContext;
 
   constructor(
@@ -50,6 +51,7 @@ export class StepContext implements RunContext {
     this.db = whole.db;
     this.stopwatch = whole.stopwatch;
     this.rights = whole.rights;
+    this.scriptNode = whole.scriptNode;
     this.#whole = whole;
   }
 
