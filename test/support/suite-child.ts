@@ -1,6 +1,7 @@
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import t, { Test, type TestBase } from 'tap';
+import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
 
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */

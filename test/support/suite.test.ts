@@ -49,6 +49,19 @@ t.test('a failure names file, test and assertion, and shows the difference', asy
   t.match(output, /^1 passed, 1 failed$/m);
 });
 
+t.test('t.same tells types apart at any depth, in every file', async (t) => {
+  const { output } = suite(t, {
+    'types.js': `t.test('differ', async (t) => {
+        t.same(1, '1');
+        t.same([[0]], [['']]);
+        t.same({ a: null }, { a: undefined });
+        t.same(new Map([['a', true]]), new Map([['a', 1]]));
+      });
+      t.same([1, NaN, new (class { a = 'b' })()], [1, NaN, { a: 'b' }]);`,
+  });
+  t.match(output, /^1 passed, 4 failed$/m);
+});
+
 t.test('a file has a teardown and a time of its own', async (t) => {
   const { output } = suite(t, {
     'a.js': `t.before(() => { globalThis.open = true; });
