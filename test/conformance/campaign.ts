@@ -16,6 +16,8 @@ const SHOWN_CHARS = 1500;
 
 export interface CampaignOptions {
   readonly seed: number;
+  /** Whether the other side is Redis 8. */
+  readonly newer: boolean;
   /** Least number of commands to run. */
   readonly commands: number;
   /** Number of the first sequence. */
@@ -74,10 +76,15 @@ function plan(options: CampaignOptions, first: number): Planned[] {
   const round: Planned[] = [];
   for (let number = first; number < first + ROUND; number++) {
     const random = new Prng(options.seed, number);
-    const mode: Mode = { protocol: random.chance(0.5) ? 2 : 3, dumps: random.chance(DUMPS) };
+    const mode: Mode = {
+      protocol: random.chance(0.5) ? 2 : 3,
+      dumps: random.chance(DUMPS),
+      newer: options.newer,
+    };
     const steps = randomSteps(random, {
       steps: 100 + random.below(400),
       comparable: true,
+      newer: options.newer,
       has: isHere,
       ...(options.families === undefined ? {} : { families: options.families }),
     });

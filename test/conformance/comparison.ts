@@ -63,7 +63,8 @@ const FORMS: Readonly<Record<string, Form>> = {
   HGETALL: sortedPairs,
   SCAN: (reply, words) => scanned(reply, words, sorted),
   SSCAN: (reply, words) => scanned(reply, words, sorted),
-  HSCAN: (reply, words) => scanned(reply, words, sortedPairs),
+  HSCAN: (reply, words) =>
+    scanned(reply, words, words.some((word) => /^NOVALUES$/i.test(word)) ? sorted : sortedPairs),
   ZSCAN: (reply, words) => scanned(reply, words, sortedPairs),
   SORT: sortedIfFree,
   SORT_RO: sortedIfFree,
@@ -77,6 +78,10 @@ const FORMS: Readonly<Record<string, Form>> = {
   PTTL: (reply) => timeSpan(reply, 1),
   EXPIRETIME: (reply) => timeSpan(reply, 1000),
   PEXPIRETIME: (reply) => timeSpan(reply, 1),
+  HTTL: (reply) => timeSpan(reply, 1000),
+  HPTTL: (reply) => timeSpan(reply, 1),
+  HEXPIRETIME: (reply) => timeSpan(reply, 1000),
+  HPEXPIRETIME: (reply) => timeSpan(reply, 1),
   SPOP: shape,
   SRANDMEMBER: shape,
   HRANDFIELD: shape,
@@ -90,6 +95,7 @@ const FORMS: Readonly<Record<string, Form>> = {
   [`ZRANGE ${RESTORED.toUpperCase()}`]: withoutMinusZero,
   XADD: (reply, words) => (words.includes('*') ? shape(reply) : reply),
   XPENDING: pending,
+  XREADGROUP: claimed,
   'XINFO CONSUMERS': information,
   'XINFO STREAM': information,
 };
@@ -185,8 +191,10 @@ function place({ type, items = [] }: Decoded): Decoded {
 }
 
 function timeSpan(reply: Decoded, unit: number): Decoded {
+  const { type, items } = reply;
+  if (items !== undefined) return { type, items: items.map((item) => timeSpan(item, unit)) };
   const value = Number(reply.text);
-  return value < 0 ? reply : { type: TIME, text: String(value * unit) };
+  return type !== ':' || value < 0 ? reply : { type: TIME, text: String(value * unit) };
 }
 
 function timeAt(entry: Decoded, position: number): Decoded {
@@ -199,6 +207,13 @@ function timeAt(entry: Decoded, position: number): Decoded {
 function pending(reply: Decoded): Decoded {
   if (reply.items?.[0]?.items === undefined) return reply;
   return { type: reply.type, items: reply.items.map((entry) => timeAt(entry, 2)) };
+}
+
+/** With CLAIM an entry is an id, its fields, its idle time, and its delivery count. */
+function claimed(reply: Decoded): Decoded {
+  const { type, items } = reply;
+  if (items === undefined) return reply;
+  return items[2]?.type === ':' ? timeAt(reply, 2) : { type, items: items.map(claimed) };
 }
 
 const TIMES: readonly string[] = ['idle', 'inactive', 'seen-time', 'active-time'];

@@ -1,5 +1,6 @@
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
+import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
 import { SEED } from '../support/seed.ts';
 import { runCampaign } from './campaign.ts';
 import { RedisSide } from './redis-side.ts';
@@ -9,15 +10,26 @@ const FAULTS = Number(process.env['FAULTS'] ?? 3);
 const FIRST = Number(process.env['SEQUENCE'] ?? 0);
 const FAMILIES = process.env['FAMILIES']?.split(' ');
 
-t.test('random commands do what they do in Redis', { skip: skipWithoutRedis() }, async (t) => {
+t.test('random commands do what they do in Redis', { skip: skipWithoutRedis() }, (t) =>
+  compareWith(t, 'redis-server', false),
+);
+
+t.test(
+  'with the newer commands, they do what they do in Redis 8',
+  { skip: skipWithoutRedis8() },
+  (t) => compareWith(t, redis8(), true),
+);
+
+async function compareWith(t: Test, program: string, newer: boolean): Promise<void> {
   t.setTimeout(0);
   t.comment(`SEED=${SEED} COMMANDS=${COMMANDS}`);
-  const server = await RedisServer.start();
+  const server = await RedisServer.start(program);
   t.teardown(() => server.stop());
   const redis = await RedisSide.connect(server.port);
   t.teardown(() => redis.close());
   const { commands, sequences, faults } = await runCampaign(redis, {
     seed: SEED,
+    newer,
     commands: COMMANDS,
     first: FIRST,
     faults: FAULTS,
@@ -28,4 +40,4 @@ t.test('random commands do what they do in Redis', { skip: skipWithoutRedis() },
     t.fail(fault.slice(0, fault.indexOf('\n')));
   }
   t.ok(commands > 0, `${commands} commands in ${sequences} sequences`);
-});
+}

@@ -21,8 +21,8 @@ export interface Generator {
   /** Relative frequency; default 1. */
   readonly weight?: number;
   /**
-   * `newer`: unknown to Redis 7.0. `free`: two servers may correctly do different things. Neither
-   * is used when comparing with Redis.
+   * `newer`: unknown to Redis 7.0, so compared with Redis 8 only. `free`: two servers may correctly
+   * do different things, so never compared.
    */
   readonly only?: 'newer' | 'free';
   /**

@@ -6,13 +6,15 @@ import type { Words } from './generator.ts';
 /** An intended difference from Redis 7.0. */
 export interface KnownDifference {
   readonly reason: string;
+  /** Redis 8 differs in the same way. */
+  readonly inRedis8?: true;
   /** Whether this explains different replies to `words`. */
   readonly explains: (words: Words, ours: Decoded, theirs: Decoded) => boolean;
   /** Commands on empty servers; the reply to the last one differs. */
   readonly example: readonly Words[];
 }
 
-function isCall(words: Words, ...names: readonly string[]): boolean {
+export function isCall(words: Words, ...names: readonly string[]): boolean {
   return names.every((name, i) => (words[i] ?? '').toUpperCase() === name);
 }
 
@@ -32,7 +34,7 @@ function sameNumbers(ours: Decoded, theirs: Decoded): boolean {
   return theirs.text !== undefined && ours.text === formatDouble(value);
 }
 
-function isError(reply: Decoded, text: RegExp): boolean {
+export function isError(reply: Decoded, text: RegExp): boolean {
   return reply.type === '-' && text.test(reply.text ?? '');
 }
 
@@ -102,6 +104,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason: 'A SETBIT that changes no bit leaves the form of the value as it is.',
+    inRedis8: true,
     explains: (words, ours, theirs) =>
       isCall(words, 'OBJECT', 'ENCODING') &&
       (ours.text === 'int' || ours.text === 'embstr') &&
@@ -179,6 +182,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     reason:
       'The options of COPY are read to their end before the number of the database is looked at.',
+    inRedis8: true,
     explains: (words, ours, theirs) =>
       isCall(words, 'COPY') &&
       isError(ours, /^ERR syntax error$/) &&
@@ -187,6 +191,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason: 'The payload and the time of RESTORE are checked before anything is logged.',
+    inRedis8: true,
     explains: (words, ours, theirs) =>
       isCall(words, 'RESTORE') && ours.type === '-' && isError(theirs, /^BUSYKEY/),
     example: [
@@ -204,6 +209,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason: 'Since 8.0 a range that ends before the beginning of a string is empty.',
+    inRedis8: true,
     explains: (words, ours, theirs) =>
       /^(GETRANGE|SUBSTR)$/i.test(words[0] ?? '') && ours.text === '' && theirs.text?.length === 1,
     example: [
@@ -228,6 +234,7 @@ export function knownDifference(
   words: Words,
   ours: Decoded,
   theirs: Decoded,
+  among: readonly KnownDifference[] = KNOWN_DIFFERENCES,
 ): KnownDifference | undefined {
-  return KNOWN_DIFFERENCES.find(({ explains }) => explains(words, ours, theirs));
+  return among.find(({ explains }) => explains(words, ours, theirs));
 }

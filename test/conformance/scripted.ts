@@ -12,12 +12,17 @@ const [PLAIN = ''] = PROGRAMS;
 /** Commands that mean something else in a script, tell of one node only, or have replies of their own. */
 const NOT_IN_SCRIPTS =
   /^(multi|exec|discard|watch|unwatch|select|[hsz]?scan|randomkey|object|xinfo|geo\w+)$/i;
+/** Redis 7.0 refuses these in scripts; later versions run them without waiting. */
+const BLOCKS = /^b[lrz]/i;
 const WITHOUT_NAME = 3;
 
-/** The same command, run by a script. */
-export function scripted(draw: Draw, step: Step): Step {
+/** The same command, run by a script. `newer`: the other side is Redis 8. */
+export function scripted(draw: Draw, step: Step, newer: boolean): Step {
   const isPlain = step.valid === undefined && step.free === undefined;
-  if (!isPlain || step.commands.some(([name = '']) => NOT_IN_SCRIPTS.test(name))) return step;
+  const isRefused =
+    draw.comparable && !newer && step.commands.some(([name = '']) => BLOCKS.test(name));
+  if (!isPlain || isRefused || step.commands.some(([name = '']) => NOT_IN_SCRIPTS.test(name)))
+    return step;
   return { commands: step.commands.map((words) => ['EVAL', programFor(draw), '0', ...words]) };
 }
 

@@ -11,17 +11,14 @@ import { generators, randomSequence } from './sequence.ts';
 /** They need no generator: they are about the server, or internal. */
 const WITHOUT: readonly string[] = ['memory|usage', 'restore-asking'];
 
-t.test('every command on data that Redis 7.0 has is among the random ones', async (t) => {
-  const drawn = new Set(generators.filter(({ only }) => only === undefined).map((g) => g.name));
+t.test('every command on data is compared with Redis', async (t) => {
+  const drawn = new Set(generators.filter(({ only }) => only !== 'free').map((g) => g.name));
   const all = dataCommands.flatMap((c) => (c.kind === 'container' ? [...c.subcommands] : [c]));
-  const lacking = all.filter(({ kind, name, since, group }) => {
-    const [major = 0, minor = 0] = since.split('.').map(Number);
-    const isNewer = major > 7 || (major === 7 && minor > 0);
+  const lacking = all.filter(({ kind, name, group }) => {
     return (
       kind !== 'local' &&
       group !== 'raft' &&
       group !== 'pubsub' &&
-      !isNewer &&
       !drawn.has(name) &&
       !WITHOUT.includes(name)
     );

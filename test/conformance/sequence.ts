@@ -10,6 +10,13 @@ import { hashCommands } from './commands/hash.ts';
 import { hyperloglogCommands } from './commands/hyperloglog.ts';
 import { keyCommands } from './commands/key.ts';
 import { listCommands } from './commands/list.ts';
+import {
+  newerBitmapCommands,
+  newerHashCommands,
+  newerSortedSetCommands,
+  newerStreamCommands,
+  newerStringCommands,
+} from './commands/newer.ts';
 import { setCommands } from './commands/set.ts';
 import { sortedSetCommands } from './commands/sorted-set.ts';
 import { streamCommands } from './commands/stream.ts';
@@ -22,15 +29,15 @@ import { spoilt } from './spoil.ts';
 
 /** Generators by family. The key family is in every sequence. */
 const FAMILIES: Readonly<Record<string, readonly Generator[]>> = {
-  string: stringCommands,
-  bitmap: bitmapCommands,
+  string: [...stringCommands, ...newerStringCommands],
+  bitmap: [...bitmapCommands, ...newerBitmapCommands],
   geo: geoCommands,
-  hash: hashCommands,
+  hash: [...hashCommands, ...newerHashCommands],
   hyperloglog: hyperloglogCommands,
   list: [...listCommands, ...blockingListCommands],
   set: setCommands,
-  'sorted-set': [...sortedSetCommands, ...blockingSortedSetCommands],
-  stream: [...streamCommands, ...blockingStreamCommands],
+  'sorted-set': [...sortedSetCommands, ...blockingSortedSetCommands, ...newerSortedSetCommands],
+  stream: [...streamCommands, ...blockingStreamCommands, ...newerStreamCommands],
 };
 
 export const generators: readonly Generator[] = [
@@ -56,6 +63,8 @@ export interface SequenceOptions {
   readonly steps?: number;
   /** Only commands on which Redis 7.0 and other servers agree exactly; default: all. */
   readonly comparable?: boolean;
+  /** With `comparable`: also the commands that Redis 8 has and 7.0 lacks. */
+  readonly newer?: boolean;
   /** Whether to use a command, by its name (`object|encoding`); default: all. */
   readonly has?: (name: string) => boolean;
   /** Families to draw from; default: a random choice. */
@@ -74,10 +83,10 @@ export function randomSequence(random: Prng, options: SequenceOptions = {}): str
 }
 
 export function randomSteps(random: Prng, options: SequenceOptions = {}): Step[] {
-  const { steps = 300, comparable = false, has = () => true } = options;
+  const { steps = 300, comparable = false, newer = false, has = () => true } = options;
   const draw = new Draw(random, comparable);
-  const usable = (generator: Generator) =>
-    has(generator.name) && !(comparable && generator.only !== undefined);
+  const usable = ({ name, only }: Generator) =>
+    has(name) && (!comparable || only === undefined || (newer && only === 'newer'));
   const names = options.families ?? someFamilies(draw);
   const chosen = names.flatMap((name) => weighted((FAMILIES[name] ?? []).filter(usable)));
   const aboutKeys = weighted(keyCommands.filter(usable));
@@ -86,7 +95,7 @@ export function randomSteps(random: Prng, options: SequenceOptions = {}): Step[]
     const from = chosen.length === 0 || draw.chance(ABOUT_KEYS) ? aboutKeys : chosen;
     const generator = draw.pick(from);
     const made = makeStep(draw, generator);
-    const step = has('eval') && draw.chance(IN_SCRIPT) ? scripted(draw, made) : made;
+    const step = has('eval') && draw.chance(IN_SCRIPT) ? scripted(draw, made, newer) : made;
     if (inside || generator.breaksWatch !== true) return step;
     return { ...step, commands: [['UNWATCH'], ...step.commands] };
   };

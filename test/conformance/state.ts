@@ -16,9 +16,9 @@ const FOOTER_BYTES = 10;
 
 /**
  * Commands whose replies show the whole dataset, in all databases. With `dumps`, values dumped here
- * are also restored there.
+ * are also restored there. With `newer` (Redis 8), the deadlines of hash fields are read too.
  */
-export function stateCommands(balsa: BalsaSide, dumps: boolean): Words[] {
+export function stateCommands(balsa: BalsaSide, dumps: boolean, newer = false): Words[] {
   const commands: Words[] = [['DISCARD']];
   for (const database of balsa.keyspace.databases()) {
     if (database.index >= DATABASES && database.size === 0) continue;
@@ -28,10 +28,22 @@ export function stateCommands(balsa: BalsaSide, dumps: boolean): Words[] {
     balsa.send(selected);
     database.forEach((key, value) => {
       commands.push(['TYPE', key], ['PEXPIRETIME', key], ...contentOf(key, value));
-      if (dumps) commands.push(...restoredElsewhere(balsa, key, value));
+      if (newer && typeName(value) === 'hash') commands.push(fieldDeadlines(balsa, key));
+      if (dumps) commands.push(...restoredElsewhere(balsa, key, value, newer));
     });
   }
   return commands;
+}
+
+function fieldDeadlines(balsa: BalsaSide, key: string): Words {
+  const { items = [] } = decode(balsa.send(['HKEYS', key]), 0).reply;
+  return [
+    'HPEXPIRETIME',
+    key,
+    'FIELDS',
+    String(items.length),
+    ...items.map(({ text = '' }) => text),
+  ];
 }
 
 function contentOf(key: string, value: Value): Words[] {
@@ -71,11 +83,11 @@ function elementsOf(key: string, value: Value): Words[] {
   }
 }
 
-function restoredElsewhere(balsa: BalsaSide, key: string, value: Value): Words[] {
+function restoredElsewhere(balsa: BalsaSide, key: string, value: Value, newer: boolean): Words[] {
   const payload = decode(balsa.send(['DUMP', key]), 0).reply.text ?? '';
   const version = payload.charCodeAt(payload.length - FOOTER_BYTES);
   const restored =
-    version <= READABLE_VERSION
+    newer || version <= READABLE_VERSION
       ? [['RESTORE', RESTORED, '0', payload], ...elementsOf(RESTORED, value), ['DEL', RESTORED]]
       : [];
   return [...restored, ['DUMP', key]];
@@ -98,6 +110,13 @@ function haveSameContent(balsa: BalsaSide, db: number, key: string): boolean {
   const database = balsa.keyspace.database(db);
   const [original, restored] = [database.peek(key), database.peek(RESTORED)];
   if (original === undefined || restored === undefined) return false;
+  if (typeName(original) === 'hash') {
+    // Deadlines of fields were counted from the other server's clock.
+    return [['HGETALL', key], fieldDeadlines(balsa, key)].every((words) => {
+      const read = (name: string) => decode(balsa.send(words.with(1, name)), 0).reply;
+      return sameReply(words, read(key), read(RESTORED));
+    });
+  }
   if (typeName(original) === 'zset') {
     const all = ['ZRANGE', RESTORED, '0', '-1', 'WITHSCORES'];
     const [one, other] = [key, RESTORED].map((name) => decode(balsa.send(all.with(1, name)), 0));

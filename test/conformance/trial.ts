@@ -4,7 +4,8 @@ import { BalsaSide } from './balsa-side.ts';
 import { sameReply } from './comparison.ts';
 import { type Decoded, decode, simplified } from './decode.ts';
 import type { Step, Words } from './generator.ts';
-import { knownDifference } from './known-differences.ts';
+import { KNOWN_DIFFERENCES, type KnownDifference, knownDifference } from './known-differences.ts';
+import { REDIS_8_DIFFERENCES } from './redis-8-differences.ts';
 import type { RedisSide } from './redis-side.ts';
 import { commandIn } from './scripted.ts';
 import { problemInside } from './self-check.ts';
@@ -34,12 +35,16 @@ export interface Trial {
   readonly problem: Finding | undefined;
   /** Its state after the last command. */
   readonly balsa: BalsaSide;
+  /** What may differ from this version of Redis. */
+  readonly known: readonly KnownDifference[];
 }
 
 export interface Mode {
   readonly protocol: 2 | 3;
   /** Whether values are transferred by DUMP and RESTORE, in both directions. */
   readonly dumps: boolean;
+  /** Whether the other side is Redis 8. */
+  readonly newer: boolean;
 }
 
 /** A sequence that takes longer counts as hanging. */
@@ -54,7 +59,7 @@ function preamble(protocol: 2 | 3): Words[] {
 }
 
 /** Lets balsa run a sequence, and reads the state afterwards. */
-export function runOurs(steps: readonly Step[], { protocol, dumps }: Mode): Trial {
+export function runOurs(steps: readonly Step[], { protocol, dumps, newer }: Mode): Trial {
   const balsa = new BalsaSide(protocol, asUnixMs(Date.now()));
   const replies: Buffer[] = [];
   const commands: Words[] = preamble(protocol);
@@ -72,7 +77,7 @@ export function runOurs(steps: readonly Step[], { protocol, dumps }: Mode): Tria
       step.commands.forEach(send);
       problem ??= invalid(step, replies.slice(first), 'ours');
     }
-    stateCommands(balsa, dumps).forEach(send);
+    stateCommands(balsa, dumps, newer).forEach(send);
     problem ??= problemInside(balsa);
   };
   try {
@@ -83,7 +88,8 @@ export function runOurs(steps: readonly Step[], { protocol, dumps }: Mode): Tria
     problem = { words: current, ours, theirs: '', inState: false };
   }
   const stateAt = before + steps.reduce((sum, step) => sum + step.commands.length, 0);
-  return { steps, commands, replies, skipped: before, stateAt, problem, balsa };
+  const known = newer ? REDIS_8_DIFFERENCES : KNOWN_DIFFERENCES;
+  return { steps, commands, replies, skipped: before, stateAt, problem, balsa, known };
 }
 
 function invalid(step: Step, replies: readonly Buffer[], whose: string): Finding | undefined {
@@ -114,7 +120,7 @@ export function compare(trial: Trial, theirs: Buffer, start: number): Compared {
       at = next;
       if (finding !== undefined || ours === undefined || free.has(i - skipped)) continue;
       const mine = decode(ours, 0).reply;
-      if (!agree(words, queued, mine, reply)) {
+      if (!agree(trial.known, words, queued, mine, reply)) {
         finding = { words, ours: mine, theirs: reply, inState: i >= trial.stateAt };
       }
     }
@@ -163,16 +169,24 @@ function freeReplies({ steps }: Trial): ReadonlySet<number> {
 }
 
 /** EXEC's reply is compared element by element, each as the reply to its queued command. */
-function agree(words: Words, queued: readonly Words[], ours: Decoded, theirs: Decoded): boolean {
+function agree(
+  known: readonly KnownDifference[],
+  words: Words,
+  queued: readonly Words[],
+  ours: Decoded,
+  theirs: Decoded,
+): boolean {
   if (words[0] === 'EXEC' && ours.items !== undefined && theirs.items !== undefined) {
     const { items } = theirs;
     return (
       ours.items.length === items.length &&
-      ours.items.every((reply, i) => agree(queued[i] ?? [], [], reply, items[i] as Decoded))
+      ours.items.every((reply, i) => agree(known, queued[i] ?? [], [], reply, items[i] as Decoded))
     );
   }
   const asked = commandIn(words);
-  return sameReply(asked, ours, theirs) || knownDifference(asked, ours, theirs) !== undefined;
+  return (
+    sameReply(asked, ours, theirs) || knownDifference(asked, ours, theirs, known) !== undefined
+  );
 }
 
 export interface Compared {

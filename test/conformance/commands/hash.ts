@@ -6,12 +6,6 @@ function fields(draw: Draw): string[] {
   return draw.several(draw.look.bulk, () => [draw.member(), draw.value()]);
 }
 
-/** A condition and fields, as HEXPIRE and similar commands take them. */
-function expiring(draw: Draw): string[] {
-  const names = draw.several(3, () => draw.member());
-  return ['FIELDS', String(names.length), ...names];
-}
-
 export const hashCommands: readonly Generator[] = [
   { name: 'hset', weight: 6, make: (d) => ['HSET', d.key('hash'), ...fields(d)] },
   { name: 'hmset', make: (d) => ['HMSET', d.key('hash'), ...fields(d)] },
@@ -56,28 +50,4 @@ export const hashCommands: readonly Generator[] = [
     only: 'free',
     make: (d) => ['HRANDFIELD', d.key('hash'), ...d.maybe(0.7, fewEitherWay(d))],
   },
-  ...(['hexpire', 'hpexpire', 'hexpireat', 'hpexpireat'] as const).map(
-    (name): Generator => ({
-      name,
-      only: 'newer',
-      make: (d) => {
-        const unit = {
-          hexpire: 'EX',
-          hpexpire: 'PX',
-          hexpireat: 'EXAT',
-          hpexpireat: 'PXAT',
-        } as const;
-        const time = d.chance(0.2) ? '1' : d.expiry(unit[name]);
-        const condition = d.maybe(0.3, d.pick(['NX', 'XX', 'GT', 'LT']));
-        return [name.toUpperCase(), d.key('hash'), time, ...condition, ...expiring(d)];
-      },
-    }),
-  ),
-  ...['httl', 'hpttl', 'hexpiretime', 'hpexpiretime', 'hpersist', 'hgetdel'].map(
-    (name): Generator => ({
-      name,
-      only: 'newer',
-      make: (d) => [name.toUpperCase(), d.key('hash'), ...expiring(d)],
-    }),
-  ),
 ];

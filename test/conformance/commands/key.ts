@@ -62,7 +62,7 @@ function stored(draw: Draw): string[] {
 /** Dumps may differ between servers, but not the restored value. */
 function restored(draw: Draw): Step {
   const key = draw.anyKey();
-  const payload = draw.pick(['', 'x', '\x00\x03abc\x0a\x00\x00\x00\x00\x00\x00\x00\x00\x00']);
+  const payload = draw.pick(['', 'x', '\x00\x03abc\x0a\x00\x01\x00\x00\x00\x00\x00\x00\x00']);
   return {
     commands: [
       ['DUMP', key],

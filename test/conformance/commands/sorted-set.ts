@@ -181,11 +181,6 @@ export const sortedSetCommands: readonly Generator[] = [
     spoil: 'nothing',
     make: (d) => ['ZREVRANK', d.key('sorted-set'), d.member()],
   },
-  {
-    name: 'zrank',
-    only: 'newer',
-    make: (d) => ['ZRANK', d.key('sorted-set'), d.member(), 'WITHSCORE'],
-  },
   { name: 'zrange', weight: 4, make: (d) => ['ZRANGE', d.key('sorted-set'), ...range(d, true)] },
   {
     name: 'zrevrange',

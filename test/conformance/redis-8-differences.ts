@@ -1,0 +1,79 @@
+import { sameReply } from './comparison.ts';
+import type { Decoded } from './decode.ts';
+import { isCall, isError, KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
+
+const NEWER_FIELD = /^(idmp-|pids-|iids-|nacked-count$)/;
+
+/** XINFO's reply without the fields about features that balsa lacks. */
+function withoutNewerFields(reply: Decoded): Decoded {
+  const { type, items } = reply;
+  if (items === undefined) return reply;
+  const isNewer = (i: number): boolean => NEWER_FIELD.test(items[i]?.text ?? '');
+  const kept = items.filter((_, i) => !isNewer(i) && !isNewer(i - 1));
+  return { type, items: kept.map(withoutNewerFields) };
+}
+
+/** The reply with every decimal fraction written with 17 digits. */
+function shortened(reply: Decoded): Decoded {
+  const { type, text = '', items } = reply;
+  if (items !== undefined) return { type, items: items.map(shortened) };
+  return /^-?\d+\.\d{5,}$/.test(text) ? { type, text: Number(text).toFixed(17) } : reply;
+}
+
+const WITH_FIELDS = /^H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX|GETDEL)$/i;
+
+/** Intended differences from Redis 8.8. Where 7.4 and 8 differ, balsa follows 7.4, the version that it reports. */
+export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
+  ...KNOWN_DIFFERENCES.filter(({ inRedis8 }) => inRedis8 === true),
+  {
+    reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',
+    explains: (words, ours, theirs) =>
+      /^GEO/i.test(words[0] ?? '') && sameReply(words, shortened(ours), shortened(theirs)),
+    example: [
+      ['GEOADD', 'g', '125.75151', '69.7182754', 'm'],
+      ['GEOPOS', 'g', 'm'],
+    ],
+  },
+  {
+    reason: 'Redis 8 does not mention arguments if an unknown command has none.',
+    explains: (_, ours, theirs) => ours.text === `${theirs.text}, with args beginning with: `,
+    example: [['NOPE']],
+  },
+  {
+    reason: 'XINFO STREAM has no fields about idempotent producers and XNACK, which balsa lacks.',
+    explains: (words, ours, theirs) =>
+      isCall(words, 'XINFO', 'STREAM') && sameReply(words, ours, withoutNewerFields(theirs)),
+    example: [
+      ['XADD', 'x', '1-1', 'a', 'b'],
+      ['XINFO', 'STREAM', 'x'],
+    ],
+  },
+  {
+    reason: 'Redis 8 words the errors for a malformed FIELDS clause differently.',
+    explains: (words, ours, theirs) =>
+      WITH_FIELDS.test(words[0] ?? '') &&
+      isError(ours, /fields|number of arguments/i) &&
+      isError(theirs, /^ERR/),
+    example: [['HEXPIRE', 'h', '100', 'FIELDS', '1', 'a', 'extra']],
+  },
+  {
+    reason: 'XDELEX and XACKDEL check their list of ids before they look for the key or the group.',
+    explains: (words, ours, theirs) =>
+      (isCall(words, 'XDELEX') || isCall(words, 'XACKDEL')) &&
+      isError(ours, /^ERR (Invalid stream ID|The `numids`)/) &&
+      (theirs.type === '-' || theirs.items?.every(({ text }) => text === '-1') === true),
+    example: [['XDELEX', 'x', 'IDS', '1', 'x']],
+  },
+  {
+    reason: 'A hash becomes a listpackex with its first deadline, not with the attempt to set one.',
+    explains: (words, ours, theirs) =>
+      isCall(words, 'OBJECT', 'ENCODING') &&
+      ours.text === 'listpack' &&
+      theirs.text === 'listpackex',
+    example: [
+      ['HSET', 'h', 'a', '1'],
+      ['HEXPIRE', 'h', '100', 'XX', 'FIELDS', '1', 'a'],
+      ['OBJECT', 'ENCODING', 'h'],
+    ],
+  },
+];
