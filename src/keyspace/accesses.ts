@@ -24,6 +24,8 @@ export interface FrequencySettings {
  * eviction that each node has for itself, not part of the replicated state.
  */
 export class Accesses {
+  /** The running command's client has sent CLIENT NO-TOUCH. */
+  isSuspended = false;
   /** Null: only times are noted. */
   counting: FrequencySettings | null = null;
   /** Never 0. */
@@ -31,6 +33,7 @@ export class Accesses {
 
   /** The word of a key used at `now`, with that of its last use, or 0 for a new one. */
   next(word: number, now: UnixMs): number {
+    if (this.isSuspended && word !== 0) return word;
     const seconds = secondsOf(now);
     const { counting } = this;
     let frequency = word === 0 ? FIRST_FREQUENCY : word & MAX_FREQUENCY;

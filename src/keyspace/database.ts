@@ -18,8 +18,6 @@ import { keyBytes, textKeyBytes } from './weight.ts';
 
 /** If more keys are removed at once, they are not remembered one by one, to save time. */
 export const MAX_GONE_AT_ONCE = 100_000;
-/** Elements of a collection that are measured with every change, to know its weight. */
-const WEIGHED_SAMPLES = 1;
 
 /**
  * One numbered database: keys (latin1 strings, one char per byte), values, deadlines.
@@ -288,7 +286,7 @@ export class Database extends ReadableDatabase {
   /** Updates what depends on the value: its first field deadline, and its weight. */
   #follow(id: number, key: string, value: Value): void {
     if (typeof value === 'object' || this.expiry.hasFields(id)) this.expiry.follow(id, value);
-    this.#setWeight(id, keyBytes(key, value, WEIGHED_SAMPLES));
+    this.#setWeight(id, keyBytes(key, value));
   }
 
   #setWeight(id: number, bytes: number): void {

@@ -14,12 +14,9 @@ const RAW_BYTES = 120;
 /** Integers of 31 bits are stored in the value column itself. */
 const SMALL_INTEGER: number = 2 ** 30;
 
-/**
- * Approximate bytes of a key and its value in memory; of a collection measured on `samples`
- * elements, 0: on all.
- */
-export function keyBytes(key: string, value: Value, samples: number): number {
-  return KEY_BYTES + keyCellBytes(key, value) + heapBytes(key, samples) + heapBytes(value, samples);
+/** Approximate bytes of a key and its value in memory. */
+export function keyBytes(key: string, value: Value): number {
+  return KEY_BYTES + keyCellBytes(key, value) + heapBytes(key) + heapBytes(value);
 }
 
 /** The same for a name and a text of these lengths, which fit a cell. */
@@ -27,9 +24,9 @@ export function textKeyBytes(name: number, text: number): number {
   return KEY_BYTES + cellBytesFor(name, text);
 }
 
-function heapBytes(value: Value, samples: number): number {
+function heapBytes(value: Value): number {
   if (fitsCell(value)) return 0;
-  return WORD_BYTES + (isString(value) ? stringBytes(value) : value.memory(samples));
+  return WORD_BYTES + (isString(value) ? stringBytes(value) : value.memory());
 }
 
 function stringBytes(value: StringValue): number {

@@ -31,7 +31,7 @@ const LEAST_HOPE_INTERVAL = 5000;
 
 export interface MemoryGuardSetup {
   readonly memory: Pick<ProcessFacts, 'limits' | 'memory' | 'collectGarbage'>;
-  readonly settings: { readonly maxmemoryClients: number };
+  readonly settings: { readonly maxmemory: number; readonly maxmemoryClients: number };
   /** Knows about `maxmemory`. */
   readonly evictor: { readonly isFull: boolean };
   /** Counted where clients are served. */
@@ -99,7 +99,10 @@ export class MemoryGuard {
    */
   get clientBytes(): number {
     const { settings, memory } = this.#setup;
-    if (settings.maxmemoryClients > 0) return settings.maxmemoryClients;
+    const { maxmemory, maxmemoryClients } = settings;
+    // A negative setting is a percentage of `maxmemory`.
+    const bytes = maxmemoryClients < 0 ? (maxmemory * -maxmemoryClients) / 100 : maxmemoryClients;
+    if (bytes > 0) return bytes;
     return memory.limits.usable * (this.#isFull ? CLIENTS_PART_WHEN_FULL : CLIENTS_PART);
   }
 

@@ -17,6 +17,12 @@ export class FakeCollection implements Collection {
     return this.items.join('').length;
   }
 
+  track(): () => FakeCollection {
+    return () => this;
+  }
+
+  untrack(): void {}
+
   encoding(): string {
     return 'listpack';
   }

@@ -39,7 +39,7 @@ class FakeProcess {
 interface Fixture {
   readonly process: FakeProcess;
   readonly guard: MemoryGuard;
-  readonly settings: { maxmemoryClients: number };
+  readonly settings: { maxmemory: 0; maxmemoryClients: number };
   readonly evictor: { isFull: boolean };
   readonly statistics: { commands: number; netInput: number };
   readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
@@ -49,7 +49,7 @@ interface Fixture {
 
 function fixture(usable = 7000 * MB): Fixture {
   const process = new FakeProcess(usable);
-  const settings = { maxmemoryClients: 0 };
+  const settings = { maxmemory: 0, maxmemoryClients: 0 };
   const evictor = { isFull: false };
   const statistics = { commands: 0, netInput: 0 };
   const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0 };

@@ -1,4 +1,3 @@
-import { sizeOf } from '../../keyspace/value.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, OK, type Reply, VerbatimReply } from '../../resp/reply.ts';
@@ -16,9 +15,9 @@ import { memoryAdvice, memoryStatistics } from './memory-report.ts';
 
 const DEFAULT_SAMPLES = 5;
 
-interface UsageRequest {
+export interface UsageRequest {
   readonly key: string;
-  /** Elements of a collection to look at; 0: all. */
+  /** Elements of a collection that level 1 looks at; 0: all. Later levels always count all. */
   readonly samples: number;
 }
 
@@ -36,11 +35,9 @@ function parseUsage(args: Args): UsageRequest | ErrorReply {
 }
 
 /** Not an access: changes nothing. */
-function runUsage(context: RunContext, { key, samples }: UsageRequest): Reply {
+function runUsage(context: RunContext, { key }: UsageRequest): Reply {
   const value = context.db.peek(key);
-  if (value === undefined) return null;
-  context.budget.find(samples === 0 ? sizeOf(value) : Math.min(samples, sizeOf(value)));
-  return Math.round(keyBytes(key, value, samples));
+  return value === undefined ? null : keyBytes(key, value);
 }
 
 const usage: DataCommand = dataCommand<UsageRequest>({
@@ -52,7 +49,7 @@ const usage: DataCommand = dataCommand<UsageRequest>({
   group: 'server',
   since: '4.0.0',
   summary: 'Returns about how many bytes a key and its value take.',
-  complexity: 'O(N) with N samples',
+  complexity: 'O(1)',
   syntax: 'key [SAMPLES count]',
   parse: parseUsage,
   run: runUsage,

@@ -27,6 +27,7 @@ export function moveKey(from: Place, to: Place): void {
 /** Bytes per element of a copy, which shares its text with the original. */
 const ELEMENT_BYTES = 70;
 const NODE_BYTES = 200;
+const STREAM_NODE_BYTES = 400;
 const STEPS_OF_A_PACKED_VALUE = 1000;
 
 /** Charges for a copy of `value`. */
@@ -55,7 +56,8 @@ const PACKED: ReadonlySet<string> = new Set(['intset', 'listpack']);
 
 function spendStream(budget: Budget, stream: Stream): void {
   budget.spendBytes(TABLE_BYTES);
-  budget.raw(stream.entries.memory(0));
+  const { nodes } = stream.entries;
+  budget.raw(nodes.count * STREAM_NODE_BYTES + nodes.usedBytes);
   for (const { pending, consumers } of stream.groups) {
     budget.answer(pending.size, ELEMENT_BYTES);
     budget.answer(consumers.length, NODE_BYTES);

@@ -4,6 +4,7 @@ import type { RunContext } from '../command.ts';
 import { SharedTexts } from '../shared-texts.ts';
 import { StepContext } from '../step.ts';
 import { EXEC_READ, EXEC_WRITE, type ExecRequest, failedCheck } from '../transactions/exec.ts';
+import { runSampledUsage } from './memory-usage.ts';
 import type { Overrides } from './override.ts';
 import { runLevel1Step } from './step.ts';
 
@@ -32,6 +33,7 @@ function runExec(context: RunContext, request: ExecRequest): Reply {
 
 /** Transactions and charges that differ at level 1. */
 export const TRANSACTION_OVERRIDES: Overrides = {
+  'memory|usage': { run: runSampledUsage },
   [EXEC_WRITE]: { run: runExec },
   [EXEC_READ]: { run: runExec },
 };

@@ -24,6 +24,10 @@ export interface FieldStore {
   /** Callers treat fields whose deadline ≤ this as gone. */
   asOf: number;
   readonly count: number;
+  /** Memory of all names and values. */
+  readonly stringBytes: number;
+  /** Number of names that are too long for a linear search. */
+  readonly longNames: number;
   /** Number of `field`, or -1. */
   find(field: string): number;
   field(at: number): string;

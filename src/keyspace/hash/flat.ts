@@ -1,6 +1,9 @@
+import { stringMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { reverseBits, SCAN_POSITIONS } from '../tables/key-table.ts';
+import { pack } from '../tables/packed.ts';
 import { type FieldStore, type HashEncoding, isShort, MAX_FLAT_FIELDS, NEVER } from './fields.ts';
+import { MAX_PACKED_CHARS } from './packed.ts';
 
 /** A scan step visits one of this many ranges of positions, as in a small table. */
 const STRETCHES = 16;
@@ -12,6 +15,8 @@ const STRETCHES = 16;
 export class FlatFields implements FieldStore {
   asOf = 0;
   encoding: HashEncoding;
+  stringBytes = 0;
+  #chars = 0;
   readonly #hash: KeyHash;
   #items: string[];
   /** Undefined while no field has a deadline. */
@@ -22,6 +27,29 @@ export class FlatFields implements FieldStore {
     this.#hash = hash;
     this.encoding = encoding;
     this.#items = items;
+    for (const item of items) this.#added(item);
+  }
+
+  /** The same content and order as `fields`. */
+  static of(hash: KeyHash, fields: FieldStore): FlatFields {
+    const flat = new FlatFields(hash, fields.encoding, []);
+    for (let at = 0; at < fields.count; at++) {
+      flat.add(fields.field(at), fields.value(at));
+      flat.setDeadline(at, fields.deadline(at));
+    }
+    flat.asOf = fields.asOf;
+    return flat;
+  }
+
+  /** A long name moves the fields to a table. */
+  get longNames(): number {
+    return 0;
+  }
+
+  /** The fields as one packed string; undefined if they do not fit that form. */
+  packed(): string | undefined {
+    const fits = this.#chars + this.#items.length <= MAX_PACKED_CHARS;
+    return fits && this.encoding === 'listpack' ? pack(this.#items) : undefined;
   }
 
   get count(): number {
@@ -64,10 +92,14 @@ export class FlatFields implements FieldStore {
     grown[length] = field;
     grown[length + 1] = value;
     this.#items = grown;
+    this.#added(field);
+    this.#added(value);
     this.#deadlines?.push(NEVER);
   }
 
   setValue(at: number, value: string): void {
+    this.#removed(this.value(at));
+    this.#added(value);
     this.#items[2 * at + 1] = value;
   }
 
@@ -80,6 +112,8 @@ export class FlatFields implements FieldStore {
   }
 
   remove(at: number): void {
+    this.#removed(this.field(at));
+    this.#removed(this.value(at));
     const items = this.#items;
     const deadlines = this.#deadlines;
     if (this.encoding === 'hashtable') {
@@ -130,10 +164,23 @@ export class FlatFields implements FieldStore {
   }
 
   copy(): FlatFields {
-    const copy = new FlatFields(this.#hash, this.encoding, this.#items.slice());
+    const copy = new FlatFields(this.#hash, this.encoding, []);
+    copy.#items = this.#items.slice();
+    copy.#chars = this.#chars;
+    copy.stringBytes = this.stringBytes;
     copy.#deadlines = this.#deadlines?.slice();
     copy.asOf = this.asOf;
     return copy;
+  }
+
+  #added(item: string): void {
+    this.#chars += item.length;
+    this.stringBytes += stringMemory(item);
+  }
+
+  #removed(item: string): void {
+    this.#chars -= item.length;
+    this.stringBytes -= stringMemory(item);
   }
 
   /** The same order as in the deadline heap of a large hash. */

@@ -1,9 +1,10 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
+import { stringMemory } from '../string-memory.ts';
 import { DeadlineHeap } from '../tables/deadline-heap.ts';
 import { DEADLINE, Entries, EXPIRING_MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { KeyTable } from '../tables/key-table.ts';
-import { type FieldStore, NEVER } from './fields.ts';
+import { type FieldStore, isShort, NEVER } from './fields.ts';
 
 /**
  * Many fields: a table. Each field reserves room for its place in the deadline heap from the start,
@@ -12,6 +13,8 @@ import { type FieldStore, NEVER } from './fields.ts';
 export class TableFields implements FieldStore {
   readonly encoding = 'hashtable';
   asOf = 0;
+  stringBytes = 0;
+  longNames = 0;
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined = undefined;
   readonly #hash: KeyHash;
@@ -61,10 +64,13 @@ export class TableFields implements FieldStore {
   add(field: string, value: string): void {
     this.parts?.beforeEntry(this.count);
     this.#table.add(field, value);
+    this.stringBytes += stringMemory(field) + stringMemory(value);
+    if (!isShort(field)) this.longNames++;
   }
 
   setValue(at: number, value: string): void {
     this.parts?.beforeEntry(at);
+    this.stringBytes += stringMemory(value) - stringMemory(this.value(at));
     this.#table.entries.setValue(at, value);
   }
 
@@ -81,6 +87,8 @@ export class TableFields implements FieldStore {
 
   remove(at: number): void {
     this.parts?.beforeRemoval(at);
+    this.stringBytes -= stringMemory(this.field(at)) + stringMemory(this.value(at));
+    if (!isShort(this.field(at))) this.longNames--;
     this.#countedUntil = Number.NaN;
     this.#deadlines?.clear(at);
     if (this.#table.remove(at) !== -1) this.#deadlines?.renumbered(at);

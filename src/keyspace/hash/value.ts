@@ -1,7 +1,9 @@
 import type { Collection, DigestSink } from '../collection.ts';
-import { flat } from '../flat.ts';
+import { unpackApart } from '../list/packed.ts';
+import { stringMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
-import { packedFindKey, unpack } from '../tables/packed.ts';
+import { packedFindKey } from '../tables/packed.ts';
+import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 import { feedFields } from './digest.ts';
 import {
   expireFields,
@@ -16,7 +18,7 @@ import {
   visitAt,
 } from './fields.ts';
 import { FlatFields } from './flat.ts';
-import { hashMemory } from './memory.ts';
+import { packedMemory, storeMemory } from './memory.ts';
 import {
   packedForEach,
   packedGet,
@@ -26,6 +28,10 @@ import {
   packedSet,
 } from './packed.ts';
 import { TableFields } from './table.ts';
+
+/** A table that has shrunk to this is given up, because it would outweigh its content. */
+const SHRUNK_FIELDS = 56;
+const SHRUNK_BYTES = 16_384;
 
 /**
  * A hash: fields and values, and for some fields a deadline. Fields and values are latin1 strings;
@@ -41,6 +47,7 @@ export class HashValue implements Collection {
   #form: string | FieldStore;
   /** Number of fields in the packed string. */
   #packed = 0;
+  #undo: UndoLog | undefined = undefined;
 
   /** An empty hash, or one with the fields of a store, whose kind must suit their number. */
   constructor(hash: KeyHash, store?: FieldStore) {
@@ -84,15 +91,29 @@ export class HashValue implements Collection {
 
   /** Deletes up to `limit` fields whose deadline ≤ `clock`, in order. Returns how many. */
   expire(clock: number, limit: number): number {
-    return typeof this.#form === 'string' ? 0 : expireFields(this.#form, clock, limit);
+    const form = this.#form;
+    if (typeof form === 'string') return 0;
+    const count = expireFields(form, clock, limit);
+    this.#shrink(form);
+    return count;
   }
 
   encoding(): HashEncoding {
     return typeof this.#form === 'string' ? 'listpack' : this.#form.encoding;
   }
 
-  memory(samples: number): number {
-    return hashMemory(this, samples);
+  memory(): number {
+    return typeof this.#form === 'string' ? packedMemory(this.#form) : storeMemory(this.#form);
+  }
+
+  track(log: UndoLog): () => HashValue {
+    if (this.encoding() !== 'hashtable') return trackByCopy(log, this.copy(), this.memory());
+    this.#undo = log;
+    return () => this;
+  }
+
+  untrack(): void {
+    this.#undo = undefined;
   }
 
   copy(): HashValue {
@@ -194,13 +215,16 @@ export class HashValue implements Collection {
     // A field that is gone must stay: a caller that deleted nothing does not report changed deadlines.
     const at = findLive(form, field);
     if (at === -1) return false;
+    this.#beforeChange(field);
     form.remove(at);
+    this.#shrink(form);
     return true;
   }
 
   /** Sets a field's deadline in ms since the epoch. Returns whether the field exists. */
   setDeadline(field: string, deadline: number): boolean {
     if (!this.has(field)) return false;
+    this.#beforeChange(field);
     const store = this.#store();
     if (store.encoding === 'listpack') this.raiseTo('listpackex');
     store.setDeadline(store.find(field), deadline);
@@ -210,6 +234,7 @@ export class HashValue implements Collection {
   /** Removes a field's deadline. Returns whether it had one. */
   persist(field: string): boolean {
     if (this.deadline(field) === undefined) return false;
+    this.#beforeChange(field);
     const store = this.#store();
     store.setDeadline(store.find(field), NEVER);
     return true;
@@ -254,10 +279,15 @@ export class HashValue implements Collection {
   }
 
   #put(field: string, value: string, keep: boolean): boolean {
+    this.#beforeChange(field);
     if (!isShort(field) || !isShort(value)) this.raiseTo('hashtable');
     const store = this.#store();
     const at = store.find(field);
-    if (at !== -1) return overwrite(store, at, { value, keep });
+    if (at !== -1) {
+      const wasGone = overwrite(store, at, { value, keep });
+      this.#shrink(store);
+      return wasGone;
+    }
     store.add(field, value);
     this.#settle(store);
     return true;
@@ -278,10 +308,41 @@ export class HashValue implements Collection {
   #store(): FieldStore {
     const form = this.#form;
     if (typeof form !== 'string') return form;
-    const store = new FlatFields(this.#hash, 'listpack', unpack(form).map(flat));
+    const store = new FlatFields(this.#hash, 'listpack', unpackApart(form));
     this.#form = store;
     this.#packed = 0;
     return store;
+  }
+
+  #beforeChange(field: string): void {
+    if (this.#undo !== undefined) this.#record(this.#undo, field);
+  }
+
+  #record(log: UndoLog, field: string): void {
+    const value = this.get(field);
+    const deadline = this.deadline(field);
+    log.record(stringMemory(field) + stringMemory(value ?? ''), () => {
+      if (value === undefined) this.delete(field);
+      else this.set(field, value);
+      if (deadline !== undefined) this.setDeadline(field, deadline);
+    });
+  }
+
+  /** Returns to the smaller form that the fields would get when loaded from a snapshot. */
+  #shrink(store: FieldStore): void {
+    if (store instanceof FlatFields) {
+      const packed = store.packed();
+      if (packed === undefined) return;
+      this.#form = packed;
+      this.#packed = store.count;
+    } else if (
+      store.count <= SHRUNK_FIELDS &&
+      store.stringBytes <= SHRUNK_BYTES &&
+      store.longNames === 0
+    ) {
+      this.table?.parts?.abandon();
+      this.#form = FlatFields.of(this.#hash, store);
+    }
   }
 
   /** Adapts the encoding and the form to the number of fields. */

@@ -1,3 +1,4 @@
+import { stringMemory, stringsMemory } from '../string-memory.ts';
 import {
   MAX_PACKED_ELEMENT,
   pack,
@@ -20,9 +21,9 @@ import {
 } from './segment.ts';
 import { LISTPACK_EMPTY_BYTES, listpackBytes, listpackEntryBytes } from './size.ts';
 
-/** Bytes of an empty node, and of an element stored as its own string, besides its text. */
-const NODE_MEMORY = 160;
-const ELEMENT_MEMORY = 24;
+/** Bytes of an empty node, and of an element's place in an open one. */
+const NODE_MEMORY = 200;
+const ELEMENT_MEMORY = 14;
 
 /**
  * A part of a list that Redis would keep in one listpack. It is a compact packed string until a
@@ -33,9 +34,13 @@ const ELEMENT_MEMORY = 24;
 export class ListNode {
   /** Its part number in snapshots of the list, while that has parts. */
   part = 0;
+  /** How much of its memory the total of its list includes; -1 while it is in none. */
+  counted = -1;
   #segment: Segment;
   #count: number;
   #bytes: number;
+  /** Memory of the elements as separate strings. Only valid while the node is open. */
+  #stringBytes = 0;
 
   private constructor(segment: Segment, count: number, bytes: number) {
     this.#segment = segment;
@@ -48,7 +53,9 @@ export class ListNode {
   }
 
   static of(elements: readonly string[]): ListNode {
-    return new ListNode(new Ring(elements), elements.length, listpackBytes(elements));
+    const node = new ListNode(new Ring(elements), elements.length, listpackBytes(elements));
+    node.#stringBytes = stringsMemory(elements);
+    return node;
   }
 
   get count(): number {
@@ -64,7 +71,12 @@ export class ListNode {
   get memory(): number {
     const segment = this.#segment;
     if (typeof segment === 'string') return NODE_MEMORY + segment.length;
-    return NODE_MEMORY + this.#bytes + this.#count * ELEMENT_MEMORY;
+    return NODE_MEMORY + this.#stringBytes + this.#count * ELEMENT_MEMORY;
+  }
+
+  /** The same for a copy, which shares the strings of an open node. */
+  get copyMemory(): number {
+    return NODE_MEMORY + (this.packed?.length ?? this.#count * ELEMENT_MEMORY);
   }
 
   /** The elements in packed form; undefined if the node is open. */
@@ -198,6 +210,7 @@ export class ListNode {
     const more = other.#open();
     for (let i = 0; i < more.size; i++) ring.pushTail(more.at(i));
     this.#count += other.#count;
+    this.#stringBytes += other.#stringBytes;
     this.#bytes += other.#bytes - LISTPACK_EMPTY_BYTES;
   }
 
@@ -218,8 +231,10 @@ export class ListNode {
 
   copy(): ListNode {
     const segment = this.#segment;
-    const own = typeof segment === 'string' ? segment : new Ring(segment.toArray());
-    return new ListNode(own, this.#count, this.#bytes);
+    const own = typeof segment === 'string' ? segment : segment.copy();
+    const copy = new ListNode(own, this.#count, this.#bytes);
+    copy.#stringBytes = this.#stringBytes;
+    return copy;
   }
 
   #slice(from: number, to: number): string[] {
@@ -232,18 +247,22 @@ export class ListNode {
 
   #open(): Ring<string> {
     if (typeof this.#segment !== 'string') return this.#segment;
-    const ring = new Ring(unpackApart(this.#segment));
+    const elements = unpackApart(this.#segment);
+    const ring = new Ring(elements);
+    this.#stringBytes = stringsMemory(elements);
     this.#segment = ring;
     return ring;
   }
 
   #added(element: string): void {
     this.#count++;
+    this.#stringBytes += stringMemory(element);
     this.#bytes += listpackEntryBytes(element);
   }
 
   #removed(element: string): void {
     this.#count--;
+    this.#stringBytes -= stringMemory(element);
     this.#bytes -= listpackEntryBytes(element);
   }
 
@@ -251,6 +270,7 @@ export class ListNode {
   #become(elements: readonly string[]): void {
     this.#segment = typeof this.#segment === 'string' ? pack(elements) : new Ring(elements);
     this.#count = elements.length;
+    this.#stringBytes = stringsMemory(elements);
     this.#bytes = listpackBytes(elements);
   }
 }

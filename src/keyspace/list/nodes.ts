@@ -1,6 +1,8 @@
+import type { UndoLog } from '../undo/undoable.ts';
 import type { ListNode } from './node.ts';
 import { Ring } from './ring.ts';
 import { LISTPACK_EMPTY_BYTES, NODE_BYTES } from './size.ts';
+import { NodesUndo } from './undo.ts';
 
 /** Snapshots that hold the list by nodes are told of changes in advance. */
 export interface ListWatch {
@@ -25,9 +27,38 @@ export class ListNodes {
   readonly #ring: Ring<ListNode>;
   /** Set once a snapshot holds the list. */
   parts: ListWatch | undefined = undefined;
+  #undo: NodesUndo | undefined = undefined;
+  /** The sum of `counted` over all nodes, which is out of date only for those in `#edited`. */
+  #memory = 0;
+  readonly #edited: ListNode[] = [];
 
   constructor(nodes: readonly ListNode[]) {
     this.#ring = new Ring(nodes);
+    for (const node of nodes) this.#include(node);
+  }
+
+  /** Approximate size in bytes. Visits only the nodes that were edited since the last call. */
+  memory(): number {
+    for (let node = this.#edited.pop(); node !== undefined; node = this.#edited.pop()) {
+      if (node.counted === -1) continue;
+      this.#exclude(node);
+      this.#include(node);
+    }
+    return this.#memory;
+  }
+
+  track(log: UndoLog): NodesUndo {
+    this.#undo = new NodesUndo(log, this.#ring);
+    return this.#undo;
+  }
+
+  untrack(): void {
+    this.#undo = undefined;
+  }
+
+  abandon(): void {
+    this.#undo?.abandoned(this.memory());
+    this.untrack();
   }
 
   get size(): number {
@@ -43,18 +74,18 @@ export class ListNodes {
   edit(i: number): ListNode {
     const node = this.#ring.at(i);
     this.parts?.before(node.part);
+    this.#undo?.beforeEdit(node);
+    if (this.#edited.at(-1) !== node) this.#edited.push(node);
     return node;
   }
 
   pushHead(node: ListNode): void {
-    this.parts?.beforeInsert(0);
-    this.parts?.add(node);
+    this.#beforeInsert(0, node);
     this.#ring.pushHead(node);
   }
 
   pushTail(node: ListNode): void {
-    this.parts?.beforeInsert(this.size);
-    this.parts?.add(node);
+    this.#beforeInsert(this.size, node);
     this.#ring.pushTail(node);
   }
 
@@ -72,8 +103,7 @@ export class ListNodes {
 
   /** Inserts a node before number `i`, or at the end if `i` is the size. */
   insert(i: number, node: ListNode): void {
-    this.parts?.beforeInsert(i);
-    this.parts?.add(node);
+    this.#beforeInsert(i, node);
     this.#ring.insert(i, node);
   }
 
@@ -86,9 +116,12 @@ export class ListNodes {
   dropEmpty(): void {
     const { parts } = this;
     parts?.beforeReorder();
+    this.#undo?.beforeReorder();
     this.#ring.retain((node) => {
-      if (node.count === 0) parts?.remove(node);
-      return node.count > 0;
+      if (node.count > 0) return true;
+      parts?.remove(node);
+      this.#exclude(node);
+      return false;
     });
   }
 
@@ -125,10 +158,28 @@ export class ListNodes {
     return true;
   }
 
+  #beforeInsert(i: number, node: ListNode): void {
+    this.parts?.beforeInsert(i);
+    this.parts?.add(node);
+    this.#undo?.beforeInsert(i, node);
+    this.#include(node);
+  }
+
   #beforeRemove(i: number): void {
-    const { parts } = this;
-    if (parts === undefined) return;
-    parts.beforeRemove(i);
-    parts.remove(this.at(i));
+    const node = this.at(i);
+    this.parts?.beforeRemove(i);
+    this.parts?.remove(node);
+    this.#undo?.beforeRemove(i, node);
+    this.#exclude(node);
+  }
+
+  #include(node: ListNode): void {
+    node.counted = node.memory;
+    this.#memory += node.counted;
+  }
+
+  #exclude(node: ListNode): void {
+    this.#memory -= node.counted;
+    node.counted = -1;
   }
 }

@@ -1,3 +1,4 @@
+import type { UndoLog } from '../undo/undoable.ts';
 import { ListNode } from './node.ts';
 import { ListNodes, type ListWatch, OPEN_NODES } from './nodes.ts';
 import type { End, Search, Visit, VisitNumber } from './segment.ts';
@@ -47,8 +48,9 @@ export class Quicklist {
 
   /** Returns the only node of this list, which must not be used afterwards. */
   takeNode(): ListNode {
-    this.parts?.abandon();
-    return this.#nodes.edit(0);
+    const node = this.#nodes.edit(0);
+    this.abandon();
+    return node;
   }
 
   /** Appends a node from a snapshot. */
@@ -214,12 +216,25 @@ export class Quicklist {
     }
   }
 
-  /** Approximate size in bytes, measured on the first `samples` nodes; 0: on all. */
-  memory(samples: number): number {
-    const looked = samples > 0 ? Math.min(samples, this.nodes) : this.nodes;
-    let bytes = 0;
-    for (let i = 0; i < looked; i++) bytes += this.node(i).memory;
-    return looked === 0 ? 0 : Math.round((bytes / looked) * this.nodes);
+  /** Approximate size in bytes. */
+  memory(): number {
+    return this.#nodes.memory();
+  }
+
+  /** See `Undoable`. */
+  track(log: UndoLog): () => Quicklist {
+    const undo = this.#nodes.track(log);
+    return () => new Quicklist(undo.restore());
+  }
+
+  untrack(): void {
+    this.#nodes.untrack();
+  }
+
+  /** The list is stored in another form from now on, and this one does not change any more. */
+  abandon(): void {
+    this.parts?.abandon();
+    this.#nodes.abandon();
   }
 
   copy(): Quicklist {
@@ -285,7 +300,7 @@ export class Quicklist {
     if (isLarge(element)) {
       nodes.insert(i + 1, ListNode.of([element]));
     } else {
-      if (after) rest.insert(0, element);
+      if (after) nodes.edit(i + 1).insert(0, element);
       else nodes.edit(i).insert(nodes.at(i).count, element);
       this.#nodes.mergeAround(after ? i : i + 1);
     }

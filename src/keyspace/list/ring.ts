@@ -102,6 +102,14 @@ export class Ring<T> {
     while (this.#size > kept) this.popTail();
   }
 
+  copy(): Ring<T> {
+    const copy = new Ring<T>();
+    copy.#items = this.#items.slice();
+    copy.#head = this.#head;
+    copy.#size = this.#size;
+    return copy;
+  }
+
   toArray(): T[] {
     const items: T[] = [];
     for (let i = 0; i < this.#size; i++) items.push(this.at(i));

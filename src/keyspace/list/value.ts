@@ -1,6 +1,7 @@
 import type { Collection, DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
 import { packElement, packedAt, packedNext, packedSeek, packedSplice } from '../tables/packed.ts';
+import type { UndoLog } from '../undo/undoable.ts';
 import { ListNode } from './node.ts';
 import {
   fitsPacked,
@@ -169,7 +170,7 @@ export class ListValue implements Collection {
   keep(from: number, to: number): void {
     const body = this.#body;
     if (to <= from) {
-      if (body instanceof Quicklist) body.parts?.abandon();
+      if (body instanceof Quicklist) body.abandon();
       this.#body = '';
       this.#size = 0;
       return;
@@ -221,11 +222,26 @@ export class ListValue implements Collection {
     return found;
   }
 
-  memory(samples: number): number {
+  memory(): number {
     const body = this.#body;
     if (typeof body === 'string') return LIST_BYTES + body.length;
     if (body instanceof ListNode) return LIST_BYTES + body.memory;
-    return LIST_BYTES + body.memory(samples);
+    return QUICKLIST_BYTES + body.memory();
+  }
+
+  track(log: UndoLog): () => ListValue {
+    const body = this.#body;
+    if (body instanceof Quicklist) {
+      const restore = body.track(log);
+      return () => new ListValue(restore());
+    }
+    const copy = typeof body === 'string' ? body : body.copy();
+    log.retain(typeof body === 'string' ? body.length : body.copyMemory);
+    return () => new ListValue(copy);
+  }
+
+  untrack(): void {
+    if (this.#body instanceof Quicklist) this.#body.untrack();
   }
 
   copy(): ListValue {
@@ -303,4 +319,6 @@ export class ListValue implements Collection {
 }
 
 /** Bytes of the object itself and the header of its string. */
-const LIST_BYTES = 56;
+const LIST_BYTES = 64;
+/** Bytes of a long list besides its nodes. */
+const QUICKLIST_BYTES = 1200;

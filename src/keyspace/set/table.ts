@@ -1,15 +1,14 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
-import { Entries, MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
-import { KeyTable } from '../tables/key-table.ts';
+import { MemberTable } from '../tables/member-table.ts';
 
 /** The members of a large set. */
-export class SetTable extends KeyTable<null> {
+export class SetTable extends MemberTable<null> {
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined = undefined;
 
   constructor(hash: KeyHash) {
-    super(hash, new Entries(MEMBER_WORDS, null));
+    super(hash, null);
   }
 
   override add(member: string): number {

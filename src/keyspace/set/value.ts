@@ -1,6 +1,7 @@
 import type { Collection, DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
 import { parseInteger } from '../integer-text.ts';
+import { stringMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import {
   packElement,
@@ -12,6 +13,7 @@ import {
   unpack,
 } from '../tables/packed.ts';
 import { PackedEdit } from '../tables/packed-edit.ts';
+import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 import {
   type IntegerWidth,
   integerAt,
@@ -51,6 +53,7 @@ export class SetValue implements Collection {
   #members: string | SetTable = '';
   #width: Width = 2;
   #size = 0;
+  #undo: UndoLog | undefined = undefined;
 
   /** An empty set, or one with the members of a table. */
   constructor(hash: KeyHash, form: SetEncoding | SetTable = 'intset') {
@@ -108,6 +111,7 @@ export class SetValue implements Collection {
     if (typeof members !== 'string') {
       if (members.find(member) !== -1) return false;
       members.add(view ? flat(member) : member);
+      this.#undo?.record(0, this.remove.bind(this, member));
       return true;
     }
     return this.#width === PACKED ? this.#addPacked(member, view) : this.#addInteger(member, view);
@@ -140,7 +144,11 @@ export class SetValue implements Collection {
   retain(numbers: Iterable<number>): void {
     const kept = new SetValue(this.#hash, this.encoding());
     for (const number of numbers) kept.add(this.at(number), this.lendsViews);
-    this.table?.parts?.abandon();
+    const { table } = this;
+    if (table !== undefined) {
+      this.#undo?.record(this.memory(), () => this.#take(table.copy(this.#hash)));
+      table.parts?.abandon();
+    }
     this.#members = kept.#members;
     this.#width = kept.#width;
     this.#size = kept.#size;
@@ -191,12 +199,27 @@ export class SetValue implements Collection {
     return members;
   }
 
-  memory(samples: number): number {
+  /** Bytes of the members of a small set; 0 for a table. */
+  get packedBytes(): number {
     const members = this.#members;
-    if (typeof members !== 'string') return memoryOfTable(members.entries, samples);
+    if (typeof members !== 'string') return 0;
     const width = this.#width;
-    if (width === PACKED) return memoryOfPacked(members.length);
-    return memoryOfPacked(integerBytes(members, width as IntegerWidth));
+    return width === PACKED ? members.length : integerBytes(members, width as IntegerWidth);
+  }
+
+  memory(): number {
+    const members = this.#members;
+    return typeof members === 'string' ? memoryOfPacked(this.packedBytes) : memoryOfTable(members);
+  }
+
+  track(log: UndoLog): () => SetValue {
+    if (this.#width !== TABLE) return trackByCopy(log, this.copy(), this.memory());
+    this.#undo = log;
+    return () => this;
+  }
+
+  untrack(): void {
+    this.#undo = undefined;
   }
 
   copy(): SetValue {
@@ -239,6 +262,8 @@ export class SetValue implements Collection {
   #removeAt(at: number): void {
     const members = this.#members;
     if (typeof members !== 'string') {
+      const member = members.entries.key(at);
+      this.#undo?.record(stringMemory(member), this.add.bind(this, member));
       members.remove(at);
       return;
     }

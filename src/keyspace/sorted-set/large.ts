@@ -1,13 +1,12 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
-import { Entries, MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
-import { KeyTable } from '../tables/key-table.ts';
+import { MemberTable } from '../tables/member-table.ts';
 import { newScores } from './ranked-nodes.ts';
 import { RankedTree } from './ranked-tree.ts';
 
 /** A large sorted set: the table finds an element by its member, the tree by its rank. */
 export interface Large {
-  readonly table: KeyTable<number>;
+  readonly table: MemberTable<number>;
   readonly tree: RankedTree;
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined;
@@ -17,9 +16,9 @@ export function newLarge(hash: KeyHash): Large {
   return { table: newTable(hash), tree: new RankedTree(), parts: undefined };
 }
 
-function newTable(hash: KeyHash): KeyTable<number> {
+function newTable(hash: KeyHash): MemberTable<number> {
   // NaN, which is never stored, makes the value columns arrays of doubles.
-  return new KeyTable<number>(hash, new Entries(MEMBER_WORDS, Number.NaN));
+  return new MemberTable<number>(hash, Number.NaN);
 }
 
 /** A large set of these elements, which must be in order; faster than adding them one by one. */
@@ -79,7 +78,7 @@ export function deleteLarge({ table, tree, parts }: Large, member: string): bool
  * tree is built at the end, in a fraction of the time that adding to it one by one takes.
  */
 export class LargeBuilding {
-  readonly table: KeyTable<number>;
+  readonly table: MemberTable<number>;
 
   constructor(hash: KeyHash) {
     this.table = newTable(hash);

@@ -1,8 +1,10 @@
 import type { Collection, DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
+import { stringMemory, stringsMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { apart, packedAt, packedSplice } from '../tables/packed.ts';
 import { everyScattered } from '../tables/scatter.ts';
+import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 import { addLarge, deleteLarge, type Large, largeOf, newLarge, setLarge } from './large.ts';
 import {
   packScored,
@@ -32,9 +34,11 @@ const MAX_SMALL_SIZE = 128;
 const MAX_SMALL_MEMBER = 64;
 
 /** Approximate bytes besides the members: of a small set, of a large one, and of each element of that. */
-const BASE_BYTES = 64;
+const BASE_BYTES = 80;
 const LARGE_BYTES = 2048;
 const ELEMENT_BYTES = 72;
+/** Bytes of an element in {@link Columns}, besides its member. */
+const COLUMN_BYTES = 16;
 
 /**
  * Members with scores, ordered by score, then by the member's bytes. Small sets are one packed
@@ -47,6 +51,7 @@ export class SortedSet implements Collection {
   readonly #hash: KeyHash;
   #form: string | Large = '';
   #size = 0;
+  #undo: UndoLog | undefined = undefined;
 
   constructor(hash: KeyHash) {
     this.#hash = hash;
@@ -121,6 +126,7 @@ export class SortedSet implements Collection {
       this.set(member, score);
       return;
     }
+    if (this.#undo !== undefined) this.#recordMember(this.#undo, member);
     if (setLarge(this.#form, member, score)) this.#size++;
   }
 
@@ -139,6 +145,7 @@ export class SortedSet implements Collection {
 
   /** Returns whether the member existed. */
   delete(member: string): boolean {
+    if (this.#undo !== undefined) this.#recordMember(this.#undo, member);
     const form = this.#form;
     if (typeof form === 'string') {
       const at = scoredFind(form, member);
@@ -153,6 +160,7 @@ export class SortedSet implements Collection {
 
   /** Removes elements by rank. They must exist. */
   deleteSpan({ first, count }: Span): void {
+    if (this.#undo !== undefined) this.#recordSpan(this.#undo, { first, count });
     const form = this.#form;
     if (typeof form === 'string') {
       const start = scoredSeek(form, 0, first);
@@ -165,7 +173,8 @@ export class SortedSet implements Collection {
     } else {
       const members: string[] = [];
       form.tree.ascend(first, count, (member) => members.push(member));
-      for (const member of members) this.delete(member);
+      for (const member of members) deleteLarge(form, member);
+      this.#size -= members.length;
     }
   }
 
@@ -265,15 +274,41 @@ export class SortedSet implements Collection {
     return form.table.scan(position, (id) => visit(entries.key(id), entries.value(id)));
   }
 
-  memory(samples: number): number {
+  /** Bytes of the elements of a small set; 0 for a large one. */
+  get packedBytes(): number {
+    return typeof this.#form === 'string' ? this.#form.length : 0;
+  }
+
+  memory(): number {
     if (typeof this.#form === 'string') return BASE_BYTES + this.#form.length;
-    const count = samples === 0 ? this.#size : Math.min(samples, this.#size);
-    let length = 0;
-    this.walk({ first: 0, count }, (member) => {
-      length += member.length;
+    return LARGE_BYTES + this.#size * ELEMENT_BYTES + this.#form.table.stringBytes;
+  }
+
+  track(log: UndoLog): () => SortedSet {
+    if (typeof this.#form === 'string') return trackByCopy(log, this.copy(), this.memory());
+    this.#undo = log;
+    return () => this;
+  }
+
+  untrack(): void {
+    this.#undo = undefined;
+  }
+
+  #recordMember(log: UndoLog, member: string): void {
+    const score = this.score(member);
+    log.record(stringMemory(member), () => {
+      // Also before it is set again, because `set` takes -0 and 0 for the same score.
+      this.delete(member);
+      if (score !== undefined) this.set(member, score);
     });
-    const each = ELEMENT_BYTES + (count === 0 ? 0 : length / count);
-    return Math.round(LARGE_BYTES + each * this.#size);
+  }
+
+  #recordSpan(log: UndoLog, span: Span): void {
+    const { members, scores }: Columns = { members: [], scores: [] };
+    this.collect(span, { members, scores });
+    log.record(stringsMemory(members) + span.count * COLUMN_BYTES, () => {
+      for (const [i, member] of members.entries()) this.set(member, scores[i] as number);
+    });
   }
 
   copy(): SortedSet {

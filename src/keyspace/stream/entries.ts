@@ -16,9 +16,6 @@ export interface StreamTrim {
   readonly limit: number | 'default';
 }
 
-/** Approximate memory of a node besides its bytes: the object, its buffer and its numbers. */
-const NODE_OVERHEAD_BYTES = 400;
-
 /**
  * The entries of a stream in id order: a list of nodes, found by binary search. A node is removed
  * with its last entry but, as in Redis, it stays if an exact trim removed that entry.
@@ -74,7 +71,9 @@ export class StreamEntries {
     } else {
       this.nodes.edit(this.nodes.end - 1);
     }
+    const { used } = node;
     node.append(id.ms, id.seq, fields);
+    this.nodes.usedBytes += node.used - used;
     this.#length++;
     this.#last = id;
     if (this.#length === 1) this.#first = id;
@@ -235,16 +234,5 @@ export class StreamEntries {
     this.#length += node.live;
     this.#first = undefined;
     this.#last = undefined;
-  }
-
-  /** Approximate size in bytes, measured on the last node and up to `samples` others; 0: on all. */
-  memory(samples: number): number {
-    const { nodeCount } = this;
-    const sampled = samples === 0 ? nodeCount : Math.min(samples + 1, nodeCount);
-    let bytes = 0;
-    for (let i = 0; i < sampled; i++) {
-      bytes += NODE_OVERHEAD_BYTES + this.nodes.at(this.nodes.end - 1 - i).used;
-    }
-    return sampled === 0 ? 0 : Math.round((bytes * nodeCount) / sampled);
   }
 }

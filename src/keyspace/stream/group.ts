@@ -11,8 +11,10 @@ const TIME: number = ID_WORDS + 1;
 const COUNT: number = ID_WORDS + 3;
 export const PENDING_WORDS = 5;
 
-/** Approximate memory of a group or a consumer, besides names and pending entries. */
-const OBJECT_BYTES = 250;
+/** Measured bytes besides names: of a group, a consumer, and a pending entry in both their tables. */
+const GROUP_BYTES = 1300;
+const CONSUMER_BYTES = 750;
+const PENDING_BYTES = 80;
 
 /** An unknown number of entries read. */
 export const UNKNOWN_READ = -1;
@@ -64,7 +66,7 @@ export class Consumer implements ConsumerFacts {
   }
 
   set seenTime(time: number) {
-    this.#group.parts?.beforeConsumer(this.slot);
+    this.#group.beforeConsumer(this);
     this.#seenTime = time;
   }
 
@@ -74,7 +76,7 @@ export class Consumer implements ConsumerFacts {
   }
 
   set activeTime(time: number) {
-    this.#group.parts?.beforeConsumer(this.slot);
+    this.#group.beforeConsumer(this);
     this.#activeTime = time;
   }
 
@@ -94,9 +96,29 @@ export interface GroupWatch extends ChunkWatch {
   beforeConsumer(slot: number): void;
 }
 
+/** Told in advance of changes that may have to be rolled back. */
+export interface GroupUndo {
+  /** The last id or the number of entries read is about to change. */
+  beforePosition(group: ConsumerGroup): void;
+  /** A consumer is about to be added, changed or removed. */
+  beforeConsumer(group: ConsumerGroup, name: string): void;
+  /** The same for a pending entry. */
+  beforePending(group: ConsumerGroup, id: StreamId): void;
+}
+
+/** What a group needs of its stream. */
+export interface GroupOwner {
+  /** Memory of all its groups, which these keep up to date. */
+  groupBytes: number;
+  readonly undo: GroupUndo | undefined;
+}
+
 /** A consumer group: how far it has read, and what its consumers have not acknowledged. */
 export class ConsumerGroup {
   readonly name: string;
+  /** Set when it is added to a stream. */
+  stream: GroupOwner | undefined = undefined;
+  #consumerBytes = 0;
   #lastId: StreamId;
   #entriesRead: number | bigint;
   #parts: GroupWatch | undefined = undefined;
@@ -128,6 +150,7 @@ export class ConsumerGroup {
 
   set lastId(id: StreamId) {
     this.#parts?.beforeGroup();
+    this.stream?.undo?.beforePosition(this);
     this.#lastId = id;
   }
 
@@ -138,6 +161,7 @@ export class ConsumerGroup {
 
   set entriesRead(count: number | bigint) {
     this.#parts?.beforeGroup();
+    this.stream?.undo?.beforePosition(this);
     this.#entriesRead = count;
   }
 
@@ -167,12 +191,19 @@ export class ConsumerGroup {
 
   /** Adds a new consumer, last seen at `time`. */
   addConsumer(name: string, time: number): Consumer {
+    this.stream?.undo?.beforeConsumer(this, name);
     const free = this.#slots.indexOf(undefined);
     const slot = free === -1 ? this.#slots.length : free;
     const facts = { name: flat(name), slot, seenTime: time, activeTime: -1 };
     const consumer = new Consumer(this, facts);
     this.#insertConsumer(consumer);
     return consumer;
+  }
+
+  /** The times of a consumer are about to change. */
+  beforeConsumer({ slot, name }: Consumer): void {
+    this.#parts?.beforeConsumer(slot);
+    this.stream?.undo?.beforeConsumer(this, name);
   }
 
   /** The consumer in a slot. */
@@ -199,7 +230,10 @@ export class ConsumerGroup {
 
   /** Removes a consumer with all its pending entries. Returns how many there were. */
   removeConsumer(consumer: Consumer): number {
-    consumer.forEachPending((id) => this.#pending.remove(id.ms, id.seq));
+    consumer.forEachPending((id) => this.#removePending(id));
+    this.stream?.undo?.beforeConsumer(this, consumer.name);
+    this.#consumerBytes -= consumerMemory(consumer);
+    this.#grew(-consumerMemory(consumer));
     this.#parts?.beforeSlot(consumer.slot);
     this.#slots[consumer.slot] = undefined;
     this.#consumers.splice(indexOfName(this.#consumers, consumer.name), 1);
@@ -214,10 +248,12 @@ export class ConsumerGroup {
   /** Makes an entry pending, or updates one that is. */
   put(id: StreamId, pending: Pending): void {
     const { consumer } = pending;
+    this.stream?.undo?.beforePending(this, id);
     this.#oldest = Math.min(this.#oldest, pending.time);
     let place = this.#pending.edit(id.ms, id.seq);
     if (place === undefined) {
       place = this.#pending.add(id.ms, id.seq);
+      this.#grew(PENDING_BYTES);
       consumer.pending.add(id.ms, id.seq);
     } else {
       const owner = this.#owner(place.words, place.at);
@@ -249,7 +285,7 @@ export class ConsumerGroup {
     const place = this.#pending.find(id.ms, id.seq);
     if (place === undefined) return false;
     this.#owner(place.words, place.at).pending.remove(id.ms, id.seq);
-    return this.#pending.remove(id.ms, id.seq);
+    return this.#removePending(id);
   }
 
   /** Visits pending entries in order until `visit` returns false. `visit` must change nothing. */
@@ -267,11 +303,9 @@ export class ConsumerGroup {
 
   /** Approximate size in bytes. */
   memory(): number {
-    let bytes = OBJECT_BYTES + this.name.length + this.#pending.memory();
-    for (const { name, pending } of this.#consumers) {
-      bytes += OBJECT_BYTES + name.length + pending.memory();
-    }
-    return bytes;
+    return (
+      GROUP_BYTES + this.name.length + this.#consumerBytes + this.#pending.size * PENDING_BYTES
+    );
   }
 
   feed(sink: DigestSink): void {
@@ -299,6 +333,19 @@ export class ConsumerGroup {
     while (this.#slots.length < consumer.slot) this.#slots.push(undefined);
     this.#slots[consumer.slot] = consumer;
     insertByName(this.#consumers, consumer);
+    this.#consumerBytes += consumerMemory(consumer);
+    this.#grew(consumerMemory(consumer));
+  }
+
+  /** The entry must be pending. */
+  #removePending(id: StreamId): boolean {
+    this.stream?.undo?.beforePending(this, id);
+    this.#grew(-PENDING_BYTES);
+    return this.#pending.remove(id.ms, id.seq);
+  }
+
+  #grew(bytes: number): void {
+    if (this.stream !== undefined) this.stream.groupBytes += bytes;
   }
 
   #owner(words: Uint32Array, at: number): Consumer {
@@ -311,6 +358,10 @@ export class ConsumerGroup {
     const time = Number(getUint64(words, at + TIME));
     return { consumer, time, count: getUint64(words, at + COUNT) };
   }
+}
+
+function consumerMemory({ name }: Consumer): number {
+  return CONSUMER_BYTES + name.length;
 }
 
 function write({ words, at }: Place, { consumer, time, count }: Pending): void {

@@ -7,8 +7,6 @@ export const CHUNK_ENTRIES = 64;
 const FIRST_ENTRIES = 4;
 /** A chunk with fewer entries joins a neighbour if together they fill at most half of one. */
 const SPARSE_ENTRIES = 16;
-/** Approximate memory of a chunk besides its words. */
-const CHUNK_OVERHEAD_BYTES = 300;
 
 /** A run of `count` entries of an {@link IdTable}, in order. */
 export class IdChunk {
@@ -162,13 +160,6 @@ export class IdTable {
     copy.#firsts = this.#firsts.copy();
     copy.#size = this.#size;
     return copy;
-  }
-
-  /** Approximate size in bytes. */
-  memory(): number {
-    // From the size alone, because tables with the same entries may have different chunks.
-    const chunks = Math.ceil(this.#size / CHUNK_ENTRIES);
-    return this.#size * this.#stride * 4 + chunks * CHUNK_OVERHEAD_BYTES;
   }
 
   get chunks(): readonly IdChunk[] {

@@ -20,6 +20,9 @@ const MAX_NAMES_BYTES = 4096;
 /** A full node frees its unused memory if it is more than this. */
 const SPARE_BYTES = 64;
 
+/** Approximate memory of a node besides its bytes: the object, its buffer and its numbers. */
+export const NODE_OVERHEAD_BYTES = 400;
+
 const NO_NAMES: readonly string[] = [];
 
 /** What a snapshot holds of a node. */
@@ -93,6 +96,11 @@ export class StreamNode {
     node.listpackBytes = saved.listpackBytes;
     node.used = bytes.length;
     return node;
+  }
+
+  /** Approximate size in bytes, without the names. */
+  get memory(): number {
+    return NODE_OVERHEAD_BYTES + this.used;
   }
 
   /** The bytes are the node's own, valid until the next change. */

@@ -1,6 +1,8 @@
+import { stringsMemory } from '../string-memory.ts';
 import type { Uint64 } from './id.ts';
 import { IdList, want } from './id-list.ts';
-import type { StreamNode } from './node.ts';
+import { NODE_OVERHEAD_BYTES, type StreamNode } from './node.ts';
+import type { StreamNodesUndo } from './undo.ts';
 
 /** Snapshots that hold the stream by nodes are told of changes in advance. */
 export interface NodeWatch {
@@ -12,6 +14,7 @@ export interface NodeWatch {
 
 /** Places at the front of the list of nodes that may stay empty before it is shortened. */
 const EMPTY_PLACES = 32;
+const REFERENCE_BYTES = 8;
 
 /** The nodes of a stream, ordered by their first ids. Tells snapshots what is about to change. */
 export class StreamNodes {
@@ -22,6 +25,20 @@ export class StreamNodes {
   #firsts: IdList = new IdList();
   /** Set once a snapshot holds the stream in parts. */
   parts: NodeWatch | undefined = undefined;
+  /** Set while a transaction may be rolled back. */
+  undo: StreamNodesUndo | undefined = undefined;
+  /** The sum of `used` over all nodes. Whoever appends to a node adds to it. */
+  usedBytes = 0;
+  #namesBytes = 0;
+
+  /** Approximate size in bytes. */
+  get memory(): number {
+    return this.count * NODE_OVERHEAD_BYTES + this.usedBytes + this.#namesBytes;
+  }
+
+  toArray(): StreamNode[] {
+    return this.#nodes.filter((node) => node !== undefined);
+  }
 
   /** Number of the first node, if there is one. */
   get start(): number {
@@ -47,6 +64,7 @@ export class StreamNodes {
   edit(i: number): StreamNode {
     const node = this.at(i);
     this.parts?.before(node.part);
+    this.undo?.beforeEdit(node);
     return node;
   }
 
@@ -59,13 +77,23 @@ export class StreamNodes {
   /** Appends a node. */
   push(node: StreamNode): void {
     this.parts?.add(node);
+    this.undo?.beforeAdd(node);
+    this.usedBytes += node.used;
+    this.#namesBytes += namesMemory(this.#nodes.at(-1), node);
     this.#nodes.push(node);
     this.#firsts.insert(this.#firsts.length, want(node.firstMs, node.firstSeq), 0);
   }
 
   /** Removes node `i`, which must not change afterwards. */
   remove(i: number): void {
-    this.parts?.remove(this.at(i));
+    const node = this.at(i);
+    this.parts?.remove(node);
+    this.undo?.beforeRemove(node);
+    this.usedBytes -= node.used;
+    const previous = i === 0 ? undefined : this.#nodes[i - 1];
+    const next = this.#nodes[i + 1];
+    this.#namesBytes +=
+      namesMemory(previous, next) - namesMemory(previous, node) - namesMemory(node, next);
     if (i !== this.#head) {
       this.#nodes.splice(i, 1);
       this.#firsts.remove(i, 1);
@@ -78,4 +106,13 @@ export class StreamNodes {
       this.#head = 0;
     }
   }
+}
+
+/** Memory of a node's field names: none if it can share those of the node before it. */
+function namesMemory(previous: StreamNode | undefined, node: StreamNode | undefined): number {
+  if (node === undefined) return 0;
+  const { names } = node;
+  const isShared =
+    previous?.names.length === names.length && names.every((name, i) => name === previous.names[i]);
+  return isShared ? 0 : names.length * REFERENCE_BYTES + stringsMemory(names);
 }

@@ -1,7 +1,8 @@
 import type { Collection, DigestSink } from '../collection.ts';
+import type { UndoLog } from '../undo/undoable.ts';
 import { StreamEntries, type StreamTrim } from './entries.ts';
 import type { StreamFields } from './fields.ts';
-import { type ConsumerGroup, countUp, UNKNOWN_READ } from './group.ts';
+import { type ConsumerGroup, countUp, type GroupOwner, UNKNOWN_READ } from './group.ts';
 import {
   compareIds,
   differenceOf,
@@ -16,9 +17,10 @@ import {
 import type { StreamLimits } from './limits.ts';
 import { indexOfName, insertByName } from './names.ts';
 import type { NodeWatch } from './nodes.ts';
+import { StreamGroupsUndo, StreamNodesUndo } from './undo.ts';
 
 /** Approximate memory of a stream without entries and groups. */
-const EMPTY_STREAM_BYTES = 300;
+const EMPTY_STREAM_BYTES = 1000;
 
 /** Snapshots that hold the stream in parts are told of changes in advance. */
 export interface StreamWatch extends NodeWatch {
@@ -28,7 +30,7 @@ export interface StreamWatch extends NodeWatch {
 }
 
 /** A log of entries, each with an id and some fields, and the groups that read it. */
-export class Stream implements Collection {
+export class Stream implements Collection, GroupOwner {
   readonly type = 'stream';
   readonly entries: StreamEntries;
   /** Every entry added from now on has a higher id. */
@@ -37,6 +39,9 @@ export class Stream implements Collection {
   maxDeletedId: StreamId = MIN_ID;
   /** Number of entries ever added. */
   entriesAdded: number | bigint = 0;
+  groupBytes = 0;
+  /** Set while a transaction may be rolled back. */
+  undo: StreamGroupsUndo | undefined = undefined;
   /** In name order. */
   readonly #groups: ConsumerGroup[] = [];
   #parts: StreamWatch | undefined = undefined;
@@ -95,6 +100,9 @@ export class Stream implements Collection {
   /** Adds a group, whose name must be new. */
   addGroup(group: ConsumerGroup): void {
     this.parts?.addGroup(group);
+    this.undo?.beforeAdd(group);
+    group.stream = this;
+    this.groupBytes += group.memory();
     insertByName(this.#groups, group);
   }
 
@@ -102,7 +110,10 @@ export class Stream implements Collection {
   removeGroup(name: string): boolean {
     const index = indexOfName(this.#groups, name);
     if (index === -1) return false;
-    this.parts?.removeGroup(this.#groups[index] as ConsumerGroup);
+    const group = this.#groups[index] as ConsumerGroup;
+    this.parts?.removeGroup(group);
+    this.undo?.beforeRemove(group);
+    this.groupBytes -= group.memory();
     this.#groups.splice(index, 1);
     return true;
   }
@@ -135,10 +146,27 @@ export class Stream implements Collection {
     return 'stream';
   }
 
-  memory(samples: number): number {
-    let bytes = EMPTY_STREAM_BYTES + this.entries.memory(samples);
-    for (const group of this.#groups) bytes += group.memory();
-    return bytes;
+  memory(): number {
+    return EMPTY_STREAM_BYTES + this.entries.nodes.memory + this.groupBytes;
+  }
+
+  track(log: UndoLog): () => Stream {
+    const { lastId, maxDeletedId, entriesAdded } = this;
+    const nodes = new StreamNodesUndo(log);
+    const groups = new StreamGroupsUndo(log, this.#groups);
+    this.entries.nodes.undo = nodes;
+    this.undo = groups;
+    return () => {
+      const stream = Object.assign(new Stream(), { lastId, maxDeletedId, entriesAdded });
+      for (const node of nodes.restore(this.entries.nodes.toArray())) stream.entries.adopt(node);
+      for (const group of groups.restore()) stream.addGroup(group);
+      return stream;
+    };
+  }
+
+  untrack(): void {
+    this.entries.nodes.undo = undefined;
+    this.undo = undefined;
   }
 
   copy(): Stream {
@@ -146,7 +174,7 @@ export class Stream implements Collection {
     copy.lastId = this.lastId;
     copy.maxDeletedId = this.maxDeletedId;
     copy.entriesAdded = this.entriesAdded;
-    for (const group of this.#groups) copy.#groups.push(group.copy());
+    for (const group of this.#groups) copy.addGroup(group.copy());
     return copy;
   }
 

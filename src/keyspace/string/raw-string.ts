@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { DigestSink } from '../collection.ts';
+import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 
 /** Snapshots that hold the string by ranges of bytes are told of changes in advance. */
 export interface RawStringWatch {
@@ -10,7 +11,7 @@ export interface RawStringWatch {
 
 /** Texts up to this length stay JS strings when edited: rebuilding them is cheaper than a Buffer. */
 const TEXT_CHARS = 1024;
-/** Spare room after a string that grows: as much again up to this, then an eighth. */
+/** Spare room after a string that grows: half as much again up to this, then an eighth. */
 const SPARE_BYTES: number = 1024 * 1024;
 
 /**
@@ -27,6 +28,7 @@ export class RawString {
   #bytes: Buffer | undefined;
   #length: number;
   #shared = false;
+  #undo: UndoLog | undefined = undefined;
   /**
    * A number derived from the content at some cost, cached by the code that needs it; undefined
    * after every change. Not part of the value.
@@ -92,6 +94,17 @@ export class RawString {
     return new RawString('', copy, this.#length);
   }
 
+  /** See `Undoable`. */
+  track(log: UndoLog): () => RawString {
+    if (this.#length <= TEXT_CHARS) return trackByCopy(log, this.copy(), this.#length);
+    this.#undo = log;
+    return () => this;
+  }
+
+  untrack(): void {
+    this.#undo = undefined;
+  }
+
   feed(sink: DigestSink): void {
     if (this.#bytes === undefined) sink.text(this.#text);
     else sink.bytes(this.#bytes.subarray(0, this.#length));
@@ -116,7 +129,7 @@ export class RawString {
   setByte(i: number, byte: number): void {
     this.memo = undefined;
     if (i < this.#length && this.#bytes !== undefined && !this.#shared) {
-      this.parts?.beforeBytes(i, i + 1);
+      this.#beforeBytes(i, i + 1);
       this.#bytes[i] = byte;
     } else {
       this.write(i, String.fromCharCode(byte));
@@ -132,7 +145,7 @@ export class RawString {
   /** Replaces the whole content with a copy of the first `length` bytes of `source`. */
   replace(source: Buffer, length: number): void {
     this.memo = undefined;
-    this.parts?.beforeBytes(0, Math.max(length, this.#length));
+    this.#beforeBytes(0, Math.max(length, this.#length));
     if (length > TEXT_CHARS) {
       source.copy(this.#room(length, 0), 0, 0, length);
     } else {
@@ -144,13 +157,14 @@ export class RawString {
   }
 
   /**
-   * `length` bytes for reuse, from a value no longer needed; undefined if replies or a snapshot may
-   * refer to them, or if they are too few or far too many. Their content is arbitrary.
+   * `length` bytes for reuse, from a value no longer needed; undefined if replies, a snapshot or a
+   * rollback may refer to them, or if they are too few or far too many. Their content is arbitrary.
    */
   recycle(length: number): Buffer | undefined {
     const bytes = this.#bytes;
     if (bytes === undefined || this.#shared || this.parts?.hasPending === true) return undefined;
-    if (bytes.length < length || bytes.length > 2 * length) return undefined;
+    if (this.#undo !== undefined || bytes.length < length || bytes.length > 2 * length)
+      return undefined;
     this.#bytes = undefined;
     this.#length = 0;
     return bytes.subarray(0, length);
@@ -165,7 +179,7 @@ export class RawString {
     this.memo = undefined;
     const end = offset + part.length;
     const length = Math.max(end, this.#length);
-    this.parts?.beforeBytes(Math.min(offset, this.#length), end);
+    this.#beforeBytes(Math.min(offset, this.#length), end);
     if (this.#bytes === undefined && length <= TEXT_CHARS && typeof part === 'string') {
       this.#text = spliceText(this.#text, offset, part);
     } else {
@@ -176,6 +190,25 @@ export class RawString {
     this.#length = length;
   }
 
+  /** Bytes `start` to `end` - 1 are about to be changed, added or removed. */
+  #beforeBytes(start: number, end: number): void {
+    this.parts?.beforeBytes(start, end);
+    if (this.#undo !== undefined) this.#record(this.#undo, start, Math.min(end, this.#length));
+  }
+
+  #record(log: UndoLog, start: number, end: number): void {
+    const length = this.#length;
+    const old =
+      end - start <= TEXT_CHARS
+        ? this.slice(start, end)
+        : Buffer.from(this.view().subarray(start, end));
+    log.record(old.length, () => {
+      this.write(start, old);
+      this.#text = this.#text.slice(0, length);
+      this.#length = length;
+    });
+  }
+
   /** A buffer for `length` bytes that may be changed from `offset` on, with zeros up to there. */
   #room(length: number, offset: number): Buffer {
     const old = this.#bytes;
@@ -184,7 +217,8 @@ export class RawString {
       if (offset > this.#length) old.fill(0, this.#length, offset);
       return old;
     }
-    const spare = length > this.#length ? Math.min(length, Math.max(SPARE_BYTES, length >>> 3)) : 0;
+    const spare =
+      length > this.#length ? Math.min(length >>> 1, Math.max(SPARE_BYTES, length >>> 3)) : 0;
     const capacity = length + spare;
     // Zeroed pages take no memory until they are touched, and gaps may be wide.
     const gap = offset > this.#length;

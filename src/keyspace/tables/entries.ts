@@ -76,7 +76,7 @@ export class Entries<V> {
       );
       this.#chunks.push(chunk);
     } else if (at >= chunk.capacity) {
-      chunk = chunk.doubled(this.#stride);
+      chunk = chunk.resized(chunk.capacity * 2, this.#stride);
       this.#chunks[id >>> CHUNK_BITS] = chunk;
     }
     chunk.setKey(at, key);
@@ -102,6 +102,10 @@ export class Entries<V> {
     }
     // Keeps one empty chunk, so that a count that swings around a border does not create chunks.
     if (from === 0 && this.#chunks.length > (last >>> CHUNK_BITS) + 1) this.#chunks.pop();
+    if (last * SPARSE_ONE_IN < source.capacity && source.capacity > FIRST_CHUNK_ENTRIES) {
+      this.#chunks.length = 1;
+      this.#chunks[0] = source.resized(source.capacity / 2, stride);
+    }
   }
 }
 
@@ -110,6 +114,8 @@ const CHUNK_ENTRIES: number = 1 << CHUNK_BITS;
 const CHUNK_MASK: number = CHUNK_ENTRIES - 1;
 /** First size of the first chunk, which then doubles: a small database stays small. */
 const FIRST_CHUNK_ENTRIES = 16;
+/** It is halved again when fewer of its places are in use. */
+const SPARSE_ONE_IN = 3;
 
 /** Words of every entry: its hash, and the next entry in the same bucket, or -1. */
 export const HASH = 0;
@@ -171,13 +177,14 @@ class Chunk<V> {
     this.#values[at] = value;
   }
 
-  doubled(stride: number): Chunk<V> {
-    const chunk = new Chunk<V>(this.capacity * 2, stride, this.#empty);
-    for (let at = 0; at < this.capacity; at++) {
+  resized(capacity: number, stride: number): Chunk<V> {
+    const chunk = new Chunk<V>(capacity, stride, this.#empty);
+    const kept = Math.min(capacity, this.capacity);
+    for (let at = 0; at < kept; at++) {
       chunk.setKey(at, this.key(at));
       chunk.setValue(at, this.value(at));
     }
-    chunk.words.set(this.words);
+    chunk.words.set(this.words.subarray(0, kept * stride));
     return chunk;
   }
 }

@@ -65,7 +65,7 @@ t.test('a hash of each form comes back as it was', async (t) => {
       each.expire(102, 5);
     }
     t.same(describe(loaded), describe(hash));
-    t.equal(loaded.memory(0), hash.memory(0));
+    t.equal(loaded.memory(), hash.memory());
   }
 });
 

@@ -77,7 +77,7 @@ class Pair {
     this.#t.same(stored(again), stored(hash));
     this.#t.equal(again.encoding(), hash.encoding());
     this.#t.equal(digest(again), digest(hash));
-    this.#t.equal(again.memory(0), hash.memory(0));
+    this.#t.equal(again.memory(), hash.memory());
     return again;
   }
 }

@@ -253,9 +253,8 @@ t.test('a scan of a hash table visits whatever stays, while others come and go',
 t.test('memory grows with what is stored and tells the forms apart', async (t) => {
   const small = numbered(8);
   const large = numbered(1000);
-  t.ok(small.memory(5) > 100 && small.memory(5) < 250);
-  t.ok(large.memory(5) > 50_000 && large.memory(5) < 150_000);
-  t.ok(Math.abs(large.memory(0) - large.memory(5)) < 10_000);
-  t.ok(hashOf('f', 'x'.repeat(10_000)).memory(0) > 10_000);
-  t.ok(new HashValue(hasher).memory(0) > 0);
+  t.ok(small.memory() > 100 && small.memory() < 250);
+  t.ok(large.memory() > 50_000 && large.memory() < 150_000);
+  t.ok(hashOf('f', 'x'.repeat(10_000)).memory() > 10_000);
+  t.ok(new HashValue(hasher).memory() > 0);
 });

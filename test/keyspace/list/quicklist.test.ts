@@ -175,9 +175,8 @@ t.test('a list can be made of nodes, and a copy changes apart', async (t) => {
   t.same(elements(copy), ['z', 'c']);
 });
 
-t.test('memory is estimated from some of the nodes', async (t) => {
+t.test('the running total of memory equals that of a fresh copy', async (t) => {
   const list = full(10);
-  t.equal(list.memory(0), list.memory(100));
-  t.ok(Math.abs(list.memory(5) / list.memory(0) - 1) < 0.2);
-  t.equal(new Quicklist().memory(5), 0);
+  t.equal(list.memory(), list.copy().memory());
+  t.equal(new Quicklist().memory(), 0);
 });

@@ -30,7 +30,7 @@ function digest(elements: readonly string[]): string {
 function describe(list: ListValue): unknown {
   const { body } = list;
   const elements = digest(list.range(0, list.size));
-  const rest = [list.size, elements, list.memory(0), list.encoding()];
+  const rest = [list.size, elements, list.memory(), list.encoding()];
   if (typeof body === 'string') return ['text', ...rest];
   const nodes = body instanceof ListNode ? [body] : [];
   if (!(body instanceof ListNode)) for (let i = 0; i < body.nodes; i++) nodes.push(body.node(i));

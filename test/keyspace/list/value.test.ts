@@ -157,7 +157,7 @@ t.test('a copy changes apart in every form', async (t) => {
     t.same(elements(list), before);
     t.equal(elements(copy)[0], 'changed');
     t.equal(copy.size, list.size);
-    t.ok(list.memory(5) > count * length);
+    t.ok(list.memory() > count * length);
   }
 });
 

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { feedMembers, memoryOfTable } from '../../../src/keyspace/set/measure.ts';
-import { Entries, MEMBER_WORDS } from '../../../src/keyspace/tables/entries.ts';
+import { SetTable } from '../../../src/keyspace/set/table.ts';
+import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
 
 function sumsOf(members: readonly string[]): number[] {
   const sums: number[] = [];
@@ -27,10 +28,12 @@ t.test('members are fed as sums that do not depend on their order', async (t) =>
   t.same(sumsOf([]), [0, 0, 0]);
 });
 
-t.test('the memory of a table follows from as many members as are looked at', async (t) => {
-  const entries = new Entries<null>(MEMBER_WORDS, null);
-  for (let i = 0; i < 10; i++) entries.add('x'.repeat(i === 9 ? 1000 : 10), null);
-  t.equal(memoryOfTable(entries, 5), 56 + 10 * (32 + 16 + 10));
-  t.equal(memoryOfTable(entries, 0), 56 + 10 * (32 + 16) + 1090);
-  t.equal(memoryOfTable(entries, 1000), memoryOfTable(entries, 0));
+t.test('the memory of a table follows its members', async (t) => {
+  const table = new SetTable(new KeyHash({ high: 1, low: 2 }));
+  table.add('short');
+  const before = memoryOfTable(table);
+  const id = table.add('x'.repeat(1000));
+  t.equal(memoryOfTable(table) - before, 1048);
+  table.remove(id);
+  t.equal(memoryOfTable(table), before);
 });

@@ -20,7 +20,7 @@ function describe(set: SetValue): unknown {
   const fed: unknown[] = [];
   const note = (item: unknown): void => void fed.push(item);
   set.feed({ text: note, bytes: note, number: note });
-  return [set.encoding(), set.members(), set.memory(0), fed];
+  return [set.encoding(), set.members(), set.memory(), fed];
 }
 
 /** What a snapshot holds of one set. */

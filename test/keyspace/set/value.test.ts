@@ -158,14 +158,14 @@ t.test('what is fed does not depend on the order or the form', async (t) => {
 });
 
 t.test('memory grows with the members and does not depend on history', async (t) => {
-  const small = setOf(integers(10)).memory(5);
-  t.ok(setOf(integers(20)).memory(5) > small);
+  const small = setOf(integers(10)).memory();
+  t.ok(setOf(integers(20)).memory() > small);
   const narrowed = setOf([...integers(10), '9223372036854775807']);
   narrowed.remove('9223372036854775807');
-  t.equal(narrowed.memory(0), small);
+  t.equal(narrowed.memory(), small);
   const table = setOf(words(200));
-  t.ok(table.memory(0) > 200 * 50 && table.memory(0) < 200 * 100);
-  t.equal(setOf([], 'hashtable').memory(0), 56);
+  t.ok(table.memory() > 200 * 50 && table.memory() < 200 * 100);
+  t.equal(setOf([], 'hashtable').memory(), 1400);
 });
 
 t.test('sets of any history equal a model and a set rebuilt from them', async (t) => {

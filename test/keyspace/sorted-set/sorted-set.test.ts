@@ -198,11 +198,10 @@ t.test('zero keeps its sign in the large form only, and is not replaced by its l
 });
 
 t.test('memory grows with elements and their lengths', async (t) => {
-  t.ok(numbered(8).memory(5) < 200);
+  t.ok(numbered(8).memory() < 200);
   const large = numbered(10_000);
-  t.ok(large.memory(5) > 10_000 * 50);
-  t.ok(large.memory(5) < 10_000 * 120);
-  t.ok(large.memory(0) > large.memory(5));
+  t.ok(large.memory() > 10_000 * 50);
+  t.ok(large.memory() < 10_000 * 120);
 });
 
 t.test(

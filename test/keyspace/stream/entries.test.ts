@@ -273,8 +273,7 @@ t.test('nodes that were saved make the same entries, deleted places included', a
 
 t.test('memory is about that of the entries', async (t) => {
   const entries = counted(10_000);
-  const all = entries.memory(0);
+  const all = entries.nodes.memory;
   t.ok(all > 100_000 && all < 1_000_000);
-  t.ok(Math.abs(entries.memory(5) - all) < all / 2);
-  t.equal(new StreamEntries().memory(5), 0);
+  t.equal(new StreamEntries().nodes.memory, 0);
 });

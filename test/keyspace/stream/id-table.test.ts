@@ -93,7 +93,6 @@ t.test('an empty table has nothing to find, to remove or to visit', async (t) =>
   t.notOk(table.find(1, 1));
   t.notOk(table.remove(1, 1));
   t.same(contents(table), []);
-  t.equal(table.memory(), 0);
   add(table, 1, 1);
   t.ok(table.remove(1, 0));
   t.equal(table.size, 0);

@@ -73,7 +73,7 @@ function describe(stream: Stream): unknown {
     consumers.map((each) => `${each.slot} ${each.name} ${each.activeTime} ${each.pending.size}`),
   ]);
   const { first, last } = stream.entries;
-  return [hash.digest('hex'), first, last, stream.memory(0), states.join(' '), groups];
+  return [hash.digest('hex'), first, last, stream.memory(), states.join(' '), groups];
 }
 
 function saved(stream: Stream): SnapshotHarness<Stream> {

@@ -191,5 +191,5 @@ t.test('everything that can be told apart is fed', async (t) => {
 t.test('a stream is one by name, and stays one when it is empty', async (t) => {
   const stream = streamOf(1);
   t.same([stream.type, stream.encoding(), stream.size], ['stream', 'stream', 1]);
-  t.ok(stream.memory(0) > streamOf().memory(0));
+  t.ok(stream.memory() > streamOf().memory());
 });

@@ -1,0 +1,124 @@
+import { fail } from '../../base/assert.ts';
+import type { UndoLog } from '../undo/undoable.ts';
+import type { ConsumerGroup, GroupUndo } from './group.ts';
+import { compareParts, type StreamId } from './id.ts';
+import type { StreamNode } from './node.ts';
+
+/** Records changes to the nodes of a stream, from which the earlier nodes can be rebuilt. */
+export class StreamNodesUndo {
+  readonly #log: UndoLog;
+  /** Each edited or removed node as it was; null for one that was added. */
+  readonly #originals: Map<StreamNode, StreamNode | null> = new Map();
+
+  constructor(log: UndoLog) {
+    this.#log = log;
+  }
+
+  beforeAdd(node: StreamNode): void {
+    this.#originals.set(node, null);
+  }
+
+  beforeEdit(node: StreamNode): void {
+    if (!this.#originals.has(node)) this.#keep(node, node.copy());
+  }
+
+  beforeRemove(node: StreamNode): void {
+    const original = this.#originals.get(node);
+    if (original === null) this.#originals.delete(node);
+    else if (original === undefined) this.#keep(node, node);
+  }
+
+  /** Copies of the nodes as they were, in order. */
+  restore(current: readonly StreamNode[]): StreamNode[] {
+    const nodes = current.filter((node) => !this.#originals.has(node));
+    for (const node of this.#originals.values()) if (node !== null) nodes.push(node);
+    nodes.sort((a, b) => compareParts(a.firstMs, a.firstSeq, b.firstMs, b.firstSeq));
+    return nodes.map((node) => node.copy());
+  }
+
+  #keep(node: StreamNode, original: StreamNode): void {
+    this.#originals.set(node, original);
+    this.#log.retain(node.memory);
+  }
+}
+
+/** Bytes of a recorded id with the facts of its delivery. */
+const PENDING_BYTES = 100;
+
+/**
+ * Records changes to the groups of a stream. A rollback works on copies: a snapshot being written
+ * may still need the groups as they are.
+ */
+export class StreamGroupsUndo implements GroupUndo {
+  readonly #log: UndoLog;
+  readonly #current: readonly ConsumerGroup[];
+  #rewound: Map<string, ConsumerGroup> | undefined = undefined;
+  /** Only the first position of a group is needed, and one read moves it for every entry. */
+  #lastMoved: ConsumerGroup | undefined = undefined;
+
+  constructor(log: UndoLog, current: readonly ConsumerGroup[]) {
+    this.#log = log;
+    this.#current = current;
+  }
+
+  get #groups(): Map<string, ConsumerGroup> {
+    this.#rewound ??= new Map(this.#current.map((group) => [group.name, group.copy()]));
+    return this.#rewound;
+  }
+
+  beforeAdd({ name }: ConsumerGroup): void {
+    this.#log.record(0, () => this.#groups.delete(name));
+  }
+
+  beforeRemove(group: ConsumerGroup): void {
+    this.#log.record(group.memory(), () => this.#groups.set(group.name, group.copy()));
+  }
+
+  beforePosition(group: ConsumerGroup): void {
+    if (group === this.#lastMoved) return;
+    this.#lastMoved = group;
+    const { lastId, entriesRead } = group;
+    this.#log.record(0, () => {
+      const copy = this.#copyOf(group);
+      copy.lastId = lastId;
+      copy.entriesRead = entriesRead;
+    });
+  }
+
+  beforeConsumer(group: ConsumerGroup, name: string): void {
+    const { seenTime, activeTime = -1 } = group.consumer(name) ?? {};
+    this.#log.record(name.length, () => {
+      const copy = this.#copyOf(group);
+      const consumer = copy.consumer(name) ?? copy.addConsumer(name, 0);
+      if (seenTime === undefined) {
+        copy.removeConsumer(consumer);
+      } else {
+        consumer.seenTime = seenTime;
+        consumer.activeTime = activeTime;
+      }
+    });
+  }
+
+  beforePending(group: ConsumerGroup, id: StreamId): void {
+    const pending = group.find(id);
+    this.#log.record(PENDING_BYTES, () => {
+      const copy = this.#copyOf(group);
+      if (pending === undefined) {
+        copy.acknowledge(id);
+      } else {
+        const consumer =
+          copy.consumer(pending.consumer.name) ?? fail('a consumer is restored before its entries');
+        copy.put(id, { ...pending, consumer });
+      }
+    });
+  }
+
+  /** Copies of the groups as they were, once the log is undone. */
+  restore(): Iterable<ConsumerGroup> {
+    return this.#groups.values();
+  }
+
+  #copyOf({ name }: ConsumerGroup): ConsumerGroup {
+    return this.#groups.get(name) ?? fail('a group is restored before its content');
+  }
+}
