@@ -257,11 +257,12 @@ export class Compaction {
 
 export function startCompaction(host: CompactionHost): Compaction {
   const { files, path, base } = host;
-  const { clusterId, nodeId, secret, generation } = host.header;
+  const { clusterId, nodeId, secret, generation, contentVersion = 1 } = host.header;
   const fields = {
     clusterId,
     nodeId,
     secret,
+    contentVersion,
     base,
     hardState: host.hardState(),
     generation: generation + 1,

@@ -95,7 +95,7 @@ function withoutLog(
 
 function headerDetail(found: Exclude<HeaderFound, { kind: 'log' }>, size: number): string {
   if (found.kind === 'other-version') {
-    return `format version ${found.version}, this program knows ${FORMAT_VERSION}`;
+    return `format version ${found.version}, this program knows up to ${FORMAT_VERSION}`;
   }
   return `${size} bytes`;
 }

@@ -10,7 +10,7 @@ export type { Base, HardState } from './layout.ts';
 export type { Log } from './log.ts';
 export type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
 export { nodeFiles, readOnlyNodeFiles } from './nodejs-files.ts';
-export { type CreateOptions, createLog, openLog } from './open.ts';
+export { type CreateOptions, createLog, openLog, readHeader } from './open.ts';
 export type { Records } from './read-records.ts';
 export {
   checkRecord,

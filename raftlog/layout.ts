@@ -3,7 +3,8 @@ import { crc32c, getU32, getU64, putU32, putU64 } from './bytes.ts';
 /** The headers of the data file and of its batches; FORMAT.md explains every field. */
 export const FILE_HEADER_BYTES = 128;
 export const BATCH_HEADER_BYTES = 64;
-export const FORMAT_VERSION = 1;
+/** Version 2 adds the content version. A log that needs none is written as version 1. */
+export const FORMAT_VERSION = 2;
 export const CLUSTER_ID_BYTES = 32;
 const SECRET_BYTES = 32;
 const FILE_MAGIC: Buffer = Buffer.from('raftlog\n', 'latin1');
@@ -32,6 +33,8 @@ export interface FileHeader {
   readonly generation: number;
   /** Secret shared by the members of the cluster, as 64 hexadecimal digits, or empty. */
   readonly secret: string;
+  /** See {@link Log.contentVersion}; absent: 1. */
+  readonly contentVersion?: number;
   /** Distinguishes this file from others; the batch headers and the index file carry it. */
   readonly identity: number;
 }
@@ -53,11 +56,14 @@ export interface BatchHead {
 
 const TRUNCATES = 1;
 const SECRET_AT = 88;
+const CONTENT_VERSION_AT = 120;
 
 export function encodeFileHeader(header: Omit<FileHeader, 'identity'>): Buffer {
   const bytes = Buffer.alloc(FILE_HEADER_BYTES);
   FILE_MAGIC.copy(bytes);
-  putU32(bytes, 8, FORMAT_VERSION);
+  const { contentVersion = 1 } = header;
+  putU32(bytes, 8, contentVersion > 1 ? FORMAT_VERSION : 1);
+  if (contentVersion > 1) putU32(bytes, CONTENT_VERSION_AT, contentVersion);
   bytes.write(header.clusterId, 16, CLUSTER_ID_BYTES, 'latin1');
   putU32(bytes, 48, header.nodeId);
   putU32(bytes, 52, header.base.chain);
@@ -86,7 +92,7 @@ export function decodeFileHeader(bytes: Buffer): HeaderFound {
   const identity = getU32(bytes, 12);
   if (identity !== fileHeaderCrc(bytes)) return { kind: 'damaged-header' };
   const version = getU32(bytes, 8);
-  if (version !== FORMAT_VERSION) return { kind: 'other-version', version };
+  if (version < 1 || version > FORMAT_VERSION) return { kind: 'other-version', version };
   const id = bytes.toString('latin1', 16, 16 + CLUSTER_ID_BYTES);
   const padding = id.indexOf('\0');
   const secret = bytes.subarray(SECRET_AT, SECRET_AT + SECRET_BYTES);
@@ -99,6 +105,7 @@ export function decodeFileHeader(bytes: Buffer): HeaderFound {
       hardState: { term: getU64(bytes, 72), vote: getU32(bytes, 80) },
       generation: getU32(bytes, 84),
       secret: secret.every((byte) => byte === 0) ? '' : secret.toString('hex'),
+      ...(version > 1 && { contentVersion: getU32(bytes, CONTENT_VERSION_AT) }),
       identity,
     },
   };

@@ -33,6 +33,11 @@ export interface LogParts {
 
 /** An open log. Only one may be open per file; entries are numbered without gaps. */
 export class Log {
+  /**
+   * The version of what the payloads mean, for the log's user: 1 unless set. The file header keeps it;
+   * a change gets there with the next compaction.
+   */
+  contentVersion: number;
   readonly path: string;
   readonly recovered: Recovered;
   readonly #options: LogOptions;
@@ -55,6 +60,7 @@ export class Log {
     this.recovered = parts.recovered;
     this.#options = options;
     this.#header = parts.header;
+    this.contentVersion = this.#header.contentVersion ?? 1;
     this.#table = parts.table;
     this.#index = parts.index;
     this.#hardState = parts.hardState;
@@ -274,7 +280,7 @@ export class Log {
       files: this.#options.files,
       path: this.path,
       commit: this.#commit,
-      header: this.#header,
+      header: { ...this.#header, contentVersion: this.contentVersion },
       base: { index, term: this.#table.term(index), chain: this.#table.chain(index) },
       hardState: () => this.#writtenHardState,
       lastIndex: () => this.#writtenLast,

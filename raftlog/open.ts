@@ -1,6 +1,6 @@
 import { ioError, RaftLogError } from './errors.ts';
 import { type Examination, examine, problem } from './examine.ts';
-import type { LogFile } from './file-system.ts';
+import type { FileSystem, LogFile } from './file-system.ts';
 import { IndexFile, indexPath } from './index-file.ts';
 import {
   type Base,
@@ -9,6 +9,7 @@ import {
   FILE_HEADER_BYTES,
   type FileHeader,
   type HardState,
+  type HeaderFound,
 } from './layout.ts';
 import { Log } from './log.ts';
 import type { LogOptions, Recovered } from './log-types.ts';
@@ -22,6 +23,8 @@ export interface CreateOptions extends LogOptions {
   readonly nodeId: number;
   /** 64 hexadecimal digits kept in the header, see {@link Log.secret}; none by default. */
   readonly secret?: string;
+  /** See {@link Log.contentVersion}. */
+  readonly contentVersion?: number;
   /** The log starts after this entry; by default at index 1. */
   readonly base?: Base;
   /** Term 0 without a vote by default. */
@@ -35,13 +38,13 @@ export interface CreateOptions extends LogOptions {
  * the old log, or none, or the new one; never half of one.
  */
 export function createLog(options: CreateOptions): Log {
-  const { files, path, clusterId, nodeId, secret = '' } = options;
+  const { files, path, clusterId, nodeId, secret = '', contentVersion = 1 } = options;
   checkIdentity(options);
   const base = options.base ?? { index: 0, term: 0, chain: 0 };
   const hardState = options.hardState ?? { term: 0, vote: 0 };
   try {
     const generation = generationAfter(options);
-    const fields = { clusterId, nodeId, secret, base, hardState, generation };
+    const fields = { clusterId, nodeId, secret, base, hardState, generation, contentVersion };
     const { file } = writeFileHeader(files, path, fields);
     try {
       file.sync();
@@ -174,17 +177,24 @@ function openFile(options: LogOptions, notes: string[]): LogFile | null {
 /** Generation of the new log. Throws if there is a log that must not be replaced. */
 function generationAfter(options: CreateOptions): number {
   const { files, path } = options;
-  if (!files.exists(path)) return 0;
-  const file = files.open(path, { create: false });
-  const bytes = Buffer.alloc(FILE_HEADER_BYTES);
-  const length = file.read(bytes, 0, FILE_HEADER_BYTES, 0);
-  file.close();
-  if (length === 0) return 0;
+  const found = readHeader(files, path);
+  if (found.kind === 'empty') return 0;
   if (options.replace !== true) {
     throw new RaftLogError('RAFTLOG_EXISTS', 'there is a log already', { file: path });
   }
-  const found = decodeFileHeader(bytes.subarray(0, length));
   return found.kind === 'log' ? found.header.generation + 1 : 0;
+}
+
+/** What the first bytes of the file at `path` are; `empty` if there is none. Changes nothing. */
+export function readHeader(files: FileSystem, path: string): HeaderFound {
+  if (!files.exists(path)) return { kind: 'empty' };
+  const file = files.open(path, { create: false });
+  try {
+    const bytes = Buffer.alloc(FILE_HEADER_BYTES);
+    return decodeFileHeader(bytes.subarray(0, file.read(bytes, 0, FILE_HEADER_BYTES, 0)));
+  } finally {
+    file.close();
+  }
 }
 
 function checkIdentity(options: CreateOptions): void {
