@@ -4,12 +4,14 @@ import {
   COMMAND_HEAD_BYTES,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
+  ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
+  unpackLevel,
   unpackUnblock,
 } from '../replica/entry.ts';
 import { Args } from '../resp/args.ts';
@@ -22,7 +24,7 @@ const MOST_BYTES = 64;
 const LAST_TIME = 8.64e15;
 
 /** For `raftlog --help`: the last part of a dump line. */
-export const ENTRY_HELP: string = `what the entry is: noop, configuration, command, time or unblock; when it happens; and
+export const ENTRY_HELP: string = `what the entry is: noop, level, configuration, command, time or unblock; when it happens; and
 of a command its database and its words (at most ${MOST_WORDS}, and ${MOST_BYTES} bytes of each).
 `;
 
@@ -43,6 +45,8 @@ function describe(kind: number, payload: Buffer): readonly [name: string, text: 
   switch (kind) {
     case ENTRY_NOOP:
       return ['noop', ''];
+    case ENTRY_LEVEL:
+      return ['level', String(unpackLevel(body))];
     case ENTRY_TIME:
       return ['time', ''];
     case ENTRY_CONFIGURATION:

@@ -5,10 +5,12 @@ import {
   RECORD_HEADER_BYTES,
   sealRecord,
 } from '../../raftlog/index.ts';
+import { FIRST_LEVEL } from '../base/feature-level.ts';
 import type { NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
 import { ENTRY_CONFIGURATION, packConfiguration, readTime, TIME_BYTES } from '../replica/entry.ts';
 import { newSecret } from '../replica/links/handshake.ts';
+import { needsNewerRelease } from '../replica/log-version.ts';
 import { decideStart } from '../replica/snapshot/start-table.ts';
 import { META_KEY, type StoredMeta, unpackMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
@@ -53,6 +55,8 @@ entry. While a majority of the cluster can be started again, do that instead: it
 /** Log bytes read and written at a time. */
 const READ_BYTES: number = 4 * 1024 * 1024;
 
+const SEED_DIGITS = 16;
+
 export const recover: AdminCommand = {
   name: 'recover',
   help: HELP,
@@ -92,12 +96,11 @@ interface Found {
 class Recovery {
   readonly #tools: AdminTools;
   readonly #plan: Plan;
-  readonly #clusterId: string;
+  #clusterId = '';
 
   constructor(tools: AdminTools, plan: Plan) {
     this.#tools = tools;
     this.#plan = plan;
-    this.#clusterId = randomDigits(tools.world.random, 4);
   }
 
   async run(dir: string, isSure: boolean): Promise<void> {
@@ -106,6 +109,8 @@ class Recovery {
     for (const path of [to.log, to.snapshot]) {
       if (world.files.exists(path)) throw new AdminError(`${path} is there already`);
     }
+    const tooNew = needsNewerRelease(this.#tools.look, this.#plan.from.log);
+    if (tooNew !== null) throw new AdminError(tooNew);
     await refuseIfInUse(this.#tools, this.#plan.from);
     await refuseIfInUse(this.#tools, to);
     const view = await this.#view();
@@ -226,6 +231,9 @@ class Recovery {
   async #build({ log, view, stored }: Found): Promise<NodeId> {
     const { to } = this.#plan;
     const { world } = this.#tools;
+    // The first half of the id seeds the hash of keys, on which the replayed entries depend.
+    const seed = (log ?? stored?.meta)?.clusterId.slice(0, SEED_DIGITS) ?? '';
+    this.#clusterId = seed + randomDigits(world.random, 4).slice(seed.length);
     const id = newNodeId(world.random, [log?.nodeId ?? 0, ...(stored?.meta.usedIds ?? [])]);
     if (view !== null && stored !== null) {
       const { generation, meta } = stored;
@@ -252,6 +260,7 @@ class Recovery {
       ...this.#logOptions,
       path: building,
       replace: true,
+      contentVersion: old?.contentVersion ?? meta?.keyspace.level ?? FIRST_LEVEL,
       base,
       clusterId: this.#clusterId,
       nodeId: id,

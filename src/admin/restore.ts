@@ -1,4 +1,5 @@
 import { createLog } from '../../raftlog/index.ts';
+import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
 import { parseReachable } from '../config/formats.ts';
@@ -201,6 +202,7 @@ class Restoring {
       nodeId: this.#nodeId,
       secret: newSecret(this.#tools.world.random),
       microseconds: () => clock.microseconds(),
+      contentVersion: meta.keyspace.level ?? FIRST_LEVEL,
       base: { index, term, chain },
       hardState: { term, vote: 0 },
     });

@@ -1,3 +1,5 @@
+import { VERSION } from './version.ts';
+
 /**
  * A feature level fixes what log entries do, what they are charged, and which entries, records and
  * frames exist. The cluster has one, and raises it through the log.
@@ -9,3 +11,19 @@ export const FIRST_LEVEL: FeatureLevel = 1;
 
 /** The highest level that this build supports. It supports all lower ones too. */
 export const NEWEST_LEVEL: FeatureLevel = 2;
+
+export class UnsupportedLevel extends Error {
+  override readonly name = 'UnsupportedLevel';
+}
+
+/** Throws if `subject`, a file or a cluster, is at a level that this build does not support. */
+export function requireSupported(subject: string, level: FeatureLevel): void {
+  if (level > NEWEST_LEVEL) throw new UnsupportedLevel(unsupportedLevel(subject, level));
+}
+
+export function unsupportedLevel(subject: string, level: FeatureLevel): string {
+  return (
+    `${subject} is at feature level ${level}, from a newer release; balsa ${VERSION} supports ` +
+    `levels up to ${NEWEST_LEVEL}. Upgrade balsa`
+  );
+}

@@ -31,6 +31,15 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     change: 'launch',
     text: 'Create a cluster of this one node if it belongs to none: for development, or for the first node.',
   },
+  raftMaxFeatureLevel: {
+    name: 'raft.max-feature-level',
+    type: 'int',
+    default: 0,
+    min: 0,
+    max: INT32_MAX,
+    change: 'any-time',
+    text: 'Keeps the cluster from rising above this feature level, so that a downgrade stays possible; 1 is that of balsa 0.1. One member with it is enough. A level never falls. 0: no limit.',
+  },
   raftLogFilename: {
     name: 'raft.log-filename',
     type: 'string',

@@ -31,7 +31,7 @@ export function digest(keyspace: Keyspace): string {
   return hex;
 }
 
-function feedValue(mixer: Mixer, value: Value): void {
+export function feedValue(mixer: Mixer, value: Value): void {
   if (isString(value) && typeof value !== 'object') mixer.text(textOf(value));
   else value.feed(mixer);
 }
@@ -41,7 +41,7 @@ const doubles: Float64Array = new Float64Array(1);
 const words: Int32Array = new Int32Array(doubles.buffer);
 
 /** Two mixed 32-bit lanes that absorb all input, spread over five at the end. */
-class Mixer implements DigestSink {
+export class Mixer implements DigestSink {
   #a = 0;
   #b = 0;
 

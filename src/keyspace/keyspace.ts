@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { Accesses } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
@@ -68,6 +68,13 @@ export class Keyspace {
     while (this.#databases.length > databases) {
       assert(this.#databases.pop()?.size === 0, 'only empty databases go');
     }
+  }
+
+  /** The running checksum starts over, because each level may compute it differently. */
+  raiseLevel(level: FeatureLevel): void {
+    if (level <= this.level) return;
+    this.level = level;
+    this.#state.checksum.value = 0;
   }
 
   /** Number of databases. */
@@ -208,6 +215,7 @@ export class Keyspace {
         databases: this.#databases.map(savedFacts),
         programs: savedFacts(this.programs),
         streamLimits: this.streamLimits,
+        ...(this.level > FIRST_LEVEL && { level: this.level, checksum: state.checksum.value }),
       },
     };
   }
@@ -230,6 +238,8 @@ export class Keyspace {
     state.index = saved.index;
     state.expired = saved.expired;
     state.expiredFields = saved.expiredFields;
+    this.level = saved.level ?? FIRST_LEVEL;
+    state.checksum.value = saved.checksum ?? 0;
     this.entryBytes = saved.entryBytes;
     this.streamLimits = saved.streamLimits ?? DEFAULT_STREAM_LIMITS;
     this.#databases.length = 0;

@@ -1,4 +1,5 @@
 import type { Span } from '../base/bytes.ts';
+import type { FeatureLevel } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { StreamLimits } from './stream/limits.ts';
 import type { Value } from './value.ts';
@@ -33,6 +34,9 @@ export interface SavedKeyspace {
   readonly programs?: SavedDatabase | undefined;
   /** Missing in snapshots of earlier versions. */
   readonly streamLimits?: StreamLimits | undefined;
+  /** The feature level and the running checksum; both are missing at level 1. */
+  readonly level?: FeatureLevel;
+  readonly checksum?: number;
 }
 
 export interface SavedDatabase {

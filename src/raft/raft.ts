@@ -43,7 +43,7 @@ import {
 } from './snapshot.ts';
 import { RaftState, type Role } from './state.ts';
 import { endTurn, nextDeadline, stoodStill, tick } from './timers.ts';
-import { bestSuccessor, startTransfer, type TransferRefusal } from './transfer.ts';
+import { bestSuccessor, resign, startTransfer, type TransferRefusal } from './transfer.ts';
 
 /**
  * One node of a Raft group: pure, synchronous, driven by calls and read by {@link takeEffects}.
@@ -268,6 +268,11 @@ export class Raft {
   /** Starts a leader transfer to `target`. Returns why that is not possible, or null. */
   transfer(target: NodeId): TransferRefusal | null {
     return startTransfer(this.#raft, target);
+  }
+
+  /** Stops leading at once, if this node leads. */
+  resign(): void {
+    resign(this.#raft);
   }
 
   /** The connected voter with the longest log, this node excluded; 0: none. */

@@ -1,5 +1,6 @@
 import { after, type LogIndex, NO_NODE, type NodeId } from '../base/ids.ts';
 import { isVoter, voterIds } from './configuration.ts';
+import { becomeFollower } from './roles.ts';
 import { replicateToAll } from './sending.ts';
 import { spareNobody } from './spares.ts';
 import type { RaftState } from './state.ts';
@@ -29,6 +30,17 @@ export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal 
   replicateToAll(raft);
   maybeSendTimeoutNow(raft);
   return null;
+}
+
+/**
+ * Steps down without waiting for a successor to catch up. The best one is told to campaign; if it
+ * loses, an ordinary election follows.
+ */
+export function resign(raft: RaftState): void {
+  if (raft.role !== 'leader') return;
+  const successor = bestSuccessor(raft);
+  if (successor !== NO_NODE) raft.nameSuccessor(successor);
+  becomeFollower(raft, raft.term, NO_NODE);
 }
 
 /** The connected voter with the longest log, to take over from a leader; 0: none. */

@@ -1,9 +1,11 @@
 import { payloadStart, recordKind, recordTerm } from '../../raftlog/index.ts';
 import { assert, fail } from '../base/assert.ts';
+import { requireSupported } from '../base/feature-level.ts';
 import {
   asTerm,
   asUnixMs,
   type LogIndex,
+  maxIndex,
   NO_INDEX,
   NO_TERM,
   nextIndex,
@@ -23,16 +25,19 @@ import { Args } from '../resp/args.ts';
 import { parseCommand } from '../resp/command-parser.ts';
 import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
 import type { ApplyJournal } from './apply-journal.ts';
+import { roundOf } from './divergence/comparisons.ts';
 import {
   COMMAND_HEAD_BYTES,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
+  ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
+  unpackLevel,
   unpackLimit,
   unpackUnblock,
 } from './entry.ts';
@@ -95,9 +100,10 @@ export class Applier {
   readonly #args = new Args();
   readonly #journal: ApplyJournal;
   readonly #onConfiguration: (configuration: Configuration, index: LogIndex) => void;
+  readonly #onRound: (index: LogIndex) => void;
   readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
   /** Messages in entries up to this had their subscribers in an earlier life of this node. */
-  readonly #known: LogIndex;
+  #known: LogIndex;
   /** Whether the journal must see every command. */
   #isWatched = false;
   readonly #stopwatch: Stopwatch;
@@ -105,7 +111,7 @@ export class Applier {
   /** The command just run was slow, and the slow log waits for its words. */
   #isSlow = false;
   #term: Term = NO_TERM;
-  /** Never falls; applied ≤ commit. */
+  /** At most the commit index. Falls only when a diverged dataset is replaced. */
   applied: LogIndex;
 
   constructor(setup: {
@@ -117,6 +123,8 @@ export class Applier {
     readonly applied: LogIndex;
     readonly journal: ApplyJournal;
     readonly onConfiguration: (configuration: Configuration, index: LogIndex) => void;
+    /** The entry just applied is the first of a round of checksums. */
+    readonly onRound: (index: LogIndex) => void;
     /** The last entry that this node had when it started. */
     readonly known: LogIndex;
     readonly events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
@@ -130,10 +138,17 @@ export class Applier {
     this.#context = new ApplyContext(setup.keyspace, observer, () => this.#noteExpensive());
     this.#journal = setup.journal;
     this.#onConfiguration = setup.onConfiguration;
+    this.#onRound = setup.onRound;
     this.#events = setup.events;
     this.#stopwatch = observer;
     this.#known = setup.known;
     this.applied = setup.applied;
+  }
+
+  /** A snapshot has replaced the state. Entries that are applied again publish nothing. */
+  continueAfter(index: LogIndex): void {
+    this.#known = maxIndex(this.#known, this.applied);
+    this.applied = index;
   }
 
   /** Applies up to `commit`, or less once `expired` says that the turn has been long enough. */
@@ -174,7 +189,8 @@ export class Applier {
       this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
     }
     if (this.#waiters.count > 0) this.#serve();
-    const { outbox } = this.#keyspace;
+    const { outbox, clock } = this.#keyspace;
+    if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
     if (outbox.isEmpty) return;
     const messages = outbox.take();
     if (index > this.#known) this.#events.pubsub.published(messages, index);
@@ -188,6 +204,10 @@ export class Applier {
       this.#keyspace.entryBytes = unpackLimit(body);
       // A new term: waiting clients were told that the old leader is gone, and may be waiting again.
       for (const waiter of [...this.#waiters.all()]) this.#end(waiter, UNBLOCKED);
+    } else if (kind === ENTRY_LEVEL) {
+      requireSupported(`entry ${index}`, unpackLevel(body));
+      this.#keyspace.entryBytes = unpackLimit(body);
+      this.#keyspace.raiseLevel(unpackLevel(body));
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       const waiter = this.#waiters.get(id);

@@ -1,4 +1,5 @@
 import { Packr, Unpackr } from 'msgpackr';
+import type { FeatureLevel } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, type LogIndex } from '../base/ids.ts';
 import type { Configuration, ConfigurationChange, Member } from '../raft/configuration.ts';
 
@@ -12,6 +13,12 @@ export const ENTRY_TIME = 4;
  * ends.
  */
 export const ENTRY_UNBLOCK = 5;
+/**
+ * Raises the feature level for all later entries. After the time: the body of a no-op, whose place it
+ * takes as a cluster's first entry, then the level (u32).
+ */
+export const ENTRY_LEVEL = 6;
+const LEVEL_BYTES = 4;
 const UNBLOCK_BYTES = 9;
 const LIMIT_BYTES = 8;
 
@@ -42,6 +49,16 @@ export function packLimit(bytes: number): Buffer {
 
 export function unpackLimit(body: Buffer): number | undefined {
   return body.length < LIMIT_BYTES ? undefined : body.readDoubleLE(0);
+}
+
+export function packLevel(level: FeatureLevel, limit: number): Buffer {
+  const body = Buffer.concat([packLimit(limit)], LIMIT_BYTES + LEVEL_BYTES);
+  body.writeUInt32LE(level, LIMIT_BYTES);
+  return body;
+}
+
+export function unpackLevel(body: Buffer): FeatureLevel {
+  return body.readUInt32LE(LIMIT_BYTES);
 }
 
 /** How a blocked command ends early: like a timeout, or with an error. */

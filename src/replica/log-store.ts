@@ -7,6 +7,7 @@ import {
   sealRecord,
 } from '../../raftlog/index.ts';
 import { assert } from '../base/assert.ts';
+import { requireSupported } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, asTerm, type LogIndex, type Term } from '../base/ids.ts';
 import type { Persist } from '../raft/effects.ts';
 import type { ConfigurationAt, LogSizes, Restored } from '../raft/setup.ts';
@@ -14,13 +15,22 @@ import type { SnapshotPoint } from '../raft/snapshot.ts';
 import { TermIndex } from '../raft/term-index.ts';
 import type { Args } from '../resp/args.ts';
 import { commandBytes, writeCommand } from '../resp/command-encoder.ts';
-import { COMMAND_HEAD_BYTES, ENTRY_COMMAND, ENTRY_CONFIGURATION, TIME_BYTES } from './entry.ts';
+import {
+  COMMAND_HEAD_BYTES,
+  ENTRY_COMMAND,
+  ENTRY_CONFIGURATION,
+  ENTRY_LEVEL,
+  TIME_BYTES,
+  unpackLevel,
+} from './entry.ts';
 import { EntryCache } from './entry-cache.ts';
 import { configurationOf, type ReceivedBody } from './received.ts';
 
 export interface LogStart {
   readonly base: Base;
   readonly hardState: HardState;
+  /** The feature level that its header names. */
+  readonly contentVersion: number;
 }
 export type ReplaceLog = (start: LogStart) => Log;
 
@@ -100,6 +110,9 @@ export class LogStore implements LogSizes {
     this.visit(unknown, log.lastIndex, (index, buffer, start, end) => {
       if (recordKind(buffer, start) === ENTRY_CONFIGURATION) {
         configurations.push(configurationOf(index, buffer, start, end));
+      } else if (recordKind(buffer, start) === ENTRY_LEVEL) {
+        const body = buffer.subarray(start + RECORD_HEADER_BYTES + TIME_BYTES, end);
+        requireSupported(log.path, unpackLevel(body));
       }
     });
     return {

@@ -14,6 +14,7 @@ import type { Progress } from '../raft/progress.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { Appender } from './appender.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
+import type { FeatureLevels } from './feature-levels.ts';
 import type { Roster } from './roster.ts';
 
 type Refusal = ReturnType<Raft['refuseConfiguration']>;
@@ -23,6 +24,7 @@ type Done = (committed: boolean) => void;
 export class Membership {
   readonly #raft: Raft;
   readonly #appender: Appender;
+  readonly #levels: FeatureLevels;
   readonly #roster: Roster;
   readonly #waits: CommitCallbacks;
   /** Something was appended: requests a turn. */
@@ -31,12 +33,14 @@ export class Membership {
   constructor(setup: {
     readonly raft: Raft;
     readonly appender: Appender;
+    readonly levels: FeatureLevels;
     readonly roster: Roster;
     readonly waits: CommitCallbacks;
     readonly appended: () => void;
   }) {
     this.#raft = setup.raft;
     this.#appender = setup.appender;
+    this.#levels = setup.levels;
     this.#roster = setup.roster;
     this.#waits = setup.waits;
     this.#appended = setup.appended;
@@ -46,7 +50,7 @@ export class Membership {
   bootstrap(address: HostPort, databases: number, done: () => void): void {
     const id = this.#raft.self;
     this.#raft.bootstrap();
-    this.#appender.noop();
+    if (!this.#levels.bootstrap()) this.#appender.noop();
     const index = this.#append({
       change: { kind: 'bootstrap', id },
       members: [{ id, host: address.host, port: address.port, voting: true }],

@@ -2,14 +2,20 @@ import type { NodeId } from '../base/ids.ts';
 import { findMember, isVoter } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { ClockTalk } from './clock-talk.ts';
+import type { DivergenceDetector } from './divergence/detector.ts';
+import type { Repair } from './divergence/repair.ts';
+import type { FeatureLevels } from './feature-levels.ts';
 import {
+  FRAME_CHECKSUM,
   FRAME_CLOCK,
   FRAME_FORGOTTEN,
   FRAME_HANDOVER,
+  FRAME_LEVEL,
   FRAME_MESSAGE,
   FRAME_PLACES,
   FRAME_PUBLISHED,
   FRAME_REMOVED,
+  FRAME_REPAIR,
   FRAME_SUBSCRIBERS,
   type Frame,
 } from './links/frame.ts';
@@ -32,6 +38,9 @@ interface ReceptionSetup {
   readonly snapshots: Snapshots;
   readonly space: LogSpace;
   readonly clockTalk: ClockTalk;
+  readonly levels: FeatureLevels;
+  readonly divergence: DivergenceDetector;
+  readonly repair: Repair;
   readonly events: ReplicaEvents;
   /** Tells the core the time. */
   readonly wake: () => void;
@@ -86,6 +95,13 @@ export class Reception {
       case FRAME_HANDOVER:
         if (frame.header.length === 8) this.#handOver(from, frame.header.readDoubleLE(0));
         return frame.header.length === 8;
+      case FRAME_LEVEL:
+        return this.#setup.levels.heard(from, frame.header);
+      case FRAME_CHECKSUM:
+        return this.#setup.divergence.heard(from, frame.header);
+      case FRAME_REPAIR:
+        this.#setup.repair.requested(from);
+        return true;
       default:
         return false;
     }

@@ -22,6 +22,7 @@ export interface ReplicaSettings
     JournalSettings,
     StreamSettings {
   readonly raftElectionTimeout: number;
+  readonly raftMaxFeatureLevel: number;
   readonly raftElectionHold: number;
   readonly raftRequestTimeout: number;
   readonly raftPeriodicInterval: number;

@@ -1,16 +1,11 @@
 import { assert, fail } from '../base/assert.ts';
-import {
-  asNodeId,
-  type LogIndex,
-  type MonotonicMs,
-  NO_NODE,
-  type NodeId,
-  type Term,
-} from '../base/ids.ts';
+import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
+import { asNodeId, type LogIndex, type MonotonicMs, type NodeId } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
+import type { Restored } from '../raft/setup.ts';
 import type { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
 import { Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
@@ -21,6 +16,10 @@ import { BlockedCommands } from './blocked-commands.ts';
 import { Candidacy } from './candidacy.ts';
 import { ClockTalk } from './clock-talk.ts';
 import { CommitCallbacks } from './commit-callbacks.ts';
+import { DivergenceDetector } from './divergence/detector.ts';
+import { Repair } from './divergence/repair.ts';
+import { FeatureLevels } from './feature-levels.ts';
+import { Leadership } from './leadership.ts';
 import type { Frame } from './links/frame.ts';
 import type { PeerHello, PeerKeys } from './links/handshake.ts';
 import type { LinkEvents } from './links/peer-link.ts';
@@ -86,13 +85,12 @@ export class Replica {
   readonly candidacy: Candidacy;
   readonly #performer: Performer;
   readonly #applyLoop: ApplyLoop;
-  #role: Raft['role'] = 'follower';
-  #leader: NodeId = NO_NODE;
-  #term: Term;
+  readonly #leadership: Leadership;
+  readonly levels: FeatureLevels;
+  readonly divergence: DivergenceDetector;
+  readonly repair: Repair;
   #removed = false;
   #stopped = false;
-  /** When clients of a lost leadership are told that the outcome of their commands is unknown. */
-  #outcomesDue: number = Number.POSITIVE_INFINITY;
   readonly liveness: Liveness;
   readonly #address: ReplicaSetup['address'];
   readonly #reception: Reception;
@@ -109,32 +107,19 @@ export class Replica {
     this.store = new LogStore(setup.log, setup.replaceLog);
     const snapshot = setup.disk.stored?.meta ?? null;
     const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));
-    this.#term = restored.hardState.term;
-    this.raft = new Raft({
-      self: this.self,
-      options: raftOptions(setup.settings),
-      random: new Prng(setup.world.random.uint32(), setup.world.random.uint32()),
-      sizes: this.store,
-      now: setup.world.clock.monotonic(),
-      restored,
-    });
+    this.keyspace.level = snapshot?.keyspace.level ?? FIRST_LEVEL;
+    this.raft = this.#makeRaft(restored);
     this.waiters = new Waiters(setup.keyspace.interests);
     this.clock = new LogClock(setup.world.clock, setup.keyspace.clock);
     const { raft, store, proposals, waiters, keyspace, clock, keys } = this;
     const parts = { raft, store, proposals, waiters, keyspace, clock, world: setup.world };
     const appended = (): void => this.touch();
-    this.#applier = new Applier({
-      ...parts,
-      table: setup.table,
-      applied: restored.commit,
-      journal: new ApplyJournal(setup.settings, (text) => setup.events.notice(text)),
-      onConfiguration: (configuration, index) => this.#configurationApplied(configuration, index),
-      known: this.raft.last,
-      events: setup.events,
-    });
+    this.#applier = this.#makeApplier(setup);
     const { world, settings } = setup;
     const hello: PeersSetup['hello'] = (to, purpose) => this.hello(to, purpose);
-    this.peers = new Peers({ world, settings, store, hello, keys, events: this.#linkEvents() });
+    const requiredLevel = (): FeatureLevel => this.levels.required;
+    const links = { hello, keys, requiredLevel, events: this.#linkEvents() };
+    this.peers = new Peers({ world, settings, store, ...links });
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
     this.turns = new Turns(world.timers, () => this.#turn());
@@ -146,14 +131,44 @@ export class Replica {
     this.roster = new Roster(this.raft, this.peers);
     if (snapshot !== null) this.roster.restore(snapshot.configuration, usedIdsOf(snapshot));
     this.snapshots = this.#makeSnapshots(setup);
-    const { appender, roster } = this;
-    this.membership = new Membership({ raft, appender, roster, waits: this.#waits, appended });
+    const { appender, roster, peers, snapshots, space } = this;
+    const all = { ...setup, ...parts, roster, peers, snapshots, space, waits: this.#waits };
+    this.#leadership = new Leadership(all);
+    this.levels = new FeatureLevels(all);
+    this.repair = new Repair({ ...all, touch: appended });
+    this.divergence = new DivergenceDetector({ ...all, repair: this.repair });
+    this.membership = new Membership({ ...all, appender, levels: this.levels, appended });
     this.candidacy = new Candidacy({ raft, peers: this.peers, turns: this.turns, world });
     this.#reception = this.#makeReception();
     this.#performer = this.#makePerformer();
     this.roster.follow();
     this.snapshots.start();
     this.touch();
+  }
+
+  #makeRaft(restored: Restored): Raft {
+    const { random, clock } = this.#world;
+    return new Raft({
+      self: this.self,
+      options: raftOptions(this.#settings),
+      random: new Prng(random.uint32(), random.uint32()),
+      sizes: this.store,
+      now: clock.monotonic(),
+      restored,
+    });
+  }
+
+  #makeApplier({ table, settings, events }: ReplicaSetup): Applier {
+    const { store, proposals, waiters, keyspace } = this;
+    const parts = { store, proposals, waiters, keyspace, table, events };
+    return new Applier({
+      ...parts,
+      applied: this.raft.commit,
+      journal: new ApplyJournal(settings, (text) => events.notice(text)),
+      onConfiguration: (configuration, index) => this.#configurationApplied(configuration, index),
+      onRound: (index) => this.divergence.roundBegan(index),
+      known: this.raft.last,
+    });
   }
 
   #makePerformer(): Performer {
@@ -164,8 +179,8 @@ export class Replica {
   }
 
   #makeReception(): Reception {
-    const { raft, store, roster, snapshots, space, turns } = this;
-    const parts = { raft, store, roster, snapshots, space, turns };
+    const { raft, store, roster, snapshots, space, turns, levels, divergence, repair } = this;
+    const parts = { raft, store, roster, snapshots, space, turns, levels, divergence, repair };
     return new Reception({
       ...parts,
       clockTalk: this.#clockTalk,
@@ -196,7 +211,8 @@ export class Replica {
 
   /** The state is now that of a snapshot from another node. */
   #adopted(meta: SnapshotMeta): void {
-    this.#applier.applied = meta.index;
+    this.#applier.continueAfter(meta.index);
+    this.divergence.reset();
     // Their entries are in the snapshot, if ever committed, but this node does not know the outcome.
     this.proposals.abandon();
     this.roster.restore(meta.configuration, usedIdsOf(meta));
@@ -214,6 +230,7 @@ export class Replica {
         this.touch();
       },
       down: (link) => {
+        this.levels.linkDown(link.id);
         this.raft.peerUnreachable(link.id);
         this.touch();
       },
@@ -235,7 +252,8 @@ export class Replica {
   }
   /** Whether this node leads and has applied an entry of its own term: then its reads are current. */
   get servesReads(): boolean {
-    return this.isLeader && this.applied >= this.raft.leadershipStart;
+    const { applied } = this;
+    return this.isLeader && applied >= this.raft.leadershipStart && !this.levels.isRising(applied);
   }
   /** Bytes of clients' entries that were proposed here and are not applied yet. */
   get unappliedBytes(): number {
@@ -362,6 +380,8 @@ export class Replica {
     this.#performer.perform();
     this.#observe();
     this.#apply();
+    if (hasChores) this.divergence.turn(now, this.applied);
+    if (this.servesReads && !this.space.isStuck && this.levels.raise()) this.touch();
     this.#observe();
     if (hasChores) this.#tidyUp(now);
     this.#events.turnEnded();
@@ -397,7 +417,9 @@ export class Replica {
     this.store.evict(this.#settings.raftLogMaxCacheSize, this.applied, others);
     this.clock.applied(this.keyspace.clock);
     this.#clockTalk.turn(now, this.isLeader);
-    this.#settleOutcomes(now);
+    this.#leadership.settleOutcomes(now, this.servesReads);
+    this.levels.turn(now);
+    this.repair.turn(now);
     this.snapshots.checkpoints.turn();
   }
 
@@ -413,57 +435,17 @@ export class Replica {
     this.#waits.applied(this.applied, (index) => this.raft.termAt(index));
   }
 
-  /** Tells the server about changes of leadership, and limits how long clients of a lost one wait. */
   #observe(): void {
-    const { role, leader, term } = this.raft;
-    if (role === this.#role && leader === this.#leader && term === this.#term) return;
-    const led = this.#role === 'leader';
-    const ledTerm = this.#term;
-    if (role !== this.#role) {
-      this.#events.notice(`term ${term}: ${this.#role} becomes ${role}`);
-    } else if (leader !== this.#leader && leader !== NO_NODE) {
-      this.#events.notice(`term ${term}: following node ${leader}`);
-    }
-    this.#role = role;
-    this.clock.leads = role === 'leader';
-    this.#leader = leader;
-    this.#term = term;
-    if (led && (role !== 'leader' || term !== ledTerm)) {
-      this.snapshots.senders.abandon();
-      this.#waits.abandon(this.raft.commit);
-      const { raftElectionHold } = this.#settings;
-      const due = this.#world.clock.monotonic() + raftElectionHold;
-      this.#outcomesDue = Math.min(this.#outcomesDue, due);
-    }
-    // Proposals that another leader has truncated meanwhile must not precede new ones.
-    if (role === 'leader') {
-      this.proposals.settle((index) => this.raft.termAt(index));
-      this.roster.moves(this.self, this.#address());
-    }
-    this.#events.leadershipChanged();
+    if (!this.#leadership.observe()) return;
     if (this.raft.needsNoop) this.appender.noop();
     this.touch();
-  }
-
-  /**
-   * The next leader commits or replaces the entries of a lost leadership. This node sees which when
-   * it applies that leader's entries, so its clients still get their replies.
-   */
-  #settleOutcomes(now: number): void {
-    if (this.space.hasGivenUp && !this.proposals.isEmpty) this.proposals.abandon();
-    if (this.proposals.isEmpty || this.servesReads) {
-      this.#outcomesDue = Number.POSITIVE_INFINITY;
-    } else if (now >= this.#outcomesDue) {
-      this.#outcomesDue = Number.POSITIVE_INFINITY;
-      this.proposals.abandon();
-    }
   }
 
   /** When the next turn must come, at the latest. */
   #nextDeadline(now: MonotonicMs): number {
     const { raftPeriodicInterval } = this.#settings;
     let due = Math.min(this.raft.deadline, now + raftPeriodicInterval, this.space.deadline);
-    due = Math.min(due, this.#outcomesDue);
+    due = Math.min(due, this.#leadership.outcomesDue);
     if (this.isLeader && this.#hasDeadlines()) {
       due = Math.min(due, now + TIME_ENTRY_INTERVAL);
     }

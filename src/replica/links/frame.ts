@@ -6,6 +6,7 @@ import { getU32, putU32 } from '../../../raftlog/index.ts';
  */
 export const FRAME_HEAD_BYTES = 9;
 const LENGTH_BYTES = 4;
+const NUMBER_BYTES = 8;
 /** Larger than any entry: a frame that claims more is invalid. */
 const MAX_FRAME_BYTES = 1_100_000_000;
 const INITIAL_BYTES = 64 * 1024;
@@ -39,6 +40,16 @@ export const FRAME_SUBSCRIBERS = 20;
 export const FRAME_PROXY_USER = 21;
 /** The sender wants to succeed the leader of the term in the header (f64). */
 export const FRAME_HANDOVER = 22;
+/** From level 2 on, see {@link numbersFrame}. The highest feature level that the sender allows. */
+export const FRAME_LEVEL = 23;
+/** Index, round and checksum of the sender's dataset. */
+export const FRAME_CHECKSUM = 24;
+/** The sender has diverged, and asks for a snapshot. */
+export const FRAME_REPAIR = 25;
+/** From level 2 on. Follower to leader: what to report about the proxied commands that follow. */
+export const FRAME_PROXY_OBSERVE = 26;
+/** Leader to follower: such a report. */
+export const FRAME_PROXY_EVENT = 27;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */
@@ -52,6 +63,24 @@ export function frameHead(type: number, header: Uint8Array, bodyBytes: number): 
   putFrameHead(head, 0, type, header.length, bodyBytes);
   head.set(header, FRAME_HEAD_BYTES);
   return head;
+}
+
+/** A frame whose header is a list of whole numbers (f64). A later release may append more. */
+export function numbersFrame(type: number, values: readonly number[]): Buffer {
+  const header = Buffer.alloc(values.length * NUMBER_BYTES);
+  for (const [i, value] of values.entries()) header.writeDoubleLE(value, i * NUMBER_BYTES);
+  return frameHead(type, header, 0);
+}
+
+/** The numbers of such a header, up to the first that is negative or not whole. */
+export function readNumbers(header: Buffer): number[] {
+  const values: number[] = [];
+  for (let at = 0; at + NUMBER_BYTES <= header.length; at += NUMBER_BYTES) {
+    const value = header.readDoubleLE(at);
+    if (!Number.isSafeInteger(value) || value < 0) break;
+    values.push(value);
+  }
+  return values;
 }
 
 /** Writes the {@link FRAME_HEAD_BYTES} before a frame's header. */

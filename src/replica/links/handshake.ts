@@ -1,3 +1,4 @@
+import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { isSameProof, proofOf } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
@@ -42,8 +43,24 @@ export interface PeerKeys {
   readonly password: string;
 }
 
-/** A new random number: 32 hexadecimal digits. */
-export const newChallenge = (random: Random): string => randomDigits(random, 4);
+/**
+ * A nonce: 32 random hexadecimal digits, then the highest feature level of this build. The level
+ * travels here because balsa 0.1 rejects unknown fields but takes any nonce, and the proofs cover it.
+ */
+export const newChallenge = (random: Random): string =>
+  `${randomDigits(random, 4)}/${NEWEST_LEVEL}`;
+
+/** The highest feature level of the build that made this nonce. */
+export function levelOfChallenge(challenge: string): FeatureLevel {
+  return Number(/\/(\d+)/.exec(challenge)?.[1] ?? FIRST_LEVEL);
+}
+
+/** Why the node that made this nonce cannot take part at the cluster's level; null: it can. */
+export function levelRefusal(id: NodeId, challenge: string, required: FeatureLevel): string | null {
+  const level = levelOfChallenge(challenge);
+  if (level >= required) return null;
+  return `the cluster is at feature level ${required}, node ${id} supports only ${level}: upgrade it`;
+}
 
 /** Secret for the members of a new cluster: 64 hexadecimal digits. */
 export const newSecret = (random: Random): string => randomDigits(random, 8);

@@ -1,3 +1,4 @@
+import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { MonotonicMs, NodeId } from '../../base/ids.ts';
 import type { Message } from '../../raft/message.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
@@ -7,6 +8,8 @@ import { FrameWriter } from './frame-writer.ts';
 import {
   type Greeting,
   isProofOfCalled,
+  levelOfChallenge,
+  levelRefusal,
   newChallenge,
   type PeerHello,
   type PeerKeys,
@@ -64,6 +67,8 @@ export class PeerLink {
   readonly purpose: PeerHello['purpose'];
   address: Address;
   state: LinkState = 'disconnected';
+  /** The highest feature level of the peer's build, as of the last handshake. */
+  level: FeatureLevel = FIRST_LEVEL;
   connectErrors = 0;
   connects = 0;
   lastConnectedAt: MonotonicMs | null = null;
@@ -74,6 +79,7 @@ export class PeerLink {
   readonly #events: LinkEvents;
   readonly #hello: () => PeerHello;
   readonly #keys: () => PeerKeys;
+  readonly #requiredLevel: () => FeatureLevel;
   #socket: Socket | null = null;
   #timer: Timer | null = null;
   #handshake = '';
@@ -93,6 +99,8 @@ export class PeerLink {
     readonly events: LinkEvents;
     readonly hello: () => PeerHello;
     readonly keys: () => PeerKeys;
+    /** A peer that lacks this level is refused, since it could not apply what it is sent. */
+    readonly requiredLevel?: () => FeatureLevel;
   }) {
     this.id = setup.id;
     this.purpose = setup.purpose;
@@ -102,6 +110,7 @@ export class PeerLink {
     this.#events = setup.events;
     this.#hello = setup.hello;
     this.#keys = setup.keys;
+    this.#requiredLevel = setup.requiredLevel ?? (() => FIRST_LEVEL);
     this.#connect();
   }
 
@@ -199,12 +208,15 @@ export class PeerLink {
   #prove([, challenge = '', proof = '']: readonly string[]): void {
     const greeting = { ...this.#greeting, challenge };
     const keys = this.#keys();
-    if (isProofOfCalled(keys.secret, greeting, proof)) {
+    const reason = isProofOfCalled(keys.secret, greeting, proof)
+      ? levelRefusal(this.id, challenge, this.#requiredLevel())
+      : 'who answers there does not know the secret of this cluster';
+    if (reason === null) {
+      this.level = levelOfChallenge(challenge);
       this.#greeting = greeting;
       this.#say(...proofsOfCaller(keys, greeting));
       return;
     }
-    const reason = 'who answers there does not know the secret of this cluster';
     this.#tellRefusal(reason);
     this.#drop(new Error(reason));
   }

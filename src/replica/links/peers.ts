@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { LogIndex, NodeId, Term } from '../../base/ids.ts';
 import type { Message as Published } from '../../keyspace/outbox.ts';
 import type { Member } from '../../raft/configuration.ts';
@@ -10,6 +11,7 @@ import {
   FRAME_PLACES,
   FRAME_REMOVED,
   frameHead,
+  numbersFrame,
 } from './frame.ts';
 import type { PeerHello, PeerKeys } from './handshake.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
@@ -24,6 +26,7 @@ export interface PeersSetup {
   readonly store: LogStore;
   readonly hello: (to: NodeId, purpose: PeerHello['purpose']) => PeerHello;
   readonly keys: () => PeerKeys;
+  readonly requiredLevel: () => FeatureLevel;
   readonly events: LinkEvents;
 }
 
@@ -76,7 +79,7 @@ export class Peers {
     purpose: PeerHello['purpose'],
     events: LinkEvents,
   ): PeerLink {
-    const { world, settings, hello, keys } = this.#setup;
+    const { world, settings, hello, keys, requiredLevel } = this.#setup;
     const { id, host, port } = to;
     return new PeerLink({
       id,
@@ -85,6 +88,7 @@ export class Peers {
       settings,
       events,
       keys,
+      requiredLevel,
       address: { host, port },
       hello: () => hello(id, purpose),
     });
@@ -112,14 +116,14 @@ export class Peers {
 
   /** Tells a node that it lacks entries it had acknowledged. */
   sendForgotten(id: NodeId, match: LogIndex): void {
-    this.#links.get(id)?.send([numberFrame(FRAME_FORGOTTEN, match)]);
+    this.#links.get(id)?.send([numbersFrame(FRAME_FORGOTTEN, [match])]);
   }
 
   /** Asks the leader of `term` to hand over to this node. False: there is no link to it. */
   askForHandover(leader: NodeId, term: Term): boolean {
     const link = this.#links.get(leader);
     if (link?.connected !== true) return false;
-    link.send([numberFrame(FRAME_HANDOVER, term)]);
+    link.send([numbersFrame(FRAME_HANDOVER, [term])]);
     link.flush();
     return true;
   }
@@ -154,10 +158,4 @@ export class Peers {
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
   }
-}
-
-function numberFrame(type: number, value: number): Buffer {
-  const header = Buffer.alloc(8);
-  header.writeDoubleLE(value, 0);
-  return frameHead(type, header, 0);
 }

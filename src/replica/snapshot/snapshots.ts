@@ -1,8 +1,10 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import {
   asNodeId,
   type LogIndex,
   maxIndex,
   minIndex,
+  NO_NODE,
   type NodeId,
   type Term,
 } from '../../base/ids.ts';
@@ -17,7 +19,7 @@ import { SnapshotLoader } from './store/loader.ts';
 import { INCOMING_KEY, type SnapshotMeta, type StoredMeta } from './store/meta.ts';
 import { olderRange } from './store/record.ts';
 import type { SnapshotSource } from './transfer/outgoing.ts';
-import { SnapshotReceiver } from './transfer/receiver.ts';
+import { type OfferVerdict, SnapshotReceiver } from './transfer/receiver.ts';
 import type { SenderSettings } from './transfer/sender-setup.ts';
 import { type SendersSetup, SnapshotSenders } from './transfer/senders.ts';
 
@@ -68,6 +70,8 @@ export class Snapshots {
   #wait: Timer | null = null;
   /** Snapshots of other nodes installed since the process started. */
   received = 0;
+  /** While the state is discarded: the node that was asked for a snapshot, or 0. Otherwise null. */
+  donor: NodeId | null = null;
 
   constructor(setup: SnapshotsSetup) {
     this.#setup = setup;
@@ -91,7 +95,7 @@ export class Snapshots {
       disk,
       log,
       target: {
-        offer: (meta, term) => this.#offered(meta, term),
+        offer: (meta, term, from) => this.#offered(meta, term, from),
         install: (stored, done) => this.install(stored, done),
         failed: () => this.checkpoints.storeFailed(),
       },
@@ -145,11 +149,23 @@ export class Snapshots {
     }
   }
 
-  #load(stored: StoredMeta): void {
-    const { raft, world, keyspace, log, settings } = this.#setup;
+  /** The state has diverged: it is not read, changed, saved or sent until a snapshot replaces it. */
+  discardState(): void {
+    this.donor = NO_NODE;
+    this.senders.abandon();
+    this.#suspend();
+  }
+
+  #suspend(): void {
     this.checkpoints.isBlocked = true;
     this.#isLoading = true;
-    raft.loading = true;
+    this.#setup.raft.loading = true;
+  }
+
+  #load(stored: StoredMeta): void {
+    const { world, keyspace, log, settings } = this.#setup;
+    this.donor = null;
+    this.#suspend();
     if (settings.raftSnapshotDisableLoad) {
       log('the snapshot is not loaded, as raft.snapshot-disable-load asks for');
       return;
@@ -183,9 +199,11 @@ export class Snapshots {
   }
 
   /** Another node offers a snapshot. */
-  #offered(meta: SnapshotMeta, term: Term): 'needed' | 'known' | 'stale' | 'busy' | 'outdated' {
+  #offered(meta: SnapshotMeta, term: Term, from: NodeId): OfferVerdict {
     const { raft, table, log } = this.#setup;
     if (term < raft.term) return 'outdated';
+    // Two senders would interrupt each other for ever.
+    if (this.donor !== null && from !== this.donor) return 'outdated';
     // If this were found out later, the snapshot would already have replaced the state.
     const stranger = meta.waiters.find((waiter) => !isBlocking(table.get(waiter.command)));
     if (stranger === undefined) return this.offer(meta, term);
@@ -197,8 +215,19 @@ export class Snapshots {
   offer(meta: SnapshotMeta, term: Term): 'needed' | 'known' | 'stale' | 'busy' {
     const verdict = this.#setup.raft.offerSnapshot(pointOf(meta), term);
     this.#setup.touch();
+    if (this.donor !== null) return verdict === 'needed' ? verdict : this.#asReplacement(meta);
     if (verdict !== 'needed') return verdict;
     return this.#isInstalling || this.#isLoading ? 'busy' : verdict;
+  }
+
+  /**
+   * Whether a snapshot of an entry that the log has can replace a discarded state. The log stays, so
+   * it must reach back to the snapshot, and be committed and durable up to it.
+   */
+  #asReplacement({ index }: SnapshotMeta): 'needed' | 'stale' | 'busy' {
+    const { raft } = this.#setup;
+    if (raft.termAt(index) === undefined) return 'stale';
+    return index <= raft.commit && index <= raft.durable ? 'needed' : 'busy';
   }
 
   /** Replaces state and log with a snapshot whose records are all in the store. */
@@ -237,8 +266,8 @@ export class Snapshots {
         this.#take(stored, done);
       } else {
         this.#isInstalling = false;
-        this.checkpoints.isBlocked = false;
-        this.#setup.raft.loading = false;
+        this.checkpoints.isBlocked = this.#isLoading;
+        this.#setup.raft.loading = this.#isLoading;
         done(error);
       }
     });
@@ -255,15 +284,20 @@ export class Snapshots {
     const { meta } = stored;
     perform();
     const { index, term, chain } = meta;
-    store.replaceLog({
-      base: { index, term, chain },
-      hardState: { term: raft.term, vote: raft.vote },
-    });
-    raft.installSnapshot(pointOf(meta));
+    // Later entries may have been acknowledged, and must not be lost.
+    const keepsLog = raft.termAt(index) === term;
+    if (!keepsLog) {
+      store.replaceLog({
+        base: { index, term, chain },
+        hardState: { term: raft.term, vote: raft.vote },
+        contentVersion: meta.keyspace.level ?? FIRST_LEVEL,
+      });
+      raft.installSnapshot(pointOf(meta));
+    }
     adopted(meta);
     this.received++;
     this.#isInstalling = false;
-    log(`the snapshot of entry ${index} is in place of log and state`);
+    log(`the snapshot of entry ${index} is in place of ${keepsLog ? 'the' : 'log and'} state`);
     this.#load(stored);
     this.#setup.touch();
   }

@@ -1,13 +1,18 @@
+import { NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import { VERSION } from '../../base/version.ts';
 import type { Fields, InfoSource } from './info-sections.ts';
 
 const NONE = -1;
 
-export function raftVersion(): Fields {
+export function raftVersion({ node }: InfoSource): Fields {
+  const { replica } = node;
   return [
     ['raft_version', VERSION],
     ['raft_git_sha1', '00000000'],
+    ['raft_feature_level', replica?.keyspace.level ?? 0],
+    ['raft_feature_level_supported', NEWEST_LEVEL],
+    ['raft_feature_level_blocked_by', replica?.levels.blockers.join(',') ?? ''],
   ];
 }
 
@@ -89,6 +94,9 @@ export function raftLog({ node }: InfoSource): Fields {
     ['raft_clock_skew_ms', replica?.clock.skew ?? 0],
     ['raft_log_time_offset_ms', replica?.clock.lead ?? 0],
     ['raft_log_status', replica?.space.status ?? 'ok'],
+    ['raft_checksum_status', replica?.divergence.status ?? 'unchecked'],
+    ['raft_checksum_verified_index', replica?.divergence.verifiedIndex ?? 0],
+    ['raft_divergences', replica?.repair.count ?? 0],
   ];
 }
 

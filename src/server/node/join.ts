@@ -1,3 +1,4 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { parseAddress } from '../../commands/raft/address.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
@@ -190,13 +191,14 @@ export class Join {
 
 const nameOf = ({ host, port }: HostPort): string => `${host}:${port}`;
 
-/** The reply to RAFT.NODE ADD: node id, cluster id, secret, and whether the door is open. */
+/** The reply to RAFT.NODE ADD: node id, cluster id, secret, whether the door is open, feature level. */
 function readWelcome(reply: Reply): Welcome | null {
   const [nodeId, ...texts] = Array.isArray(reply) ? (reply as readonly Reply[]) : [];
-  const [clusterId, secret, door] = texts.map((text) =>
+  const [clusterId, secret, door, level] = texts.map((text) =>
     text instanceof SimpleString ? text.text : text,
   );
   if (typeof nodeId !== 'number' || typeof clusterId !== 'string') return null;
   if (typeof secret !== 'string') return null;
-  return { identity: { nodeId, clusterId, secret }, isOpen: door === 'open' };
+  const contentVersion = typeof level === 'number' ? level : FIRST_LEVEL;
+  return { identity: { nodeId, clusterId, secret, contentVersion }, isOpen: door === 'open' };
 }

@@ -1,7 +1,9 @@
 import { type CreateOptions, createLog, type Log, openLog } from '../../../raftlog/index.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
+import { needsNewerRelease } from '../../replica/log-version.ts';
 import { decideStart, type LogFound } from '../../replica/snapshot/start-table.ts';
 import { SnapshotDisk } from '../../replica/snapshot/store/disk.ts';
 import { MemoryFiles } from '../../world/memory-files.ts';
@@ -20,7 +22,8 @@ export interface MemberFiles {
 const SPACE_RETRY_MS = 1000;
 
 /** A member's identity. */
-export type Identity = Required<Pick<CreateOptions, 'clusterId' | 'nodeId' | 'secret'>>;
+export type Identity = Required<Pick<CreateOptions, 'clusterId' | 'nodeId' | 'secret'>> &
+  Pick<CreateOptions, 'contentVersion'>;
 
 /** This node's log and snapshot: found at start, created on joining, moved aside on removal. */
 export class NodeFiles {
@@ -88,6 +91,11 @@ export class NodeFiles {
           'new one, and its old id be removed from the cluster',
       );
       done(null, null);
+      return;
+    }
+    const tooNew = needsNewerRelease(this.#world.files, this.path);
+    if (tooNew !== null) {
+      done(new Error(tooNew), null);
       return;
     }
     const disk = new SnapshotDisk(this.#world.snapshots, this.#snapshotPath);
@@ -167,7 +175,8 @@ export class NodeFiles {
         );
         const { clusterId, nodeId, secret, hardState } = log;
         log.abandon();
-        const start = { base: { index, term, chain }, hardState };
+        const contentVersion = snapshot.keyspace.level ?? FIRST_LEVEL;
+        const start = { base: { index, term, chain }, hardState, contentVersion };
         return this.#member(this.#replace({ clusterId, nodeId, secret }, start), disk);
       }
     }

@@ -1,8 +1,10 @@
+import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
 import { peerCredentials } from '../../config/address.ts';
 import { findMember, type Member, voterIds } from '../../raft/configuration.ts';
+import { allowedLevel } from '../../replica/feature-levels.ts';
 import { newSecret } from '../../replica/links/handshake.ts';
 import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -53,7 +55,8 @@ export class Members {
     const nodeId = node.newNodeId(new Set(), settings.raftId);
     let replica: Replica;
     try {
-      replica = node.create({ clusterId, nodeId, secret: newSecret(world.random) }, 'init');
+      const identity = { clusterId, nodeId, secret: newSecret(world.random) };
+      replica = node.create({ ...identity, contentVersion: allowedLevel(settings) }, 'init');
     } catch (error) {
       done(cannotKeep(error));
       return;
@@ -95,6 +98,7 @@ export class Members {
           return;
         }
         try {
+          requireSupported('the cluster', identity.contentVersion ?? FIRST_LEVEL);
           if (!isOpen) access.close();
           node.create(identity, 'join');
           done(OK);
@@ -132,9 +136,10 @@ export class Members {
     const id = wanted === 0 ? node.newNodeId(used, 0) : asNodeId(wanted);
     const settled = (committed: boolean): void => {
       const { clusterId } = replica;
+      const { level } = replica.keyspace;
       const { isForAll } = this.#server.access;
       const door = new SimpleString(isForAll ? 'open' : 'closed');
-      const secret = wantsSecret ? [new SimpleString(replica.keys().secret), door] : [];
+      const secret = wantsSecret ? [new SimpleString(replica.keys().secret), door, level] : [];
       done(committed ? [id, new SimpleString(clusterId), ...secret] : NOT_COMMITTED);
     };
     const refuse = (why: string | null): void => {

@@ -1,4 +1,4 @@
-import { type FeatureLevel, NEWEST_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, NEWEST_LEVEL, UnsupportedLevel } from '../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -67,7 +67,14 @@ export class Node {
           `Raft log ${this.#files.path}: node ${log.nodeId} of cluster ${log.clusterId}, ` +
             `entries ${log.firstIndex} to ${log.lastIndex}, term ${log.hardState.term}${snapshot}`,
         );
-        this.#start(found);
+        try {
+          this.#start(found);
+        } catch (cause) {
+          if (!(cause instanceof UnsupportedLevel)) throw cause;
+          log.abandon();
+          disk.close(() => done(cause));
+          return;
+        }
         if (this.#replica?.isUnheard === true) {
           const { host, port } = this.#setup.address();
           logger.warning(

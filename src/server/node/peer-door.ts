@@ -4,6 +4,7 @@ import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
   helloNode,
+  levelRefusal,
   newChallenge,
   type PeerHello,
   proofOfCalled,
@@ -32,11 +33,16 @@ const WRONG_PASSWORD = new ErrorReply(
 const REMOVED = new ErrorReply('REMOVED not a member any more');
 const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own');
 
-const validate = new Ajv({ allErrors: false, meta: false, validateSchema: false }).compile<
-  PeerHello & { readonly nonce: string }
->({
+type ReceivedHello = PeerHello & { readonly nonce: string };
+
+const validate = new Ajv({
+  allErrors: false,
+  meta: false,
+  validateSchema: false,
+}).compile<ReceivedHello>({
   type: 'object',
-  additionalProperties: false,
+  // A later release may add fields.
+  additionalProperties: true,
   required: ['version', 'clusterId', 'from', 'to', 'host', 'port', 'purpose', 'nonce'],
   properties: {
     version: { const: 2 },
@@ -54,7 +60,7 @@ const validate = new Ajv({ allErrors: false, meta: false, validateSchema: false 
 });
 
 /** Another node's greeting, validated; or what is wrong with it. */
-function readHello(text: string): PeerHello | ErrorReply {
+function readHello(text: string): ReceivedHello | ErrorReply {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -77,7 +83,8 @@ interface PeerDoorHost extends Shared, ProxyServerHost {
 export class PeerDoor {
   readonly #server: PeerDoorHost;
   /** Sessions that were challenged and have not answered yet. */
-  readonly #greetings: WeakMap<Session, Greeting & { readonly hello: PeerHello }> = new WeakMap();
+  readonly #greetings: WeakMap<Session, Greeting & { readonly hello: ReceivedHello }> =
+    new WeakMap();
   /** Inbound consensus links. */
   readonly #inbound: Set<PeerInbound> = new Set();
 
@@ -124,8 +131,10 @@ export class PeerDoor {
     return this.#welcome(session, greeting.hello, replica);
   }
 
-  #welcome(session: Session, hello: PeerHello, replica: Replica): Reply | Deferred {
+  #welcome(session: Session, hello: ReceivedHello, replica: Replica): Reply | Deferred {
     if (replica.roster.isGone(helloNode(hello))) return REMOVED;
+    const tooOld = levelRefusal(helloNode(hello), hello.nonce, replica.levels.required);
+    if (tooOld !== null) return new ErrorReply(`ERR ${tooOld}`);
     const connection = this.#server.connectionOf(session);
     if (connection === undefined) return NO_CONNECTION;
     if (hello.purpose === 'consensus') {

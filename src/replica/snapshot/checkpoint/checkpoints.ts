@@ -335,6 +335,11 @@ export class Checkpoints {
     this.#keeper.failed();
   }
 
+  /** Reopens a failed store while no checkpoint may begin, so that a snapshot can be received. */
+  mendStore(): void {
+    if (!this.isBusy) this.#keeper.mend();
+  }
+
   /**
    * The store cannot be used for now: callers are told, and no checkpoint starts unasked for a
    * while.

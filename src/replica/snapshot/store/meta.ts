@@ -1,5 +1,6 @@
 import { Packr, Unpackr } from 'msgpackr';
 import { crc32c } from '../../../../raftlog/index.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../../../base/feature-level.ts';
 import { asLogIndex, asTerm, asUnixMs, type LogIndex, type Term } from '../../../base/ids.ts';
 import type { SavedDatabase, SavedKeyspace } from '../../../keyspace/saved.ts';
 import type { SnapshotFacts } from '../../../keyspace/snapshot-loading.ts';
@@ -13,7 +14,6 @@ export const META_KEY: Buffer = Buffer.from([1]);
 /** Key of the head of a snapshot that is being received from another node. */
 export const INCOMING_KEY: Buffer = Buffer.from([1, 1]);
 
-const FORMAT = 1;
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });
 
@@ -56,7 +56,7 @@ export interface StoredMeta {
 export function packMeta({ generation, meta }: StoredMeta): Buffer {
   const { keyspace, facts, configuration } = meta;
   const body = packr.pack([
-    FORMAT,
+    keyspace.level ?? FIRST_LEVEL,
     generation,
     meta.clusterId,
     [meta.index, meta.term, meta.chain, meta.time],
@@ -71,6 +71,7 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [facts.snapshot, facts.nextId, facts.totals.records, facts.totals.sum, facts.totals.bytes],
     keyspace.streamLimits ? [keyspace.streamLimits.entries, keyspace.streamLimits.bytes] : null,
     keyspace.programs ? packDatabase(keyspace.programs) : null,
+    ...(keyspace.checksum === undefined ? [] : [keyspace.checksum]),
   ]);
   const bytes = Buffer.allocUnsafe(4 + body.length);
   bytes.writeUInt32LE(crc32c(body, 0, body.length, 0) >>> 0, 0);
@@ -98,7 +99,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
     );
   }
   const [
-    format,
+    level,
     generation,
     clusterId,
     point,
@@ -110,12 +111,11 @@ function unpackStored(bytes: Buffer): StoredMeta {
     facts,
     streamLimits,
     programs,
+    checksum = 0,
   ] = unpackr.unpack(bytes.subarray(4)) as Packed;
-  if (format !== FORMAT)
-    throw new SnapshotError(
-      'SNAPSHOT_FORMAT',
-      `the snapshot has format ${format}, which is not known`,
-    );
+  if (!(level >= FIRST_LEVEL && level <= NEWEST_LEVEL)) {
+    throw new SnapshotError('SNAPSHOT_FORMAT', unsupportedLevel('the snapshot', level));
+  }
   return {
     generation,
     meta: {
@@ -140,6 +140,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
         databases: databases.map(unpackDatabase),
         streamLimits: streamLimits ? unpackLimits(streamLimits) : undefined,
         programs: programs ? unpackDatabase(programs) : undefined,
+        ...(level > FIRST_LEVEL && { level, checksum }),
       },
       facts: {
         snapshot: facts[0],
@@ -226,4 +227,5 @@ type Packed = [
   [number, number, number, number, number],
   ([number, number] | null)?,
   (PackedDatabase | null)?,
+  number?,
 ];

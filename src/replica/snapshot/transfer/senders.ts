@@ -40,11 +40,15 @@ export class SnapshotSenders {
     return this.#senders.size;
   }
 
+  /** Whether a transfer to this node is running, queued, or has just failed. */
+  has(id: NodeId): boolean {
+    if (this.#senders.has(id) || this.#resting.has(id)) return true;
+    return this.#queue.some((waiting) => waiting.id === id);
+  }
+
   /** A node needs a snapshot. Does nothing if one is being sent, or about to be. */
   send(member: Member): void {
-    const { id } = member;
-    if (this.#closed || this.#senders.has(id) || this.#resting.has(id)) return;
-    if (this.#queue.some((waiting) => waiting.id === id)) return;
+    if (this.#closed || this.has(member.id)) return;
     this.#queue.push(member);
     this.#startNext();
   }
