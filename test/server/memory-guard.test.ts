@@ -39,7 +39,7 @@ class FakeProcess {
 interface Fixture {
   readonly process: FakeProcess;
   readonly guard: MemoryGuard;
-  readonly settings: { maxmemory: 0; maxmemoryClients: number };
+  readonly settings: { maxmemoryClients: number };
   readonly evictor: { isFull: boolean };
   readonly statistics: { commands: number; netInput: number };
   readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
