@@ -4,7 +4,10 @@ import type { DataCommand } from './command.ts';
 import type { CommandTable } from './command-table.ts';
 import { stored } from './connection/wait.ts';
 import { evict } from './keys/evict.ts';
+import { setDataLimits } from './limits/stored.ts';
 import { unmove } from './list/move.ts';
+import { withAnswers } from './scripting/answers.ts';
+import { setSubscribers } from './scripting/subscribers.ts';
 import { debugPopulate } from './server/debug-populate.ts';
 import { nodeLimits } from './stream/node-limits.ts';
 import { execCommands, version } from './transactions/exec.ts';
@@ -15,10 +18,13 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
   return [
     ...execCommands(table),
     sparing(table),
+    withAnswers(table),
+    setSubscribers,
     version,
     unmove,
     debugPopulate,
     nodeLimits,
+    setDataLimits,
     stored,
     evict,
     ...userCommands(table),

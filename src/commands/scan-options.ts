@@ -1,8 +1,10 @@
+import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { SCAN_POSITIONS } from '../keyspace/tables/key-table.ts';
 import type { Args } from '../resp/args.ts';
 import { ErrorReply, isError } from '../resp/reply.ts';
 import { readNumber } from './args.ts';
 import type { Budget } from './budget.ts';
+import type { RunContext } from './command.ts';
 import { SYNTAX_ERROR } from './errors.ts';
 import { Glob } from './glob.ts';
 
@@ -14,7 +16,7 @@ export interface ScanOptions {
   readonly count: number;
   /** `SCAN … TYPE`, in lower case. */
   readonly type: string | undefined;
-  /** `HSCAN … NOVALUES`. */
+  /** False with `HSCAN … NOVALUES` and `ZSCAN … NOSCORES`. */
   readonly values: boolean;
 }
 
@@ -42,7 +44,7 @@ export function readCursor(args: Args, i: number): number | ErrorReply {
 export function readScanOptions(
   args: Args,
   from: number,
-  extra: 'TYPE' | 'NOVALUES' | null,
+  extra: 'TYPE' | 'NOVALUES' | 'NOSCORES' | null,
 ): ScanOptions | ErrorReply {
   let pattern: string | undefined;
   let count = DEFAULT_COUNT;
@@ -59,7 +61,7 @@ export function readScanOptions(
       pattern = args.string(++i);
     } else if (extra === 'TYPE' && args.is(i, 'TYPE') && !isLast) {
       type = args.string(++i).toLowerCase();
-    } else if (extra === 'NOVALUES' && args.is(i, 'NOVALUES')) {
+    } else if (extra !== null && extra !== 'TYPE' && args.is(i, extra)) {
       values = false;
     } else {
       return SYNTAX_ERROR;
@@ -96,6 +98,11 @@ export function scanSome<E extends unknown[]>(
   return String(position);
 }
 
+/** At level 1 pages may differ between nodes, so they must not use up the entry's own budget. */
+export function scanBudget({ keyspace, budget }: RunContext): Budget {
+  return keyspace.level === FIRST_LEVEL ? budget.aside : budget;
+}
+
 /** Returns a filter that tells by name whether an element belongs in the reply. */
 export function filterOf(budget: Budget, pattern: string | undefined): (name: string) => boolean {
   const glob = pattern === undefined ? undefined : new Glob(pattern, budget);
@@ -106,7 +113,10 @@ export function filterOf(budget: Budget, pattern: string | undefined): (name: st
   };
 }
 
-export function readElementScan(args: Args, extra: 'NOVALUES' | null): ElementScan | ErrorReply {
+export function readElementScan(
+  args: Args,
+  extra: 'NOVALUES' | 'NOSCORES' | null,
+): ElementScan | ErrorReply {
   const cursor = readCursor(args, 2);
   if (isError(cursor)) return cursor;
   return { key: args.string(1), cursor, options: readScanOptions(args, 3, extra) };

@@ -7,6 +7,7 @@ import { dataCommands } from './data-commands.ts';
 import { internalCommands } from './internal-commands.ts';
 import { Level1Rules } from './level-1/rules.ts';
 import { localCommands } from './local-commands.ts';
+import { cacheCommands } from './scripting/cache-commands.ts';
 import { evalCommands } from './scripting/eval.ts';
 import { fcallCommands } from './scripting/fcall.ts';
 import { functionCommand } from './scripting/function.ts';
@@ -31,7 +32,8 @@ export function wholeTable(
   const level1 = new Level1Rules(engine, level);
   const table = new CommandTable(
     all.map((one) => level1.apply(one)),
-    (self) => internalCommands(self).map((one) => level1.applyToData(one)),
+    (self) =>
+      [...internalCommands(self), ...cacheCommands(engine)].map((one) => level1.applyToData(one)),
   );
   engine.attach(table);
   return table;

@@ -7,8 +7,10 @@ import {
   type Term,
 } from '../base/ids.ts';
 import { entryBytesFor } from '../commands/budget.ts';
+import { DataLimitsWatch } from '../commands/limits/watch.ts';
 import { NODE_LIMITS } from '../commands/stream/node-limits.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
+import type { DataLimits } from '../keyspace/limits.ts';
 import type { StreamLimits } from '../keyspace/stream/limits.ts';
 import type { Configuration } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -29,7 +31,7 @@ import type { LogStore } from './log-store.ts';
 import type { Proposal, Proposals } from './proposals.ts';
 import type { Waiters } from './waiters.ts';
 
-export interface StreamSettings {
+export interface StreamSettings extends DataLimits {
   readonly streamNodeMaxEntries: number;
   readonly streamNodeMaxBytes: number;
 }
@@ -87,6 +89,7 @@ export class Appender {
   readonly #waiters: Waiters;
   readonly #clock: LogClock;
   readonly #streamSettings: StreamSettingsWatch;
+  readonly #dataLimits: DataLimitsWatch;
   /** Test hook: if false, expired keys are deleted only when a read finds them. */
   activeExpire = true;
   #lastTimeEntry = Number.NEGATIVE_INFINITY;
@@ -110,6 +113,7 @@ export class Appender {
     this.#waiters = setup.waiters;
     this.#clock = setup.clock;
     this.#streamSettings = new StreamSettingsWatch(setup.settings);
+    this.#dataLimits = new DataLimitsWatch(setup.settings);
   }
 
   /** Time for an entry; never before that of an applied one. */
@@ -122,6 +126,8 @@ export class Appender {
     const { term } = this.#raft;
     const news = this.#streamSettings.news(term, this.#keyspace.streamLimits);
     if (news !== null) this.own(news);
+    const limits = this.#dataLimits.news(term, this.#keyspace);
+    if (limits !== null) this.own(limits);
     const index = this.#raft.propose();
     const bytes = this.#store.appendCommand(index, term, this.#time(), proposal.db, args);
     this.#proposals.add(proposal, { index, term }, bytes);

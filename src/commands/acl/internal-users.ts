@@ -212,7 +212,7 @@ function asUser(table: CommandTable, name: string, kind: 'read' | 'write'): Data
       const user = findUser(context.keyspace, name, table);
       if (user === undefined) return GONE;
       const inner = new StepContext(context);
-      inner.rights = user;
+      inner.rights = { userName: name, check: (called, args) => user.check(called, args) };
       return command.run(inner, request);
     },
   });

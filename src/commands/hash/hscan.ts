@@ -3,7 +3,13 @@ import { HashValue } from '../../keyspace/hash/value.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { readAs } from '../lookup.ts';
-import { type ElementScan, filterOf, readElementScan, scanSome } from '../scan-options.ts';
+import {
+  type ElementScan,
+  filterOf,
+  readElementScan,
+  scanBudget,
+  scanSome,
+} from '../scan-options.ts';
 import { READ } from './key.ts';
 
 function runHscan(context: RunContext, { key, cursor, options }: ElementScan): Reply {
@@ -15,7 +21,7 @@ function runHscan(context: RunContext, { key, cursor, options }: ElementScan): R
   context.budget.find(Math.min(count, hash.fields));
   // A flat hash hashes all its fields for each stretch of positions.
   if (hash.fields <= MAX_FLAT_FIELDS) context.budget.find(4 * hash.fields);
-  const isWanted = filterOf(context.budget.aside, pattern);
+  const isWanted = filterOf(scanBudget(context), pattern);
   const items: string[] = [];
   const next = scanSome(hash, { cursor, count }, (field, value) => {
     if (!isWanted(field)) return;

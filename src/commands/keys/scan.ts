@@ -6,6 +6,7 @@ import {
   readCursor,
   readScanOptions,
   type ScanOptions,
+  scanBudget,
   scanSome,
 } from '../scan-options.ts';
 
@@ -31,7 +32,7 @@ function runScan(context: RunContext, request: ScanRequest): Reply {
   const { pattern, type, count } = request.options;
   const { budget, db } = context;
   budget.find(Math.min(count, db.size));
-  const isWanted = filterOf(budget.aside, pattern);
+  const isWanted = filterOf(scanBudget(context), pattern);
   const keys: string[] = [];
   const next = scanSome(db, { cursor: request.cursor, count }, (key, found) => {
     if ((type === undefined || found === type) && isWanted(key)) keys.push(key);

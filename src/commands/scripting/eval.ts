@@ -2,11 +2,21 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type CommandFlag, type DataCommand, dataCommand, type RunContext } from '../command.ts';
-import { findScript, hashOf, keepScript } from './programs.ts';
+import {
+  findOnFollower,
+  findScript,
+  hashOf,
+  keepOnFollower,
+  keepScript,
+  noteUse,
+  recentScript,
+} from './programs.ts';
 import type { ScriptEngine } from './script-run.ts';
 import { readShebang } from './shebang.ts';
 
-const NO_SCRIPT = new ErrorReply('NOSCRIPT No matching script. Please use EVAL.');
+export const NO_SCRIPT: ErrorReply = new ErrorReply(
+  'NOSCRIPT No matching script. Please use EVAL.',
+);
 const NEGATIVE_KEYS = new ErrorReply("ERR Number of keys can't be negative");
 const TOO_MANY_KEYS = new ErrorReply("ERR Number of keys can't be greater than number of args");
 
@@ -16,7 +26,7 @@ export interface Call {
   readonly args: readonly string[];
 }
 
-interface EvalRequest extends Call {
+export interface EvalRequest extends Call {
   /** The script, or its hash. */
   readonly script: string;
 }
@@ -83,14 +93,34 @@ function runEval(
   request: EvalRequest,
 ): Reply {
   const { keyspace } = context;
+  const mode = context.scriptNode?.mode ?? 'entry';
   const hash = form.isHash ? request.script.toLowerCase() : hashOf(request.script);
-  const source = form.isHash ? findScript(keyspace, hash) : request.script;
+  const known = visibleScript(context, hash);
+  const source = form.isHash ? known : (known ?? request.script);
   if (source === undefined) return NO_SCRIPT;
   const shebang = readShebang(source);
   if (isError(shebang)) return shebang;
-  if (!form.isHash && !form.isReadOnly) keepScript(keyspace, hash, source);
+  const problem = known === undefined ? engine.check(context, shebang.body) : null;
+  if (problem !== null) return problem;
+  if (mode === 'follower-read') keepOnFollower(keyspace, hash, source);
+  // For the read-only forms the leader appends entries of its own: see `cacheCommands`.
+  else if (mode === 'entry' && !form.isReadOnly) {
+    if (known === undefined) keepScript(keyspace, hash, source);
+    else noteUse(keyspace, hash);
+  }
   const script = { source: shebang.body, name: hash, keys: request.keys, args: request.args };
-  return engine.run(context, script, form.isReadOnly || shebang.isReadOnly);
+  return engine.run(context, script, shebang, form.isReadOnly);
+}
+
+/** The source that a hash stands for where this command runs. */
+export function visibleScript(
+  { keyspace, scriptNode }: RunContext,
+  hash: string,
+): string | undefined {
+  const source = findScript(keyspace, hash);
+  if (source !== undefined) return source;
+  if (scriptNode?.mode === 'follower-read') return findOnFollower(keyspace, hash);
+  return scriptNode?.mode === 'dry-run' ? recentScript(hash) : undefined;
 }
 
 /** EVAL and its kin. Those that may write are entries of the log, and run on every node. */

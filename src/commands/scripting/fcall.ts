@@ -3,17 +3,14 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type CommandFlag, type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { type Call, readCall } from './eval.ts';
-import { bodyOf } from './function-code.ts';
-import { findCode, findFunction } from './libraries.ts';
+import { findBody, findFunction } from './libraries.ts';
 import type { ScriptEngine } from './script-run.ts';
+import { declaredFlags } from './shebang.ts';
 
-const NOT_FOUND = new ErrorReply('ERR Function not found');
+export const NOT_FOUND: ErrorReply = new ErrorReply('ERR Function not found');
 const BAD_COUNT = new ErrorReply('ERR Bad number of keys provided');
-const MAY_WRITE = new ErrorReply(
-  'ERR Can not execute a script with write flag using *_ro command.',
-);
 
-interface FunctionCall {
+export interface FunctionCall {
   readonly name: string;
   /** An error counts only if there is such a function. */
   readonly call: Call | ErrorReply;
@@ -34,15 +31,9 @@ function runCall(
   if (found === undefined) return NOT_FOUND;
   const { call } = request;
   if (isError(call)) return call;
-  const isReadOnly = found.flags.includes('no-writes');
-  if (mustRead && !isReadOnly) return MAY_WRITE;
-  const source = bodyOf(findCode(context.keyspace, found.library) ?? '');
-  const { keys, args } = call;
-  return engine.run(
-    context,
-    { source, name: found.name, keys, args, isFunction: true },
-    isReadOnly,
-  );
+  const source = findBody(context.keyspace, found.library);
+  const script = { source, name: found.name, keys: call.keys, args: call.args, isFunction: true };
+  return engine.run(context, script, declaredFlags(found.flags), mustRead);
 }
 
 function fcallCommand(engine: ScriptEngine, isReadOnly: boolean): DataCommand {

@@ -38,15 +38,10 @@ function readHeader(code: string): Header | ErrorReply {
   return { name, body: code.slice(end) };
 }
 
-/** What Lua gets of the code of a library, which was valid when it was loaded. */
-export function bodyOf(code: string): string {
-  return code.slice(code.indexOf('\n'));
-}
-
 /** Runs the code of a library to see which functions it has. `isTaken`: whether its name is. */
 export function readLibrary(
   engine: ScriptEngine,
-  { budget }: RunContext,
+  { keyspace, budget }: RunContext,
   code: string,
   isTaken: (name: string) => boolean,
 ): Library | ErrorReply {
@@ -54,6 +49,8 @@ export function readLibrary(
   if (isError(header)) return header;
   const { name, body } = header;
   if (isTaken(name)) return new ErrorReply(`ERR Library '${name}' already exists`);
-  const functions = engine.scripts.functionsOf(body, (steps) => budget.spendSteps(steps));
+  const functions = engine
+    .scripts(keyspace.level)
+    .functionsOf(body, (steps) => budget.spendSteps(steps));
   return isError(functions) ? functions : { name, code, functions: [...functions.values()] };
 }

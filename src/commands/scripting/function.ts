@@ -85,7 +85,7 @@ function addLibraries(
   return null;
 }
 
-interface LoadRequest {
+export interface LoadRequest {
   readonly code: string;
   readonly replaces: boolean;
 }

@@ -1,13 +1,13 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
-import { isString } from '../../keyspace/value.ts';
+import { isString, type Value } from '../../keyspace/value.ts';
 import { type FunctionFacts, functionKey } from '../../lua/functions.ts';
 import type { Budget } from '../budget.ts';
 
 /** What keys of `keyspace.programs` begin with; scripts are there too. */
-const LIBRARY = 'library:';
-const FUNCTION = 'function:';
+export const LIBRARY = 'library:';
+export const FUNCTION = 'function:';
 const BYTES_OF_A_KEY = 200;
 
 export interface Library {
@@ -22,8 +22,21 @@ export interface StoredFunction extends FunctionFacts {
   readonly library: string;
 }
 
-export function findCode(keyspace: Keyspace, library: string): string | undefined {
-  return read(keyspace, LIBRARY + library);
+/** By library: one string for each, so that caches keyed by it need not hash it at every call. */
+const bodies: Map<string, { readonly stored: Value; readonly body: string }> = new Map();
+const MAX_BODIES = 100;
+
+/** What Lua gets of the code of a library: all but its first line. */
+export function findBody({ programs }: Keyspace, library: string): string {
+  const stored = programs.peek(LIBRARY + library);
+  if (stored === undefined || !isString(stored)) return '';
+  const known = bodies.get(library);
+  if (known?.stored === stored) return known.body;
+  const code = textOf(stored);
+  const body = code.slice(code.indexOf('\n'));
+  if (bodies.size >= MAX_BODIES) bodies.clear();
+  bodies.set(library, { stored, body });
+  return body;
 }
 
 export function hasLibrary({ programs }: Keyspace, name: string): boolean {

@@ -1,14 +1,15 @@
 import { sha1 } from '../../base/sha1.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
+import { USE_ORDER, UseOrder } from './use-order.ts';
 
-/** Scripts that clients have only run, not loaded, kept for EVALSHA; then the oldest one goes. */
-const MAX_RUN_SCRIPTS = 500;
+/** Scripts that clients have only run, not loaded, kept for EVALSHA. */
+export const MAX_RUN_SCRIPTS = 500;
 /** What keys of `keyspace.programs` begin with. */
 const LOADED = 'loaded:';
-const RUN = 'run:';
+export const RUN = 'run:';
 
 /** Hashes of the last sources, because many clients send a script again and again. */
 const hashes: Map<string, string> = new Map();
@@ -37,11 +38,17 @@ export function hashOf(source: string): string {
   return hash;
 }
 
-export function findScript({ programs }: Keyspace, hash: string): string | undefined {
+/** A script that this process has seen lately, whether or not the cluster knows it yet. */
+export function recentScript(hash: string): string | undefined {
+  return sources.get(hash);
+}
+
+export function findScript(keyspace: Keyspace, hash: string): string | undefined {
+  const known = sources.get(hash);
+  if (known !== undefined) return hasScript(keyspace, hash) ? known : undefined;
+  const { programs } = keyspace;
   const value = programs.peek(LOADED + hash) ?? programs.peek(RUN + hash);
   if (value === undefined || !isString(value)) return undefined;
-  const known = sources.get(hash);
-  if (known !== undefined) return known;
   const source = textOf(value);
   remember(hash, source);
   return source;
@@ -54,37 +61,61 @@ export function hasScript({ programs }: Keyspace, hash: string): boolean {
 /** SCRIPT LOAD: stays until SCRIPT FLUSH. */
 export function loadScript({ programs }: Keyspace, hash: string, source: string): void {
   if (programs.has(LOADED + hash)) return;
+  if (programs.has(USE_ORDER + hash)) new UseOrder(programs, RUN).remove(hash);
   programs.delete(RUN + hash, 0);
   programs.set(LOADED + hash, kept(source), 0);
 }
 
-/** EVAL: stays for a while. */
-export function keepScript(keyspace: Keyspace, hash: string, source: string): void {
-  if (hasScript(keyspace, hash)) return;
-  const { programs } = keyspace;
-  let count = 0;
-  let oldest = '';
-  let version = Number.POSITIVE_INFINITY;
-  programs.forEachName((name) => {
-    if (!name.startsWith(RUN)) return;
-    count++;
-    const since = programs.version(name);
-    if (since >= version) return;
-    oldest = name;
-    version = since;
-  });
-  if (count >= MAX_RUN_SCRIPTS) programs.delete(oldest, 0);
+/** EVAL: adds a new script, which stays until it is the least recently used of too many. */
+export function keepScript({ programs }: Keyspace, hash: string, source: string): void {
+  const order = new UseOrder(programs, RUN);
+  if (order.size >= MAX_RUN_SCRIPTS) {
+    const { oldest } = order;
+    order.remove(oldest);
+    programs.delete(RUN + oldest, 0);
+  }
+  order.add(hash);
   programs.set(RUN + hash, kept(source), 0);
 }
 
+/** Whether the script is cached, but was never loaded. */
+export function isEvictable({ programs }: Keyspace, hash: string): boolean {
+  return programs.has(RUN + hash);
+}
+
+export function noteUse(keyspace: Keyspace, hash: string): void {
+  if (isEvictable(keyspace, hash)) new UseOrder(keyspace.programs, RUN).touch(hash);
+}
+
+/** What clients have run on this node while it followed, oldest first. No entry may look at it. */
+const followerScripts: WeakMap<Database, Map<string, string>> = new WeakMap();
+
+export function findOnFollower({ programs }: Keyspace, hash: string): string | undefined {
+  return followerScripts.get(programs)?.get(hash);
+}
+
+export function keepOnFollower({ programs }: Keyspace, hash: string, source: string): void {
+  const scripts = followerScripts.get(programs) ?? new Map<string, string>();
+  followerScripts.set(programs, scripts);
+  scripts.delete(hash);
+  scripts.set(hash, source);
+  const [oldest] = scripts.keys();
+  if (scripts.size > MAX_RUN_SCRIPTS && oldest !== undefined) scripts.delete(oldest);
+}
+
+export function isScriptKey(name: string): boolean {
+  return name.startsWith(RUN) || name.startsWith(LOADED);
+}
+
 export function forgetScripts({ programs }: Keyspace): void {
+  followerScripts.delete(programs);
   const names: string[] = [];
   programs.forEachName((name) => {
-    if (name.startsWith(RUN) || name.startsWith(LOADED)) names.push(name);
+    if (isScriptKey(name) || name.startsWith(USE_ORDER)) names.push(name);
   });
   for (const name of names) programs.delete(name, 0);
 }
 
-function kept(source: string): string | RawString {
+export function kept(source: string): string | RawString {
   return source.length > LARGE_STRING_BYTES ? RawString.ofText(source) : source;
 }

@@ -8,7 +8,8 @@ import {
   type LocalCommand,
 } from '../command.ts';
 import { helpCommand } from '../help.ts';
-import { findScript, forgetScripts, hashOf, hasScript, loadScript } from './programs.ts';
+import { visibleScript } from './eval.ts';
+import { forgetScripts, hashOf, loadScript } from './programs.ts';
 import type { ScriptEngine } from './script-run.ts';
 import { readShebang } from './shebang.ts';
 
@@ -38,7 +39,7 @@ function load(engine: ScriptEngine): DataCommand {
     run({ keyspace }, source): Reply {
       const shebang = readShebang(source);
       if (isError(shebang)) return shebang;
-      const problem = engine.scripts.check(shebang.body);
+      const problem = engine.scripts(keyspace.level).check(shebang.body);
       if (problem !== null) return problem;
       const hash = hashOf(source);
       loadScript(keyspace, hash, source);
@@ -57,7 +58,8 @@ const exists: DataCommand = dataCommand<readonly string[]>({
   syntax: 'sha1 [sha1 ...]',
   tips: ['request_policy:all_shards', 'response_policy:agg_logical_and'],
   parse: (args) => readStrings(args, 2).map((hash) => hash.toLowerCase()),
-  run: ({ keyspace }, hashes) => hashes.map((hash) => (hasScript(keyspace, hash) ? 1 : 0)),
+  run: (context, hashes) =>
+    hashes.map((hash) => (visibleScript(context, hash) === undefined ? 0 : 1)),
 });
 
 const show: DataCommand = dataCommand<string>({
@@ -70,7 +72,7 @@ const show: DataCommand = dataCommand<string>({
   complexity: 'O(1)',
   syntax: 'sha1',
   parse: (args) => args.string(2).toLowerCase(),
-  run: ({ keyspace }, hash) => findScript(keyspace, hash) ?? NO_SCRIPT,
+  run: (context, hash) => visibleScript(context, hash) ?? NO_SCRIPT,
 });
 
 const flush: DataCommand = dataCommand<null>({

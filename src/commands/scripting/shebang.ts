@@ -4,17 +4,29 @@ import { splitInline } from '../../resp/inline.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 
-/** What the first line of a script says about it: `#!lua flags=no-writes,allow-stale`. */
-export interface Shebang {
+/** What a script or function declares about itself. */
+export interface ScriptFlags {
+  /** False for a script without a `#!` line: nobody knows what it will do. */
+  readonly isDeclared: boolean;
   readonly isReadOnly: boolean;
   /** It runs although memory is short. */
   readonly allowsOom: boolean;
+}
+
+export function declaredFlags(flags: readonly string[]): ScriptFlags {
+  const isReadOnly = flags.includes('no-writes');
+  return { isDeclared: true, isReadOnly, allowsOom: isReadOnly || flags.includes('allow-oom') };
+}
+
+/** What the first line of a script says about it: `#!lua flags=no-writes,allow-stale`. */
+export interface Shebang extends ScriptFlags {
   /** The script without what stands in that line, so that line numbers stay. */
   readonly body: string;
 }
 
 export function readShebang(source: string): Shebang | ErrorReply {
-  if (!source.startsWith('#!')) return { isReadOnly: false, allowsOom: false, body: source };
+  if (!source.startsWith('#!'))
+    return { isDeclared: false, isReadOnly: false, allowsOom: false, body: source };
   const end = source.indexOf('\n');
   if (end < 0) return new ErrorReply('ERR Invalid script shebang');
   const [engine, ...options] = wordsOf(source.slice(0, end));
@@ -36,9 +48,7 @@ export function readShebang(source: string): Shebang | ErrorReply {
   if (unknown !== undefined) {
     return new ErrorReply(`ERR Unexpected flag in script shebang: ${unknown}`);
   }
-  const isReadOnly = flags.includes('no-writes');
-  const allowsOom = isReadOnly || flags.includes('allow-oom');
-  return { isReadOnly, allowsOom, body: source.slice(end) };
+  return { ...declaredFlags(flags), body: source.slice(end) };
 }
 
 /** Words may be quoted, as in redis-cli; none if a quote is never closed. */

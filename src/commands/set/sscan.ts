@@ -2,7 +2,13 @@ import { SetValue } from '../../keyspace/set/value.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { readAs } from '../lookup.ts';
-import { type ElementScan, filterOf, readElementScan, scanSome } from '../scan-options.ts';
+import {
+  type ElementScan,
+  filterOf,
+  readElementScan,
+  scanBudget,
+  scanSome,
+} from '../scan-options.ts';
 import { READ } from './keys.ts';
 
 function runSscan(context: RunContext, { key, cursor, options }: ElementScan): Reply {
@@ -12,7 +18,7 @@ function runSscan(context: RunContext, { key, cursor, options }: ElementScan): R
   if (isError(options)) return options;
   const { pattern, count } = options;
   context.budget.find(Math.min(count, set.size));
-  const isWanted = filterOf(context.budget.aside, pattern);
+  const isWanted = filterOf(scanBudget(context), pattern);
   const members: string[] = [];
   const next = scanSome(set, { cursor, count }, (member) => {
     if (isWanted(member)) members.push(member);

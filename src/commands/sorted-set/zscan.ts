@@ -1,25 +1,40 @@
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
+import type { Args } from '../../resp/args.ts';
 import { formatDouble } from '../../resp/numbers.ts';
-import { isError, type Reply } from '../../resp/reply.ts';
+import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { readAs } from '../lookup.ts';
-import { type ElementScan, filterOf, readElementScan, scanSome } from '../scan-options.ts';
+import {
+  type ElementScan,
+  filterOf,
+  readElementScan,
+  scanBudget,
+  scanSome,
+} from '../scan-options.ts';
 import { formatLong } from './long-format.ts';
 
 function runZscan(context: RunContext, request: ElementScan): Reply {
   const set = readAs(context, request.key, SortedSet);
   if (set === undefined || isError(set)) return set ?? ['0', []];
   if (isError(request.options)) return request.options;
-  const { pattern, count } = request.options;
+  const { pattern, count, values } = request.options;
   // Redis prints the scores of the large form differently.
   const format = set.encoding() === 'skiplist' ? formatLong : formatDouble;
   context.budget.find(Math.min(count, set.size));
-  const isWanted = filterOf(context.budget.aside, pattern);
+  const isWanted = filterOf(scanBudget(context), pattern);
   const items: string[] = [];
   const next = scanSome(set, { cursor: request.cursor, count }, (member, score) => {
-    if (isWanted(member)) items.push(member, format(score));
+    if (!isWanted(member)) return;
+    items.push(member);
+    if (values !== false) items.push(format(score));
   });
   return [next, items];
+}
+
+/** NOSCORES is Valkey's. Invalid options get the error that Redis gives. */
+function parseZscan(args: Args): ElementScan | ErrorReply {
+  const request = readElementScan(args, 'NOSCORES');
+  return isError(request) || isError(request.options) ? readElementScan(args, null) : request;
 }
 
 export const zscan: DataCommand = dataCommand<ElementScan>({
@@ -32,9 +47,9 @@ export const zscan: DataCommand = dataCommand<ElementScan>({
   since: '2.8.0',
   summary: 'Goes through the members of a sorted set and their scores, some at each call.',
   complexity: 'O(1) for each call, O(N) for a whole iteration over N members',
-  syntax: 'key cursor [MATCH pattern] [COUNT count]',
+  syntax: 'key cursor [MATCH pattern] [COUNT count] [NOSCORES]',
   tips: ['nondeterministic_output'],
-  parse: (args) => readElementScan(args, null),
+  parse: parseZscan,
   run: runZscan,
   isScan: true,
   isPaired: () => true,

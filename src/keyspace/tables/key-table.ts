@@ -6,6 +6,8 @@ import type { KeyHash } from './key-hash.ts';
 const MIN_BUCKETS = 16;
 /** An empty table does not prepare for more keys than this, which take 64 MB. */
 const MAX_RESERVED = 0x1000000;
+/** Up to this size a table scans exactly like the flat form that a hash may be loaded in. */
+const SMALL_TABLE = 64;
 /** Positions of a scan are 0 … this - 1. */
 export const SCAN_POSITIONS: number = 0x100000000;
 
@@ -100,26 +102,36 @@ export class KeyTable<V> {
   }
 
   /**
-   * Visits the entries of the bucket at `position` and returns the position of the next bucket, 0
+   * Visits the entries of the interval at `position` and returns the position of the next one, 0
    * after the last. Starting from 0, each entry that stays in the table is visited exactly once,
    * whatever is added or removed in between. The position is the only state, and means the same in
    * every table with the same hash seed. Positions are unsigned 32-bit integers.
+   *
+   * Scripts scan on every node, so intervals depend only on the number of entries, which are visited
+   * by id. Buckets and their chains would not do: they depend on how the table grew or was loaded.
    */
   scan(position: number, visit: (id: number) => void): number {
+    const { count } = this.entries;
+    const intervals = count <= SMALL_TABLE ? MIN_BUCKETS : 1 << (31 - Math.clz32(count));
+    const end = endOf(position, SCAN_POSITIONS / intervals);
+    const ids: number[] = [];
+    for (let from = position; from < end; ) from = this.#collect(from, end, ids);
+    for (const id of ids) visit(id);
+    return end === SCAN_POSITIONS ? 0 : end;
+  }
+
+  /** Sorts the entries of one bucket, from `position` up to `end`, into `ids`. Returns its end. */
+  #collect(position: number, end: number, ids: number[]): number {
     const bucket = this.#bucketOf(reverseBits(position));
     const bits = bucket + this.#level < this.#buckets || bucket >= this.#level ? 1 : 0;
-    const width = SCAN_POSITIONS / (this.#level << bits);
-    // If buckets were merged since the last call, `position` is inside its bucket, and what lies
-    // before it was already visited.
-    const from = position;
-    let id = this.#heads[bucket] as number;
-    while (id !== -1) {
-      const next = this.entries.word(id, NEXT);
-      if (reverseBits(this.#hashAt(id)) >= from) visit(id);
-      id = next;
+    for (let id = this.#heads[bucket] as number; id !== -1; id = this.entries.word(id, NEXT)) {
+      const place = reverseBits(this.#hashAt(id));
+      if (place < position || place >= end) continue;
+      let at = ids.length;
+      for (; at > 0 && (ids[at - 1] as number) > id; at--) ids[at] = ids[at - 1] as number;
+      ids[at] = id;
     }
-    const end = Math.floor(position / width) * width + width;
-    return end === SCAN_POSITIONS ? 0 : end;
+    return endOf(position, SCAN_POSITIONS / (this.#level << bits));
   }
 
   #bucketOf(hash: number): number {
@@ -207,6 +219,11 @@ export class KeyTable<V> {
       this.#heads = this.#heads.slice(0, removed * 2);
     }
   }
+}
+
+/** The end of the interval of this width that holds `position`. */
+function endOf(position: number, width: number): number {
+  return Math.floor(position / width) * width + width;
 }
 
 /** The 32 bits of `value` in reverse order, unsigned. */

@@ -1,12 +1,11 @@
 import { assert } from '../../base/assert.ts';
 import { NO_NODE } from '../../base/ids.ts';
-import { AS_READER, AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError, type CommandTable } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred } from '../../commands/local.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
-import { SPARING } from '../../commands/transactions/sparing.ts';
+import { onlyReads, withoutUser } from '../../commands/scripting/calls.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
@@ -21,6 +20,9 @@ import type { Node } from '../node/node.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
+import { ScriptAdmission } from '../scripts/admission.ts';
+import { isForLeader, mayTryOnFollower } from '../scripts/on-follower.ts';
+import { isPlanned, type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
 import { BlockReceiver, Explicit, Internal, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ, REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
@@ -31,6 +33,7 @@ import { Pause } from './pause.ts';
 import { firstKeySlot, type Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
 import { Routing, redirect } from './routing.ts';
+import { asUser, type DataTask, type Task } from './task.ts';
 
 export interface DispatchHost {
   readonly world: World;
@@ -40,9 +43,11 @@ export interface DispatchHost {
   readonly reads: Reads;
   readonly proxy: ProxyClient;
   readonly facts: GateFacts;
-  readonly access: { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
+  readonly access: PlannerHost['access'] & {
+    refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
+  };
   readonly statistics: { readonly observer: Observer };
-  readonly pubsub: { readonly tracking: Tracking };
+  readonly pubsub: PlannerHost['pubsub'] & { readonly tracking: Tracking };
   localContext(session: Session): ServerContext;
   readonly sentinel: {
     /** What can be asked on `raft.sentinel-port`. */
@@ -63,29 +68,19 @@ export interface DispatchHost {
 /** Never sent through the log: they answer later, or not at all. */
 const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth'];
 
-/** A dataset command under way. */
-interface Task {
-  readonly command: DataCommand | LocalCommand;
-  readonly args: Args;
-  /** What the client sent: kept and retried if the command has to wait. */
-  readonly sent: Args;
-  /** Set if the command stands for a local one, such as EXEC. */
-  readonly internal: Internal | null;
-}
-
-interface DataTask extends Task {
-  readonly command: DataCommand;
-}
-
 /** Finds out what a command needs and sends it there. */
 export class Dispatcher {
   readonly #host: DispatchHost;
   readonly #routing: Routing;
+  readonly #planner: ScriptPlanner;
+  readonly #admission: ScriptAdmission;
   readonly pause: Pause;
 
   constructor(host: DispatchHost) {
     this.#host = host;
     this.#routing = new Routing(host);
+    this.#planner = new ScriptPlanner(host);
+    this.#admission = new ScriptAdmission(host);
     this.pause = new Pause(host.world.timers);
   }
 
@@ -131,7 +126,10 @@ export class Dispatcher {
 
   /** Keeps a command for EXEC. */
   #queue(session: Session, command: DataCommand | LocalCommand, args: Args): void {
-    const refusal = this.#routing.cannotQueue(command) ?? session.transaction?.queue(command, args);
+    const refusal =
+      this.#routing.cannotQueue(command) ??
+      this.#admission.cannotQueue(command, args) ??
+      session.transaction?.queue(command, args);
     if (refusal === null) session.reply(QUEUED);
     else if (refusal !== undefined) this.#refused(session, refusal);
   }
@@ -171,8 +169,8 @@ export class Dispatcher {
   #data(session: Session, given: DataTask): void {
     const isOfLimited =
       given.command.runsOthers === true && this.#host.facts.access.rights(session) !== null;
-    const task = isOfLimited ? this.#asUser(session, given) : given;
-    if (this.pause.isOn && this.pause.holds(session.transport, task.command, task.sent)) return;
+    const task = isOfLimited ? asUser(this.#host.table, session.user, given) : given;
+    if (this.pause.isOn && this.#isPaused(session, task)) return;
     const { replica } = this.#host.node;
     if (replica === null) {
       const { noCluster } = this.#routing;
@@ -217,14 +215,24 @@ export class Dispatcher {
     }
     if (!isRead && this.#host.holdWrite(session, task.sent)) return;
     const request = task.internal?.request ?? this.#parse(task.command, task.args);
-    const refusal = isError(request) ? request : this.#outOfMemory(task.command, request);
-    if (refusal !== null) {
-      this.#host.statistics.observer.refuse(task.command, isError(request));
-      this.#answer(session, task, refusal);
+    if (isError(request)) {
+      this.#host.statistics.observer.refuse(task.command, true);
+      this.#answer(session, task, request);
     } else if (isRead) this.#read(session, replica, task, request);
-    else if (task.command.runsOthers === true && this.#host.facts.outOfMemory !== null) {
-      this.#proposeSparing(session, replica, task, request);
-    } else this.#propose(session, replica, task, request);
+    else if (isPlanned(task.command)) this.#proposePlanned(session, replica, task, request);
+    else this.#propose(session, replica, task, request);
+  }
+
+  /** A script with the flag `no-writes` counts as a read. */
+  #isPaused({ transport }: Session, { command, args, sent, internal }: DataTask): boolean {
+    const keyspace = this.#host.node.replica?.keyspace;
+    if (command.runsOthers === true && keyspace !== undefined) {
+      const request = internal?.request ?? this.#parse(command, args);
+      if (!isError(request) && onlyReads(keyspace, command, request)) {
+        return this.pause.holds(transport, { ...command, kind: 'read' }, sent);
+      }
+    }
+    return this.pause.holds(transport, command, sent);
   }
 
   /** A node that comes back hears in a moment who leads, and need not have its data to tell that. */
@@ -232,41 +240,18 @@ export class Dispatcher {
     return transport.kind === 'socket' && !readOnly && raft.configuration.members.length > 1;
   }
 
-  /** A script or transaction of a user who may not do everything: each of its commands is checked. */
-  #asUser({ user }: Session, task: DataTask): DataTask {
+  #proposePlanned(session: Session, replica: Replica, task: DataTask, request: unknown): void {
     const { command, args, sent, internal } = task;
-    const name = command.kind === 'write' ? AS_USER : AS_READER;
-    // The node that has relayed it has done this already.
-    if (command.name === name) return task;
-    const wrapped = {
-      command: this.#host.table.internal(name),
-      args: Args.of([name, user, ...args.strings()]),
-    };
-    if (internal === null) return { ...wrapped, sent, internal };
-    const { request, receiver, sent: begun } = internal;
-    const inner = { user, command, request };
-    return {
-      ...wrapped,
-      sent,
-      internal: new Internal({ ...wrapped, request: inner, receiver, sent: begun }),
-    };
-  }
-
-  /** Memory is short: what the command runs is refused where it needs more. */
-  #proposeSparing(session: Session, replica: Replica, task: DataTask, request: unknown): void {
-    const { command, args } = task;
-    const spared = {
-      command: this.#host.table.internal(SPARING),
-      args: Args.of([SPARING, ...args.strings()]),
-      sent: task.sent,
-      internal: task.internal,
-    };
-    this.#propose(session, replica, spared, { command, request });
-  }
-
-  #outOfMemory(command: DataCommand, request: unknown): ErrorReply | null {
-    const refusal = command.deniesOom?.(request) === true ? this.#host.facts.outOfMemory : null;
-    return refusal === null ? null : (command.refused?.(refusal) ?? refusal);
+    const given = { command, args, request };
+    const refusal = this.#admission.refusal(replica.keyspace, given);
+    if (refusal !== null) {
+      this.#host.statistics.observer.refuse(withoutUser(given).command, false);
+      this.#answer(session, task, refusal);
+      return;
+    }
+    const entry = this.#planner.entry(replica, session, session.db, given);
+    const planned = { command: entry.command, args: entry.args, sent, internal };
+    this.#propose(session, replica, planned, entry.request);
   }
 
   /** Whether a blocking command would wait if it found nothing. */
@@ -323,6 +308,7 @@ export class Dispatcher {
       if (!this.#host.hold(session, task.sent)) this.#answer(session, task, TRANSFERRING);
       return;
     }
+    if (command.runsOthers === true) this.#planner.read(replica, session, { command, request });
     const pending = this.#pending(session, task, REPLY_OF_READ, request);
     const mayMove = settings.raftFollowerProxy || command.keys === undefined;
     if (mayMove && session.transport.kind === 'socket') pending.sent = encodeArgs(args);
@@ -411,9 +397,11 @@ export class Dispatcher {
   #readStale(session: Session, replica: Replica, task: DataTask): boolean {
     const { command, args, internal } = task;
     const { reads, facts } = this.#host;
-    if (!session.readOnly || command.kind !== 'read' || internal !== null) return false;
-    if (publishes(command)) return false;
+    if (!session.readOnly || internal !== null || publishes(command)) return false;
     const isBehind = replica.applied < session.lastWrite;
+    const runsNow = session.pending === 0 && !isBehind;
+    const mayWrite = command.kind === 'write';
+    if (mayWrite && !(runsNow && mayTryOnFollower(replica.keyspace, command))) return false;
     if (isBehind && this.#routing.mayRelay(command, args, session)) return false;
     if (session.watches?.isEmpty === false || session.lane?.isIdle === false) return false;
     // Without the other nodes it can never catch up with its own log.
@@ -421,8 +409,10 @@ export class Dispatcher {
     if (command.blocking !== undefined && this.#waits(task)) return false;
     const request = this.#parse(command, args);
     if (isError(request)) session.reply(request);
-    else if (session.pending === 0 && !isBehind) {
-      session.reply(reads.runStale(command, request, session));
+    else if (runsNow) {
+      const reply = reads.runStale(command, request, session);
+      if (mayWrite && isForLeader(reply)) return false;
+      session.reply(reply);
     } else {
       const pending = this.#pending(session, task, REPLY_OF_READ, request);
       reads.prepareStale(pending);
@@ -444,13 +434,21 @@ export class Dispatcher {
     pending.request = request;
     if (isError(request)) session.finish(pending, request);
     else if (command.kind === 'read' && !pending.isPatient) {
+      if (command.runsOthers === true) this.#planner.read(replica, session, { command, request });
       reads.prepare(pending, command, args, settings.raftQuorumReads);
       session.addRead(pending);
       reads.wait(session);
-    } else if (facts.logRefusal !== null) session.finish(pending, facts.logRefusal);
-    else {
+    } else {
+      const given = { command, args, request };
+      const refusal = facts.logRefusal ?? this.#admission.refusal(replica.keyspace, given);
+      if (refusal !== null) {
+        session.finish(pending, refusal);
+        return;
+      }
+      const entry = this.#planner.entry(replica, session, pending.db, given);
+      Object.assign(pending, { command: entry.command, request: entry.request });
       pending.state = REPLY_OF_WRITE;
-      session.lastWrite = replica.propose(pending, args);
+      session.lastWrite = replica.propose(pending, entry.args);
     }
   }
 }

@@ -9,7 +9,13 @@ import {
 } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
 import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
-import type { DataCommand, KeySpec, RunContext, Stopwatch } from '../../commands/command.ts';
+import type {
+  DataCommand,
+  KeySpec,
+  RunContext,
+  ScriptNode,
+  Stopwatch,
+} from '../../commands/command.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { keySlot } from '../../commands/key-slot.ts';
@@ -21,6 +27,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import { wordsOf } from '../observe/words.ts';
+import { type AskedNode, askNode } from '../scripts/ask-node.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 
@@ -33,8 +40,7 @@ interface Publisher {
   attach(keyspace: Keyspace): void;
 }
 
-interface ReadsHost {
-  readonly world: World;
+interface ReadsHost extends AskedNode {
   readonly pubsub: Publisher;
   readonly statistics: { readonly observer: Stopwatch };
   /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
@@ -47,6 +53,7 @@ class ReadContext implements RunContext {
   readonly #prng: Prng;
   readonly budget: Budget = new Budget();
   readonly isAnswered = true;
+  scriptNode: ScriptNode | undefined = undefined;
   db: Database;
   now: UnixMs = asUnixMs(0);
 
@@ -141,7 +148,8 @@ export class Reads {
   #seesDue(command: DataCommand, args: Args, db: number): boolean {
     const keyspace = this.#attached?.replica.keyspace;
     if (keyspace === undefined || !keyspace.hasDue(this.#time)) return false;
-    if (command.keys?.some(isUnknown) === true) return true;
+    // A script may read keys that it has not declared.
+    if (command.runsOthers === true || command.keys?.some(isUnknown) === true) return true;
     const positions = getKeys(command, args);
     if (positions.length === 0) return true;
     if (db >= keyspace.count) return false;
@@ -174,6 +182,7 @@ export class Reads {
     if (command.kind === 'local') return null;
     const { request, db, time } = pending;
     const startedAt = this.#stopwatch.start(command, command.arity > 0);
+    if (command.runsOthers === true) this.#answerScripts(pending.session);
     const reply = this.#run(command, request, db, time);
     if (this.#stopwatch.stop(command, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), pending);
@@ -201,11 +210,22 @@ export class Reads {
   runStale(command: DataCommand, request: unknown, session: Session): Reply {
     const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
     const startedAt = this.#stopwatch.start(command, command.arity > 0);
+    if (command.runsOthers === true) this.#answerScripts(session);
     const reply = this.#run(command, request, session.db, time);
     if (this.#stopwatch.stop(command, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), session);
     }
     return reply;
+  }
+
+  /** The scripts of the next read run on this node alone, so they may ask it anything. */
+  #answerScripts(session: Session): void {
+    if (this.#attached === null) return;
+    const { replica, context } = this.#attached;
+    context.scriptNode = {
+      mode: replica.isLeader ? 'leader-read' : 'follower-read',
+      answer: (command, args, db) => askNode(this.#host, session, context, { command, args, db }),
+    };
   }
 
   /**

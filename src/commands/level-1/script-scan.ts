@@ -1,22 +1,19 @@
 import { isError, type Reply } from '../../resp/reply.ts';
 import type { DataCommand, RunContext } from '../command.ts';
-import type { ScanOptions } from '../scan-options.ts';
+import { SYNTAX_ERROR } from '../errors.ts';
+import type { ElementScan } from '../scan-options.ts';
 
-interface ScanRequest {
-  readonly cursor: number;
-  readonly options: ScanOptions;
+/** Level 1 does not know ZSCAN's NOSCORES. */
+export function withoutNoScores(request: ElementScan): ElementScan {
+  const { options } = request;
+  return !isError(options) && options.values === false
+    ? { ...request, options: SYNTAX_ERROR }
+    : request;
 }
 
-/**
- * SCAN and its kin inside a script: everything in the first step, in the order of the names. The
- * borders between steps depend on how a table has grown, which can differ between nodes, and what a
- * script does with them would differ too.
- */
-export function runWholeScan(
-  context: RunContext,
-  command: DataCommand,
-  request: ScanRequest,
-): Reply {
+/** At level 1 a scan in a script returns everything at once, in the order of the names. */
+export function runWholeScan(context: RunContext, command: DataCommand, given: ElementScan): Reply {
+  const request = command.name === 'zscan' ? withoutNoScores(given) : given;
   if (request.cursor !== 0) return ['0', []];
   const options = { ...request.options, count: Number.MAX_SAFE_INTEGER };
   const reply = command.run(context, { ...request, options });

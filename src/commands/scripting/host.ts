@@ -1,0 +1,219 @@
+import type { Message } from '../../keyspace/outbox.ts';
+import type { ScriptHost } from '../../lua/redis-library.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { Overspent } from '../budget.ts';
+import type {
+  CommandLookup,
+  DataCommand,
+  LocalCommand,
+  RunContext,
+  ScriptNode,
+} from '../command.ts';
+import { arityError } from '../command-table.ts';
+import { OOM } from '../errors.ts';
+import { publishes } from '../pubsub/publish.ts';
+import { runStep, StepContext } from '../step.ts';
+import {
+  isAllowedInScript,
+  LOCAL_HANDLERS,
+  NOT_ALLOWED,
+  type ScriptSession,
+} from './local-commands.ts';
+import { ScriptLog } from './script-log.ts';
+import { receiversOf } from './subscribers.ts';
+
+const UNKNOWN = new ErrorReply('ERR Unknown Redis command called from script');
+const WRONG_ARITY = new ErrorReply('ERR Wrong number of args calling Redis command from script');
+const ONLY_READS = new ErrorReply('ERR Write commands are not allowed from read-only scripts.');
+
+/** Lua and its commands together: about as long as Redis lets a script run before it answers BUSY. */
+const MAX_SCRIPT_STEPS = 5_000_000_000;
+/** For a call that is rejected or local; `runStep` charges the others. */
+const CALL_STEPS = 400;
+const WORD_STEPS = 100;
+const LOG_STEPS = 200;
+/** What a write returns in a dry run: a number is what most scripts can go on with. */
+const DRY_WRITE = 1;
+
+/** Ends a script that tries to write while it runs on a follower alone. */
+export class NeedsLeader extends Error {
+  override readonly name = 'NeedsLeader';
+}
+
+class ScriptContext extends StepContext {
+  readonly isInScript = true;
+}
+
+/** The commands of one script: what it may call, and what that costs. */
+export class CommandHost implements ScriptHost, ScriptSession {
+  readonly context: StepContext;
+  db: number;
+  time: Reply = null;
+  readonly #table: CommandLookup;
+  readonly #mode: ScriptNode['mode'];
+  readonly #isReadOnly: boolean;
+  /** Memory is short, and the script has not written yet. After its first write it may finish. */
+  #deniesOom: boolean;
+  #log: ScriptLog | null = null;
+  /** Not counted yet, because it may become the script's reply, which counts too. */
+  #lastError: ErrorReply | null = null;
+  readonly #isAnswered: boolean;
+
+  constructor(table: CommandLookup, context: RunContext, isReadOnly: boolean, allowsOom: boolean) {
+    this.context = new ScriptContext(context, true);
+    this.db = context.db.index;
+    this.#table = table;
+    this.#mode = context.scriptNode?.mode ?? 'entry';
+    this.#isReadOnly = isReadOnly;
+    this.#deniesOom = context.isShort === true && !allowsOom;
+    this.#isAnswered = context.isAnswered;
+  }
+
+  call(args: Args): Reply {
+    this.work(0);
+    const reply = this.#call(args);
+    if (!isError(reply)) return reply;
+    this.#chargeCall(args);
+    this.#countError();
+    this.#lastError = reply;
+    return reply;
+  }
+
+  /** The script has ended with this reply. */
+  finish(reply: Reply): void {
+    if (this.#lastError === null) return;
+    if (!isError(reply) || !reply.text.startsWith(this.#lastError.text)) this.#countError();
+  }
+
+  #countError(): void {
+    if (this.#lastError === null || !this.#isAnswered) return;
+    this.context.stopwatch?.scriptCatches?.(this.#lastError);
+  }
+
+  #chargeCall(args: Args): void {
+    this.work(CALL_STEPS + args.count * WORD_STEPS + args.totalSize());
+  }
+
+  #resolve(args: Args): DataCommand | LocalCommand | ErrorReply {
+    const found = this.#table.lookup(args);
+    if (found?.kind !== 'container') return found ?? UNKNOWN;
+    const command = this.#table.resolve(args);
+    if (!isError(command)) return command;
+    return args.count === 1 ? WRONG_ARITY : UNKNOWN;
+  }
+
+  #call(args: Args): Reply {
+    const command = this.#resolve(args);
+    if (isError(command)) return command;
+    const { stopwatch } = this.context;
+    const refusal = this.#refusal(command, args);
+    if (refusal !== null) {
+      stopwatch?.refuse?.(command, false);
+      return refusal;
+    }
+    stopwatch?.scriptCalls?.(command, args, this.db);
+    if (command.kind !== 'local' && command.isOfNode !== true) return this.#data(command, args);
+    this.#chargeCall(args);
+    const startedAt = stopwatch?.start(command, true) ?? 0;
+    const reply = this.#local(command, args);
+    stopwatch?.stop(command, startedAt, reply);
+    return reply;
+  }
+
+  #refusal(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
+    if (arityError(command, args) !== null) return WRONG_ARITY;
+    if (!isAllowedInScript(command)) return NOT_ALLOWED;
+    const denial = this.#denial(command, args);
+    if (denial !== null) return new ErrorReply(`ERR ACL failure in script: ${denial}`);
+    if (command.kind === 'local' || !hasEffect(command)) return null;
+    if (this.#isReadOnly) return ONLY_READS;
+    if (this.#mode === 'follower-read') throw new NeedsLeader();
+    return this.#deniesOom && command.flags.includes('denyoom') ? OOM : null;
+  }
+
+  #denial(command: DataCommand | LocalCommand, args: Args): string | null {
+    const { rights } = this.context;
+    if (rights === undefined) return null;
+    this.#chargeCall(args);
+    const denial = rights.check(command, args);
+    if (denial === null) return null;
+    return denial.reason === 'command'
+      ? `User ${rights.userName} has no permissions to run the '${command.name}' command`
+      : `No permissions to access a ${denial.reason}`;
+  }
+
+  #data(command: DataCommand, args: Args): Reply {
+    const { context } = this;
+    if (this.#mode === 'dry-run' && hasEffect(command)) {
+      this.#chargeCall(args);
+      return DRY_WRITE;
+    }
+    if (command.kind === 'write') {
+      this.#deniesOom = false;
+      const { checksum } = context.keyspace;
+      for (let i = 1; i < args.count; i++)
+        checksum.argument(args.buffer, args.start(i), args.end(i));
+    }
+    const request = command.parse(args);
+    if (isError(request)) {
+      context.stopwatch?.refuse?.(command, true);
+      return request;
+    }
+    const step = { db: this.db, command, request, words: args.count, bytes: args.totalSize() };
+    const reply = runStep(context, step);
+    return publishes(command) ? receiversOf(context, request as Message) : reply;
+  }
+
+  #local(command: DataCommand | LocalCommand, args: Args): Reply {
+    const handler = LOCAL_HANDLERS.get(command.name);
+    // The log's subscribers are brought up to date only ahead of entries.
+    const isOutdated = this.#mode !== 'entry' && command.group === 'pubsub';
+    if (handler !== undefined && !isOutdated) return handler(this, args);
+    const { keyspace, scriptNode } = this.context;
+    const answer = scriptNode?.answer(command, args, this.db);
+    if (command.kind === 'local') return answer === undefined ? unforeseen(command) : answer;
+    // OBJECT IDLETIME or FREQ: the key may have come or gone since the leader looked.
+    return keyspace.database(this.db).has(args.string(2)) ? (answer ?? 0) : null;
+  }
+
+  allows(args: Args): boolean | null {
+    this.#chargeCall(args);
+    const command = this.#resolve(args);
+    if (isError(command) || arityError(command, args) !== null) return null;
+    return this.#denial(command, args) === null;
+  }
+
+  work(steps: number): void {
+    const { budget } = this.context;
+    if (budget.spentSteps + steps > MAX_SCRIPT_STEPS) {
+      throw new Overspent(
+        `the script would take too long: more than ${MAX_SCRIPT_STEPS} steps of work`,
+      );
+    }
+    budget.spendSteps(steps);
+  }
+
+  log(level: number, text: string): void {
+    this.work(LOG_STEPS);
+    this.#log ??= new ScriptLog(this.context.stopwatch);
+    this.#log.write(level, text);
+  }
+
+  /** An entry's generator depends on its index alone; the hash seed makes clusters differ. */
+  seed(): number {
+    const { hash } = this.context.keyspace;
+    const secret = hash.of(`seed ${this.context.random().uint32()}`);
+    return hash.of(`seed ${secret}`) >>> 0;
+  }
+}
+
+function hasEffect(command: DataCommand): boolean {
+  return command.kind === 'write' || publishes(command);
+}
+
+function unforeseen({ name }: LocalCommand): ErrorReply {
+  return new ErrorReply(
+    `ERR the leader could not predict this call of '${name}'. Give it literal arguments, or use EVAL_RO`,
+  );
+}

@@ -1,0 +1,67 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import {
+  deniesOom,
+  type Invocation,
+  onlyReads,
+  partsOf,
+  withoutUser,
+} from '../../commands/scripting/calls.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Args } from '../../resp/args.ts';
+import { type ErrorReply, isError } from '../../resp/reply.ts';
+import type { World } from '../../world/world.ts';
+import { type GateFacts, MEMORY_FULL } from '../dispatch/gates.ts';
+import type { Node } from '../node/node.ts';
+
+/** Once the node itself is full, scripts may add this part of its heap to the dataset. */
+const GRACE_PART = 1 / 64;
+
+interface AdmissionHost {
+  readonly world: World;
+  readonly node: Node;
+  readonly facts: GateFacts;
+}
+
+/** Decides which scripts and transactions are refused as a whole while memory is short. */
+export class ScriptAdmission {
+  readonly #host: AdmissionHost;
+  /** The size of the dataset when the node became full; null while it is not. */
+  #fullAt: number | null = null;
+
+  constructor(host: AdmissionHost) {
+    this.#host = host;
+  }
+
+  refusal(keyspace: Keyspace, whole: Invocation): ErrorReply | null {
+    const error = this.#host.facts.outOfMemory;
+    this.#fullAt = error === MEMORY_FULL ? (this.#fullAt ?? keyspace.bytes) : null;
+    if (error === null) return null;
+    const { command, request } = withoutUser(whole);
+    if (command.flags.includes('denyoom')) return error;
+    const isRefused =
+      keyspace.level === FIRST_LEVEL
+        ? command.deniesOom?.(request) === true
+        : deniesOom(keyspace, whole) || this.#endangersNode(keyspace, whole);
+    return isRefused ? (command.refused?.(error) ?? error) : null;
+  }
+
+  /** In MULTI a script that declares writes is refused at once, like any command that needs memory. */
+  cannotQueue(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
+    if (command.kind !== 'write' || command.runsOthers !== true) return null;
+    const { node, facts } = this.#host;
+    if (node.replica?.isLeader !== true || facts.outOfMemory === null) return null;
+    const request = command.parse(args);
+    return isError(request) ? null : this.refusal(node.replica.keyspace, { command, request });
+  }
+
+  /** A script that deletes first may add without limit, which must not exhaust the heap. */
+  #endangersNode(keyspace: Keyspace, whole: Invocation): boolean {
+    const grace = this.#host.world.process.limits.heap * GRACE_PART;
+    if (this.#fullAt === null || keyspace.bytes <= this.#fullAt + grace) return false;
+    return partsOf(whole).some(
+      ({ command, request }) =>
+        command.runsOthers === true && !onlyReads(keyspace, command, request),
+    );
+  }
+}
