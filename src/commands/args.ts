@@ -3,7 +3,9 @@ import { RawString } from '../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, type StringValue, stringOf } from '../keyspace/string/value.ts';
 import type { Args } from '../resp/args.ts';
 import { ErrorReply, isError } from '../resp/reply.ts';
+import type { RunContext } from './command.ts';
 import { invalidExpire, NOT_AN_INTEGER } from './errors.ts';
+import { refusesFarDeadlines } from './level-1/data-rules.ts';
 
 /** Argument `i` as a string value of its own, in the cheapest form. */
 export function readValue(args: Args, i: number): StringValue {
@@ -70,8 +72,8 @@ const MAX_TIMES: Readonly<Record<TtlForm['unit'], bigint>> = {
   1000: 9223372036854775n,
 };
 
-/** The latest deadline this clock holds exactly, in the year 287396; later ones are refused. */
-export const MAX_DEADLINE: number = Number.MAX_SAFE_INTEGER;
+/** The latest deadline this clock holds exactly, in the year 287396; later ones become this one. */
+const MAX_DEADLINE: number = Number.MAX_SAFE_INTEGER;
 
 /** A time to live as given: `in` this many milliseconds, or `at` this many since the epoch. */
 export interface Ttl {
@@ -106,8 +108,10 @@ export function readTtl(args: Args, i: number, form: TtlForm, name: string): Ttl
   return { kind: form.kind, milliseconds: Number(value) * form.unit };
 }
 
-/** The deadline of a time to live given at `now`, or an error if it is too far away. */
-export function deadlineOf(ttl: Ttl, now: number, name: string): number | ErrorReply {
-  const deadline = ttl.kind === 'in' ? ttl.milliseconds + now : ttl.milliseconds;
-  return deadline > MAX_DEADLINE ? invalidExpire(name) : deadline;
+/** The deadline of a time to live given now, or an error if it overflows 64 bits. */
+export function deadlineOf(ttl: Ttl, context: RunContext, name: string): number | ErrorReply {
+  const deadline = ttl.kind === 'in' ? ttl.milliseconds + context.now : ttl.milliseconds;
+  if (deadline <= MAX_DEADLINE) return deadline;
+  const overflows = ttl.kind === 'in' && deadline > MAX_TIMES[1];
+  return overflows || refusesFarDeadlines(context.keyspace) ? invalidExpire(name) : MAX_DEADLINE;
 }

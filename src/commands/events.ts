@@ -34,7 +34,7 @@ const OTHER_CLASSES: ReadonlyMap<string, string> = new Map([
 
 /** Commands whose event does not have their name. Null: the command tells its events itself. */
 const EVENTS: ReadonlyMap<string, string | null> = new Map([
-  ...named('set', ['setex', 'psetex', 'setnx', 'getset', 'mset', 'msetnx', 'msetex', 'bitop']),
+  ...named('set', ['setex', 'psetex', 'setnx', 'getset', 'mset', 'msetnx', 'bitop']),
   ...named('incrby', ['incr', 'decr', 'decrby']),
   ...named('setbit', ['bitfield']),
   ...named('pfadd', ['pfmerge']),
@@ -44,7 +44,7 @@ const EVENTS: ReadonlyMap<string, string | null> = new Map([
   ...named('rpop', ['brpop']),
   ...named('hset', ['hmset', 'hsetnx']),
   ...named('hdel', ['hgetdel']),
-  ...named('xdel', ['xdelex', 'xackdel']),
+  ...named(null, ['xdelex', 'xackdel']),
   ...named('zpopmin', ['bzpopmin']),
   ...named('zpopmax', ['bzpopmax']),
   ...named('georadiusstore', ['georadius', 'georadiusbymember']),
@@ -53,7 +53,7 @@ const EVENTS: ReadonlyMap<string, string | null> = new Map([
   ...named(null, ['lmove', 'blmove', 'rpoplpush', 'brpoplpush', 'raft.unmove', 'lmpop', 'blmpop']),
   ...named(null, ['smove', 'zadd', 'zincrby', 'geoadd', 'zmpop', 'bzmpop']),
   ...named(null, ['hexpire', 'hpexpire', 'hexpireat', 'hpexpireat', 'hgetex', 'hsetex']),
-  ...named(null, ['xreadgroup', 'xclaim', 'xautoclaim', 'xack', 'pfdebug']),
+  ...named(null, ['xreadgroup', 'xclaim', 'xautoclaim', 'xack', 'msetex', 'pfdebug']),
 ]);
 
 function named(event: string | null, commands: readonly string[]): [string, string | null][] {

@@ -188,7 +188,7 @@ t.test('commands that are newer than Redis 7.0 have events as well', (t) => {
   t.same(told('HEXPIRE h 100 FIELDS 1 b'), ['hexpire h']);
   t.same(told('HEXPIRE h 0 FIELDS 1 b'), ['hdel h']);
   t.same(told('HGETDEL h FIELDS 1 a'), ['hdel h', 'del h']);
-  t.same(told('MSETEX 2 a 1 b 2 EX 100'), ['set a', 'expire a', 'set b', 'expire b']);
+  t.same(told('MSETEX 2 a 1 b 2 EX 100'), ['expire a', 'set a', 'expire b', 'set b']);
   t.same(told('DELEX a IFEQ 1'), ['del a']);
   t.end();
 });

@@ -36,10 +36,11 @@ const BIT_IS_ONE_OR_ZERO: ErrorReply = new ErrorReply('ERR The bit argument must
 
 function parseBitcount(args: Args): BitcountRequest | ErrorReply {
   if (args.count === 2) return { key: args.string(1), range: WHOLE };
-  if (args.count !== 4 && args.count !== 5) return SYNTAX_ERROR;
+  if (args.count > 5) return SYNTAX_ERROR;
   const start = readNumber(args, 2);
   if (isError(start)) return start;
-  const end = readNumber(args, 3);
+  // Valkey lets the end be left out.
+  const end = args.count === 3 ? WHOLE.end : readNumber(args, 3);
   if (isError(end)) return end;
   const unit = readUnit(args, 4);
   if (isError(unit)) return unit;

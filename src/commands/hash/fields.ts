@@ -1,4 +1,4 @@
-import type { Args } from '../../resp/args.ts';
+import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readInteger, readNumber, readStrings, type Ttl, type TtlForm } from '../args.ts';
 import { invalidExpire } from '../errors.ts';
@@ -10,6 +10,8 @@ import { invalidExpire } from '../errors.ts';
 export interface FieldsRequest<Asked> {
   readonly key: string;
   readonly asked: Asked | ErrorReply;
+  /** Set if options follow the fields: the error of a level that does not allow it. */
+  readonly orderError?: ErrorReply;
 }
 
 /** Redis's reply for a missing field. */
@@ -17,6 +19,9 @@ export const NO_FIELD = -2;
 
 /** The latest deadline of a field, in ms since the epoch: Redis leaves 46 bits to users. */
 const MAX_FIELD_TIME: number = 2 ** 46 - 1;
+
+/** As in `FNX EX 10`. */
+const MAX_OPTION_WORDS = 3;
 
 const FIELDS_MISSING: ErrorReply = new ErrorReply(
   'ERR Mandatory argument FIELDS is missing or not at the right position',
@@ -57,4 +62,34 @@ export function readFieldTime(
 export function fieldDeadline(ttl: Ttl, now: number, name: string): number | ErrorReply {
   const deadline = ttl.kind === 'in' ? ttl.milliseconds + now : ttl.milliseconds;
   return deadline > MAX_FIELD_TIME ? invalidExpire(name) : deadline;
+}
+
+/**
+ * The same command with the options that follow its fields moved before them; undefined if none
+ * follow. `width`: arguments per field.
+ */
+export function withFieldsLast(args: Args, width: 1 | 2): Args | undefined {
+  let at = 2;
+  while (at < args.count && !args.is(at, 'FIELDS')) at++;
+  const count = at + 1 < args.count ? readNumber(args, at + 1) : 0;
+  if (isError(count) || count < 1) return undefined;
+  const end = at + 2 + count * width;
+  if (end >= args.count || args.count - end > MAX_OPTION_WORDS) return undefined;
+  const words = readStrings(args, 0);
+  const options = words.slice(end);
+  if (options.some((word) => /^fields$/i.test(word))) return undefined;
+  return Args.of([...words.slice(0, at), ...options, ...words.slice(at, end)]);
+}
+
+/** Reads a request whose options may also follow its fields, as in Redis 8. */
+export function readInAnyOrder<Asked>(
+  args: Args,
+  read: (args: Args) => Asked | ErrorReply,
+): FieldsRequest<Asked> {
+  const key = args.string(1);
+  const asked = read(args);
+  if (asked !== COUNT_MISMATCH) return { key, asked };
+  const reordered = withFieldsLast(args, 1);
+  const again = reordered === undefined ? asked : read(reordered);
+  return isError(again) ? { key, asked } : { key, asked: again, orderError: COUNT_MISMATCH };
 }

@@ -10,6 +10,7 @@ import {
   NO_FIELD,
   readFields,
   readFieldTime,
+  readInAnyOrder,
 } from './fields.ts';
 import { UPDATED } from './key.ts';
 
@@ -33,7 +34,7 @@ const COUNT_NOT_POSITIVE: ErrorReply = new ErrorReply(
 
 /** `HEXPIRE key seconds [NX | XX | GT | LT] FIELDS numfields field [field ...]` and its variants. */
 function parseExpire(args: Args, form: TtlForm, name: string): FieldsRequest<Expiry> {
-  return { key: args.string(1), asked: readExpiry(args, form, name) };
+  return readInAnyOrder(args, (ordered) => readExpiry(ordered, form, name));
 }
 
 function readExpiry(args: Args, form: TtlForm, name: string): Expiry | ErrorReply {

@@ -4,7 +4,13 @@ import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type Ttl, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { findAs, noteChange } from '../lookup.ts';
-import { type FieldsRequest, fieldDeadline, readFields, readFieldTime } from './fields.ts';
+import {
+  type FieldsRequest,
+  fieldDeadline,
+  readFields,
+  readFieldTime,
+  readInAnyOrder,
+} from './fields.ts';
 
 interface Asked {
   readonly ttl: Ttl | 'unchanged' | 'persist';
@@ -13,7 +19,7 @@ interface Asked {
 
 /** `HGETEX key [EX s | PX ms | EXAT s | PXAT ms | PERSIST] FIELDS numfields field [field ...]`. */
 function parseHgetex(args: Args): FieldsRequest<Asked> {
-  return { key: args.string(1), asked: readAsked(args) };
+  return readInAnyOrder(args, readAsked);
 }
 
 function readAsked(args: Args): Asked | ErrorReply {

@@ -5,7 +5,7 @@ import { readNumber, readStrings, type Ttl, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
-import { fieldDeadline, readFieldTime } from './fields.ts';
+import { fieldDeadline, readFieldTime, withFieldsLast } from './fields.ts';
 import { UPDATED } from './key.ts';
 
 type Condition = 'always' | 'if-none-present' | 'if-all-present';
@@ -35,6 +35,11 @@ const TWO_TTLS: ErrorReply = new ErrorReply(
  * FIELDS numfields field value [field value ...]`. The options may come in any order.
  */
 function parseHsetex(args: Args): SetexRequest | ErrorReply {
+  return parseFieldsLast(withFieldsLast(args, 2) ?? args);
+}
+
+/** HSETEX with all options before the fields. */
+export function parseFieldsLast(args: Args): SetexRequest | ErrorReply {
   let condition: Condition = 'always';
   let ttl: SetexRequest['ttl'] = 'none';
   for (let i = 2; i < args.count; i++) {
@@ -82,8 +87,11 @@ function runHsetex(context: RunContext, request: SetexRequest): Reply {
   if (!holds(request.condition, found, pairs)) return 0;
   if (deadline !== undefined && deadline <= now) {
     // The new values would expire at once.
-    if (found !== undefined) {
+    if (found === undefined) {
+      for (const event of ['new', 'hset', 'hdel', 'del']) db.tell(key, event);
+    } else {
       deleteFields(found, pairs);
+      db.tell(key, 'hset');
       db.tell(key, 'hdel');
       noteChange(db, key, found);
     }

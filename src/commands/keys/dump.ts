@@ -5,9 +5,9 @@ import { dumpValue, hasGoodFooter, unsupportedType } from '../../keyspace/rdb/du
 import { isString, sizeOf } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { MAX_DEADLINE, readNumber } from '../args.ts';
+import { deadlineOf, readNumber, type Ttl } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
-import { invalidExpire, SYNTAX_ERROR } from '../errors.ts';
+import { SYNTAX_ERROR } from '../errors.ts';
 import { oweForm } from '../lookup.ts';
 import { type Restored, readRestored, unpackRestored } from './restored.ts';
 
@@ -130,8 +130,10 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   if (value === undefined) return BAD_DATA;
   const built = buildValue(value, { hash: db.hash, now });
   if (built.kind === 'malformed') return BAD_DATA;
-  const deadline = deadlineOf(content.ttl, options, now);
-  if (deadline > MAX_DEADLINE && content.ttl !== 0) return invalidExpire('restore');
+  const ttl: Ttl = { kind: options.absolute ? 'at' : 'in', milliseconds: content.ttl };
+  const deadline =
+    content.ttl === 0 ? Number.POSITIVE_INFINITY : deadlineOf(ttl, context, 'restore');
+  if (isError(deadline)) return deadline;
   if (built.kind === 'gone' || deadline <= now) {
     if (db.delete(key)) db.tell(key, 'del');
     return OK;
@@ -146,11 +148,6 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
     db.setUse(key, asUnixMs(now - idle * 1000), frequency);
   }
   return OK;
-}
-
-function deadlineOf(ttl: number, options: RestoreOptions, now: number): number {
-  if (ttl === 0) return Number.POSITIVE_INFINITY;
-  return options.absolute ? ttl : ttl + now;
 }
 
 export const dump: DataCommand = dataCommand<string>({

@@ -1,6 +1,6 @@
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { MAX_DEADLINE, readInteger } from '../args.ts';
+import { deadlineOf, readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { invalidExpire } from '../errors.ts';
 
@@ -70,8 +70,9 @@ function readCondition(args: Args): Condition | ErrorReply {
 function runExpire(context: RunContext, request: ExpireRequest): Reply {
   const { db, now } = context;
   const { key, form } = request;
-  const deadline = request.milliseconds + (form.from === 'now' ? now : 0);
-  if (deadline > MAX_DEADLINE) return invalidExpire(form.name);
+  const kind = form.from === 'now' ? 'in' : 'at';
+  const deadline = deadlineOf({ kind, milliseconds: request.milliseconds }, context, form.name);
+  if (isError(deadline)) return deadline;
   if (db.lookupWrite(key) === undefined) return 0;
   if (!allows(request.condition, db.deadline(key), deadline)) return 0;
   if (deadline <= now) db.delete(key);

@@ -76,11 +76,12 @@ function parseSort(args: Args, canStore: boolean): SortRequest | ErrorReply {
   return { key: args.string(1), by, asIs, gets, offset, count, descending, alpha, store };
 }
 
-function runSort({ db, budget }: RunContext, request: SortRequest): Reply {
+function runSort(context: RunContext, request: SortRequest): Reply {
+  const { db, budget } = context;
   const value = db.lookupWrite(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
   const lookup = chargedLookup(budget, (key) => db.peek(key));
-  const elements = sorted(value, request, { budget, lookup });
+  const elements = sorted(value, request, { budget, lookup }, context.isInScript === true);
   if (isError(elements)) return elements;
   if (request.store === undefined) return answers({ elements, gets: request.gets, lookup, budget });
   const stored = storable({ elements, gets: request.gets, lookup, budget });
@@ -95,7 +96,7 @@ function runSortReadOnly(context: RunContext, request: SortRequest): Reply {
   const lookup = chargedLookup(budget, (key) => db.lookupRead(key, now));
   const value = lookup(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
-  const elements = sorted(value, request, { budget, lookup });
+  const elements = sorted(value, request, { budget, lookup }, context.isInScript === true);
   return isError(elements) ? elements : answers({ elements, gets: request.gets, lookup, budget });
 }
 
@@ -104,14 +105,15 @@ function sorted(
   value: Value | undefined,
   request: SortRequest,
   { budget, lookup }: Pick<Results, 'budget' | 'lookup'>,
+  isInScript: boolean,
 ): string[] | ErrorReply {
   if (value === undefined || !isSortable(value)) return [];
   const { asIs, descending } = request;
   const window = windowOf(request.offset, request.count, value.size);
-  // What is stored must not depend on the order in which a set happens to hold its members.
-  const setToStore = asIs && value instanceof SetValue && request.store !== undefined;
+  // What is stored, or seen by a script, must not depend on the inner order of a set.
+  const sortsSet = asIs && value instanceof SetValue && (request.store !== undefined || isInScript);
   budget.answer(value.size, ELEMENT_BYTES);
-  if (asIs && !setToStore) return elementsInOrder(value, window, descending);
+  if (asIs && !sortsSet) return elementsInOrder(value, window, descending);
   const by = asIs ? undefined : request.by;
   const all = elementsOf(value);
   spendSorting(budget, all);
@@ -121,7 +123,7 @@ function sorted(
     return weight;
   };
   const elements = sortElements(all, {
-    alpha: request.alpha || setToStore,
+    alpha: request.alpha || sortsSet,
     descending,
     weightOf: by === undefined ? undefined : (element) => weightOf(element, by),
   });

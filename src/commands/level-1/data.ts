@@ -1,8 +1,67 @@
+import { Stream } from '../../keyspace/stream/stream.ts';
+import { lengthOf } from '../../keyspace/string/value.ts';
+import { isString } from '../../keyspace/value.ts';
+import { isError } from '../../resp/reply.ts';
+import { SYNTAX_ERROR } from '../errors.ts';
+import type { FieldsRequest } from '../hash/fields.ts';
+import { parseFieldsLast } from '../hash/hsetex.ts';
+import type { DeleteRequest } from '../stream/xdelex.ts';
+import type { RangeRequest } from '../string/get.ts';
 import { rejectsFunctionRestore, rejectsRestore } from './data-restore.ts';
-import type { Overrides } from './override.ts';
+import type { Override, Overrides } from './override.ts';
+
+/** Hides the type of the request, as `dataCommand` does. */
+function typed<Request>(override: Override<Request>): Override {
+  return override as Override;
+}
+
+/** An end before the start of the string selects nothing. */
+const GETRANGE: Override = typed<RangeRequest>({
+  run(context, request, current) {
+    const value = context.db.peek(request.key);
+    const isEmpty = value !== undefined && isString(value) && lengthOf(value) + request.end < 0;
+    return current.run(context, isEmpty ? { ...request, start: 1, end: 0 } : request);
+  },
+});
+
+/** Options must come before the fields. */
+const FIELDS_LAST: Override = typed<FieldsRequest<unknown>>({
+  run: (context, { key, asked, orderError }, current) =>
+    current.run(context, { key, asked: orderError ?? asked }),
+});
+
+/** An entry that is not in the stream is reported as missing, whatever the groups hold. */
+const XDELEX: Override = typed<DeleteRequest>({
+  run(context, request, current) {
+    const stream = context.db.peek(request.key);
+    const existed = request.ids.map(
+      (id) => stream instanceof Stream && stream.entries.find(id) !== undefined,
+    );
+    const reply = current.run(context, request);
+    return Array.isArray(reply) ? reply.map((outcome, i) => (existed[i] ? outcome : -1)) : reply;
+  },
+});
+
+const HSETEX: Override = {
+  rejects(args) {
+    const request = parseFieldsLast(args);
+    return isError(request) ? request : null;
+  },
+};
 
 /** Commands on keys and values that differ at level 1. */
 export const DATA_OVERRIDES: Overrides = {
+  bitcount: { rejects: (args) => (args.count === 3 ? SYNTAX_ERROR : null) },
+  getrange: GETRANGE,
+  substr: GETRANGE,
+  hexpire: FIELDS_LAST,
+  hexpireat: FIELDS_LAST,
+  hpexpire: FIELDS_LAST,
+  hpexpireat: FIELDS_LAST,
+  hgetex: FIELDS_LAST,
+  hsetex: HSETEX,
+  xdelex: XDELEX,
+  xackdel: XDELEX,
   restore: { rejects: rejectsRestore },
   'restore-asking': { rejects: rejectsRestore },
   'function|restore': { rejects: rejectsFunctionRestore },

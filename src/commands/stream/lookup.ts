@@ -3,7 +3,7 @@ import type { Consumer, ConsumerGroup } from '../../keyspace/stream/group.ts';
 import { Stream } from '../../keyspace/stream/stream.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
-import { rerunsOnEveryChange } from '../level-1/data-waiters.ts';
+import { rerunsOnEveryChange } from '../level-1/data-rules.ts';
 import { findAs, readAs } from '../lookup.ts';
 
 /** The stream at `key` for a read, if there is one. */

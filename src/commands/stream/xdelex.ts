@@ -8,7 +8,7 @@ import { type Deletion, readDeletion } from './references.ts';
 /** What became of each entry, as numbers in the reply. */
 const OUTCOMES = { deleted: 1, missing: -1, referenced: 2 } as const;
 
-interface DeleteRequest extends Deletion {
+export interface DeleteRequest extends Deletion {
   readonly key: string;
   /** Entries are first acknowledged in this group; null: XDELEX. */
   readonly group: string | null;
@@ -37,10 +37,12 @@ function runDelete(context: RunContext, request: DeleteRequest): Reply {
     acknowledged++;
     const outcome = deleteReferenced(stream, id, references);
     if (outcome === 'deleted') deleted++;
-    return OUTCOMES[outcome];
+    // For XACKDEL, a pending entry that was deleted earlier is a success too.
+    return outcome === 'missing' && group !== null ? OUTCOMES.deleted : OUTCOMES[outcome];
   });
   if (deleted > 0) noteRemoval(context, key, deleted);
   else if (acknowledged > 0) noteGroupChange(context, key);
+  if (deleted > 0) db.tell(key, 'xdel');
   return outcomes;
 }
 

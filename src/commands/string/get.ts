@@ -38,7 +38,7 @@ function runStrlen(context: RunContext, key: string): Reply {
   return isError(value) ? value : lengthOf(value);
 }
 
-interface RangeRequest {
+export interface RangeRequest {
   readonly key: string;
   readonly start: number;
   readonly end: number;
@@ -54,7 +54,7 @@ function parseRange(args: Args): RangeRequest | ErrorReply {
 
 /**
  * `start` and `end` are inclusive and, if negative, count from the end of the string. An end before
- * the string's start selects nothing, as in Redis 8; in Redis 7 it means the first byte.
+ * the string's start means the first byte, as in Redis.
  */
 function runRange(context: RunContext, request: RangeRequest): Reply {
   const value = readString(context, request.key);
@@ -63,7 +63,7 @@ function runRange(context: RunContext, request: RangeRequest): Reply {
   if (request.start < 0 && request.end < 0 && request.start > request.end) return '';
   const length = lengthOf(value);
   const start = request.start < 0 ? Math.max(0, length + request.start) : request.start;
-  const last = request.end < 0 ? length + request.end : request.end;
+  const last = request.end < 0 ? Math.max(0, length + request.end) : request.end;
   const end = Math.min(last + 1, length);
   if (start >= end) return '';
   // A slice of a large string may not be copied, and then keeps up to twice its length in memory.

@@ -43,7 +43,7 @@ function runGetex(context: RunContext, request: GetexRequest): Reply {
   if (ttl === 'persist') {
     db.persist(key);
   } else if (ttl !== 'unchanged') {
-    const deadline = deadlineOf(ttl, now, 'getex');
+    const deadline = deadlineOf(ttl, context, 'getex');
     if (isError(deadline)) return deadline;
     if (deadline <= now) db.delete(key);
     else db.expireAt(key, deadline);

@@ -32,9 +32,10 @@ function parseMsetex(args: Args): MsetexRequest | ErrorReply {
 }
 
 /** All or none. */
-function runMsetex({ db, now }: RunContext, request: MsetexRequest): Reply {
+function runMsetex(context: RunContext, request: MsetexRequest): Reply {
+  const { db } = context;
   const { pairs, condition, ttl } = request;
-  const deadline = typeof ttl === 'object' ? deadlineOf(ttl, now, NAME) : undefined;
+  const deadline = typeof ttl === 'object' ? deadlineOf(ttl, context, NAME) : undefined;
   if (isError(deadline)) return deadline;
   if (condition !== 'always') {
     const wanted = condition === 'if-present';
@@ -44,6 +45,7 @@ function runMsetex({ db, now }: RunContext, request: MsetexRequest): Reply {
     if (ttl === 'keep') db.update(key, value);
     else db.set(key, value);
     if (deadline !== undefined) db.expireAt(key, deadline, 0);
+    db.tell(key, 'set');
   }
   return 1;
 }

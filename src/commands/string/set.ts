@@ -68,7 +68,7 @@ function runSet(context: RunContext, request: SetRequest): Reply {
   }
   let deadline: number | undefined;
   if (typeof ttl === 'object') {
-    const at = deadlineOf(ttl, context.now, request.name);
+    const at = deadlineOf(ttl, context, request.name);
     if (isError(at)) return at;
     deadline = at;
   }
