@@ -71,6 +71,16 @@ function isActivity(item: Decoded | undefined): boolean {
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
+    reason: 'As in Valkey, BITCOUNT takes a start without an end.',
+    inRedis8: true,
+    explains: (words, _, theirs) =>
+      isCall(words, 'BITCOUNT') && words.length === 3 && isError(theirs, /^ERR syntax error$/),
+    example: [
+      ['SET', 'b', 'ab'],
+      ['BITCOUNT', 'b', '1'],
+    ],
+  },
+  {
     reason: 'SORT takes good numbers, whatever number was out of range in a command before it.',
     explains: (words, ours, theirs) =>
       (isCall(words, 'SORT') || isCall(words, 'SORT_RO')) &&
@@ -190,32 +200,12 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     example: [['COPY', 'a', 'b', 'DB', '-1', 'x']],
   },
   {
-    reason: 'The payload and the time of RESTORE are checked before anything is logged.',
-    inRedis8: true,
-    explains: (words, ours, theirs) =>
-      isCall(words, 'RESTORE') && ours.type === '-' && isError(theirs, /^BUSYKEY/),
-    example: [
-      ['SET', 's', '1'],
-      ['RESTORE', 's', '0', 'x'],
-    ],
-  },
-  {
     reason: 'Since 7.2 a time to wait that is too long is told from one that is negative.',
     explains: (words, ours, theirs) =>
       /^B[LRZ]/i.test(words[0] ?? '') &&
       isError(ours, /^ERR timeout is out of range/) &&
       isError(theirs, /^ERR timeout is negative/),
     example: [['BLPOP', 'l', '1e18']],
-  },
-  {
-    reason: 'Since 8.0 a range that ends before the beginning of a string is empty.',
-    inRedis8: true,
-    explains: (words, ours, theirs) =>
-      /^(GETRANGE|SUBSTR)$/i.test(words[0] ?? '') && ours.text === '' && theirs.text?.length === 1,
-    example: [
-      ['SET', 's', 'hello'],
-      ['GETRANGE', 's', '0', '-100'],
-    ],
   },
   {
     reason: 'Since 7.2 a small set of text is a listpack; in 7.0 it is a hash table at once.',

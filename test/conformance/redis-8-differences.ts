@@ -26,6 +26,14 @@ const WITH_FIELDS = /^H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX|GETDEL)$/i;
 export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   ...KNOWN_DIFFERENCES.filter(({ inRedis8 }) => inRedis8 === true),
   {
+    reason: 'Redis 8.8 refuses a count of LREM that has no opposite.',
+    explains: (words, _, theirs) =>
+      isCall(words, 'LREM') &&
+      words[2] === '-9223372036854775808' &&
+      isError(theirs, /out of range/),
+    example: [['LREM', 'l', '-9223372036854775808', 'x']],
+  },
+  {
     reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',
     explains: (words, ours, theirs) =>
       /^GEO/i.test(words[0] ?? '') && sameReply(words, shortened(ours), shortened(theirs)),

@@ -30,7 +30,6 @@ t.test('BITCOUNT counts the digits of numbers, and long strings', async (t) => {
 
 t.test('BITCOUNT finds what is wrong with a range, whatever the key holds', async (t) => {
   const h = new Harness();
-  t.same(h.call('BITCOUNT', 'k', '0'), SYNTAX);
   t.same(h.call('BITCOUNT', 'k', '0', '1', 'foo'), SYNTAX);
   t.same(h.call('BITCOUNT', 'k', '0', '1', 'BIT', 'x'), SYNTAX);
   t.same(h.call('BITCOUNT', 'k', 'x', '1', 'foo'), NOT_AN_INTEGER);

@@ -100,7 +100,7 @@ t.test('arguments are checked before the key', async (t) => {
     t.same(error('FIELDS', count, 'a', '1'), { error: 'ERR invalid number of fields' });
   }
   t.same(error('FIELDS', '2', 'a', '1'), arity);
-  t.same(error('FIELDS', '1', 'a', '1', 'b'), arity);
+  t.same(error('FIELDS', '1', 'a', '1', 'b'), { error: 'ERR unknown argument: b' });
   t.same(error('FNX', 'KEEPTTL', 'FIELDS', '1', 'a'), arity);
   t.same(error('FIELDS', '1', 'a'), arity);
 });

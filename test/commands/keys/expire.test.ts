@@ -98,37 +98,38 @@ t.test('times that do not fit in 64 bits of milliseconds are refused', async (t)
   t.equal(h.call('TTL', 'k'), -1);
 });
 
-t.test(
-  'a deadline that this clock cannot tell exactly is refused, and nothing changes',
-  async (t) => {
-    const h = withKey();
-    const { now } = h;
-    h.call('PEXPIREAT', 'k', '9007199254740991');
-    t.equal(h.call('PEXPIRETIME', 'k'), Number.MAX_SAFE_INTEGER);
-    const payload = h.reply('DUMP', 'k') as Uint8Array;
-    const most = String(Number.MAX_SAFE_INTEGER - now);
-    const tooFar = String(Number.MAX_SAFE_INTEGER - now + 1);
-    for (const [name, ...words] of [
-      ['pexpireat', 'k', '9007199254740992'],
-      ['pexpireat', 'k', '9223372036854775807'],
-      ['expireat', 'k', '9007199254741'],
-      ['expire', 'k', '1000000000000000'],
-      ['pexpire', 'k', tooFar],
-      ['set', 'k', 'other', 'EX', '1000000000000000'],
-      ['set', 'k', 'other', 'PX', tooFar],
-      ['set', 'k', 'other', 'PXAT', '9007199254740992'],
-      ['setex', 'k', '1000000000000000', 'other'],
-      ['psetex', 'k', tooFar, 'other'],
-      ['getex', 'k', 'EXAT', '9007199254741'],
-      ['restore', 'k', tooFar, payload, 'REPLACE'],
-      ['restore', 'k', '9007199254740992', payload, 'REPLACE', 'ABSTTL'],
-    ] as const) {
-      const error = `ERR invalid expire time in '${name}' command`;
-      t.same(h.call(name, ...words), { error }, name);
-      t.equal(h.call('PEXPIRETIME', 'k'), Number.MAX_SAFE_INTEGER, name);
-    }
-    t.equal(h.call('GET', 'k'), 'v');
-    t.equal(h.call('PEXPIRE', 'k', most), 1);
-    t.equal(h.call('PTTL', 'k'), Number(most));
-  },
-);
+t.test('a deadline past 2^53 ms is shortened to that; level 1 refuses it', async (t) => {
+  const h = withKey();
+  h.keyspace.level = 1;
+  const { now } = h;
+  h.call('PEXPIREAT', 'k', '9007199254740991');
+  t.equal(h.call('PEXPIRETIME', 'k'), Number.MAX_SAFE_INTEGER);
+  const payload = h.reply('DUMP', 'k') as Uint8Array;
+  const most = String(Number.MAX_SAFE_INTEGER - now);
+  const tooFar = String(Number.MAX_SAFE_INTEGER - now + 1);
+  for (const [name, ...words] of [
+    ['pexpireat', 'k', '9007199254740992'],
+    ['pexpireat', 'k', '9223372036854775807'],
+    ['expireat', 'k', '9007199254741'],
+    ['expire', 'k', '1000000000000000'],
+    ['pexpire', 'k', tooFar],
+    ['set', 'k', 'other', 'EX', '1000000000000000'],
+    ['set', 'k', 'other', 'PX', tooFar],
+    ['set', 'k', 'other', 'PXAT', '9007199254740992'],
+    ['setex', 'k', '1000000000000000', 'other'],
+    ['psetex', 'k', tooFar, 'other'],
+    ['getex', 'k', 'EXAT', '9007199254741'],
+    ['restore', 'k', tooFar, payload, 'REPLACE'],
+    ['restore', 'k', '9007199254740992', payload, 'REPLACE', 'ABSTTL'],
+  ] as const) {
+    const error = `ERR invalid expire time in '${name}' command`;
+    t.same(h.call(name, ...words), { error }, name);
+    t.equal(h.call('PEXPIRETIME', 'k'), Number.MAX_SAFE_INTEGER, name);
+    const current = withKey();
+    current.call(name, ...words);
+    t.equal(current.call('PEXPIRETIME', 'k'), Number.MAX_SAFE_INTEGER, name);
+  }
+  t.equal(h.call('GET', 'k'), 'v');
+  t.equal(h.call('PEXPIRE', 'k', most), 1);
+  t.equal(h.call('PTTL', 'k'), Number(most));
+});

@@ -74,7 +74,11 @@ t.test('a footer of another version or checksum is not good', async (t) => {
   for (const [version, expected] of [
     [1, true],
     [12, true],
-    [13, false],
+    [14, true],
+    [15, false],
+    [79, false],
+    [80, true],
+    [81, false],
     [256, false],
   ] as const) {
     const head = Buffer.from([0, 0, version & 0xff, version >> 8]);
