@@ -43,22 +43,25 @@ export function isName(text: string): boolean {
 
 /**
  * `redis.register_function`. Callback number n (from 1 on) becomes item n of Lua's registry, where
- * no program can reach it.
+ * no program can reach it. Errors name the table through which it was called.
  */
-export function registrationLibrary(registration: Registration): LuaLibrary {
+export function registrationLibrary(
+  registration: Registration,
+  api: 'redis' | 'server',
+): LuaLibrary {
   return {
-    name: 'redis',
+    name: api,
     functions: {
       register_function(lua) {
         const { functions } = registration;
         if (functions === null) {
           return raise(
             lua,
-            'ERR redis.register_function can only be called on FUNCTION LOAD command',
+            `ERR ${api}.register_function can only be called on FUNCTION LOAD command`,
           );
         }
         lua.work(STEPS_PER_FUNCTION);
-        const facts = readArguments(lua);
+        const facts = readArguments(lua, api);
         if (!isName(facts.name)) raise(lua, BAD_NAME.text);
         const key = functionKey(facts.name);
         if (functions.has(key)) raise(lua, 'ERR Function already exists in the library');
@@ -76,24 +79,24 @@ export function functionKey(name: string): string {
 }
 
 /** Leaves the callback on top of the stack. */
-function readArguments(lua: Lua): FunctionFacts {
-  if (lua.top === 1) return readNamed(lua);
-  if (lua.top !== 2) raise(lua, 'ERR wrong number of arguments to redis.register_function');
+function readArguments(lua: Lua, api: string): FunctionFacts {
+  if (lua.top === 1) return readNamed(lua, api);
+  if (lua.top !== 2) raise(lua, `ERR wrong number of arguments to ${api}.register_function`);
   const name = textAt(lua, 1);
   if (name === null) {
-    return raise(lua, 'ERR first argument to redis.register_function must be a string');
+    return raise(lua, `ERR first argument to ${api}.register_function must be a string`);
   }
   if (lua.type(2) !== LUA_FUNCTION) {
-    raise(lua, 'ERR second argument to redis.register_function must be a function');
+    raise(lua, `ERR second argument to ${api}.register_function must be a function`);
   }
   return { name, description: null, flags: [] };
 }
 
-function readNamed(lua: Lua): FunctionFacts {
+function readNamed(lua: Lua, api: string): FunctionFacts {
   if (lua.type(1) !== LUA_TABLE) {
     raise(
       lua,
-      'ERR calling redis.register_function with a single argument is only applicable to Lua table ' +
+      `ERR calling ${api}.register_function with a single argument is only applicable to Lua table ` +
         '(representing named arguments).',
     );
   }
@@ -109,48 +112,48 @@ function readNamed(lua: Lua): FunctionFacts {
       case undefined:
         return raise(
           lua,
-          'ERR named argument key given to redis.register_function is not a string',
+          `ERR named argument key given to ${api}.register_function is not a string`,
         );
       case 'function_name':
-        name = argumentAt(lua, value, 'function_name argument');
+        name = argumentAt(lua, api, value, 'function_name argument');
         break;
       case 'description':
-        description = argumentAt(lua, value, 'description argument');
+        description = argumentAt(lua, api, value, 'description argument');
         break;
       case 'callback':
         if (lua.type(value) !== LUA_FUNCTION) {
-          raise(lua, 'ERR callback argument given to redis.register_function must be a function');
+          raise(lua, `ERR callback argument given to ${api}.register_function must be a function`);
         }
         lua.copy(value);
         lua.replace(2);
         break;
       case 'flags':
-        flags = readFlags(lua, value);
+        flags = readFlags(lua, api, value);
         break;
       default:
-        raise(lua, 'ERR unknown argument given to redis.register_function');
+        raise(lua, `ERR unknown argument given to ${api}.register_function`);
     }
     lua.pop();
   }
   if (name === null) {
-    return raise(lua, 'ERR redis.register_function must get a function name argument');
+    return raise(lua, `ERR ${api}.register_function must get a function name argument`);
   }
   if (lua.type(2) !== LUA_FUNCTION) {
-    raise(lua, 'ERR redis.register_function must get a callback argument');
+    raise(lua, `ERR ${api}.register_function must get a callback argument`);
   }
   return { name, description, flags };
 }
 
-function argumentAt(lua: Lua, index: number, what: string): string {
+function argumentAt(lua: Lua, api: string, index: number, what: string): string {
   const text = textAt(lua, index);
-  return text ?? raise(lua, `ERR ${what} given to redis.register_function must be a string`);
+  return text ?? raise(lua, `ERR ${what} given to ${api}.register_function must be a string`);
 }
 
-function readFlags(lua: Lua, table: number): readonly string[] {
+function readFlags(lua: Lua, api: string, table: number): readonly string[] {
   if (lua.type(table) !== LUA_TABLE) {
     raise(
       lua,
-      'ERR flags argument to redis.register_function must be a table representing function flags',
+      `ERR flags argument to ${api}.register_function must be a table representing function flags`,
     );
   }
   const given = new Set<string>();

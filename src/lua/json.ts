@@ -1,26 +1,31 @@
-import { LUA_BOOLEAN, LUA_NIL, LUA_NUMBER, LUA_STRING, LUA_TABLE, type Lua } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
+import {
+  DECODE_DEPTH,
+  DECODE_INVALID,
+  ENCODE_DEPTH,
+  ENCODE_INVALID,
+  type JsonModule,
+  MARK_ARRAYS,
+  MAX_INT,
+  PRECISION,
+  readSettings,
+  SPARSE_AS_OBJECT,
+  SPARSE_RATIO,
+  SPARSE_SAFE,
+  settingFunctions,
+  TYPE_NAMES,
+  textArgument,
+} from './json-settings.ts';
+import {
+  LUA_BOOLEAN,
+  LUA_NIL,
+  LUA_NUMBER,
+  LUA_STRING,
+  LUA_TABLE,
+  type Lua,
+  type LuaFunction,
+} from './lua.ts';
 
 const LUA_LIGHT_USERDATA = 2;
-const TYPE_NAMES: readonly string[] =
-  'nil boolean userdata number string table function userdata thread'.split(' ');
-/** Tables of Lua that are not on the stack but have these indexes. */
-const REGISTRY = -10000;
-const GLOBALS = -10002;
-/** Where the registry has what a script has changed. Every script begins with the defaults. */
-const SETTINGS = 0x6a736f6e;
-const SPARSE_AS_OBJECT = 0;
-const SPARSE_RATIO = 1;
-const SPARSE_SAFE = 2;
-const ENCODE_DEPTH = 3;
-const KEEP_BUFFER = 4;
-const PRECISION = 5;
-const ENCODE_INVALID = 6;
-const DECODE_DEPTH = 7;
-const DECODE_INVALID = 8;
-const DEFAULTS: readonly number[] = [0, 2, 10, 1000, 1, 14, 0, 1000, 1];
-const MAX_INT = 2 ** 31 - 1;
-
 /** So many levels fit on the stack without asking for room. */
 const SHALLOW = 5;
 const STEPS_PER_VALUE = 150;
@@ -56,90 +61,24 @@ const STRICT_NUMBER = new RegExp(`-?(?!0[\\dx])${DECIMAL}`, 'iy');
 const UNICODE = /^\\u(?:d[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|(?!d[89a-f])[\da-f]{4})/i;
 
 /** JSON for Lua, as Redis has it: lua-cjson 2.1. */
-export const jsonLibrary: LuaLibrary = {
-  name: 'cjson',
-  functions: {
-    encode: (lua) => new Encoder(lua).run(),
-    decode: (lua) => new Decoder(lua).run(),
-    // Not a copy, as functions cannot have settings of their own here.
-    new: (lua) => (lua.getField(GLOBALS, 'cjson') === LUA_TABLE ? 1 : 0),
-    encode_sparse_array: (lua) => {
-      expectAtMost(lua, 3);
-      chooseOption(lua, SPARSE_AS_OBJECT);
-      integerOption(lua, SPARSE_RATIO, 0, MAX_INT, 2);
-      return 2 + integerOption(lua, SPARSE_SAFE, 0, MAX_INT, 3);
-    },
-    encode_max_depth: (lua) => integerOption(lua, ENCODE_DEPTH, 1, MAX_INT),
-    encode_keep_buffer: (lua) => chooseOption(lua, KEEP_BUFFER),
-    encode_number_precision: (lua) => integerOption(lua, PRECISION, 1, 14),
-    encode_invalid_numbers: (lua) => chooseOption(lua, ENCODE_INVALID, ['off', 'on', 'null']),
-    decode_max_depth: (lua) => integerOption(lua, DECODE_DEPTH, 1, MAX_INT),
-    decode_invalid_numbers: (lua) => chooseOption(lua, DECODE_INVALID),
-  },
-  constants: { _NAME: 'cjson', _VERSION: '2.1.0', null: null },
-};
-
-function readSettings(lua: Lua): readonly number[] {
-  lua.getIndex(REGISTRY, SETTINGS);
-  const changed = lua.text(-1);
-  lua.pop();
-  return changed === null ? DEFAULTS : changed.split(' ').map(Number);
-}
-
-function changeSetting(lua: Lua, setting: number, value: number): void {
-  lua.push(readSettings(lua).with(setting, value).join(' '));
-  lua.setIndex(REGISTRY, SETTINGS);
-}
-
-function expectAtMost(lua: Lua, count: number): void {
-  if (lua.top > count) lua.badArgument(count + 1, 'found too many arguments');
-  lua.setTop(count);
-}
-
-/** Changes a setting if the argument is not nil, and pushes it. */
-function integerOption(lua: Lua, setting: number, min: number, max: number, argument = 1): number {
-  if (argument === 1) expectAtMost(lua, 1);
-  const type = lua.type(argument);
-  if (type !== LUA_NIL) {
-    const given = lua.number(argument);
-    if (type !== LUA_NUMBER && given === 0 && Number(lua.text(argument)?.trim() || 'none') !== 0) {
-      lua.badArgument(argument, `number expected, got ${TYPE_NAMES[type]}`);
-    }
-    // The low 32 bits, as C converts it.
-    const value = Math.abs(given) < 2 ** 63 ? given | 0 : 0;
-    if (value < min || value > max) {
-      lua.badArgument(1, `expected integer between ${min} and ${max}`);
-    }
-    changeSetting(lua, setting, value);
-  }
-  lua.push(readSettings(lua)[setting] as number);
-  return 1;
-}
-
-function chooseOption(lua: Lua, setting: number, names = ['off', 'on']): number {
-  if (setting !== SPARSE_AS_OBJECT) expectAtMost(lua, 1);
-  const type = lua.type(1);
-  if (type === LUA_BOOLEAN) changeSetting(lua, setting, lua.boolean(1) ? 1 : 0);
-  else if (type !== LUA_NIL) {
-    const name = textArgument(lua).replace(/\0.*/s, '');
-    const value = names.indexOf(name);
-    if (value === -1) lua.badArgument(1, `invalid option '${name}'`);
-    changeSetting(lua, setting, value);
-  }
-  const value = readSettings(lua)[setting] as number;
-  lua.push(value === 2 ? 'null' : value === 1);
-  return 1;
-}
-
-function textArgument(lua: Lua): string {
-  return lua.text(1) ?? lua.badArgument(1, `string expected, got ${TYPE_NAMES[lua.type(1)]}`);
+export function jsonFunctions(
+  module: JsonModule,
+  create: LuaFunction,
+): Record<string, LuaFunction> {
+  return {
+    encode: (lua) => new Encoder(lua, module).run(),
+    decode: (lua) => new Decoder(lua, module).run(),
+    new: create,
+    ...settingFunctions(module),
+  };
 }
 
 /** Writes the value on top of the stack as JSON. No recursion: nesting may be deeper than C's stack. */
 class Encoder {
   readonly #lua: Lua;
+  readonly #module: JsonModule;
   readonly #settings: readonly number[];
-  /** Lua's memory; it does not grow while this reads it, except for a deeper stack. */
+  /** Lua's memory; it does not grow while this reads it, except when a table is opened. */
   #memory: Buffer;
   #output = FIRST_OUTPUT;
   #size = 0;
@@ -148,10 +87,11 @@ class Encoder {
   #begun = 0;
   readonly #outer: number[] = [];
 
-  constructor(lua: Lua) {
+  constructor(lua: Lua, module: JsonModule) {
     if (lua.top !== 1) lua.badArgument(1, 'expected 1 argument');
     this.#lua = lua;
-    this.#settings = readSettings(lua);
+    this.#module = module;
+    this.#settings = readSettings(lua, module);
     this.#memory = lua.memory;
   }
 
@@ -181,9 +121,15 @@ class Encoder {
     if (depth > (this.#settings[ENCODE_DEPTH] as number) || (depth > SHALLOW && !lua.hasRoom(3))) {
       lua.fail(`Cannot serialise, excessive nesting (${depth})`);
     }
-    if (depth > SHALLOW) this.#memory = lua.memory;
+    const isMarked = this.#module.isMarkedArray?.() === true;
+    this.#memory = lua.memory;
+    if (isMarked && lua.length(-1) === 0) {
+      this.#ascii('[]');
+      lua.pop();
+      return;
+    }
     this.#outer.push(this.#items, this.#begun);
-    this.#items = this.#countItems();
+    this.#items = isMarked ? lua.length(-1) : this.#countItems();
     this.#begun = 0;
     this.#ascii(this.#items > 0 ? '[' : '{');
     // The key before the first one.
@@ -318,6 +264,7 @@ function formatNumber(value: number, precision = 14): string {
 /** Pushes the value that a JSON text means. No recursion here either. */
 class Decoder {
   readonly #lua: Lua;
+  readonly #module: JsonModule;
   readonly #text: string;
   readonly #settings: readonly number[];
   #at = 0;
@@ -325,11 +272,12 @@ class Decoder {
   #items = 0;
   readonly #outer: number[] = [];
 
-  constructor(lua: Lua) {
+  constructor(lua: Lua, module: JsonModule) {
     if (lua.top !== 1) lua.badArgument(1, 'expected 1 argument');
     lua.work(lua.length(1) * STEPS_PER_BYTE);
     this.#lua = lua;
-    this.#settings = readSettings(lua);
+    this.#module = module;
+    this.#settings = readSettings(lua, module);
     this.#text = textArgument(lua);
   }
 
@@ -368,6 +316,7 @@ class Decoder {
       lua.fail(`Found too many nested data structures (${depth}) at character ${this.#at}`);
     }
     lua.newTable();
+    if (char === '[' && this.#settings[MARK_ARRAYS] === 1) this.#module.markArray?.();
     if (this.#skipSpace() === (char === '[' ? ']' : '}')) {
       this.#at++;
       return true;

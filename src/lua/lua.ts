@@ -21,6 +21,9 @@ export class LuaRaise extends Error {
   override readonly name = 'LuaRaise';
 }
 
+/** One for all errors: a new one would take microseconds to record its stack. */
+const RAISED: LuaRaise = new LuaRaise('the value on top of the stack');
+
 /**
  * The values of a running script, on Lua's stack. Indexes begin with 1 at the first argument of the
  * running function; negative ones count from the top. Texts are latin1: one char is one byte.
@@ -202,6 +205,16 @@ export class Lua {
     this.#x.lua_rawset(this.state, table);
   }
 
+  /** Sets several fields; null stands for {@link pushNull}. `table` ≥ 1. */
+  setConstants(table: number, constants: Readonly<Record<string, string | number | null>>): void {
+    for (const [field, value] of Object.entries(constants)) {
+      this.push(field);
+      if (value === null) this.pushNull();
+      else this.push(value);
+      this.set(table);
+    }
+  }
+
   /**
    * Pops a key (at first nil) and pushes the table's next key and its value. False after the last
    * one, with nothing pushed.
@@ -225,12 +238,12 @@ export class Lua {
     this.#x.luaL_where(this.state, 1);
     this.push(message);
     this.#x.lua_concat(this.state, 2);
-    throw new LuaRaise(message);
+    throw RAISED;
   }
 
   /** Ends the running function with what is on top of the stack as the error. */
   raise(): never {
-    throw new LuaRaise('the value on top of the stack');
+    throw RAISED;
   }
 
   /** Ends the running function with `bad argument #1 to 'encode' (message)`. */

@@ -12,7 +12,9 @@ interface Piece {
   readonly bytes: Uint8Array;
 }
 
-interface Image {
+interface Image<Facts> {
+  /** What the caller knows about the program. */
+  readonly facts: Facts;
   /** What its errors call it, which is compiled in. */
   readonly name: string;
   readonly pieces: readonly Piece[];
@@ -23,7 +25,7 @@ interface Image {
  * The memory of Lua, and copies of it to go back to: one from before any program, and one for each
  * of the last programs, as it was when that had been compiled.
  */
-export class LuaMemory {
+export class LuaMemory<Facts> {
   readonly #x: LuaExports;
   /** Where C keeps the end of its heap. */
   readonly #breakAt: number;
@@ -34,7 +36,7 @@ export class LuaMemory {
   readonly #high: Uint8Array;
   readonly #stackTop: number;
   /** By source alone: a joined key would be hashed anew for each run, and sources are long. */
-  readonly #images: Map<string, Image> = new Map();
+  readonly #images: Map<string, Image<Facts>> = new Map();
   #imageBytes = 0;
 
   /** What is there now is what {@link reset} goes back to. */
@@ -81,17 +83,17 @@ export class LuaMemory {
     this.#x.stackRestore(this.#stackTop);
   }
 
-  /** Goes back to where {@link keep} was called for this program; false if that is not known. */
-  restore(source: string, name: string): boolean {
+  /** Goes back to where {@link keep} was called for this program; null if that is not known. */
+  restore(source: string, name: string): { readonly facts: Facts } | null {
     const image = this.#images.get(source);
-    if (image?.name !== name) return false;
+    if (image?.name !== name) return null;
     this.reset();
     const memory = this.#view();
     for (const { start, bytes } of image.pieces) memory.set(bytes, start);
-    return true;
+    return image;
   }
 
-  keep(source: string, name: string): void {
+  keep(source: string, name: string, facts: Facts): void {
     const memory = this.#view();
     const end = new DataView(memory.buffer).getUint32(this.#breakAt, true);
     const pieces = [
@@ -104,7 +106,7 @@ export class LuaMemory {
       this.#imageBytes = 0;
     }
     this.#imageBytes -= this.#images.get(source)?.bytes ?? 0;
-    this.#images.set(source, { name, pieces, bytes });
+    this.#images.set(source, { name, facts, pieces, bytes });
     this.#imageBytes += bytes;
   }
 }
@@ -117,12 +119,19 @@ function difference(now: Uint8Array, before: Uint8Array, offset: number): Piece[
     if (from >= 0) pieces.push({ start: offset + from, bytes: now.slice(from, at) });
     from = -1;
   };
+  const nowWords = new Int32Array(now.buffer, now.byteOffset, now.length >> 2);
+  const oldWords = new Int32Array(before.buffer, before.byteOffset, before.length >> 2);
   for (let at = 0; at < now.length; at += PIECE_BYTES) {
-    const piece = now.subarray(at, at + PIECE_BYTES);
-    const isSame = Buffer.compare(piece, before.subarray(at, at + PIECE_BYTES)) === 0;
-    if (isSame) end(at);
+    if (isSame(nowWords, oldWords, at >> 2)) end(at);
     else if (from < 0) from = at;
   }
   end(now.length);
   return pieces;
+}
+
+function isSame(now: Int32Array, before: Int32Array, start: number): boolean {
+  const end = Math.min(start + (PIECE_BYTES >> 2), now.length);
+  if (end > before.length) return false;
+  for (let i = start; i < end; i++) if (now[i] !== before[i]) return false;
+  return true;
 }

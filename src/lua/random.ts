@@ -1,22 +1,20 @@
 import { intArgument } from './bits.ts';
 import type { Lua } from './lua.ts';
 import type { LuaLibrary } from './machine.ts';
-
-const REGISTRY = -10000;
-/** Where the generator is between two calls: in Lua's memory, which every script finds as new. */
-const STATE_FIELD = 'random';
+import type { RunningScript } from './redis-library.ts';
 
 /** C's `lrand48`: x = (MULTIPLIER x + INCREMENT) modulo 2^48. */
 const MULTIPLIER_HIGH = 0x5de;
 const MULTIPLIER_LOW = 0xece66d;
 const INCREMENT = 0xb;
 const SEED_LOW = 0x330e;
-/** Where a new Redis begins. It goes on from script to script; ours must not. */
-const FIRST_SEED = 0x1234abcd;
+/** Where a new Redis begins. */
+export const FIRST_SEED = 0x1234abcd;
 const HALF = 2 ** 24;
 const MAX_INT = 2 ** 31 - 1;
 
-function stateOf(seed: number): number {
+/** The state of the generator after `math.randomseed`. */
+export function stateOf(seed: number): number {
   return (seed >>> 0) * 2 ** 16 + SEED_LOW;
 }
 
@@ -29,19 +27,23 @@ function after(state: number): number {
   return newHigh * HALF + (product % HALF);
 }
 
+/** Where the generator is between two calls. */
+export interface RandomState {
+  get(lua: Lua): number;
+  set(lua: Lua, state: number): void;
+}
+
 /** In [0, 1), of 31 bits. */
-function draw(lua: Lua): number {
-  lua.getField(REGISTRY, STATE_FIELD);
-  const state = after(lua.number(-1) || stateOf(FIRST_SEED));
-  lua.pop();
-  lua.setField(REGISTRY, STATE_FIELD, state);
+function draw(lua: Lua, kept: RandomState): number {
+  const state = after(kept.get(lua));
+  kept.set(lua, state);
   return (Math.floor(state / 2 ** 17) % MAX_INT) / MAX_INT;
 }
 
-function random(lua: Lua): number {
+function random(lua: Lua, kept: RandomState): number {
   const { top } = lua;
   // Redis draws before it looks at the arguments.
-  const fraction = draw(lua);
+  const fraction = draw(lua, kept);
   if (top === 0) {
     lua.push(fraction);
     return 1;
@@ -55,13 +57,21 @@ function random(lua: Lua): number {
   return 1;
 }
 
-function randomSeed(lua: Lua): number {
-  lua.setField(REGISTRY, STATE_FIELD, stateOf(intArgument(lua, 1)));
-  return 0;
+/** `math.random` and `math.randomseed` with the generator of Redis. */
+export function randomFunctions(kept: RandomState): LuaLibrary {
+  const randomseed = (lua: Lua): number => {
+    kept.set(lua, stateOf(intArgument(lua, 1)));
+    return 0;
+  };
+  return { name: 'math', functions: { random: (lua) => random(lua, kept), randomseed } };
 }
 
-/** Chance as Redis has it: the same numbers in every run of a script. */
-export const randomLibrary: LuaLibrary = {
-  name: 'math',
-  functions: { random, randomseed: randomSeed },
-};
+/** A script that sets no seed gets one from its host. */
+export function randomLibrary(running: RunningScript): LuaLibrary {
+  return randomFunctions({
+    get: () => running.random ?? stateOf(running.host.seed?.() ?? FIRST_SEED),
+    set(_, state) {
+      running.random = state;
+    },
+  });
+}

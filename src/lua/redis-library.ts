@@ -5,30 +5,61 @@ import { formatDouble } from '../resp/numbers.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { LUA_NUMBER, LUA_STRING, type Lua, type LuaFunction } from './lua.ts';
 import type { LuaLibrary } from './machine.ts';
-import { type Protocol, pushReply } from './replies.ts';
+import { cString, type Protocol, pushReply } from './replies.ts';
+import { isNumber } from './struct.ts';
 
 /** What a script can do besides computing. */
 export interface ScriptHost {
   /** Runs a command. The arguments are valid until it returns. */
   call(args: Args): Reply;
-  /** Whether the user of the script may run this command; null: there is no such command. */
-  allows(args: Args): boolean | null;
+  /** Whether the user of the script may run this command; null: there is no such command. An error is raised. */
+  allows(args: Args): boolean | ErrorReply | null;
   /** Charges work; throws to end the script. A step is about a nanosecond. */
   work(steps: number): void;
   /** `level` is 0 (debug) to 3 (warning). */
   log(level: number, text: string): void;
   /** 32 random bits, the same on every node. Asked at the first `math.random` without a seed. */
   seed?(): number;
+  /** The work of the script so far, with that of its commands, for `os.clock`. */
+  steps?(): number;
 }
+
+/** The host while no script runs. */
+export const NO_HOST: ScriptHost = {
+  call: () => new ErrorReply('ERR redis.call can only be called inside a script invocation'),
+  allows: () => null,
+  work: () => {},
+  log: () => {},
+};
 
 /** The running script, as the functions of `redis` see it. */
 export interface RunningScript {
   host: ScriptHost;
   protocol: Protocol;
+  /** The state of `math.random`; null until it is seeded. */
+  random: number | null;
 }
 
-/** Lua prints whole numbers below this as they are. */
-const PRINTED_BY_LUA = 1e14;
+/** The details of `redis` that depend on the feature level. */
+export interface RedisRules {
+  /** Replaces a number by the string that a command gets, unless Lua prints the same. */
+  spell(lua: Lua, index: number): void;
+  /** Charges for handing these arguments to the host. */
+  chargeArguments(lua: Lua, args: Args): void;
+  /** Pushes the error of a command. */
+  pushError(lua: Lua, error: ErrorReply): void;
+  /** The `err` field of `redis.error_reply(text)`. */
+  errorText(text: string): string;
+  /** Whether an argument counts as a number, and which log level or protocol a number selects. */
+  isNumber(lua: Lua, index: number): boolean;
+  integer(value: number): number;
+  readonly badLogLevel: string;
+  readonly badReplCount: string;
+}
+
+const STEPS_PER_ARGUMENT = 20;
+const STEPS_PER_INTEGER = 60;
+const STEPS_PER_FRACTION = 600;
 const STEPS_PER_CHAR = 10;
 const LEVELS: Readonly<Record<string, number>> = {
   LOG_DEBUG: 0,
@@ -52,33 +83,64 @@ export function raise(lua: Lua, text: string): never {
 }
 
 /** About replication and the debugger of Redis: scripts may call them, and nothing happens. */
-const WITHOUT_EFFECT: Readonly<Record<string, LuaFunction>> = {
-  replicate_commands(lua) {
-    lua.push(true);
-    return 1;
+function withoutEffect(rules: RedisRules): Record<string, LuaFunction> {
+  return {
+    replicate_commands(lua) {
+      lua.push(true);
+      return 1;
+    },
+    set_repl(lua) {
+      if (lua.top !== 1) raise(lua, rules.badReplCount);
+      if ((lua.number(1) & ~3) === 0) return 0;
+      return raise(
+        lua,
+        'ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.',
+      );
+    },
+    breakpoint(lua) {
+      lua.push(false);
+      return 1;
+    },
+    debug: () => 0,
+  };
+}
+
+const RULES: RedisRules = {
+  spell(lua, index) {
+    // Adding 0 turns -0 into 0.
+    const value = lua.number(index) + 0;
+    lua.work(Number.isSafeInteger(value) ? STEPS_PER_INTEGER : STEPS_PER_FRACTION);
+    lua.push(Number.isNaN(value) ? '-nan' : formatDouble(value));
+    lua.replace(index);
   },
-  set_repl(lua) {
-    if (lua.top !== 1) raise(lua, 'ERR redis.set_repl() requires two arguments.');
-    if ((lua.number(1) & ~3) === 0) return 0;
-    return raise(
-      lua,
-      'ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.',
-    );
+  chargeArguments: (lua, args) => lua.work(args.count * STEPS_PER_ARGUMENT + args.totalSize() / 4),
+  pushError(lua, error) {
+    pushReply(lua, error, 2);
+    lua.setField(lua.top, 'ignore_error_stats_update', true);
   },
-  breakpoint(lua) {
-    lua.push(false);
-    return 1;
+  errorText(given) {
+    const text = cString(given).replace(/^-/, '');
+    const codeEnd = text.indexOf(' ') + 1;
+    return (text.slice(0, codeEnd) || 'ERR ') + trimLineBreaks(text.slice(codeEnd));
   },
-  debug: () => 0,
+  isNumber,
+  integer: Math.trunc,
+  badLogLevel: 'ERR Invalid log level.',
+  badReplCount: 'ERR redis.set_repl() requires one argument.',
 };
 
+function trimLineBreaks(text: string): string {
+  return /[^\r\n](.*[^\r\n])?/s.exec(text)?.[0] ?? '';
+}
+
 /** `redis`: what scripts reach the server by. */
-export function redisLibrary(running: RunningScript): LuaLibrary {
+export function redisLibrary(running: RunningScript, rules: RedisRules = RULES): LuaLibrary {
   const args = new Args();
   const call = (lua: Lua, protects: boolean): number => {
-    const problem = readArgs(lua, args);
+    const problem = readArgs(lua, rules, args);
     const reply = problem ?? running.host.call(args);
-    pushReply(lua, reply, running.protocol);
+    if (problem === null && reply instanceof ErrorReply) rules.pushError(lua, reply);
+    else pushReply(lua, reply, running.protocol);
     if (reply instanceof ErrorReply && !protects) lua.raise();
     return 1;
   };
@@ -92,28 +154,29 @@ export function redisLibrary(running: RunningScript): LuaLibrary {
       lua.push(sha1(text));
       return 1;
     },
-    error_reply: (lua) => single(lua, 'err'),
-    status_reply: (lua) => single(lua, 'ok'),
+    error_reply: (lua) => single(lua, 'err', rules.errorText),
+    status_reply: (lua) => single(lua, 'ok', String),
     log(lua) {
-      writeLog(lua, running.host);
+      writeLog(lua, rules, running.host);
       return 0;
     },
     setresp(lua) {
       if (lua.top !== 1) raise(lua, 'ERR redis.setresp() requires one argument.');
-      const version = lua.number(1);
+      const version = rules.integer(lua.number(1));
       if (version !== 2 && version !== 3) raise(lua, 'ERR RESP version must be 2 or 3.');
       running.protocol = version;
       return 0;
     },
     acl_check_cmd(lua) {
-      const problem = readArgs(lua, args);
+      const problem = readArgs(lua, rules, args);
       if (problem !== null) raise(lua, problem.text);
       const allowed = running.host.allows(args);
       if (allowed === null) raise(lua, 'ERR Invalid command passed to redis.acl_check_cmd()');
+      if (allowed instanceof ErrorReply) raise(lua, allowed.text);
       lua.push(allowed);
       return 1;
     },
-    ...WITHOUT_EFFECT,
+    ...withoutEffect(rules),
   };
   const [major = 0, minor = 0, patch = 0] = REDIS_VERSION.split('.').map(Number);
   const version = { REDIS_VERSION, REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch };
@@ -121,7 +184,7 @@ export function redisLibrary(running: RunningScript): LuaLibrary {
 }
 
 /** Makes `into` a view of the arguments on the stack, or returns why that is no command. */
-function readArgs(lua: Lua, into: Args): ErrorReply | null {
+function readArgs(lua: Lua, rules: RedisRules, into: Args): ErrorReply | null {
   const count = lua.top;
   if (count === 0) {
     return new ErrorReply('ERR Please specify at least one argument for this redis lib call');
@@ -131,7 +194,7 @@ function readArgs(lua: Lua, into: Args): ErrorReply | null {
   into.rawStart = -1;
   for (let i = 1; i <= count; i++) {
     const type = lua.type(i);
-    if (type === LUA_NUMBER) spell(lua, i);
+    if (type === LUA_NUMBER) rules.spell(lua, i);
     else if (type !== LUA_STRING) {
       return new ErrorReply('ERR Lua redis lib command arguments must be strings or integers');
     }
@@ -140,36 +203,26 @@ function readArgs(lua: Lua, into: Args): ErrorReply | null {
     into.bounds[2 * i - 1] = start + lua.textLength;
   }
   into.buffer = lua.memory;
+  rules.chargeArguments(lua, into);
   return null;
 }
 
-/** Replaces a number by its text, unless Lua's own way to print it is as exact. */
-function spell(lua: Lua, index: number): void {
-  const value = lua.number(index);
-  if (Number.isInteger(value) && Math.abs(value) < PRINTED_BY_LUA) return;
-  lua.push(formatDouble(value));
-  lua.replace(index);
-}
-
 /** `{err = text}` or `{ok = text}`. */
-function single(lua: Lua, name: 'err' | 'ok'): number {
+function single(lua: Lua, name: 'err' | 'ok', convert: (text: string) => string): number {
   const isText = lua.top === 1 && lua.type(1) === LUA_STRING;
-  const given = isText ? (lua.text(1) ?? '') : '';
-  const text = name === 'err' ? given.replace(/^-/, '').replace(/\r\n$/, '') : given;
+  const text = isText ? convert(lua.text(1) ?? '') : '';
   lua.newTable(0, 1);
   if (isText) lua.setField(lua.top, name, text);
   else lua.setField(lua.top, 'err', 'ERR wrong number or type of arguments');
   return 1;
 }
 
-function writeLog(lua: Lua, host: ScriptHost): void {
+function writeLog(lua: Lua, rules: RedisRules, host: ScriptHost): void {
   const count = lua.top;
   if (count < 2) raise(lua, 'ERR redis.log() requires two arguments or more.');
-  if (lua.type(1) !== LUA_NUMBER) {
-    raise(lua, 'ERR First argument must be a number (log level).');
-  }
-  const level = lua.number(1);
-  if (!(level >= 0 && level <= 3)) raise(lua, 'ERR Invalid debug level.');
+  if (!rules.isNumber(lua, 1)) raise(lua, 'ERR First argument must be a number (log level).');
+  const level = rules.integer(lua.number(1));
+  if (!(level >= 0 && level <= 3)) raise(lua, rules.badLogLevel);
   const words: string[] = [];
   for (let i = 2; i <= count; i++) {
     const word = lua.text(i);

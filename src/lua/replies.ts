@@ -118,18 +118,54 @@ function pushKeyed(lua: Lua, name: string, pairs: readonly (readonly [Reply, Rep
   lua.set(outer);
 }
 
+/** The rules for reading one result. A table can hold itself, or one string a million times. */
+export interface Reading {
+  readonly protocol: Protocol;
+  /** Tables above this place on the stack are nested too deeply. */
+  readonly maxIndex: number;
+  bytesLeft: number;
+  /** Level 1: a status or error may hold zero bytes, and a verbatim string may lack its fields. */
+  readonly isLenient: boolean;
+}
+
+/** Thrown when {@link Reading.bytesLeft} runs out. */
+export class ReplyTooLarge extends Error {
+  override readonly name = 'ReplyTooLarge';
+}
+
+const VALUE_BYTES = 16;
+const TABLE_BYTES = 64;
+
+function take(reading: Reading, bytes: number): void {
+  reading.bytesLeft -= bytes;
+  if (reading.bytesLeft < 0) throw new ReplyTooLarge();
+}
+
+function readText(lua: Lua, index: number, reading: Reading): string {
+  const text = lua.text(index) ?? '';
+  take(reading, text.length);
+  return text;
+}
+
+/** What C sees of a string: the part before its first zero byte. */
+export function cString(text: string): string {
+  const end = text.indexOf('\0');
+  return end < 0 ? text : text.slice(0, end);
+}
+
 /** What a script returns, or one of its elements: the value at `index`, which is 1 or more. */
-export function readReply(lua: Lua, index: number, protocol: Protocol): Reply {
+export function readReply(lua: Lua, index: number, reading: Reading): Reply {
+  take(reading, VALUE_BYTES);
   switch (lua.type(index)) {
     case LUA_STRING:
-      return lua.text(index) ?? '';
+      return readText(lua, index, reading);
     case LUA_NUMBER:
       return integerOf(lua.number(index));
     case LUA_BOOLEAN:
-      if (protocol === 3) return new BooleanReply(lua.boolean(index));
+      if (reading.protocol === 3) return new BooleanReply(lua.boolean(index));
       return lua.boolean(index) ? 1 : null;
     case LUA_TABLE:
-      return readTable(lua, index, protocol);
+      return readTable(lua, index, reading);
     default:
       return null;
   }
@@ -142,13 +178,16 @@ function integerOf(value: number): number | bigint {
   return Math.abs(whole) < 2 ** 63 ? BigInt(whole) : SMALLEST_INTEGER;
 }
 
-function readTable(lua: Lua, table: number, protocol: Protocol): Reply {
-  if (!lua.hasRoom(SLOTS_PER_LEVEL)) return new ErrorReply('ERR reached lua stack limit');
-  const typed = readTyped(lua, table, protocol);
+function readTable(lua: Lua, table: number, reading: Reading): Reply {
+  take(reading, TABLE_BYTES);
+  if (table > reading.maxIndex || !lua.hasRoom(SLOTS_PER_LEVEL)) {
+    return new ErrorReply('ERR reached lua stack limit');
+  }
+  const typed = readTyped(lua, table, reading);
   if (typed !== undefined) return typed;
   const items: Reply[] = [];
   for (let i = 1; lua.getIndex(table, i) !== LUA_NIL; i++) {
-    items.push(readReply(lua, lua.top, protocol));
+    items.push(readReply(lua, lua.top, reading));
     lua.pop();
   }
   lua.pop();
@@ -159,29 +198,34 @@ function readTable(lua: Lua, table: number, protocol: Protocol): Reply {
 const STEPS_PER_ITEM = 200;
 
 /** Tables with one of these fields stand for a type of RESP. Undefined: an ordinary list. */
-function readTyped(lua: Lua, table: number, protocol: Protocol): Reply | undefined {
-  const err = field(lua, table, 'err', LUA_STRING, (at) => new ErrorReply(lua.text(at) ?? ''));
+function readTyped(lua: Lua, table: number, reading: Reading): Reply | undefined {
+  const line = (at: number): string => {
+    const text = readText(lua, at, reading);
+    return reading.isLenient ? text : cString(text);
+  };
+  const err = field(lua, table, 'err', LUA_STRING, (at) => new ErrorReply(line(at)));
   if (err !== undefined) return err;
-  const ok = field(lua, table, 'ok', LUA_STRING, (at) => new SimpleString(lua.text(at) ?? ''));
+  const ok = field(lua, table, 'ok', LUA_STRING, (at) => new SimpleString(line(at)));
   if (ok !== undefined) return ok;
   const double = field(lua, table, 'double', LUA_NUMBER, (at) => new DoubleReply(lua.number(at)));
   if (double !== undefined) return double;
   const map = field(lua, table, 'map', LUA_TABLE, (at) => {
-    return new MapReply(pairsOf(lua, at, protocol));
+    return new MapReply(pairsOf(lua, at, reading));
   });
   if (map !== undefined) return map;
   const set = field(lua, table, 'set', LUA_TABLE, (at) => {
-    return new SetReply(pairsOf(lua, at, protocol).map(([member]) => member));
+    return new SetReply(pairsOf(lua, at, reading).map(([member]) => member));
   });
   if (set !== undefined) return set;
   const big = field(lua, table, 'big_number', LUA_STRING, (at) => {
-    return new BigNumberReply((lua.text(at) ?? '').replace(/[\r\n]/g, ' '));
+    return new BigNumberReply(readText(lua, at, reading).replace(/[\r\n]/g, ' '));
   });
   if (big !== undefined) return big;
   return field(lua, table, 'verbatim_string', LUA_TABLE, (at) => {
-    const format = field(lua, at, 'format', LUA_STRING, (f) => lua.text(f) ?? '') ?? 'txt';
-    const text = field(lua, at, 'string', LUA_STRING, (s) => lua.text(s) ?? '') ?? '';
-    return new VerbatimReply(format, text);
+    const format = field(lua, at, 'format', LUA_STRING, (f) => readText(lua, f, reading));
+    const text = field(lua, at, 'string', LUA_STRING, (s) => readText(lua, s, reading));
+    if (!reading.isLenient && (format === undefined || text === undefined)) return undefined;
+    return new VerbatimReply(format ?? 'txt', text ?? '');
   });
 }
 
@@ -197,14 +241,14 @@ function field<T>(
   return found;
 }
 
-function pairsOf(lua: Lua, table: number, protocol: Protocol): [Reply, Reply][] {
+function pairsOf(lua: Lua, table: number, reading: Reading): [Reply, Reply][] {
   const pairs: [Reply, Reply][] = [];
   lua.push(null);
   while (lua.next(table)) {
     const value = lua.top;
     // Reading a number as text would change the key that `next` continues from.
     lua.copy(value - 1);
-    pairs.push([readReply(lua, value + 1, protocol), readReply(lua, value, protocol)]);
+    pairs.push([readReply(lua, value + 1, reading), readReply(lua, value, reading)]);
     lua.pop(2);
   }
   lua.work(pairs.length * STEPS_PER_ITEM);

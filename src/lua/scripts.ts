@@ -1,21 +1,10 @@
 import { ErrorReply, isError, type Reply } from '../resp/reply.ts';
-import {
-  type FunctionFacts,
-  type Functions,
-  functionKey,
-  type Registration,
-  registrationLibrary,
-} from './functions.ts';
-import { LUA_STRING, LUA_TABLE, type Lua } from './lua.ts';
-import {
-  type LibraryMaker,
-  type LuaLibrary,
-  LuaMachine,
-  type Outcome,
-  REGISTRY,
-} from './machine.ts';
-import { type RunningScript, redisLibrary, type ScriptHost } from './redis-library.ts';
-import { readReply } from './replies.ts';
+import { type Functions, functionKey } from './functions.ts';
+import { LUA_STRING, LUA_TABLE, type Lua, LuaRaise } from './lua.ts';
+import { type LuaMachine, type Outcome, REGISTRY } from './machine.ts';
+import { LuaPanic } from './metered-lua.ts';
+import { NO_HOST, type ScriptHost } from './redis-library.ts';
+import { ReplyTooLarge } from './replies.ts';
 
 export interface Script {
   /** Lua, without the line that begins with `#!` but with its line break. */
@@ -34,18 +23,17 @@ const MAX_LOADING_STEPS = 500_000_000;
 const STEPS_PER_SOURCE_CHAR = 60;
 const NO_FUNCTION = new ErrorReply('ERR Function not found');
 const NO_FUNCTIONS = new ErrorReply('ERR No functions registered');
+const NO_MEMORY: ErrorReply = new ErrorReply(
+  'ERR not enough memory for Lua: pass less data to the script',
+);
+const TOO_LARGE: ErrorReply = new ErrorReply(
+  'ERR the reply of the script is too large: return it in parts',
+);
 
 /** Thrown to end a library that takes longer. */
 class LoadingTimeout extends Error {
   override readonly name = 'LoadingTimeout';
 }
-
-const NO_HOST: ScriptHost = {
-  call: () => new ErrorReply('ERR redis.call can only be called inside a script invocation'),
-  allows: () => null,
-  work: () => {},
-  log: () => {},
-};
 
 /**
  * Runs scripts, one at a time. One machine serves any number of keyspaces, because no script leaves
@@ -53,33 +41,46 @@ const NO_HOST: ScriptHost = {
  */
 export class Scripts {
   readonly #machine: LuaMachine;
-  readonly #running: RunningScript = { host: NO_HOST, protocol: 2 };
-  readonly #registration: Registration = { functions: null };
 
-  constructor(program: Uint8Array, libraries: readonly (LuaLibrary | LibraryMaker)[]) {
-    const redis = [redisLibrary(this.#running), registrationLibrary(this.#registration)];
-    this.#machine = new LuaMachine(program, [...redis, ...libraries]);
+  constructor(machine: LuaMachine) {
+    this.#machine = machine;
   }
 
-  /** Bytes of Lua's heap after the last script, and of the cache of compiled scripts. */
+  /** Bytes of Lua's heap after the last script. */
   get memoryBytes(): number {
-    return this.#machine.memoryBytes;
+    return this.#machine.heapBytes;
   }
 
-  /** Null, or why this is no program, as EVAL answers it. */
-  check(source: string): ErrorReply | null {
-    this.#begin(NO_HOST);
-    return this.#load(source);
+  /** Bytes of the cache of compiled scripts and libraries. */
+  get cacheBytes(): number {
+    return this.#machine.cacheBytes;
+  }
+
+  /** Null, or why this is no program, as EVAL answers it. Throws what `work` throws. */
+  check(source: string, work: ScriptHost['work'] = NO_HOST.work): ErrorReply | null {
+    this.#begin({ ...NO_HOST, work });
+    try {
+      return this.#machine.prepareScript(source);
+    } catch (error) {
+      return brokenDown(error);
+    } finally {
+      this.#begin(NO_HOST);
+    }
   }
 
   /**
    * Runs the code of a library, without its line that begins with `#!`, and returns the functions
    * that it registers. Throws what `work` throws.
    */
-  functionsOf(source: string, work: (steps: number) => void): Functions | ErrorReply {
+  functionsOf(
+    source: string,
+    work: (steps: number) => void,
+    log: ScriptHost['log'] = NO_HOST.log,
+  ): Functions | ErrorReply {
     let left = MAX_LOADING_STEPS + source.length * STEPS_PER_SOURCE_CHAR;
     this.#begin({
       ...NO_HOST,
+      log,
       work(steps) {
         work(steps);
         left -= steps;
@@ -87,13 +88,13 @@ export class Scripts {
       },
     });
     try {
-      const functions = this.#register(source);
+      const functions = this.#machine.checkLibrary(source);
       return isError(functions) || functions.size > 0 ? functions : NO_FUNCTIONS;
     } catch (error) {
       if (!(error instanceof LoadingTimeout)) return brokenDown(error);
       return new ErrorReply('ERR Error registering functions: ERR FUNCTION LOAD timeout');
     } finally {
-      this.#running.host = NO_HOST;
+      this.#begin(NO_HOST);
     }
   }
 
@@ -103,18 +104,19 @@ export class Scripts {
     try {
       const outcome = script.isFunction === true ? this.#callFunction(script) : this.#call(script);
       if (isError(outcome)) return outcome;
-      const { lua } = this.#machine;
-      if (outcome === 'raised') return errorOf(lua, script.name);
-      return readReply(lua, lua.top, this.#running.protocol);
+      const machine = this.#machine;
+      const reply = outcome === 'raised' ? errorOf(machine.lua, script.name) : machine.result();
+      machine.settle();
+      return reply;
     } catch (error) {
       return brokenDown(error);
     } finally {
-      this.#running.host = NO_HOST;
+      this.#begin(NO_HOST);
     }
   }
 
   #call({ source, keys, args }: Script): Outcome | ErrorReply {
-    const problem = this.#load(source);
+    const problem = this.#machine.prepareScript(source);
     if (problem !== null) return problem;
     this.#machine.setList('KEYS', keys);
     this.#machine.setList('ARGV', args);
@@ -122,11 +124,11 @@ export class Scripts {
   }
 
   /**
-   * Its library is loaded anew for each call, so what functions keep in its local variables is gone
+   * Each call finds its library as just loaded, so what functions keep in its local variables is gone
    * after the call. In Redis it stays, but on one server only, until that restarts.
    */
   #callFunction({ source, name, keys, args }: Script): Outcome | ErrorReply {
-    const functions = this.#register(source);
+    const functions = this.#machine.prepareLibrary(source);
     if (isError(functions)) return functions;
     const at = [...functions.keys()].indexOf(functionKey(name));
     if (at < 0) return NO_FUNCTION;
@@ -136,37 +138,11 @@ export class Scripts {
     return this.#machine.call(2);
   }
 
-  #register(source: string): Functions | ErrorReply {
-    const { lua } = this.#machine;
-    const problem = this.#compile(source, '@user_function');
-    if (problem !== null) return new ErrorReply(`ERR Error compiling function: ${problem}`);
-    const functions = new Map<string, FunctionFacts>();
-    this.#registration.functions = functions;
-    try {
-      if (this.#machine.callLibrary() === 'returned') return functions;
-    } finally {
-      this.#registration.functions = null;
-    }
-    // Only what Lua raises when it is out of memory is no table.
-    if (lua.type(-1) === LUA_TABLE) lua.getField(lua.top, 'err');
-    return new ErrorReply(`ERR Error registering functions: ${lua.text(-1)}`);
-  }
-
   #begin(host: ScriptHost): void {
-    this.#running.host = host;
-    this.#running.protocol = 2;
-    this.#machine.lua.work = (steps) => host.work(steps);
-  }
-
-  #load(source: string): ErrorReply | null {
-    const problem = this.#compile(source, '@user_script');
-    if (problem === null) return null;
-    return new ErrorReply(`ERR Error compiling script (new function): ${problem}`);
-  }
-
-  #compile(source: string, name: string): string | null {
-    this.#machine.lua.work(source.length * STEPS_PER_SOURCE_CHAR);
-    return this.#machine.prepare(source, name);
+    const { running } = this.#machine;
+    running.host = host;
+    running.protocol = 2;
+    running.random = null;
   }
 }
 
@@ -175,6 +151,8 @@ export class Scripts {
  * bounds, for example. The next script begins with new memory. What a host throws is passed on.
  */
 function brokenDown(error: unknown): ErrorReply {
+  if (error instanceof ReplyTooLarge) return TOO_LARGE;
+  if (error instanceof LuaPanic || error instanceof LuaRaise) return NO_MEMORY;
   // The second: C functions have called each other too deeply.
   const isOwn = error instanceof WebAssembly.RuntimeError || error instanceof RangeError;
   if (!isOwn) throw error;

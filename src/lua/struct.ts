@@ -55,7 +55,7 @@ export function checkText(lua: Lua, argument: number): void {
 }
 
 /** Whether it is a number, or a string that reads as one. */
-function isNumber(lua: Lua, index: number): boolean {
+export function isNumber(lua: Lua, index: number): boolean {
   const type = lua.type(index);
   if (type !== LUA_STRING) return type === LUA_NUMBER;
   lua.work(lua.length(index));

@@ -45,6 +45,8 @@ export interface LuaExports {
   lua_rawset(state: number, table: number): void;
   lua_rawseti(state: number, table: number, index: number): void;
   lua_getmetatable(state: number, index: number): number;
+  lua_setmetatable(state: number, index: number): number;
+  lua_topointer(state: number, index: number): number;
   lua_next(state: number, table: number): number;
   lua_concat(state: number, count: number): void;
   lua_pcall(state: number, args: number, results: number, handler: number): number;
@@ -55,7 +57,7 @@ export interface LuaExports {
 }
 
 /** Passes through JavaScript where C would jump over its own frames. */
-const LONG_JUMP = { name: 'longjmp' };
+export const LONG_JUMP: object = { name: 'longjmp' };
 
 /** Lua gets no more memory than this, the same on every node. */
 const MAX_MEMORY_BYTES: number = 256 * 1024 * 1024;
@@ -63,9 +65,9 @@ const PAGE_BYTES = 65_536;
 
 /**
  * Starts the program. Lua's libraries for files and the operating system are never opened, so most
- * of what it imports is never called.
+ * of what it imports is never called. `setUp` runs before any of its code.
  */
-export function instantiate(program: Uint8Array): LuaExports {
+export function instantiate(program: Uint8Array, setUp?: (lua: LuaExports) => void): LuaExports {
   const module = new WebAssembly.Module(program);
   const known: Record<string, (...args: number[]) => unknown> = {
     invoke_vii: (index = 0, a = 0, b = 0) => {
@@ -87,7 +89,9 @@ export function instantiate(program: Uint8Array): LuaExports {
       const bytes = wanted >>> 0;
       if (bytes > MAX_MEMORY_BYTES) return 0;
       const { memory } = lua;
-      memory.grow(Math.ceil((bytes - memory.buffer.byteLength) / PAGE_BYTES));
+      // Growing is slow, and pages cost nothing until they are used.
+      const ample = Math.min(2 * bytes, MAX_MEMORY_BYTES);
+      memory.grow(Math.ceil((ample - memory.buffer.byteLength) / PAGE_BYTES));
       return 1;
     },
     emscripten_memcpy_js: (to = 0, from = 0, bytes = 0) => {
@@ -108,6 +112,7 @@ export function instantiate(program: Uint8Array): LuaExports {
   }
   const { exports } = new WebAssembly.Instance(module, imports);
   const lua = exports as unknown as LuaExports;
+  setUp?.(lua);
   lua.__wasm_call_ctors();
   return lua;
 }
@@ -115,6 +120,7 @@ export function instantiate(program: Uint8Array): LuaExports {
 /** `(i32) -> i32`, Lua's C functions, and `(i32, i32) -> nothing`, its hooks. */
 const FUNCTION_TYPE = [0x60, 1, 0x7f, 1, 0x7f];
 const HOOK_TYPE = [0x60, 2, 0x7f, 0x7f, 0];
+const CALLBACK_TYPE: readonly number[] = [0x60, 2, 0x7f, 0x7f, 1, 0x7f];
 
 /**
  * Puts a JavaScript function into the table of functions that C code can call; returns its index.
@@ -143,6 +149,10 @@ export function functionIndex(lua: LuaExports, run: (state: number) => number): 
 
 export function hookIndex(lua: LuaExports, run: (state: number) => void): number {
   return tableIndexOf(lua, HOOK_TYPE, run);
+}
+
+export function callbackIndex(lua: LuaExports, run: (a: number, b: number) => number): number {
+  return tableIndexOf(lua, CALLBACK_TYPE, run);
 }
 
 /** Where a function that the program exports stands in its table. */

@@ -1,7 +1,10 @@
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
-import { LIBRARIES } from '../lua/libraries.ts';
+import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { PROGRAM_SHA256 } from '../lua/binary/layout.ts';
+import { Level1Machine } from '../lua/level-1/machine.ts';
+import { MeteredMachine } from '../lua/metered-machine.ts';
 import { Scripts } from '../lua/scripts.ts';
 
 const PROGRAM = 'wasmoon-lua5.1/dist/liblua5.1.wasm';
@@ -12,8 +15,28 @@ const byLevel: Map<FeatureLevel, Scripts> = new Map();
 export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
   let scripts = byLevel.get(level);
   if (scripts === undefined) {
-    scripts = new Scripts(readFileSync(createRequire(import.meta.url).resolve(PROGRAM)), LIBRARIES);
+    const Machine = level === FIRST_LEVEL ? Level1Machine : MeteredMachine;
+    scripts = new Scripts(new Machine(readLuaProgram()));
     byLevel.set(level, scripts);
   }
   return scripts;
+}
+
+/** The installed binary of Lua is not the one that the feature levels are defined by. */
+class LuaProgramError extends Error {
+  override readonly name = 'LuaProgramError';
+  readonly code = 'LUA_PROGRAM_MISMATCH';
+}
+
+/** Reads the binary of Lua. Throws for any other binary, with which this node would diverge. */
+export function readLuaProgram(
+  path: string = createRequire(import.meta.url).resolve(PROGRAM),
+): Uint8Array {
+  const program = readFileSync(path);
+  const hash = createHash('sha256').update(program).digest('hex');
+  if (hash === PROGRAM_SHA256) return program;
+  throw new LuaProgramError(
+    `Cannot run scripts: ${path} has SHA-256 ${hash}, expected ${PROGRAM_SHA256}. ` +
+      'Reinstall the dependencies with `npm ci`',
+  );
 }

@@ -1,23 +1,14 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { assert } from '../../src/base/assert.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { bitLibrary } from '../../src/lua/bits.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
-
-const PROGRAM = readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm');
-const machine = new LuaMachine(PROGRAM, [bitLibrary]);
+import { luaReply } from './run-lua.ts';
 
 function program(call: string): string {
   return `local ok, e = pcall(function() return ${call} end) return tostring(e)`;
 }
 
-function run(source: string): string | null {
-  machine.reset();
-  assert(machine.load(source, '@user_script') === null, 'the program is valid');
-  machine.call();
-  return machine.lua.text(-1);
+function run(source: string): string {
+  return String(luaReply(source));
 }
 
 const CASES: readonly (readonly [string, string])[] = [

@@ -1,15 +1,10 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { Prng } from '../../src/base/prng.ts';
-import { jsonLibrary } from '../../src/lua/json.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
 import { SEED } from '../support/seed.ts';
+import { luaReply } from './run-lua.ts';
 
 const CASES = Number(process.env['CASES'] ?? 4_000);
-
-const PROGRAM = readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm');
-const machine = new LuaMachine(PROGRAM, [jsonLibrary]);
 
 /**
  * Settings last for one script here, but for ever in Redis, except for those of a new library. `show`
@@ -42,12 +37,8 @@ function program(body: string): string {
     return (ok and '' or 'error ') .. tostring(result)`;
 }
 
-function run(body: string): string | null {
-  machine.reset();
-  const problem = machine.load(program(body), '@user_script');
-  if (problem !== null) return problem;
-  machine.call();
-  return machine.lua.text(-1);
+function run(body: string): string {
+  return String(luaReply(program(body)));
 }
 
 /** Any bytes as a text of Lua. */
@@ -256,18 +247,13 @@ t.test('JSON is read and written as by lua-cjson', (t) => {
 });
 
 t.test('JSON costs work before it is done', (t) => {
-  let steps = 0;
-  machine.lua.work = (more) => {
-    steps += more;
-    if (steps > 1e6) throw new RangeError('too much work');
-  };
-  t.teardown(() => {
-    machine.lua.work = () => {};
-  });
   for (const body of ['decode(("1"):rep(1e6))', 'encode(("1"):rep(1e6))', 'encode({[1e6] = 1})']) {
-    steps = 0;
     const settings = 'cjson.encode_sparse_array(false, 0)';
-    t.throws(() => run(`${settings} ${body}`), { message: 'too much work' }, body);
+    t.throws(
+      () => luaReply(program(`${settings} ${body}`), { maxSteps: 1e6 }),
+      { message: 'spent' },
+      body,
+    );
   }
   t.end();
 });

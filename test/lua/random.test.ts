@@ -1,19 +1,10 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { assert } from '../../src/base/assert.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
-import { randomLibrary } from '../../src/lua/random.ts';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
+import { luaReply } from './run-lua.ts';
 
-const PROGRAM = readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm');
-const machine = new LuaMachine(PROGRAM, [randomLibrary]);
-
-function run(source: string): string | null {
-  machine.reset();
-  assert(machine.load(source, '@user_script') === null, 'the program is valid');
-  machine.call();
-  return machine.lua.text(-1);
+function run(source: string): string {
+  return String(luaReply(source));
 }
 
 /** What some calls give one after the other. */

@@ -1,16 +1,10 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { Prng } from '../../src/base/prng.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
-import { structLibrary } from '../../src/lua/struct.ts';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
 import { SEED } from '../support/seed.ts';
+import { luaReply } from './run-lua.ts';
 
 const CASES = Number(process.env['CASES'] ?? 4_000);
-
-const machine = new LuaMachine(readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm'), [
-  structLibrary,
-]);
 
 /** Results as text; strings that are not printable as hex. */
 const SHOW = `
@@ -34,12 +28,8 @@ function program(expression: string): string {
   return `${SHOW} return all(pcall(function() return ${expression} end))`;
 }
 
-function run(expression: string): string | null {
-  machine.reset();
-  const problem = machine.load(program(expression), '@user_script');
-  if (problem !== null) return problem;
-  machine.call();
-  return machine.lua.text(-1);
+function run(expression: string): string {
+  return String(luaReply(program(expression)));
 }
 
 const NUMBERS = [

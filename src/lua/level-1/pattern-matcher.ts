@@ -1,5 +1,5 @@
-import type { Lua } from './lua.ts';
-import type { LuaExports } from './wasm.ts';
+import type { Lua } from '../lua.ts';
+import type { LuaExports } from '../wasm.ts';
 
 /** Steps of the matcher between two charges, and what each costs. */
 const STEPS_AT_ONCE = 10_000;

@@ -1,20 +1,13 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { boundedGlobals, boundedStrings, boundedTables } from '../../src/lua/bounds.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
-import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
-
-const PROGRAM = readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm');
-const machine = new LuaMachine(PROGRAM, [boundedStrings, boundedTables, boundedGlobals]);
+import { RedisServer, skipWithoutRedis } from '../../commands/redis-server.ts';
+import { luaReply } from '../run-lua.ts';
 
 const MANY = 'local t = {} for i = 1, 1000 do t[i] = i * 7919 % 1000 end ';
 
-function run(source: string): string | null {
-  machine.reset();
-  const problem = machine.load(source, '@user_script');
-  if (problem !== null) return problem;
-  machine.call();
-  return machine.lua.text(-1);
+/** What both levels answer. */
+function run(source: string): string {
+  const [first, newest] = [luaReply(source, { level: 1 }), luaReply(source)];
+  return String(first === newest ? first : `level 1: ${first}, now: ${newest}`);
 }
 
 function program(body: string): string {
@@ -71,13 +64,11 @@ t.test('they end when nothing is left to pay with', (t) => {
     `while true do collectgarbage() end`,
   ];
   for (const body of costly) {
-    let left = 100_000_000;
-    machine.lua.work = (steps) => {
-      left -= steps;
-      if (left < 0) throw new RangeError('spent');
-    };
-    t.throws(() => run(program(body)), { message: 'spent' }, body);
+    t.throws(
+      () => luaReply(program(body), { level: 1, maxSteps: 1e8 }),
+      { message: 'spent' },
+      body,
+    );
   }
-  machine.lua.work = () => {};
   t.end();
 });

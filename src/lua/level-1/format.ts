@@ -1,4 +1,4 @@
-import type { Lua, LuaFunction } from './lua.ts';
+import type { Lua, LuaFunction } from '../lua.ts';
 
 /** C's integers have 32 bits here, and 64 in Redis: larger ones are written by {@link large}. */
 const LIMIT: number = 2 ** 31;

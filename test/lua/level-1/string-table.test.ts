@@ -1,5 +1,5 @@
 import t from 'tap';
-import { sharedScripts } from '../../src/world/lua-scripts.ts';
+import { sharedScripts } from '../../../src/world/lua-scripts.ts';
 
 /** Steps that a script pays for `count` strings made by this expression. */
 function price(text: string, count: number): number {
@@ -13,7 +13,7 @@ function price(text: string, count: number): number {
     },
     log: () => {},
   };
-  const reply = sharedScripts().run({ source, name: 'test', keys: [], args: [] }, host);
+  const reply = sharedScripts(1).run({ source, name: 'test', keys: [], args: [] }, host);
   t.equal(reply, count);
   return steps;
 }

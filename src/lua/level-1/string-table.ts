@@ -1,4 +1,4 @@
-import type { LuaExports } from './wasm.ts';
+import type { LuaExports } from '../wasm.ts';
 
 /** Where Lua 5.1 keeps things, compiled for pointers of 32 bits: `global_State *l_G` of `lua_State`. */
 const GLOBAL = 16;

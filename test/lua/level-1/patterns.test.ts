@@ -1,12 +1,7 @@
-import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { Prng } from '../../src/base/prng.ts';
-import { LuaMachine } from '../../src/lua/machine.ts';
-import { patternLibrary } from '../../src/lua/patterns.ts';
-import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
-
-const PROGRAM = readFileSync('node_modules/wasmoon-lua5.1/dist/liblua5.1.wasm');
-const machine = new LuaMachine(PROGRAM, [patternLibrary]);
+import { Prng } from '../../../src/base/prng.ts';
+import { RedisServer, skipWithoutRedis } from '../../commands/redis-server.ts';
+import { luaReply } from '../run-lua.ts';
 
 /** All results of a function, or its error, as one text. */
 const SHOW = `local function show(run, ...)
@@ -21,12 +16,10 @@ end
 /** Lua's patterns end here, but our library sees a costly one, which it does not leave to C. */
 const COSTLY = ` .. '\\0${'-'.repeat(20)}'`;
 
-function run(source: string): string | null {
-  machine.reset();
-  const problem = machine.load(source, '@user_script');
-  if (problem !== null) return problem;
-  machine.call();
-  return machine.lua.text(-1);
+/** What both levels answer. */
+function run(source: string): string {
+  const [first, newest] = [luaReply(source, { level: 1 }), luaReply(source)];
+  return String(first === newest ? first : `level 1: ${first}, now: ${newest}`);
 }
 
 /** Calls, with ~ behind the pattern, and what they show. */
@@ -206,14 +199,12 @@ t.test('a script pays for every step', (t) => {
     `('a'):rep(1000000):gsub('a', ('b'):rep(100000))`,
   ];
   for (const call of costly) {
-    let left = 100_000_000;
-    machine.lua.work = (steps) => {
-      left -= steps;
-      if (left < 0) throw new RangeError('spent');
-    };
-    t.throws(() => run(`return pcall(function() return ${call} end)`), { message: 'spent' }, call);
+    t.throws(
+      () => luaReply(`return pcall(function() return ${call} end)`, { level: 1, maxSteps: 1e8 }),
+      { message: 'spent' },
+      call,
+    );
   }
-  machine.lua.work = () => {};
   t.equal(run(`return ('after'):match('f(.)')`), 't');
   t.end();
 });

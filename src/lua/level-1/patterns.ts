@@ -1,4 +1,4 @@
-import { intArgument, typeName } from './bits.ts';
+import { intArgument, typeName } from '../bits.ts';
 import {
   LUA_FUNCTION,
   LUA_NIL,
@@ -8,10 +8,10 @@ import {
   type Lua,
   type LuaFunction,
   LuaRaise,
-} from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
+} from '../lua.ts';
+import type { LuaLibrary } from '../machine.ts';
+import { functionIndex, type LuaExports } from '../wasm.ts';
 import { DIGIT_0, isDigit, Matcher, NO_MATCH } from './pattern-matcher.ts';
-import { functionIndex, type LuaExports } from './wasm.ts';
 
 /**
  * `find`, `match`, `gmatch` and `gsub`. Those of C try all ways to match a pattern, for years if

@@ -1,9 +1,9 @@
-import { intArgument } from './bits.ts';
+import { intArgument } from '../bits.ts';
+import { LUA_NIL, LUA_STRING, LUA_TABLE, type Lua, type LuaFunction } from '../lua.ts';
+import type { LuaLibrary } from '../machine.ts';
+import { functionIndex, type LuaExports } from '../wasm.ts';
 import { formatting } from './format.ts';
-import { LUA_NIL, LUA_STRING, LUA_TABLE, type Lua, type LuaFunction } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 import { nativeFunction } from './patterns.ts';
-import { functionIndex, type LuaExports } from './wasm.ts';
 
 /**
  * Functions of C whose work grows with their arguments: one instruction for Lua's own count, but up

@@ -1,0 +1,159 @@
+import {
+  CELL,
+  FIELD,
+  FUEL_PER_STEP,
+  HOOKS,
+  type Hook,
+  READ_ONLY_BIT,
+  STRINGS,
+  VALUE_BYTES,
+} from './binary/layout.ts';
+import { patchedProgram } from './binary/patches.ts';
+import { LUA_NONE, LUA_NUMBER, Lua } from './lua.ts';
+import { parseDecimal, parseUnsigned } from './numerals.ts';
+import { callbackIndex, instantiate, type LuaExports } from './wasm.ts';
+
+/** Fuel between two charges. */
+const PORTION: number = 100_000 * FUEL_PER_STEP;
+/** The interpreter is entered anew after so many steps, and whenever they have doubled. */
+const FIRST_REENTRY = 10_000_000;
+/** Lower indexes do not name a place on the stack. */
+const LOWEST_INDEX = -9999;
+const ACCESS_STEPS = 4;
+const TEXT_STEPS = 60;
+
+/** Lua has raised an error outside any protected call. Only a lack of memory does that. */
+export class LuaPanic extends Error {
+  override readonly name = 'LuaPanic';
+}
+
+/** The patched binary of Lua, and the count of the steps that it and its libraries take. */
+export class MeteredLua extends Lua {
+  readonly exports: LuaExports;
+  #words: Int32Array;
+  #doubles: Float64Array;
+  #charge: (steps: number) => void = () => {};
+  #steps = 0;
+  #nextReentry: number = FIRST_REENTRY;
+
+  constructor(program: Uint8Array) {
+    const x = instantiate(patchedProgram(program), ({ memory }) => {
+      new Int32Array(memory.buffer)[CELL.fuel >> 2] = PORTION;
+    });
+    super(x);
+    this.exports = x;
+    this.#words = new Int32Array(x.memory.buffer);
+    this.#doubles = new Float64Array(x.memory.buffer);
+    this.work = (steps) => this.#spend(steps);
+    for (const { at, text } of Object.values(STRINGS)) this.memory.latin1Write(text, at);
+    const hooks: Record<Hook, (a: number, b: number) => number> = {
+      refuel: () => {
+        this.settle();
+        return 0;
+      },
+      panic: () => {
+        throw new LuaPanic();
+      },
+      parseUnsigned: (start, base) => parseUnsigned(this, start, base, CELL.number),
+      parseDecimal: (start, result) => (parseDecimal(this, start, result) ? 1 : 0),
+    };
+    for (const hook of HOOKS) callbackIndex(x, hooks[hook]);
+  }
+
+  /** All memory of Lua. Valid until Lua allocates again. */
+  get words(): Int32Array {
+    if (this.#words.length === 0) {
+      this.#words = new Int32Array(this.exports.memory.buffer);
+      this.#doubles = new Float64Array(this.exports.memory.buffer);
+    }
+    return this.#words;
+  }
+
+  /** Counts from 0, for a function that may throw to end the script. */
+  meter(charge: (steps: number) => void): void {
+    this.#charge = charge;
+    this.#steps = 0;
+    this.#nextReentry = FIRST_REENTRY;
+    this.words[CELL.fuel >> 2] = PORTION;
+    this.words[CELL.reenter >> 2] = 0;
+  }
+
+  /** Charges what has been spent so far, and `more`. Returns all steps since {@link meter}. */
+  settle(more = 0): number {
+    const { words } = this;
+    const steps = Math.ceil((PORTION - (words[CELL.fuel >> 2] as number)) / FUEL_PER_STEP + more);
+    words[CELL.fuel >> 2] = PORTION;
+    this.#steps += steps;
+    if (this.#steps > this.#nextReentry) {
+      this.#nextReentry = 2 * this.#steps;
+      words[CELL.reenter >> 2] = 1;
+    }
+    this.#charge(steps);
+    return this.#steps;
+  }
+
+  #spend(steps: number): void {
+    const { words } = this;
+    const left = (words[CELL.fuel >> 2] as number) - steps * FUEL_PER_STEP;
+    if (left < 0) this.settle(steps);
+    else words[CELL.fuel >> 2] = left;
+  }
+
+  /** Makes the table at `index` refuse all changes, or accept them again. */
+  setReadOnly(index: number, isReadOnly: boolean): void {
+    const at = this.exports.lua_topointer(this.state, index) + FIELD.marked;
+    const others = (this.memory[at] as number) & ~READ_ONLY_BIT;
+    this.memory[at] = isReadOnly ? others | READ_ONLY_BIT : others;
+  }
+
+  /** The address of a value on the stack, or 0. Reading it there is quicker than calling C. */
+  #slot(index: number): number {
+    this.#spend(ACCESS_STEPS);
+    const top = this.#field(FIELD.top);
+    if (index < 0) return top + index * VALUE_BYTES;
+    const slot = this.#field(FIELD.base) + (index - 1) * VALUE_BYTES;
+    return slot < top ? slot : 0;
+  }
+
+  #field(offset: number): number {
+    return this.words[(this.state + offset) >> 2] as number;
+  }
+
+  override get top(): number {
+    return (this.#field(FIELD.top) - this.#field(FIELD.base)) / VALUE_BYTES;
+  }
+
+  override pop(count = 1): void {
+    this.words[(this.state + FIELD.top) >> 2] = this.#field(FIELD.top) - count * VALUE_BYTES;
+  }
+
+  override type(index: number): number {
+    if (index < LOWEST_INDEX) return super.type(index);
+    const slot = this.#slot(index);
+    return slot === 0 ? LUA_NONE : (this.#words[(slot + FIELD.type) >> 2] as number);
+  }
+
+  override number(index: number): number {
+    const slot = index < LOWEST_INDEX ? 0 : this.#slot(index);
+    const isNumber = slot !== 0 && this.#words[(slot + FIELD.type) >> 2] === LUA_NUMBER;
+    return isNumber ? (this.#doubles[slot >> 3] as number) : super.number(index);
+  }
+
+  override text(index: number): string | null {
+    const text = super.text(index);
+    this.#spend(TEXT_STEPS + (text?.length ?? 0));
+    return text;
+  }
+
+  override push(value: string | number | boolean | null): void {
+    if (typeof value !== 'number') {
+      super.push(value);
+      return;
+    }
+    this.#spend(ACCESS_STEPS);
+    const top = this.#field(FIELD.top);
+    this.#doubles[top >> 3] = value;
+    this.#words[(top + FIELD.type) >> 2] = LUA_NUMBER;
+    this.#words[(this.state + FIELD.top) >> 2] = top + VALUE_BYTES;
+  }
+}

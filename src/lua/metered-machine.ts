@@ -1,0 +1,204 @@
+import { type ErrorReply, isError, type Reply } from '../resp/reply.ts';
+import { FIELD } from './binary/layout.ts';
+import { bitLibrary } from './bits.ts';
+import { type Functions, registrationLibrary } from './functions.ts';
+import { jsonModules } from './json-modules.ts';
+import { type LuaFunction, LuaRaise } from './lua.ts';
+import { GLOBALS, LIBRARY_NAME, type LuaLibrary, LuaMachine, SCRIPT_NAME } from './machine.ts';
+import { LuaMemory } from './memory.ts';
+import { messagePackLibrary } from './message-pack.ts';
+import { MeteredLua } from './metered-lua.ts';
+import { PRELUDE } from './prelude.ts';
+import { randomLibrary } from './random.ts';
+import { NO_HOST, redisLibrary } from './redis-library.ts';
+import { readReply } from './replies.ts';
+import { structLibrary } from './struct.ts';
+import { LONG_JUMP } from './wasm.ts';
+
+/** To copy a compiled program back into memory. */
+const START_STEPS = 5000;
+const STEPS_PER_SOURCE_CHAR = 1;
+/** A program that takes longer to compile and load is charged for that, and not cached. */
+const MAX_FREE_STEPS = 1_000_000_000;
+/** For a call of a function in JavaScript, and for an exception in one. */
+const CALL_STEPS = 30;
+const THROW_STEPS = 3000;
+const STEPS_PER_SECOND = 1e9;
+/** Most scripts allocate less than this, and so never collect garbage. */
+const UNCOLLECTED_BYTES: number = 256 * 1024;
+const COLLECT_ALL = 2;
+/** Replies are read and encoded by recursion, into the heap of the server. */
+const MAX_REPLY_DEPTH = 1000;
+const MAX_REPLY_BYTES: number = 256 * 1024 * 1024;
+
+/** Lua from feature level 2 on: a patched binary that counts its own instructions. */
+export class MeteredMachine extends LuaMachine<MeteredLua> {
+  readonly #memory: LuaMemory<Functions | null>;
+  readonly #charge = (steps: number): void => this.running.host.work(steps);
+
+  constructor(program: Uint8Array) {
+    const lua = new MeteredLua(program);
+    super(lua.exports, lua);
+    const libraries = [
+      redisLibrary(this.running),
+      registrationLibrary(this.registration, 'redis'),
+      registrationLibrary(this.registration, 'server'),
+      bitLibrary,
+      jsonModules(lua, (run) => this.functionIndex(run)),
+      messagePackLibrary,
+      structLibrary,
+      randomLibrary(this.running),
+      this.#osLibrary(),
+      sandboxLibrary(lua),
+    ];
+    this.open(libraries, PRELUDE);
+    lua.exports.lua_gc(this.state, COLLECT_ALL, 0);
+    this.#postponeCollection();
+    this.#memory = new LuaMemory(lua.exports);
+  }
+
+  /** The clock shows the work that the script has done, so it is the same on every node. */
+  #osLibrary(): LuaLibrary {
+    const clock: LuaFunction = (lua) => {
+      const own = this.lua.settle();
+      lua.push((this.running.host.steps?.() ?? own) / STEPS_PER_SECOND);
+      return 1;
+    };
+    return { name: 'os', functions: { clock } };
+  }
+
+  protected override guarded(run: LuaFunction): (state: number) => number {
+    const { lua } = this;
+    return (state) => {
+      const caller = lua.state;
+      lua.state = state;
+      try {
+        lua.work(CALL_STEPS);
+        return run(lua);
+      } catch (error) {
+        if (error !== LONG_JUMP && !(error instanceof LuaRaise)) throw error;
+        lua.work(THROW_STEPS);
+        // C goes on unwinding when this function returns.
+        return error === LONG_JUMP ? 0 : lua.exports.lua_error(state);
+      } finally {
+        lua.state = caller;
+      }
+    };
+  }
+
+  override get cacheBytes(): number {
+    return this.#memory.imageBytes;
+  }
+
+  override prepareScript(source: string): ErrorReply | null {
+    const result = this.#prepare(source, SCRIPT_NAME, () =>
+      this.scriptError(this.load(source, SCRIPT_NAME)),
+    );
+    return isError(result) ? result : null;
+  }
+
+  override prepareLibrary(source: string): Functions | ErrorReply {
+    return this.#prepare(source, LIBRARY_NAME, () => this.#loadLibrary(source)) ?? new Map();
+  }
+
+  override checkLibrary(source: string): Functions | ErrorReply {
+    this.#reset(this.#charge);
+    const functions = this.#loadLibrary(source);
+    this.lua.settle(START_STEPS);
+    return functions;
+  }
+
+  #loadLibrary(source: string): Functions | ErrorReply {
+    return this.libraryError(this.load(source, LIBRARY_NAME)) ?? this.register();
+  }
+
+  /** A program that the cache could hold costs the same whether this node's cache holds it or not. */
+  #prepare(
+    source: string,
+    name: string,
+    load: () => Functions | ErrorReply | null,
+  ): Functions | ErrorReply | null {
+    const image = this.#memory.restore(source, name);
+    const result = image === null ? this.#loadAndKeep(source, name, load) : image.facts;
+    this.lua.state = this.state;
+    this.lua.meter(this.#charge);
+    this.lua.settle(START_STEPS + source.length * STEPS_PER_SOURCE_CHAR);
+    return result;
+  }
+
+  #loadAndKeep(
+    source: string,
+    name: string,
+    load: () => Functions | ErrorReply | null,
+  ): Functions | ErrorReply | null {
+    let total = 0;
+    let unpaid = 0;
+    this.#reset((steps) => {
+      total += steps;
+      unpaid += steps;
+      if (total <= MAX_FREE_STEPS) return;
+      this.#charge(unpaid);
+      unpaid = 0;
+    });
+    // A library logs when it is installed. The host must not see whether it was cached.
+    const { host } = this.running;
+    this.running.host = { ...NO_HOST, work: (steps) => host.work(steps) };
+    const result = load();
+    this.running.host = host;
+    this.lua.settle();
+    this.#postponeCollection();
+    if (isError(result)) this.#charge(unpaid);
+    else if (total <= MAX_FREE_STEPS) this.#memory.keep(source, name, result);
+    return result;
+  }
+
+  #reset(charge: (steps: number) => void): void {
+    this.#memory.reset();
+    this.lua.state = this.state;
+    this.lua.meter(charge);
+  }
+
+  #postponeCollection(): void {
+    const threshold = 2 * this.heapBytes + UNCOLLECTED_BYTES;
+    this.lua.memory.writeUInt32LE(threshold, this.globalState + FIELD.gcThreshold);
+  }
+
+  override setList(name: string, items: readonly string[]): void {
+    this.lua.setReadOnly(GLOBALS, false);
+    super.setList(name, items);
+    this.lua.setReadOnly(GLOBALS, true);
+  }
+
+  override result(): Reply {
+    const { lua } = this;
+    return readReply(lua, lua.top, {
+      protocol: this.running.protocol,
+      maxIndex: lua.top + MAX_REPLY_DEPTH,
+      bytesLeft: MAX_REPLY_BYTES,
+      isLenient: false,
+    });
+  }
+
+  override settle(): void {
+    this.lua.settle();
+  }
+}
+
+/** What the prelude cannot write in Lua. */
+function sandboxLibrary(metered: MeteredLua): LuaLibrary {
+  const functions: Record<string, LuaFunction> = {
+    set_read_only(lua) {
+      metered.setReadOnly(1, lua.boolean(2));
+      return 0;
+    },
+    missing_global(lua) {
+      const name = lua.text(2);
+      return lua.fail(
+        name === null
+          ? 'Second argument to luaProtectedTableError must be a string or number'
+          : `Script attempted to access nonexistent global variable '${name}'`,
+      );
+    },
+  };
+  return { name: 'sandbox', functions };
+}
