@@ -467,6 +467,8 @@ export class Replica {
     this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();
-    this.snapshots.stop((failed) => this.store.log.close((error) => done(error ?? failed)));
+    this.snapshots.stop((failed) => {
+      this.store.log.close((error) => this.peers.removalNotices.close(() => done(error ?? failed)));
+    });
   }
 }

@@ -16,6 +16,7 @@ import {
 import type { PeerHello, PeerKeys } from './handshake.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
 import { messageFrame, type SubscriberReport, sendSubscribers } from './published.ts';
+import { RemovalNotices } from './removal-notices.ts';
 
 const NO_HEADER = Buffer.alloc(0);
 const NO_ENTRIES: readonly Uint8Array[] = [];
@@ -40,9 +41,11 @@ const MAX_MESSAGE_BACKLOG: number = 1024 * 1024;
 export class Peers {
   readonly #setup: PeersSetup;
   readonly #links: Map<NodeId, PeerLink> = new Map();
+  readonly removalNotices: RemovalNotices;
 
   constructor(setup: PeersSetup) {
     this.#setup = setup;
+    this.removalNotices = new RemovalNotices(setup.world.timers);
   }
 
   all(): IterableIterator<PeerLink> {
@@ -110,8 +113,10 @@ export class Peers {
   /** Tells a node that its removal is committed; best effort. */
   sendRemoved(id: NodeId): void {
     const link = this.#links.get(id);
-    link?.send([frameHead(FRAME_REMOVED, NO_HEADER, 0)]);
-    link?.flush();
+    if (link === undefined) return;
+    if (link.send([frameHead(FRAME_REMOVED, NO_HEADER, 0)])) link.flush();
+    else
+      this.removalNotices.send((events) => this.open({ id, ...link.address }, 'consensus', events));
   }
 
   /** Tells a node that it lacks entries it had acknowledged. */
