@@ -1,3 +1,4 @@
+import { needsNewerRelease } from '../replica/log-version.ts';
 import { decideStart, type StartVerdict } from '../replica/snapshot/start-table.ts';
 import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
 import { noWords, onlyWord, readOptions } from './options.ts';
@@ -30,7 +31,7 @@ Nothing in the folder changes. LevelDB, which keeps the snapshot, cannot be open
 to, so it is given a view of the folder: links to the large files and copies of the small ones, in a
 folder of its own below TMPDIR, which goes when all is done. While it is checked no server can start.
 
-Exit status: 0 sound, 1 damaged, 2 wrong usage, nothing there, or a server is running.
+Exit status: 0 sound, 1 damaged, 2 wrong usage, nothing there, files of a newer release, or a server is running.
 `;
 
 export const verify: AdminCommand = {
@@ -70,6 +71,8 @@ async function verifyFolder(
   logFilename: string | undefined,
 ): Promise<Report> {
   const paths = nodePaths(dir, logFilename);
+  const tooNew = needsNewerRelease(tools.look, paths.log);
+  if (tooNew !== null) throw new LookError(tooNew);
   const hasSnapshot = tools.world.snapshots.exists(paths.snapshot);
   // The snapshot first: its lock tells whether a server is running.
   const snapshot = hasSnapshot ? await verifySnapshot(tools, paths.snapshot) : null;
