@@ -51,6 +51,16 @@ export class Admin implements RaftAdmin {
     this.#members = new Members(server);
   }
 
+  /** The node has opened its files. */
+  start(): void {
+    const { settings, node, logger } = this.#server;
+    if (!settings.raftInit || node.state !== 'uninitialized') return;
+    this.init(null, (reply) => {
+      if (isError(reply)) logger.warning(`No cluster was begun: ${reply.text}`);
+      else logger.notice('A new cluster has begun, and this node leads it');
+    });
+  }
+
   stateError(): ErrorReply | null {
     const { state } = this.#server.node;
     if (state === 'uninitialized') return NO_CLUSTER;
