@@ -8,7 +8,7 @@ export const MAX_STEPS_PER_ENTRY = 15_000_000_000;
 const MAX_LOCAL_STEPS = 1_000_000_000;
 /** Memory an entry may use besides its own arguments, unless a leader has set another limit. */
 export const DEFAULT_ENTRY_BYTES: number = 1024 ** 3;
-const MIN_ENTRY_BYTES: number = 32 * 1024 ** 2;
+export const MIN_ENTRY_BYTES: number = 32 * 1024 ** 2;
 /** An entry may use this part of the heap; a read, which ends with its reply, four times as much. */
 const HEAP_PART = 16;
 const READ_FACTOR = 4;
@@ -61,6 +61,13 @@ export class Budget {
   #steps = 0;
   #bytes = 0;
   #limit = 0;
+  /** The limit for all that a script or transaction keeps, with what its present command needs. */
+  #totalLimit = 0;
+  /** What it keeps outside the dataset, and the least that the dataset has taken since it began. */
+  #kept = 0;
+  #leastHeld: number = Number.POSITIVE_INFINITY;
+  /** Bytes that the present command was granted. */
+  #granted = 0;
   #isNoted = false;
   #aside: Budget | undefined = undefined;
   readonly #maxSteps: number;
@@ -77,17 +84,21 @@ export class Budget {
     this.begin(bytes);
   }
 
-  /** Starts over for another entry or read. */
-  begin(bytes: number): void {
+  /** Starts over for another entry or read: `bytes` for one command, `total` for all its commands. */
+  begin(bytes: number, total: number = bytes): void {
     this.#steps = Math.min(NOTED_STEPS, this.#maxSteps);
     this.#bytes = bytes / NOTED_PART;
     this.#limit = bytes;
+    this.#totalLimit = total;
+    this.#kept = 0;
+    this.#leastHeld = Number.POSITIVE_INFINITY;
+    this.#granted = bytes;
     this.#isNoted = false;
     this.#aside = undefined;
   }
 
   /**
-   * For costs that may differ between nodes, like those of a scan step, whose boundaries depend on
+   * Level 1 only. For costs that may differ between nodes, like those of a scan step, whose boundaries depend on
    * how a table has grown. When it runs out, only the command that needed more is refused. Commands
    * that change anything must not use it.
    */
@@ -99,6 +110,33 @@ export class Budget {
   /** Steps since {@link begin}, including those owed. */
   get spentSteps(): number {
     return (this.#isNoted ? this.#maxSteps : Math.min(NOTED_STEPS, this.#maxSteps)) - this.#steps;
+  }
+
+  /**
+   * Begins a command of a script or transaction. The temporary memory of earlier ones is free again;
+   * what counts is the growth of `held`, the bytes of the dataset and its journal. Deletions give no
+   * credit, because a snapshot may keep deleted values alive.
+   */
+  beginCommand(held: number): void {
+    if (held < this.#leastHeld) this.#leastHeld = held;
+    this.#granted = Math.min(this.#limit, this.#totalLimit - this.#kept - (held - this.#leastHeld));
+    this.#bytes = this.#granted - this.#withheld;
+    if (this.#bytes < 0) this.#over();
+  }
+
+  /** Bytes spent since {@link beginCommand}. */
+  get commandBytes(): number {
+    return this.#granted - this.#withheld - this.#bytes;
+  }
+
+  /** Memory outside the dataset that outlives its command. The next command has that much less. */
+  keep(bytes: number): void {
+    this.#kept += bytes;
+  }
+
+  /** Bytes that become available once the entry is noted. */
+  get #withheld(): number {
+    return this.#isNoted ? 0 : this.#limit - this.#limit / NOTED_PART;
   }
 
   /** Work that is done or about to be done. */
@@ -179,7 +217,7 @@ export class Budget {
       throw new Overspent(`the command would take too long: ${most}`, isAside);
     }
     if (this.#bytes < 0) {
-      const most = `more than ${this.#limit} bytes`;
+      const most = `more than ${this.#granted < this.#limit ? this.#totalLimit : this.#limit} bytes`;
       throw new Overspent(`the command would need too much memory: ${most}`, isAside);
     }
   }

@@ -1,3 +1,4 @@
+import { flat } from '../keyspace/flat.ts';
 import { MAX_CELL_CHARS } from '../keyspace/tables/key-entries.ts';
 import type { Reply } from '../resp/reply.ts';
 
@@ -28,8 +29,11 @@ export class SharedTexts {
     if (typeof reply !== 'string' || reply.length > MAX_CELL_CHARS) return reply;
     this.#texts ??= new Map();
     const known = this.#texts.get(reply);
-    if (known === undefined && this.#texts.size < MAX_SHARED_TEXTS) this.#texts.set(reply, reply);
-    return known ?? reply;
+    if (known !== undefined) return known;
+    // It may be a view that keeps an old version of a whole packed collection alive.
+    const text = flat(reply);
+    if (this.#texts.size < MAX_SHARED_TEXTS) this.#texts.set(text, text);
+    return text;
   }
 }
 

@@ -1,17 +1,16 @@
 import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
+import { MESSAGE_BYTES } from '../keyspace/outbox.ts';
 import { MAX_REPLY_BYTES, replyBytes } from '../resp/encoder.ts';
 import { type Reply, WaitReply } from '../resp/reply.ts';
 import type { Budget } from './budget.ts';
 import type { DataCommand, Rights, RunContext, ScriptNode, Stopwatch } from './command.ts';
+import { publishes } from './pubsub/publish.ts';
 
-/** Basic cost of each word; commands that cost more charge for it themselves. */
-const STEPS_OF_A_WORD = 800;
-/** Minimum bytes of a word once it is a key, an element, or a reply. */
-const BYTES_OF_A_WORD = 64;
-/** Replies must also be encoded and sent. */
-const STEPS_OF_A_REPLIED_BYTE = 2;
+/** Basic cost of a command and of each word; commands that cost more charge for it themselves. */
+const STEPS_OF_A_COMMAND = 1000;
+const STEPS_OF_A_WORD = 300;
 /** With more, a command may take long that otherwise does not. */
 const FEW_WORDS = 16;
 
@@ -36,6 +35,8 @@ export class StepContext implements RunContext {
   readonly stopwatch: Stopwatch | undefined;
   rights: Rights | undefined;
   scriptNode: ScriptNode | undefined;
+  /** Size of the last step's reply, as all nodes see it. */
+  replyBytes = 0;
   readonly #whole: RunContext;
 
   constructor(
@@ -63,13 +64,15 @@ export class StepContext implements RunContext {
 /** Runs one step. A command that would wait returns what it has when nothing comes. */
 export function runStep(context: StepContext, step: Step): Reply {
   const { command, words, bytes } = step;
-  context.budget.spendSteps(words * STEPS_OF_A_WORD);
-  context.budget.text(bytes);
-  context.budget.spendBytes(words * BYTES_OF_A_WORD);
+  const { budget, keyspace } = context;
+  budget.spendSteps(STEPS_OF_A_COMMAND + words * STEPS_OF_A_WORD);
+  budget.text(bytes);
+  budget.beginCommand(keyspace.bytes + (context.db.journal?.bytes ?? 0));
   const reply = runUncharged(context, step);
-  // Longer replies are measured only in part, and how much of them may differ between nodes.
-  const payer = command.isScan === true ? context.budget.aside : context.budget;
-  payer.oweSteps(Math.min(replyBytes(reply), MAX_REPLY_BYTES) * STEPS_OF_A_REPLIED_BYTE);
+  if (publishes(command)) budget.keep(MESSAGE_BYTES + bytes);
+  // Replies must also be encoded and sent, at a step for each byte.
+  context.replyBytes = command.isOfNode === true ? 0 : Math.min(replyBytes(reply), MAX_REPLY_BYTES);
+  budget.oweSteps(context.replyBytes);
   return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
 }
 

@@ -1,4 +1,4 @@
-import type { LogIndex, UnixMs } from '../base/ids.ts';
+import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import { accessWord } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import { Expiry } from './expiry.ts';
@@ -12,12 +12,16 @@ import { ACCESSED, DEADLINE, HASH, WEIGHT } from './tables/entries.ts';
 import { KeyEntries } from './tables/key-entries.ts';
 import type { KeyHash } from './tables/key-hash.ts';
 import { KeyTable } from './tables/key-table.ts';
+import type { Journal } from './undo/journal.ts';
+import { KeyJournal } from './undo/key-journal.ts';
 import type { Value } from './value.ts';
 import { noteLost } from './value-codec.ts';
 import { keyBytes, textKeyBytes } from './weight.ts';
 
 /** If more keys are removed at once, they are not remembered one by one, to save time. */
 export const MAX_GONE_AT_ONCE = 100_000;
+/** Measured bytes of the tables of a database without keys. */
+const EMPTY_TABLES_BYTES = 4000;
 
 /**
  * One numbered database: keys (latin1 strings, one char per byte), values, deadlines.
@@ -33,6 +37,9 @@ export class Database extends ReadableDatabase {
   #pages: KeyPages;
   /** Its part of the state's weight. */
   #weight = 0;
+  #journal: Journal | undefined = undefined;
+  /** Created by the first change under a journal. */
+  #keyJournal: KeyJournal | undefined = undefined;
 
   /** `pagesId`: the id of its keys in the snapshot they are loaded from. */
   constructor(index: number, state: SharedState, hash: KeyHash, pagesId?: number) {
@@ -48,6 +55,16 @@ export class Database extends ReadableDatabase {
   /** Its keys in snapshots. */
   get pages(): KeyPages {
     return this.#pages;
+  }
+
+  /** Set while a transaction may be rolled back. */
+  get journal(): Journal | undefined {
+    return this.#journal;
+  }
+
+  set journal(journal: Journal | undefined) {
+    this.#journal = journal;
+    this.#keyJournal = undefined;
   }
 
   /** The value of a key for a write. Deletes the key if its deadline has passed. */
@@ -138,10 +155,11 @@ export class Database extends ReadableDatabase {
   /** Removes all keys. Returns how many there were. */
   clear(): number {
     const count = this.size;
+    if (this.#journal === undefined) this.state.changes.emptied(this.#pages);
+    else this.#recordClear(this.#journal);
     this.#noteAllGone();
     this.state.weight -= this.#weight;
     this.#weight = 0;
-    this.state.changes.emptied(this.#pages);
     this.entries = new KeyEntries();
     this.table = new KeyTable(this.hash, this.entries);
     this.expiry = new Expiry(this.state, this.entries);
@@ -211,6 +229,7 @@ export class Database extends ReadableDatabase {
 
   /** SWAPDB: `a` and `b` exchange numbers. */
   static swap(a: Database, b: Database): void {
+    if (a.#journal !== undefined) a.#recordSwap(a.#journal, b);
     a.#noteAllGone();
     b.#noteAllGone();
     const { index, history } = a;
@@ -240,10 +259,9 @@ export class Database extends ReadableDatabase {
   #findLive(key: string): number {
     const id = this.table.find(key);
     if (id === -1) return id;
-    if (!this.expiry.isGone(id)) {
-      this.#meet(id);
-      return id;
-    }
+    this.#meet(id);
+    if (this.#journal !== undefined) this.#recordKey(this.#journal, id, key);
+    if (!this.expiry.isGone(id)) return id;
     this.expiry.count(id);
     this.#remove(id, 'expired');
     // Looked up again so that the table remembers the key's hash if it is added now.
@@ -258,6 +276,7 @@ export class Database extends ReadableDatabase {
   }
 
   #add(key: string, value: Value, changes: number): void {
+    if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
     this.#pages.beforeKey(this.size);
     const id = this.table.add(key, value);
     this.#written(id, key, value);
@@ -269,6 +288,7 @@ export class Database extends ReadableDatabase {
     observer?.changed(this.index, this.entries.key(id), how);
     this.#meet(id);
     this.#pages.beforeKey(this.size - 1);
+    this.#keyJournal?.beforeDrop(this.entries.key(id), this.entries.outline(id), this.#bytes(id));
     noteLost(this.entries.outline(id), changes);
     this.#setWeight(id, 0);
     if (!interests.isEmpty) interests.note(this.index, this.entries.key(id));
@@ -289,6 +309,10 @@ export class Database extends ReadableDatabase {
     this.#setWeight(id, keyBytes(key, value));
   }
 
+  #bytes(id: number): number {
+    return this.entries.word(id, WEIGHT) * WEIGHT_UNIT;
+  }
+
   #setWeight(id: number, bytes: number): void {
     const weight = Math.ceil(bytes / WEIGHT_UNIT);
     const more = weight - this.entries.word(id, WEIGHT);
@@ -300,6 +324,7 @@ export class Database extends ReadableDatabase {
 
   #put(id: number, key: string, value: Value, changes: number): void {
     const old = this.entries.outline(id);
+    this.#keyJournal?.beforeSet(key, value, old, this.#bytes(id));
     if (typeof old === 'object' && old !== value) noteLost(old, this.state.changes);
     this.entries.setValue(id, value);
     this.#written(id, key, value);
@@ -320,5 +345,78 @@ export class Database extends ReadableDatabase {
     this.entries.setVersion(id, state.index);
     this.used(id, state.clock);
     state.dirty += changes;
+  }
+
+  // Rollback.
+
+  #keysOf(journal: Journal): KeyJournal {
+    if (this.#keyJournal === undefined) {
+      this.#recordCounters(journal);
+      this.#keyJournal = new KeyJournal(journal, this.#revert.bind(this));
+    }
+    return this.#keyJournal;
+  }
+
+  #recordCounters(journal: Journal): void {
+    const { state, history } = this;
+    const { dirty, expired, expiredFields } = state;
+    const { clearedAt, swappedAt } = history;
+    journal.record(0, () => {
+      Object.assign(state, { dirty, expired, expiredFields });
+      Object.assign(history, { clearedAt, swappedAt });
+    });
+  }
+
+  #recordKey(journal: Journal, id: number, key: string): void {
+    const keys = this.#keysOf(journal);
+    if (keys.has(key)) return;
+    const { entries, expiry } = this;
+    keys.save({
+      key,
+      value: expiry.value(id),
+      deadline: expiry.of(id),
+      version: entries.version(id),
+    });
+  }
+
+  #revert(key: string, saved?: SavedEntry): void {
+    const found = this.table.find(key);
+    if (found !== -1) this.#meet(found);
+    if (saved === undefined) {
+      if (found === -1) return;
+      // So that a client that watches the missing key does not see it come and go.
+      this.entries.setVersion(found, NO_INDEX);
+      this.#remove(found);
+      return;
+    }
+    if (found === -1) this.#add(key, saved.value, 0);
+    else this.#put(found, key, saved.value, 0);
+    const id = this.table.find(key);
+    this.entries.setVersion(id, saved.version);
+    if (saved.deadline === undefined) this.expiry.clear(id);
+    else this.expiry.set(id, saved.deadline);
+  }
+
+  #recordClear(journal: Journal): void {
+    const { state, entries, table, expiry, pages } = this;
+    const weight = this.#weight;
+    this.#recordCounters(journal);
+    journal.defer(() => state.changes.emptied(pages));
+    journal.record(EMPTY_TABLES_BYTES + weight * WEIGHT_UNIT, () => {
+      state.changes.emptied(this.#pages);
+      state.weight += weight - this.#weight;
+      this.#weight = weight;
+      this.#pages = pages;
+      this.entries = entries;
+      this.table = table;
+      this.expiry = expiry;
+      state.noteDeadline(expiry.next());
+    });
+  }
+
+  #recordSwap(journal: Journal, other: Database): void {
+    this.#recordCounters(journal);
+    other.#recordCounters(journal);
+    journal.record(0, () => journal.keyspace.swap(this.index, other.index));
   }
 }

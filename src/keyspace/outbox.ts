@@ -6,17 +6,35 @@ export interface Message {
   readonly text: string | Uint8Array;
 }
 
+/** Approximate bytes of a message besides its channel and text. */
+export const MESSAGE_BYTES = 128;
+/** Beyond this many bytes of notifications from one entry, only those with a subscriber are kept. */
+const UNFILTERED_BYTES: number = 4 * 1024 ** 2;
+/** Beyond this none are. On the wire that is more than the default output limit of a subscriber. */
+const MAX_NOTIFICATION_BYTES: number = 96 * 1024 ** 2;
+
 /**
  * What commands have published while they ran. Whoever ran them takes it, to deliver it; it is no part
  * of the replicated state.
  */
 export class Outbox {
   #messages: Message[] = [];
+  #addedBytes = 0;
   /** How many clients will get a message, as far as this node knows. Set by the server. */
   receivers: (message: Message) => number = () => 0;
 
   get isEmpty(): boolean {
     return this.#messages.length === 0;
+  }
+
+  get length(): number {
+    return this.#messages.length;
+  }
+
+  /** Drops all but the first `length` messages. */
+  truncate(length: number): void {
+    this.#messages.length = length;
+    this.#addedBytes = 0;
   }
 
   /** Returns the number of receivers. */
@@ -25,14 +43,18 @@ export class Outbox {
     return this.receivers(message);
   }
 
-  /** The same, if nobody asks how many there are. */
+  /** For keyspace notifications. No budget can bound them, because each node has its own settings. */
   add(message: Message): void {
+    if (this.#addedBytes > MAX_NOTIFICATION_BYTES) return;
+    if (this.#addedBytes > UNFILTERED_BYTES && this.receivers(message) === 0) return;
+    this.#addedBytes += MESSAGE_BYTES + message.channel.length + message.text.length;
     this.#messages.push(message);
   }
 
   take(): readonly Message[] {
     const messages = this.#messages;
     this.#messages = [];
+    this.#addedBytes = 0;
     return messages;
   }
 }

@@ -48,21 +48,6 @@ function transaction(...steps: readonly (readonly string[])[]): string[] {
   return ['raft.exec', '0', ...steps.flatMap((words) => ['0', String(words.length), ...words])];
 }
 
-t.test(
-  'a transaction has one budget: the step that is too much fails, and all behind',
-  async (t) => {
-    const h = new Harness();
-    h.call('SADD', 's', 'x');
-    h.entryBytes = 40_000;
-    const draw = ['SRANDMEMBER', 's', '-1000'];
-    const replies = h.call(...transaction(['INCR', 'a'], draw, draw, draw, ['INCR', 'a']));
-    const refused = { error: /^ERR .*too much memory/ };
-    t.match(replies, [1, { length: 1000 }, { length: 1000 }, refused, refused]);
-    t.equal(h.call('GET', 'a'), '1', 'what was done before stays');
-    t.match(h.call(...draw), { length: 1000 }, 'the next entry has a budget of its own');
-  },
-);
-
 t.test('texts that SORT looks up are counted before they are copied', async (t) => {
   const h = new Harness();
   h.entryBytes = 32 * MB;

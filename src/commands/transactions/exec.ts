@@ -1,8 +1,9 @@
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
+import { Journal } from '../../keyspace/undo/journal.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { Overspent, refusalOf } from '../budget.ts';
+import { refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
@@ -22,6 +23,8 @@ export interface ExecRequest {
   readonly steps: readonly Step[];
 }
 
+/** As objects, a reply takes at most this many times its encoded size. */
+const MAX_REPLY_EXPANSION = 4;
 const ABORTED = 'EXECABORT Transaction discarded because of: ';
 const MALFORMED = new ErrorReply('ERR malformed transaction');
 
@@ -38,25 +41,35 @@ export function failedCheck(keyspace: Keyspace, request: ExecRequest): Reply {
 
 /**
  * Returns only null if a watched key has changed; otherwise runs every step, whatever those before
- * it returned. Once the budget is spent, that step and all later ones only return the error.
+ * it returned. If the budget runs out, all steps are undone.
  */
-function runExec(context: RunContext, request: ExecRequest): Reply {
+function runExec(context: RunContext, request: ExecRequest, isWrite: boolean): Reply {
   const failure = failedCheck(context.keyspace, request);
   if (failure !== null) return failure;
-  const inner = new StepContext(context);
+  const journal = isWrite ? new Journal(context.keyspace) : undefined;
+  try {
+    const replies = runSteps(new StepContext(context), request.steps, isWrite);
+    journal?.commit();
+    return replies;
+  } catch (error) {
+    const refusal = refusalOf(error);
+    journal?.rollBack();
+    return discardedFor(refusal);
+  }
+}
+
+function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean): Reply[] {
+  const { budget } = context;
   const texts = new SharedTexts();
   const replies: Reply[] = [];
-  let refusal: ErrorReply | null = null;
-  for (const step of request.steps) {
-    let reply: Reply = refusal;
-    if (refusal === null) {
-      try {
-        reply = runStep(inner, step);
-      } catch (error) {
-        reply = refusalOf(error);
-        if (!(error instanceof Overspent && error.isAside)) refusal = reply;
-      }
-    }
+  for (const step of steps) {
+    const reply = runStep(context, step);
+    const { replyBytes } = context;
+    // A reply shares its strings with the dataset, unless a write replaces them or a script made them.
+    const strings = isWrite || step.command.runsOthers === true ? replyBytes : 0;
+    const objects = Math.min(budget.commandBytes, replyBytes * MAX_REPLY_EXPANSION);
+    // Arguments are in memory already, so storing them is free.
+    budget.keep(Math.max(strings, objects) - step.bytes);
     if (context.isAnswered) replies.push(texts.keep(reply));
   }
   return replies;
@@ -144,7 +157,7 @@ function execCommand(kind: 'write' | 'read', table: CommandTable): DataCommand {
     runsOthers: true,
     deniesOom: ({ steps }) => steps.some(({ command }) => command.flags.includes('denyoom')),
     parse: (args) => new ExecReader(table, args).read(),
-    run: runExec,
+    run: (context, request) => runExec(context, request, kind === 'write'),
   });
 }
 

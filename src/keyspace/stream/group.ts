@@ -230,14 +230,15 @@ export class ConsumerGroup {
 
   /** Removes a consumer with all its pending entries. Returns how many there were. */
   removeConsumer(consumer: Consumer): number {
-    consumer.forEachPending((id) => this.#removePending(id));
+    const { size } = consumer.pending;
+    while (consumer.pending.size > 0) this.acknowledge(consumer.pending.last);
     this.stream?.undo?.beforeConsumer(this, consumer.name);
     this.#consumerBytes -= consumerMemory(consumer);
     this.#grew(-consumerMemory(consumer));
     this.#parts?.beforeSlot(consumer.slot);
     this.#slots[consumer.slot] = undefined;
     this.#consumers.splice(indexOfName(this.#consumers, consumer.name), 1);
-    return consumer.pending.size;
+    return size;
   }
 
   find(id: StreamId): Pending | undefined {
@@ -284,8 +285,10 @@ export class ConsumerGroup {
   acknowledge(id: StreamId): boolean {
     const place = this.#pending.find(id.ms, id.seq);
     if (place === undefined) return false;
+    this.stream?.undo?.beforePending(this, id);
+    this.#grew(-PENDING_BYTES);
     this.#owner(place.words, place.at).pending.remove(id.ms, id.seq);
-    return this.#removePending(id);
+    return this.#pending.remove(id.ms, id.seq);
   }
 
   /** Visits pending entries in order until `visit` returns false. `visit` must change nothing. */
@@ -335,13 +338,6 @@ export class ConsumerGroup {
     insertByName(this.#consumers, consumer);
     this.#consumerBytes += consumerMemory(consumer);
     this.#grew(consumerMemory(consumer));
-  }
-
-  /** The entry must be pending. */
-  #removePending(id: StreamId): boolean {
-    this.stream?.undo?.beforePending(this, id);
-    this.#grew(-PENDING_BYTES);
-    return this.#pending.remove(id.ms, id.seq);
   }
 
   #grew(bytes: number): void {

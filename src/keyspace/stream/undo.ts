@@ -44,6 +44,9 @@ export class StreamNodesUndo {
 
 /** Bytes of a recorded id with the facts of its delivery. */
 const PENDING_BYTES = 100;
+/** After many changes for its size a group is copied, which is far more compact than more records. */
+const MIN_RECORDS = 64;
+const COPIED_BYTES_PER_RECORD = 2000;
 
 /**
  * Records changes to the groups of a stream. A rollback works on copies: a snapshot being written
@@ -53,6 +56,8 @@ export class StreamGroupsUndo implements GroupUndo {
   readonly #log: UndoLog;
   readonly #current: readonly ConsumerGroup[];
   #rewound: Map<string, ConsumerGroup> | undefined = undefined;
+  /** Number of pending entries recorded for each group; Infinity once it is copied whole. */
+  readonly #recorded: Map<ConsumerGroup, number> = new Map();
   /** Only the first position of a group is needed, and one read moves it for every entry. */
   #lastMoved: ConsumerGroup | undefined = undefined;
 
@@ -71,11 +76,11 @@ export class StreamGroupsUndo implements GroupUndo {
   }
 
   beforeRemove(group: ConsumerGroup): void {
-    this.#log.record(group.memory(), () => this.#groups.set(group.name, group.copy()));
+    if (!this.#isCopied(group)) this.#recordWhole(group);
   }
 
   beforePosition(group: ConsumerGroup): void {
-    if (group === this.#lastMoved) return;
+    if (group === this.#lastMoved || this.#isCopied(group)) return;
     this.#lastMoved = group;
     const { lastId, entriesRead } = group;
     this.#log.record(0, () => {
@@ -86,6 +91,7 @@ export class StreamGroupsUndo implements GroupUndo {
   }
 
   beforeConsumer(group: ConsumerGroup, name: string): void {
+    if (this.#isCopied(group)) return;
     const { seenTime, activeTime = -1 } = group.consumer(name) ?? {};
     this.#log.record(name.length, () => {
       const copy = this.#copyOf(group);
@@ -100,6 +106,14 @@ export class StreamGroupsUndo implements GroupUndo {
   }
 
   beforePending(group: ConsumerGroup, id: StreamId): void {
+    if (this.#isCopied(group)) return;
+    const recorded = this.#recorded.get(group) ?? 0;
+    if (recorded > MIN_RECORDS && recorded * COPIED_BYTES_PER_RECORD > group.memory()) {
+      this.#recorded.set(group, Number.POSITIVE_INFINITY);
+      this.#recordWhole(group.copy());
+      return;
+    }
+    this.#recorded.set(group, recorded + 1);
     const pending = group.find(id);
     this.#log.record(PENDING_BYTES, () => {
       const copy = this.#copyOf(group);
@@ -116,6 +130,15 @@ export class StreamGroupsUndo implements GroupUndo {
   /** Copies of the groups as they were, once the log is undone. */
   restore(): Iterable<ConsumerGroup> {
     return this.#groups.values();
+  }
+
+  #isCopied(group: ConsumerGroup): boolean {
+    return this.#recorded.get(group) === Number.POSITIVE_INFINITY;
+  }
+
+  /** `group` must not change afterwards. */
+  #recordWhole(group: ConsumerGroup): void {
+    this.#log.record(group.memory(), () => this.#groups.set(group.name, group.copy()));
   }
 
   #copyOf({ name }: ConsumerGroup): ConsumerGroup {
