@@ -23,7 +23,7 @@ export function sampleChecksum(keyspace: Keyspace, round: number): number {
   const visit: Parameters<Database['forEach']>[0] = (key, value, deadline) => {
     mixer.number(hashOfValue(key));
     mixer.number(deadline ?? -1);
-    const bytes = keyBytes(key, value, 1);
+    const bytes = keyBytes(key, value);
     if (bytes > bytesLeft) {
       mixer.number(hashOfValue(value));
       return;
