@@ -73,6 +73,7 @@ const ENTRY_POINTS: readonly string[] = [
   'test/sim/call-reports.ts',
   'test/support/suite.ts',
   'test/support/suite-child.ts',
+  'test/system/releases/generate.ts',
 ];
 
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X'].join('|')})\\b`);

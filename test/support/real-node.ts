@@ -35,6 +35,8 @@ function guard(): void {
 export class RealNode {
   readonly port: number;
   readonly dir: string;
+  /** The server to run; may be that of another release. */
+  program: string = SERVER;
   /** The arguments after the program's name. */
   words: readonly string[];
   /** The password {@link client} logs in with. */
@@ -59,7 +61,10 @@ export class RealNode {
   spawn(): ChildProcess {
     guard();
     mkdirSync(this.dir, { recursive: true });
-    const child = spawn(SERVER, this.words, { stdio: ['ignore', 'pipe', 'pipe'], cwd: this.dir });
+    const child = spawn(this.program, this.words, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      cwd: this.dir,
+    });
     children.add(child);
     this.process = child;
     this.paused = false;

@@ -1,0 +1,93 @@
+import { plain } from '../../commands/harness.ts';
+import type { Words } from '../../conformance/generator.ts';
+import type { RealNode } from '../../support/real-node.ts';
+import type { RespClient } from '../../support/resp-client.ts';
+
+const DATABASES = 16;
+
+/** All that clients can read from a node. */
+export interface Values {
+  /** By database and key, as in `db0 name`. */
+  readonly keys: Readonly<Record<string, unknown>>;
+  /** Commands about scripts, functions and users, with their replies. */
+  readonly probes: readonly { readonly words: Words; readonly reply: unknown }[];
+}
+
+/** The contents of `expected.json`. */
+export interface Expected {
+  /** At the snapshot, which is also the backup. */
+  readonly snapshot: Values;
+  /** At the end of the log. */
+  readonly end: Values;
+  /** The last entry of the snapshot, and of the log. */
+  readonly indexes: readonly [number, number];
+}
+
+/** Sends a command whose arguments are latin1. */
+export async function ask(client: RespClient, ...words: Words): Promise<unknown> {
+  return plain(await client.call(...words.map((word) => Buffer.from(word, 'latin1'))));
+}
+
+async function sorted(client: RespClient, ...words: Words): Promise<string[]> {
+  const reply = await ask(client, ...words);
+  if (!Array.isArray(reply)) throw new Error(`${words.join(' ')}: ${JSON.stringify(reply)}`);
+  return reply.map(String).sort();
+}
+
+async function content(client: RespClient, key: string, type: unknown): Promise<unknown> {
+  switch (type) {
+    case 'string':
+      return ask(client, 'GET', key);
+    case 'list':
+      return ask(client, 'LRANGE', key, '0', '-1');
+    case 'set':
+      return sorted(client, 'SMEMBERS', key);
+    case 'zset':
+      return ask(client, 'ZRANGE', key, '0', '-1', 'WITHSCORES');
+    case 'stream':
+      return ask(client, 'XINFO', 'STREAM', key, 'FULL', 'COUNT', '0');
+    case 'hash': {
+      const fields = await sorted(client, 'HKEYS', key);
+      const read = async (field: string): Promise<[string, unknown]> => [
+        field,
+        await Promise.all([
+          ask(client, 'HGET', key, field),
+          ask(client, 'HPEXPIRETIME', key, 'FIELDS', '1', field),
+        ]),
+      ];
+      return Object.fromEntries(await Promise.all(fields.map(read)));
+    }
+    default:
+      throw new Error(`${key} has the unknown type ${JSON.stringify(type)}`);
+  }
+}
+
+/** Reads every key of every database, and then runs `commands` on the same connection. */
+export async function readValues(node: RealNode, commands: readonly Words[]): Promise<Values> {
+  const client = await node.client();
+  const keys: Record<string, unknown> = {};
+  const probes: Values['probes'][number][] = [];
+  try {
+    for (let db = 0; db < DATABASES; db++) {
+      await client.ok('SELECT', String(db));
+      for (const key of await sorted(client, 'KEYS', '*')) {
+        const [type, encoding, deadline] = await Promise.all([
+          ask(client, 'TYPE', key),
+          ask(client, 'OBJECT', 'ENCODING', key),
+          ask(client, 'PEXPIRETIME', key),
+        ]);
+        keys[`db${db} ${key}`] = {
+          type,
+          encoding,
+          deadline,
+          value: await content(client, key, type),
+        };
+      }
+    }
+    await client.ok('SELECT', '0');
+    for (const words of commands) probes.push({ words, reply: await ask(client, ...words) });
+  } finally {
+    client.close();
+  }
+  return { keys, probes };
+}
