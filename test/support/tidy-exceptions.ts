@@ -79,7 +79,7 @@ export const TESTED_BY: Readonly<Record<string, string>> = {
   'src/keyspace/value-codec.ts': 'test/keyspace/value.test.ts',
   'src/lua/': 'test/conformance/scripts.test.ts',
   'src/lua/functions.ts': 'test/commands/scripting/functions.test.ts',
-  'src/lua/pattern-matcher.ts': 'test/lua/patterns.test.ts',
+  'src/lua/level-1/pattern-matcher.ts': 'test/lua/level-1/patterns.test.ts',
   'src/main.ts': 'test/system/signals.test.ts',
   'src/raft/': 'test/raft/transcripts.test.ts',
   'src/replica/': 'test/sim/scenes',
