@@ -18,6 +18,7 @@ const SLOTS = 16384;
 const EVENT_CLASSES = `${ALL_EVENTS}nKEm`;
 /** Maximum bytes of a DNS name. */
 const MAX_HOST = 255;
+const MAX_PEERS = 64;
 
 /** Splits `host:port` at the last colon, so that IPv6 hosts may have brackets but need none. */
 export function parseAddress(text: string): HostPort | null {
@@ -33,6 +34,18 @@ export function parseAddress(text: string): HostPort | null {
 export function parseReachable(text: string): HostPort | null {
   const address = parseAddress(text);
   return address === null || isUnspecified(address.host) ? null : address;
+}
+
+/** Addresses separated by commas or white space. Null if one is invalid or repeated, or there are too many. */
+export function parsePeers(text: string): HostPort[] | null {
+  const peers: HostPort[] = [];
+  for (const word of text.match(/[^\s,]+/g) ?? []) {
+    const peer = parseReachable(word);
+    if (peer === null || peers.length === MAX_PEERS) return null;
+    if (peers.some(({ host, port }) => host === peer.host && port === peer.port)) return null;
+    peers.push(peer);
+  }
+  return peers;
 }
 
 /**
@@ -114,6 +127,10 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
   address: {
     accepts: (text) => text === '' || parseReachable(text) !== null,
     reason: 'Address is invalid. It must be in the form of 10.0.0.3:8000',
+  },
+  addresses: {
+    accepts: (text) => parsePeers(text) !== null,
+    reason: `argument must be up to ${MAX_PEERS} different addresses like 10.0.0.3:8000, separated by commas`,
   },
   'slot-config': {
     accepts: (text) => parseSlotConfig(text) !== null,

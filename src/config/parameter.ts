@@ -12,6 +12,7 @@ export type Change = 'any-time' | 'before-cluster' | 'launch' | 'protected';
 /** The form that a string must have. */
 export type StringFormat =
   | 'address'
+  | 'addresses'
   | 'slot-config'
   | 'path'
   | 'some-path'
@@ -27,6 +28,8 @@ export type StringFormat =
 interface ParameterFacts {
   /** As in redis.conf: lower case, with the prefix `raft.` for those of Raft. */
   readonly name: string;
+  /** An older name that Redis still accepts and shows. */
+  readonly alias?: string;
   readonly change: Change;
   /** One sentence for --help and the documentation. */
   readonly text: string;

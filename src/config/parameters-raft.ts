@@ -29,7 +29,15 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     type: 'bool',
     default: false,
     change: 'launch',
-    text: 'Create a cluster of this one node if it belongs to none: for development, or for the first node.',
+    text: 'Create a cluster of this one node if it belongs to none. For a single node only: use `raft.peers` for more.',
+  },
+  raftPeers: {
+    name: 'raft.peers',
+    type: 'string',
+    default: '',
+    format: 'addresses',
+    change: 'any-time',
+    text: 'Addresses (host:port, separated by commas) of all nodes, the same on each. Empty nodes form one cluster once all have started, an empty node joins an existing one, and members use them to find peers whose address has changed.',
   },
   raftMaxFeatureLevel: {
     name: 'raft.max-feature-level',

@@ -42,6 +42,8 @@ export interface Settings extends TlsSettings, LdapSettings, DataLimits {
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;
   readonly raftInit: boolean;
+  /** Addresses separated by commas; see {@link parsePeers}. */
+  readonly raftPeers: string;
   /** 0: no limit. */
   readonly raftMaxFeatureLevel: number;
   readonly raftLogFilename: string;
