@@ -26,7 +26,7 @@ function popCommand(name: 'blpop' | 'brpop', pop: DataCommand, end: string): Dat
     facts: {
       name,
       arity: -3,
-      flags: ['write', 'noscript', 'blocking'],
+      flags: ['write', 'blocking'],
       keys: [{ first: 1, last: -2, step: 1, access: 'RW', effects: ['access', 'delete'] }],
       group: 'list',
       since: '2.0.0',
@@ -53,7 +53,7 @@ export const blmove: DataCommand = blockingForm({
     ...lmove,
     name: 'blmove',
     arity: 6,
-    flags: ['write', 'denyoom', 'noscript', 'blocking'],
+    flags: ['write', 'denyoom', 'blocking'],
     summary:
       'Moves an element from an end of a list to an end of another; waits until there is one.',
     syntax: 'source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout',
@@ -71,7 +71,7 @@ export const brpoplpush: DataCommand = blockingForm({
     ...rpoplpush,
     name: 'brpoplpush',
     arity: 4,
-    flags: ['write', 'denyoom', 'noscript', 'blocking'],
+    flags: ['write', 'denyoom', 'blocking'],
     since: '2.2.0',
     summary: 'Moves the last element of a list to the head of another; waits until there is one.',
     syntax: 'source destination timeout',

@@ -23,7 +23,7 @@ function popCommand(name: 'bzpopmin' | 'bzpopmax', pop: DataCommand, which: stri
     facts: {
       name,
       arity: -3,
-      flags: ['write', 'noscript', 'blocking', 'fast'],
+      flags: ['write', 'blocking', 'fast'],
       keys: [{ first: 1, last: -2, step: 1, access: 'RW', effects: ['access', 'delete'] }],
       group: 'sorted-set',
       since: '5.0.0',
