@@ -27,6 +27,7 @@ export function mergeRegisters(bytes: Uint8Array, registers: Uint8Array): boolea
     return true;
   }
   return forEachRun(bytes, (rank, from, length) => {
+    if (rank === 0) return;
     for (let i = from; i < from + length; i++) {
       if ((registers[i] as number) < rank) registers[i] = rank;
     }
@@ -94,15 +95,17 @@ function mergeDense(bytes: Uint8Array, registers: Uint8Array): void {
   for (let i = 0, at = HEAD_BYTES; i < REGISTERS; i += 4, at += 3) {
     const four =
       (bytes[at] as number) | ((bytes[at + 1] as number) << 8) | ((bytes[at + 2] as number) << 16);
-    const a = four & 63;
-    const b = (four >>> 6) & 63;
-    const c = (four >>> 12) & 63;
-    const d = four >>> 18;
-    if ((registers[i] as number) < a) registers[i] = a;
-    if ((registers[i + 1] as number) < b) registers[i + 1] = b;
-    if ((registers[i + 2] as number) < c) registers[i + 2] = c;
-    if ((registers[i + 3] as number) < d) registers[i + 3] = d;
+    registers[i] = greater(registers[i] as number, four & 63);
+    registers[i + 1] = greater(registers[i + 1] as number, (four >>> 6) & 63);
+    registers[i + 2] = greater(registers[i + 2] as number, (four >>> 12) & 63);
+    registers[i + 3] = greater(registers[i + 3] as number, four >>> 18);
   }
+}
+
+/** Without a branch, which the processor would mispredict on random registers. */
+function greater(a: number, b: number): number {
+  const difference = a - b;
+  return a - (difference & (difference >> 31));
 }
 
 function countDense(bytes: Uint8Array, counts: Int32Array): void {
