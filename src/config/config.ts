@@ -4,7 +4,13 @@ import { Glob, globMatches } from '../commands/glob.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import { printLegacyMemory, retiredValue, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
-import { bareName, findParameter, PARAMETERS, PARAMETERS_BY_SETTING } from './parameters.ts';
+import {
+  bareName,
+  findParameter,
+  namesOf,
+  PARAMETERS,
+  PARAMETERS_BY_SETTING,
+} from './parameters.ts';
 import { rewriteFile } from './rewrite.ts';
 import { reasonAgainst } from './schema.ts';
 import type { Settings, SettingValue } from './settings.ts';
@@ -110,14 +116,17 @@ export class Config {
     for (const pattern of patterns) {
       if (isGlob(pattern)) {
         const glob = new Glob(pattern.toLowerCase(), budget);
-        for (const { name, hidden } of PARAMETERS) {
-          if (hidden === true || shown.has(name) || !glob.matches(name)) continue;
-          shown.set(name, [name, this.#text(name)]);
+        for (const parameter of PARAMETERS) {
+          for (const name of namesOf(parameter)) {
+            if (parameter.hidden === true || shown.has(name) || !glob.matches(name)) continue;
+            shown.set(name, [name, this.#text(parameter.name)]);
+          }
         }
         continue;
       }
       const name = findParameter(pattern)?.name;
-      if (name !== undefined && !shown.has(name)) shown.set(name, [pattern, this.#text(name)]);
+      const asked = pattern.toLowerCase();
+      if (name !== undefined && !shown.has(asked)) shown.set(asked, [pattern, this.#text(name)]);
     }
     return [...shown.values()];
   }

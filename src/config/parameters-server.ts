@@ -1,5 +1,6 @@
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
+import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { Settings } from './settings.ts';
@@ -368,15 +369,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     change: 'any-time',
     text: 'Number of entries in ACL LOG.',
   },
-  hllSparseMaxBytes: {
-    name: 'hll-sparse-max-bytes',
-    type: 'memory',
-    default: 3000,
-    min: 0,
-    max: INT64_MAX,
-    change: 'any-time',
-    text: 'Size at which a HyperLogLog turns dense. The value of the leader applies.',
-  },
+  ...ENCODING_PARAMETERS,
   streamNodeMaxEntries: {
     name: 'stream-node-max-entries',
     type: 'int',

@@ -21,11 +21,17 @@ export const PARAMETERS: readonly Parameter[] = [
   ...IGNORED_PARAMETERS,
 ];
 
-const byName: ReadonlyMap<string, Parameter> = new Map(PARAMETERS.map((p) => [p.name, p]));
+const byName: ReadonlyMap<string, Parameter> = new Map(
+  PARAMETERS.flatMap((p) => namesOf(p).map((name): [string, Parameter] => [name, p])),
+);
 
 const byLegacyName: ReadonlyMap<string, Parameter> = new Map(
   PARAMETERS.flatMap((p) => (p.legacy ?? []).map((name): [string, Parameter] => [name, p])),
 );
+
+export function namesOf({ name, alias }: Parameter): readonly string[] {
+  return alias === undefined ? [name] : [name, alias];
+}
 
 /** The parameter with this name, in any case. */
 export function findParameter(name: string): Parameter | undefined {

@@ -1,28 +1,66 @@
 import { MOST_SPARSE_BYTES } from './string/hyperloglog-format.ts';
 import { MAX_STRING_BYTES } from './string/value.ts';
+import { MAX_PACKED_ELEMENT } from './tables/packed.ts';
 
 /**
  * Settings that decide what commands do to values, named as their parameters. They are replicated:
  * the leader's values apply on every node.
  */
 export interface DataLimits {
+  readonly hashMaxListpackEntries: number;
+  readonly hashMaxListpackValue: number;
+  readonly setMaxIntsetEntries: number;
+  readonly setMaxListpackEntries: number;
+  readonly setMaxListpackValue: number;
+  readonly zsetMaxListpackEntries: number;
+  readonly zsetMaxListpackValue: number;
   readonly hllSparseMaxBytes: number;
   readonly protoMaxBulkLen: number;
 }
 
 /** Redis's defaults. Logs that name no limits are replayed with these, so they must never change. */
 export const DEFAULT_LIMITS: DataLimits = {
+  hashMaxListpackEntries: 512,
+  hashMaxListpackValue: 64,
+  setMaxIntsetEntries: 512,
+  setMaxListpackEntries: 128,
+  setMaxListpackValue: 64,
+  zsetMaxListpackEntries: 128,
+  zsetMaxListpackValue: 64,
   hllSparseMaxBytes: 3000,
   protoMaxBulkLen: MAX_STRING_BYTES,
 };
 
-/** The most that values can hold. A higher setting acts like this one. */
+/**
+ * A higher setting acts like this one. Small encodings are searched and copied whole at a fixed
+ * charge, so they must stay small.
+ */
 export const HIGHEST_LIMITS: DataLimits = {
+  hashMaxListpackEntries: 1024,
+  hashMaxListpackValue: MAX_PACKED_ELEMENT,
+  setMaxIntsetEntries: 2048,
+  setMaxListpackEntries: 1024,
+  setMaxListpackValue: MAX_PACKED_ELEMENT,
+  zsetMaxListpackEntries: 1024,
+  zsetMaxListpackValue: MAX_PACKED_ELEMENT,
   hllSparseMaxBytes: MOST_SPARSE_BYTES,
   protoMaxBulkLen: MAX_STRING_BYTES,
 };
 
+/** For the same reason, no packed set or sorted set takes a new member beyond this size. */
+export const MAX_LISTPACK_BYTES: number = 16 * 1024;
+
 /** Spelled out because the leader asks before every write, and a loop over names is much slower. */
 export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
-  return a.hllSparseMaxBytes === b.hllSparseMaxBytes && a.protoMaxBulkLen === b.protoMaxBulkLen;
+  return (
+    a.hashMaxListpackEntries === b.hashMaxListpackEntries &&
+    a.hashMaxListpackValue === b.hashMaxListpackValue &&
+    a.setMaxIntsetEntries === b.setMaxIntsetEntries &&
+    a.setMaxListpackEntries === b.setMaxListpackEntries &&
+    a.setMaxListpackValue === b.setMaxListpackValue &&
+    a.zsetMaxListpackEntries === b.zsetMaxListpackEntries &&
+    a.zsetMaxListpackValue === b.zsetMaxListpackValue &&
+    a.hllSparseMaxBytes === b.hllSparseMaxBytes &&
+    a.protoMaxBulkLen === b.protoMaxBulkLen
+  );
 }

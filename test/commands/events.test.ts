@@ -190,6 +190,12 @@ t.test('commands that are newer than Redis 7.0 have events as well', (t) => {
   t.same(told('HGETDEL h FIELDS 1 a'), ['hdel h', 'del h']);
   t.same(told('MSETEX 2 a 1 b 2 EX 100'), ['expire a', 'set a', 'expire b', 'set b']);
   t.same(told('DELEX a IFEQ 1'), ['del a']);
+  t.same(told('HSETEX h EXAT 1 FIELDS 1 f v'), ['hset h', 'hdel h', 'del h']);
+  told('HSET h a 1');
+  t.same(told('HSETEX h EXAT 1 FIELDS 1 f v'), ['hset h', 'hdel h']);
+  told('XADD s 1 f v');
+  t.same(told('XDELEX s IDS 1 2'), []);
+  t.same(told('XDELEX s IDS 1 1'), ['xdel s']);
   t.end();
 });
 
@@ -199,5 +205,15 @@ t.test('an evicted key has an event of its own', (t) => {
   balsa.call(['SET', 'a', '1']);
   database.evict('a', asLogIndex(database.version('a')));
   t.same(messagesOf(balsa), ['__keyspace@0__:a evicted']);
+  t.end();
+});
+
+t.test('a hash that HSETEX creates with expired fields comes and goes', (t) => {
+  const balsa = listening('KAn');
+  balsa.call('HSETEX h EXAT 1 FIELDS 1 f v'.split(' '));
+  t.same(
+    messagesOf(balsa),
+    ['new', 'hset', 'hdel', 'del'].map((event) => `__keyspace@0__:h ${event}`),
+  );
   t.end();
 });

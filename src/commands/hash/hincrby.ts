@@ -6,6 +6,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import {
   addLongDoubles,
   formatLongDouble,
@@ -95,7 +96,7 @@ function put(context: RunContext, found: HashValue | undefined, assignment: Assi
   const { db } = context;
   const { key, field, value } = assignment;
   const hash = found ?? new HashValue(db.hash);
-  hash.update(field, value);
+  hash.update(field, value, limitsOf(context.keyspace));
   if (found === undefined) db.set(key, hash);
   else db.touch(key);
 }

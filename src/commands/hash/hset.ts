@@ -4,6 +4,7 @@ import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { findAs, oweForm } from '../lookup.ts';
 import { UPDATED } from './key.ts';
 
@@ -24,7 +25,7 @@ function runSet(context: RunContext, { key, pairs }: SetRequest): number | Error
   if (isError(found)) return found;
   const before = found?.encoding();
   const hash = found ?? new HashValue(db.hash);
-  const created = hash.setAll(pairs);
+  const created = hash.setAll(pairs, limitsOf(context.keyspace));
   oweForm(context.budget, before, hash);
   if (found === undefined) db.set(key, hash, pairs.length / 2);
   else db.touch(key, pairs.length / 2);
@@ -49,7 +50,7 @@ function runHsetnx(context: RunContext, { key, field, value }: SetnxRequest): Re
   if (found?.has(field) === true) return 0;
   const before = found?.encoding();
   const hash = found ?? new HashValue(db.hash);
-  hash.set(field, value);
+  hash.set(field, value, limitsOf(context.keyspace));
   oweForm(context.budget, before, hash);
   if (found === undefined) db.set(key, hash);
   else db.touch(key);

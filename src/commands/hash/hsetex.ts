@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings, type Ttl, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
 import { fieldDeadline, readFieldTime, withFieldsLast } from './fields.ts';
 import { UPDATED } from './key.ts';
@@ -99,8 +100,8 @@ function runHsetex(context: RunContext, request: SetexRequest): Reply {
   }
   const before = found?.encoding();
   const hash = found ?? new HashValue(db.hash);
-  if (ttl === 'none') hash.setAll(pairs);
-  else hash.updateAll(pairs);
+  if (ttl === 'none') hash.setAll(pairs, limitsOf(context.keyspace));
+  else hash.updateAll(pairs, limitsOf(context.keyspace));
   if (deadline !== undefined) {
     for (let i = 0; i < pairs.length; i += 2) hash.setDeadline(pairs[i] as string, deadline);
   }

@@ -8,6 +8,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readNumber, type Ttl } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { oweForm } from '../lookup.ts';
 import { type Restored, readRestored, unpackRestored } from './restored.ts';
 
@@ -128,7 +129,7 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   if (isError(content)) return content;
   const value = unpackRestored(content.restored, context.budget);
   if (value === undefined) return BAD_DATA;
-  const built = buildValue(value, { hash: db.hash, now });
+  const built = buildValue(value, { hash: db.hash, now, limits: limitsOf(context.keyspace) });
   if (built.kind === 'malformed') return BAD_DATA;
   const ttl: Ttl = { kind: options.absolute ? 'at' : 'in', milliseconds: content.ttl };
   const deadline =

@@ -1,3 +1,4 @@
+import type { DataLimits } from '../../keyspace/limits.ts';
 import { SetValue } from '../../keyspace/set/value.ts';
 import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { everyScattered } from '../../keyspace/tables/scatter.ts';
@@ -84,12 +85,22 @@ export function unionList(sources: Sources, budget: Budget, hash: KeyHash): stri
 }
 
 /** Adds the members of all sets to `target`. */
-export function unite(sources: Sources, budget: Budget, target: SetValue): void {
-  for (const set of new Set(sources)) if (set !== undefined) addAll(target, set, budget);
+export function unite(
+  sources: Sources,
+  budget: Budget,
+  target: SetValue,
+  limits?: DataLimits,
+): void {
+  for (const set of new Set(sources)) if (set !== undefined) addAll(target, set, budget, limits);
 }
 
 /** The members of the first set that are in no other, as a set in the encoding that Redis leaves. */
-export function difference(sources: Sources, budget: Budget, hash: KeyHash): SetValue {
+export function difference(
+  sources: Sources,
+  budget: Budget,
+  hash: KeyHash,
+  limits?: DataLimits,
+): SetValue {
   const result = new SetValue(hash);
   const [first, ...others] = sources;
   if (first === undefined || others.includes(first)) return result;
@@ -97,10 +108,10 @@ export function difference(sources: Sources, budget: Budget, hash: KeyHash): Set
     const views = first.lendsViews;
     visitDifference(sources, budget, (member) => {
       budget.put(1, MEMBER_BYTES, member.length);
-      result.add(member, views);
+      result.add(member, views, limits);
     });
   } else {
-    addAll(result, first, budget);
+    addAll(result, first, budget, limits);
     removeAll(result, others, budget);
   }
   return result;
@@ -157,10 +168,10 @@ function visitDifference(
   });
 }
 
-function addAll(target: SetValue, set: SetValue, budget: Budget): void {
+function addAll(target: SetValue, set: SetValue, budget: Budget, limits?: DataLimits): void {
   const views = set.lendsViews;
   set.forEach((member) => {
-    budget.put(1, target.add(member, views) ? MEMBER_BYTES : 0, member.length);
+    budget.put(1, target.add(member, views, limits) ? MEMBER_BYTES : 0, member.length);
   });
 }
 

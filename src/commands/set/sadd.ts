@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
 
 interface MembersRequest {
@@ -21,14 +22,15 @@ function parseMembers(args: Args): MembersRequest {
   return { key: args.string(1), members: readStrings(args, 2) };
 }
 
-function runSadd({ db, budget }: RunContext, { key, members }: MembersRequest): Reply {
+function runSadd({ keyspace, db, budget }: RunContext, { key, members }: MembersRequest): Reply {
   const found = findAs(db, key, SetValue);
   if (isError(found)) return found;
+  const limits = limitsOf(keyspace);
   const before = found?.encoding();
-  found?.expect(members.length);
-  const set = found ?? SetValue.expecting(db.hash, members[0] ?? '', members.length);
+  found?.expect(members.length, limits);
+  const set = found ?? SetValue.expecting(db.hash, members[0] ?? '', members.length, limits);
   let added = 0;
-  for (const member of members) if (set.add(member)) added++;
+  for (const member of members) if (set.add(member, false, limits)) added++;
   oweForm(budget, before, set);
   if (found === undefined) db.set(key, set, added);
   else if (added > 0) db.touch(key, added);
@@ -50,7 +52,7 @@ function parseSmove(args: Args): SmoveRequest {
 }
 
 function runSmove(
-  { db, budget }: RunContext,
+  { keyspace, db, budget }: RunContext,
   { source, destination, member }: SmoveRequest,
 ): Reply {
   const from = findAs(db, source, SetValue);
@@ -61,12 +63,13 @@ function runSmove(
   if (!from.remove(member)) return 0;
   db.tell(source, 'srem');
   noteChange(db, source, from);
+  const limits = limitsOf(keyspace);
   if (to === undefined) {
-    const set = SetValue.expecting(db.hash, member, 1);
-    set.add(member);
+    const set = SetValue.expecting(db.hash, member, 1, limits);
+    set.add(member, false, limits);
     oweForm(budget, undefined, set);
     db.set(destination, set);
-  } else if (to.add(member)) {
+  } else if (to.add(member, false, limits)) {
     db.touch(destination);
   } else {
     return 1;

@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply, SetReply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { intersect, intersectionSize } from './algebra.ts';
 import { ALL_READ, REST_READ } from './keys.ts';
 import { findSources, parseStore, readSources, type StoreRequest, storeResult } from './sources.ts';
@@ -58,10 +59,11 @@ function runSinterstore(context: RunContext, { destination, keys }: StoreRequest
   const { db, budget } = context;
   const sources = findSources(db, keys);
   if (isError(sources)) return sources;
+  const limits = limitsOf(context.keyspace);
   const result = new SetValue(db.hash);
   intersect(sources, budget, (member, views) => {
     budget.put(1, undefined, member.length);
-    result.add(member, views);
+    result.add(member, views, limits);
     return true;
   });
   return storeResult(context, destination, result);

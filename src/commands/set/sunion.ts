@@ -2,6 +2,7 @@ import { SetValue } from '../../keyspace/set/value.ts';
 import { isError, type Reply, SetReply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { difference, differenceList, unionList, unite } from './algebra.ts';
 import { ALL_READ, REST_READ } from './keys.ts';
 import { findSources, parseStore, readSources, type StoreRequest, storeResult } from './sources.ts';
@@ -24,7 +25,7 @@ function runSunionstore(context: RunContext, { destination, keys }: StoreRequest
   const sources = findSources(db, keys);
   if (isError(sources)) return sources;
   const union = new SetValue(db.hash);
-  unite(sources, budget, union);
+  unite(sources, budget, union, limitsOf(context.keyspace));
   return storeResult(context, destination, union);
 }
 
@@ -39,7 +40,11 @@ function runSdiffstore(context: RunContext, { destination, keys }: StoreRequest)
   const sources = findSources(db, keys);
   return isError(sources)
     ? sources
-    : storeResult(context, destination, difference(sources, budget, db.hash));
+    : storeResult(
+        context,
+        destination,
+        difference(sources, budget, db.hash, limitsOf(context.keyspace)),
+      );
 }
 
 export const sunion: DataCommand = dataCommand<readonly string[]>({

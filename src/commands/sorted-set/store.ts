@@ -1,6 +1,7 @@
 import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import { charsOf } from '../budget.ts';
 import type { RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { oweForm } from '../lookup.ts';
 import type { Elements } from './replies.ts';
 
@@ -12,7 +13,7 @@ const KEPT_BYTES = 70;
  * many there are.
  */
 export function storeSet(
-  { db, budget }: Pick<RunContext, 'db' | 'budget'>,
+  { keyspace, db, budget }: Pick<RunContext, 'keyspace' | 'db' | 'budget'>,
   key: string,
   elements: Elements,
   changes = 1,
@@ -23,7 +24,7 @@ export function storeSet(
     db.delete(key);
     return 0;
   }
-  const set = SortedSet.ofSorted(db.hash, members, scores);
+  const set = SortedSet.ofSorted(db.hash, members, scores, limitsOf(keyspace));
   oweForm(budget, undefined, set);
   db.set(key, set, changes);
   return members.length;

@@ -4,6 +4,7 @@ import { parseDouble, parseInteger } from '../../resp/numbers.ts';
 import { DoubleReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT, SYNTAX_ERROR } from '../errors.ts';
+import { limitsOf } from '../limits/stored.ts';
 import { findAs, oweForm } from '../lookup.ts';
 
 export interface AddRequest {
@@ -24,9 +25,6 @@ export interface AddOptions {
   /** Add to the score of the only member, and return its new score. */
   readonly increment: boolean;
 }
-
-/** With more new members than this, a set is created in the large form at once. */
-const MANY_MEMBERS = 128;
 
 const CONDITIONS_CLASH: ErrorReply = new ErrorReply(
   'ERR XX and NX options at the same time are not compatible',
@@ -87,9 +85,10 @@ export function runZadd(context: RunContext, request: AddRequest): Reply {
   if (found === undefined && options.condition === 'if-present') {
     return options.increment ? null : 0;
   }
+  const limits = limitsOf(context.keyspace);
   const before = found?.encoding();
   const set = found ?? new SortedSet(db.hash);
-  if (found === undefined && members.length > MANY_MEMBERS) set.widen();
+  if (found === undefined && members.length > limits.zsetMaxListpackEntries) set.widen();
   let added = 0;
   let changed = 0;
   /** The last score that was set or was already right; undefined as long as the options forbid it. */
@@ -103,7 +102,7 @@ export function runZadd(context: RunContext, request: AddRequest): Reply {
     if (Number.isNaN(wanted)) return NOT_A_NUMBER;
     score = wanted;
     if (old === wanted) continue;
-    set.set(member, wanted);
+    set.set(member, wanted, limits);
     if (old === undefined) added++;
     else changed++;
   }

@@ -1,9 +1,7 @@
 /** Redis's names for the encodings of a hash. A hash only ever moves on to a later one. */
 export type HashEncoding = 'listpack' | 'listpackex' | 'hashtable';
 
-/** Redis's defaults: a hash with more fields, or a longer field or value, becomes a hash table. */
-export const MAX_SMALL_FIELDS = 512;
-const MAX_SMALL_ELEMENT = 64;
+const MAX_FLAT_NAME = 64;
 /** Hash tables of up to this many fields are searched linearly. */
 export const MAX_FLAT_FIELDS = 64;
 
@@ -55,9 +53,9 @@ export interface FieldStore {
 /** `deadline` in ms since the epoch; undefined if the field does not expire. */
 export type VisitField = (field: string, value: string, deadline: number | undefined) => void;
 
-/** Whether a field or value fits in the small encodings. */
+/** Whether a hash table with a field of this name can be searched linearly. */
 export function isShort(element: string): boolean {
-  return element.length <= MAX_SMALL_ELEMENT;
+  return element.length <= MAX_FLAT_NAME;
 }
 
 /** Number of a field that is not gone, or -1. */

@@ -58,9 +58,9 @@ export class FlatFields implements FieldStore {
 
   /** Whether a linear search is still cheap. Only for the encoding `hashtable`. */
   get isHandy(): boolean {
-    // Checking the last one is enough: it is new, or all have just taken this form.
-    const { count } = this;
-    return count === 0 || (count <= MAX_FLAT_FIELDS && isShort(this.field(count - 1)));
+    return (
+      this.count <= MAX_FLAT_FIELDS && this.#items.every((item, i) => i % 2 === 1 || isShort(item))
+    );
   }
 
   find(field: string): number {

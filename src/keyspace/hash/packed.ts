@@ -1,6 +1,6 @@
+import { DEFAULT_LIMITS } from '../limits.ts';
 import { packedAt, packedFindKey, packedNext, packedSeek, packedSplice } from '../tables/packed.ts';
 import { PackedEdit } from '../tables/packed-edit.ts';
-import { isShort } from './fields.ts';
 
 /** A small hash as one packed string: field, value, field, value, … Each change makes a new string. */
 
@@ -49,16 +49,17 @@ export function packedRemove(packed: string, at: number): string {
 
 /**
  * The string with several fields set (`pairs`: field, value, field, value, …) and how many of them
- * are new; undefined if the string might become too long.
+ * are new; undefined if the string might become too long, or an element is longer than `longest`.
  */
 export function packedMerge(
   packed: string,
   pairs: readonly string[],
+  longest: number = DEFAULT_LIMITS.hashMaxListpackValue,
 ): { readonly packed: string; readonly created: number } | undefined {
   let added = 0;
   for (const element of pairs) {
     added += element.length + 1;
-    if (!isShort(element) || packed.length + added > MAX_PACKED_CHARS) return undefined;
+    if (element.length > longest || packed.length + added > MAX_PACKED_CHARS) return undefined;
   }
   const edit = new PackedEdit(packed, added);
   let created = 0;

@@ -1,3 +1,4 @@
+import { HIGHEST_LIMITS } from '../limits.ts';
 import { type ByteReader, Malformed } from '../snapshot/byte-reader.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
 import type { Changes } from '../snapshot/changes.ts';
@@ -144,7 +145,8 @@ function decodeSmall(
   const deadlines = readDeadlines(from, count);
   if (encoding === 'listpack' && packed <= MAX_PACKED_CHARS) {
     const value = new HashValue(hash);
-    if (value.setAll(items) !== count) throw new Malformed('a field that is there twice');
+    if (value.setAll(items, HIGHEST_LIMITS) !== count)
+      throw new Malformed('a field that is there twice');
     return value;
   }
   const isLong = encoding === 'hashtable' && items.some((item, i) => i % 2 === 0 && !isShort(item));

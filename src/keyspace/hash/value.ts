@@ -1,4 +1,5 @@
 import type { Collection, DigestSink } from '../collection.ts';
+import { type DataLimits, DEFAULT_LIMITS } from '../limits.ts';
 import { unpackApart } from '../list/packed.ts';
 import { stringMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
@@ -10,8 +11,6 @@ import {
   type FieldStore,
   findLive,
   type HashEncoding,
-  isShort,
-  MAX_SMALL_FIELDS,
   NEVER,
   overwrite,
   type VisitField,
@@ -183,23 +182,23 @@ export class HashValue implements Collection {
   }
 
   /** Sets a field and removes its deadline. Returns whether it is new. */
-  set(field: string, value: string): boolean {
-    return this.#set(field, value, false);
+  set(field: string, value: string, limits: DataLimits = DEFAULT_LIMITS): boolean {
+    return this.#set(field, value, false, limits);
   }
 
   /** Sets a field; an existing one keeps its deadline. Returns whether it is new. */
-  update(field: string, value: string): boolean {
-    return this.#set(field, value, true);
+  update(field: string, value: string, limits: DataLimits = DEFAULT_LIMITS): boolean {
+    return this.#set(field, value, true, limits);
   }
 
   /** Sets fields like {@link set}: field, value, field, value, … Returns how many are new. */
-  setAll(pairs: readonly string[]): number {
-    return this.#setAll(pairs, false);
+  setAll(pairs: readonly string[], limits: DataLimits = DEFAULT_LIMITS): number {
+    return this.#setAll(pairs, false, limits);
   }
 
   /** The same, like {@link update}. */
-  updateAll(pairs: readonly string[]): number {
-    return this.#setAll(pairs, true);
+  updateAll(pairs: readonly string[], limits: DataLimits = DEFAULT_LIMITS): number {
+    return this.#setAll(pairs, true, limits);
   }
 
   /** Returns whether the field existed. */
@@ -249,24 +248,24 @@ export class HashValue implements Collection {
     this.#settle(store);
   }
 
-  #setAll(pairs: readonly string[], keep: boolean): number {
+  #setAll(pairs: readonly string[], keep: boolean, limits: DataLimits): number {
     if (pairs.length > 2) {
-      const created = this.#merge(pairs);
+      const created = this.#merge(pairs, limits);
       if (created !== -1) return created;
-      if (pairs.length > 2 * MAX_SMALL_FIELDS) this.raiseTo('hashtable');
+      if (pairs.length > 2 * limits.hashMaxListpackEntries) this.raiseTo('hashtable');
     }
     let created = 0;
     for (let i = 0; i < pairs.length; i += 2) {
-      if (this.#set(pairs[i] as string, pairs[i + 1] as string, keep)) created++;
+      if (this.#set(pairs[i] as string, pairs[i + 1] as string, keep, limits)) created++;
     }
     return created;
   }
 
-  #set(field: string, value: string, keep: boolean): boolean {
+  #set(field: string, value: string, keep: boolean, limits: DataLimits): boolean {
     const form = this.#form;
-    if (typeof form === 'string' && isShort(field) && isShort(value)) {
+    if (typeof form === 'string' && fitsListpack(field, value, limits)) {
       const at = packedFindKey(form, field);
-      if (at !== -1 || this.#packed < MAX_SMALL_FIELDS) {
+      if (this.#packed + (at === -1 ? 1 : 0) <= limits.hashMaxListpackEntries) {
         const changed = packedSet(form, at, { field, value });
         if (changed !== undefined) {
           this.#form = changed;
@@ -275,12 +274,13 @@ export class HashValue implements Collection {
         }
       }
     }
-    return this.#put(field, value, keep);
+    return this.#put(field, value, keep, limits);
   }
 
-  #put(field: string, value: string, keep: boolean): boolean {
+  #put(field: string, value: string, keep: boolean, limits: DataLimits): boolean {
     this.#beforeChange(field);
-    if (!isShort(field) || !isShort(value)) this.raiseTo('hashtable');
+    if (!fitsListpack(field, value, limits) || this.fields > limits.hashMaxListpackEntries)
+      this.raiseTo('hashtable');
     const store = this.#store();
     const at = store.find(field);
     if (at !== -1) {
@@ -289,15 +289,17 @@ export class HashValue implements Collection {
       return wasGone;
     }
     store.add(field, value);
-    this.#settle(store);
+    if (store.count > limits.hashMaxListpackEntries) this.raiseTo('hashtable');
+    else this.#settle(store);
     return true;
   }
 
   /** Sets several fields with one copy of the packed string. Returns -1 if they may not fit. */
-  #merge(pairs: readonly string[]): number {
+  #merge(pairs: readonly string[], limits: DataLimits): number {
     const form = this.#form;
-    if (typeof form !== 'string' || this.#packed + pairs.length / 2 > MAX_SMALL_FIELDS) return -1;
-    const merged = packedMerge(form, pairs);
+    if (typeof form !== 'string' || this.#packed + pairs.length / 2 > limits.hashMaxListpackEntries)
+      return -1;
+    const merged = packedMerge(form, pairs, limits.hashMaxListpackValue);
     if (merged === undefined) return -1;
     this.#form = merged.packed;
     this.#packed += merged.created;
@@ -345,12 +347,15 @@ export class HashValue implements Collection {
     }
   }
 
-  /** Adapts the encoding and the form to the number of fields. */
+  /** Adapts the form to the encoding and the number of fields. */
   #settle(store: FieldStore): void {
     if (!(store instanceof FlatFields)) return;
-    if (store.count > MAX_SMALL_FIELDS) store.encoding = 'hashtable';
     if (store.encoding === 'hashtable' && !store.isHandy) {
       this.#form = TableFields.of(this.#hash, store);
     }
   }
+}
+
+function fitsListpack(field: string, value: string, { hashMaxListpackValue }: DataLimits): boolean {
+  return field.length <= hashMaxListpackValue && value.length <= hashMaxListpackValue;
 }

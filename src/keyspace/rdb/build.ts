@@ -1,5 +1,6 @@
 import { unreachable } from '../../base/assert.ts';
 import { HashValue } from '../hash/value.ts';
+import type { DataLimits } from '../limits.ts';
 import { ListValue } from '../list/value.ts';
 import { SetValue } from '../set/value.ts';
 import { SortedSet } from '../sorted-set/sorted-set.ts';
@@ -12,6 +13,8 @@ export interface BuildContext {
   readonly hash: KeyHash;
   /** Fields whose deadline has passed by now are left out. In ms since the epoch. */
   readonly now: number;
+  /** Absent: the defaults. */
+  readonly limits?: DataLimits;
 }
 
 /** `malformed`: an element occurs twice. `gone`: everything in it has expired. */
@@ -43,23 +46,23 @@ export function buildValue(value: RdbValue, context: BuildContext): Built {
   }
 }
 
-function buildSet({ members }: RdbSet, { hash }: BuildContext): Built {
-  const built = SetValue.expecting(hash, members[0] ?? '', members.length);
-  for (const member of members) if (!built.add(member)) return MALFORMED;
+function buildSet({ members }: RdbSet, { hash, limits }: BuildContext): Built {
+  const built = SetValue.expecting(hash, members[0] ?? '', members.length, limits);
+  for (const member of members) if (!built.add(member, false, limits)) return MALFORMED;
   return { kind: 'value', value: built };
 }
 
-function buildSortedSet({ members, scores }: RdbSortedSet, { hash }: BuildContext): Built {
+function buildSortedSet({ members, scores }: RdbSortedSet, { hash, limits }: BuildContext): Built {
   const built = new SortedSet(hash);
   members.forEach((member, i) => {
-    built.set(member, scores[i] as number);
+    built.set(member, scores[i] as number, limits);
   });
   return built.size === members.length ? { kind: 'value', value: built } : MALFORMED;
 }
 
-function buildHash({ pairs, deadlines }: RdbHash, { hash, now }: BuildContext): Built {
+function buildHash({ pairs, deadlines }: RdbHash, { hash, now, limits }: BuildContext): Built {
   const built = new HashValue(hash);
-  if (built.setAll(pairs) !== pairs.length / 2) return MALFORMED;
+  if (built.setAll(pairs, limits) !== pairs.length / 2) return MALFORMED;
   deadlines?.forEach((deadline, i) => {
     const field = pairs[2 * i] as string;
     if (deadline > now) built.setDeadline(field, deadline);

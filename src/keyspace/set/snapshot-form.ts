@@ -1,3 +1,4 @@
+import { HIGHEST_LIMITS } from '../limits.ts';
 import { type ByteReader, Malformed } from '../snapshot/byte-reader.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
 import type { Changes } from '../snapshot/changes.ts';
@@ -61,7 +62,8 @@ function decode(from: ByteReader, { hash }: LoadContext): SetValue {
   if (encoding === undefined) throw new Malformed('a set of unknown encoding');
   const value = new SetValue(hash, encoding);
   for (let left = from.varint(); left > 0; left--) {
-    if (!value.add(from.text())) throw new Malformed('a member that is there twice');
+    if (!value.add(from.text(), false, HIGHEST_LIMITS))
+      throw new Malformed('a member that is there twice');
   }
   if (value.encoding() !== encoding)
     throw new Malformed(`members that do not fit in a ${encoding}`);

@@ -1,6 +1,7 @@
 import type { Collection, DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
 import { parseInteger } from '../integer-text.ts';
+import { type DataLimits, DEFAULT_LIMITS, HIGHEST_LIMITS, MAX_LISTPACK_BYTES } from '../limits.ts';
 import { stringMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import {
@@ -29,11 +30,6 @@ import { SetTable } from './table.ts';
 
 export type SetEncoding = 'intset' | 'listpack' | 'hashtable';
 
-/** Most members of an integer set and of another small set, and the longest member of the latter. */
-const MAX_INTEGERS = 512;
-const MAX_LISTPACK = 128;
-const MAX_LISTPACK_BYTES = 64;
-
 /** How members are stored: as integers of this many bytes, packed, or in a table. */
 type Width = IntegerWidth | typeof PACKED | typeof TABLE;
 const PACKED = 1;
@@ -41,7 +37,7 @@ const TABLE = 0;
 
 /**
  * A set of latin1 strings. Members are numbered 0 … size - 1. Integers alone (up to
- * {@link MAX_INTEGERS}) are in increasing order, in as few bytes as they need; a few short members
+ * `set-max-intset-entries`) are in increasing order, in as few bytes as they need; a few short members
  * are packed in insertion order; others are in a table, where the last member takes the number of a
  * removed one. A set never returns to an earlier form.
  *
@@ -63,9 +59,14 @@ export class SetValue implements Collection {
   }
 
   /** An empty set in the form that suits `member` and about `count` members. */
-  static expecting(hash: KeyHash, member: string, count: number): SetValue {
+  static expecting(
+    hash: KeyHash,
+    member: string,
+    count: number,
+    limits: DataLimits = DEFAULT_LIMITS,
+  ): SetValue {
     const set = new SetValue(hash, parseInteger(member) === undefined ? 'listpack' : 'intset');
-    set.expect(count);
+    set.expect(count, limits);
     return set;
   }
 
@@ -97,8 +98,8 @@ export class SetValue implements Collection {
   }
 
   /** `count` members are about to be added: changes the form now if it cannot hold that many. */
-  expect(count: number): void {
-    const most = this.#width === PACKED ? MAX_LISTPACK : MAX_INTEGERS;
+  expect(count: number, limits: DataLimits = DEFAULT_LIMITS): void {
+    const most = this.#width === PACKED ? limits.setMaxListpackEntries : limits.setMaxIntsetEntries;
     if (this.#width !== TABLE && count > most) this.#toTable();
   }
 
@@ -106,7 +107,7 @@ export class SetValue implements Collection {
    * Returns whether `member` is new. `view`: it may be a view on a longer string, and is copied to
    * be kept.
    */
-  add(member: string, view = false): boolean {
+  add(member: string, view = false, limits: DataLimits = DEFAULT_LIMITS): boolean {
     const members = this.#members;
     if (typeof members !== 'string') {
       if (members.find(member) !== -1) return false;
@@ -114,7 +115,9 @@ export class SetValue implements Collection {
       this.#undo?.record(0, this.remove.bind(this, member));
       return true;
     }
-    return this.#width === PACKED ? this.#addPacked(member, view) : this.#addInteger(member, view);
+    return this.#width === PACKED
+      ? this.#addPacked(member, view, limits)
+      : this.#addInteger(member, view, limits);
   }
 
   /** Returns whether `member` existed. */
@@ -143,7 +146,7 @@ export class SetValue implements Collection {
   /** Keeps only the members with these numbers, which must be increasing. */
   retain(numbers: Iterable<number>): void {
     const kept = new SetValue(this.#hash, this.encoding());
-    for (const number of numbers) kept.add(this.at(number), this.lendsViews);
+    for (const number of numbers) kept.add(this.at(number), this.lendsViews, HIGHEST_LIMITS);
     const { table } = this;
     if (table !== undefined) {
       this.#undo?.record(this.memory(), () => this.#take(table.copy(this.#hash)));
@@ -242,7 +245,7 @@ export class SetValue implements Collection {
     if (typeof members !== 'string') return members.find(member);
     const width = this.#width;
     if (width === PACKED) {
-      return member.length > MAX_LISTPACK_BYTES ? -1 : packedFind(members, member);
+      return packedFind(members, member);
     }
     const value = parseInteger(member);
     return value === undefined ? -1 : integerFind(members, width as IntegerWidth, value);
@@ -275,11 +278,12 @@ export class SetValue implements Collection {
     this.#size--;
   }
 
-  #addPacked(member: string, view: boolean): boolean {
+  #addPacked(member: string, view: boolean, limits: DataLimits): boolean {
     const members = this.#members as string;
-    const short = member.length <= MAX_LISTPACK_BYTES;
-    if (short && packedFind(members, member) !== -1) return false;
-    if (short && this.#size < MAX_LISTPACK) {
+    const short = member.length <= limits.setMaxListpackValue;
+    if (packedFind(members, member) !== -1) return false;
+    const hasRoom = members.length + member.length < MAX_LISTPACK_BYTES;
+    if (short && hasRoom && this.#size < limits.setMaxListpackEntries) {
       const edit = new PackedEdit(members, member.length + 1);
       edit.add(member);
       this.#members = edit.packed();
@@ -287,15 +291,16 @@ export class SetValue implements Collection {
       return true;
     }
     this.#toTable();
-    return this.add(member, view);
+    return this.add(member, view, limits);
   }
 
-  #addInteger(member: string, view: boolean): boolean {
+  #addInteger(member: string, view: boolean, limits: DataLimits): boolean {
     const value = parseInteger(member);
     if (value === undefined) {
-      if (this.#size < MAX_LISTPACK && member.length <= MAX_LISTPACK_BYTES) this.#toPacked();
+      if (this.#size < limits.setMaxListpackEntries && member.length <= limits.setMaxListpackValue)
+        this.#toPacked();
       else this.#toTable();
-      return this.add(member, view);
+      return this.add(member, view, limits);
     }
     const needed = integerWidth(value);
     let width = this.#width as IntegerWidth;
@@ -309,7 +314,7 @@ export class SetValue implements Collection {
     this.#members = integerInsert(members, width, { index: -1 - found, value });
     this.#width = width;
     this.#size++;
-    if (this.#size > MAX_INTEGERS) this.#toTable();
+    if (this.#size > limits.setMaxIntsetEntries) this.#toTable();
     return true;
   }
 

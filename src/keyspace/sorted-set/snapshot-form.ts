@@ -1,3 +1,4 @@
+import { HIGHEST_LIMITS } from '../limits.ts';
 import { type ByteReader, Malformed } from '../snapshot/byte-reader.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
 import type { Changes } from '../snapshot/changes.ts';
@@ -99,7 +100,7 @@ function decode(from: ByteReader, { hash }: LoadContext): SortedSet {
     members.push(from.text());
     scores.push(readScore(from));
   }
-  const value = SortedSet.ofSorted(hash, members, scores);
+  const value = SortedSet.ofSorted(hash, members, scores, HIGHEST_LIMITS);
   if (form !== SMALL || value.large !== undefined) {
     throw new Malformed('a sorted set of unknown encoding');
   }

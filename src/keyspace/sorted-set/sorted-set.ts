@@ -1,5 +1,6 @@
 import type { Collection, DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
+import { type DataLimits, DEFAULT_LIMITS, MAX_LISTPACK_BYTES } from '../limits.ts';
 import { stringMemory, stringsMemory } from '../string-memory.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { apart, packedAt, packedSplice } from '../tables/packed.ts';
@@ -29,10 +30,6 @@ import {
   withinMax,
 } from './range.ts';
 
-/** Most elements and longest member of the small form: Redis's defaults. */
-const MAX_SMALL_SIZE = 128;
-const MAX_SMALL_MEMBER = 64;
-
 /** Approximate bytes besides the members: of a small set, of a large one, and of each element of that. */
 const BASE_BYTES = 80;
 const LARGE_BYTES = 2048;
@@ -61,8 +58,13 @@ export class SortedSet implements Collection {
    * A set of elements that are already in order, in the form they need. Members may be views on
    * packed sets, but not on other strings.
    */
-  static ofSorted(hash: KeyHash, members: readonly string[], scores: ArrayLike<number>): SortedSet {
-    if (members.length > MAX_SMALL_SIZE || members.some(isLong)) {
+  static ofSorted(
+    hash: KeyHash,
+    members: readonly string[],
+    scores: ArrayLike<number>,
+    limits: DataLimits = DEFAULT_LIMITS,
+  ): SortedSet {
+    if (!fitListpack(members, limits)) {
       return SortedSet.ofLarge(hash, largeOf(hash, members.map(apart), scores));
     }
     const set = new SortedSet(hash);
@@ -119,9 +121,9 @@ export class SortedSet implements Collection {
   }
 
   /** Adds a member or changes its score. `member` must be flat. */
-  set(member: string, score: number): void {
+  set(member: string, score: number, limits: DataLimits = DEFAULT_LIMITS): void {
     if (typeof this.#form === 'string') {
-      if (this.#setSmall(this.#form, member, score)) return;
+      if (this.#setSmall(this.#form, member, score, limits)) return;
       this.widen();
       this.set(member, score);
       return;
@@ -131,10 +133,12 @@ export class SortedSet implements Collection {
   }
 
   /** Returns whether the element fits. */
-  #setSmall(packed: string, member: string, score: number): boolean {
+  #setSmall(packed: string, member: string, score: number, limits: DataLimits): boolean {
     const old = scoredFind(packed, member);
     if (old === -1) {
-      if (this.#size >= MAX_SMALL_SIZE || isLong(member)) return false;
+      if (this.#size >= limits.zsetMaxListpackEntries) return false;
+      if (member.length > limits.zsetMaxListpackValue) return false;
+      if (packed.length + member.length > MAX_LISTPACK_BYTES) return false;
       this.#size++;
     } else if (scoredScore(packed, old) === score) {
       return true;
@@ -331,6 +335,12 @@ export class SortedSet implements Collection {
   }
 }
 
-function isLong(member: string): boolean {
-  return member.length > MAX_SMALL_MEMBER;
+function fitListpack(members: readonly string[], limits: DataLimits): boolean {
+  if (members.length > limits.zsetMaxListpackEntries) return false;
+  let bytes = 0;
+  for (const { length } of members) {
+    if (length > limits.zsetMaxListpackValue) return false;
+    bytes += length;
+  }
+  return bytes <= MAX_LISTPACK_BYTES;
 }

@@ -6,12 +6,12 @@ import { Harness } from '../harness.ts';
 t.test('elements become the value of a key, nothing deletes it', async (t) => {
   const h = new Harness();
   const db = h.keyspace.database(0);
-  const { budget } = h;
+  const { keyspace, budget } = h;
   const elements = new Elements();
   elements.add('a', 1);
   elements.add('b', 1);
-  t.equal(storeSet({ db, budget }, 'z', elements), 2);
+  t.equal(storeSet({ keyspace, db, budget }, 'z', elements), 2);
   t.same(h.call('ZRANGE', 'z', '0', '-1', 'WITHSCORES'), ['a', '1', 'b', '1']);
-  t.equal(storeSet({ db, budget }, 'z', new Elements()), 0);
+  t.equal(storeSet({ keyspace, db, budget }, 'z', new Elements()), 0);
   t.equal(h.call('EXISTS', 'z'), 0);
 });
