@@ -1,8 +1,10 @@
 import { assert } from '../base/assert.ts';
+import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { Args } from '../resp/args.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Command, ContainerCommand, DataCommand, LocalCommand } from './command.ts';
 import { wrongArity } from './errors.ts';
+import { ADDED_AT_LEVEL_2 } from './level-1/names.ts';
 import { missingReason } from './missing.ts';
 
 /** Redis cuts what it quotes in errors to this length. */
@@ -11,6 +13,7 @@ const QUOTED_CHARS = 128;
 /** Finds commands by name. */
 export class CommandTable {
   readonly #commands: readonly Command[];
+  readonly #level: () => FeatureLevel;
   readonly #names: NameIndex<Command>;
   readonly #internal: NameIndex<DataCommand>;
   readonly #internals: ReadonlySet<Command>;
@@ -23,7 +26,9 @@ export class CommandTable {
   constructor(
     commands: readonly Command[],
     internal: (table: CommandTable) => readonly DataCommand[] = () => [],
+    level: () => FeatureLevel = () => NEWEST_LEVEL,
   ) {
+    this.#level = level;
     this.#commands = commands;
     const internals = internal(this);
     this.#internals = new Set(internals);
@@ -52,7 +57,12 @@ export class CommandTable {
     if (bar === -1) return this.#names.find(bytes, 0, bytes.length);
     const container = this.#names.find(bytes, 0, bar);
     if (container === undefined) return undefined;
-    return this.#subcommands.get(container)?.find(bytes, bar + 1, bytes.length);
+    const found = this.#subcommands.get(container)?.find(bytes, bar + 1, bytes.length);
+    return found !== undefined && this.#isTooNew(found) ? undefined : found;
+  }
+
+  #isTooNew({ name }: Command): boolean {
+    return this.#level() === FIRST_LEVEL && ADDED_AT_LEVEL_2.has(name);
   }
 
   /** All commands in the order given, without sub-commands. */
@@ -99,7 +109,8 @@ export class CommandTable {
     if (args.count === 1) return container.bare ?? wrongArity(container.name);
     const index = this.#subcommands.get(container);
     const found = index?.find(args.buffer, args.start(1), args.end(1));
-    return found ?? unknownSubcommand(container, args);
+    if (found === undefined) return unknownSubcommand(container, args);
+    return this.#isTooNew(found) ? needsLevel2(found) : found;
   }
 }
 
@@ -108,6 +119,13 @@ export function arityError(command: Command, args: Args): ErrorReply | null {
   const { arity } = command;
   const fits = arity >= 0 ? args.count === arity : args.count >= -arity;
   return fits ? null : wrongArity(command.name);
+}
+
+function needsLevel2({ name }: Command): ErrorReply {
+  return new ErrorReply(
+    `ERR '${name}' needs feature level 2, and the cluster is at level 1. ` +
+      'Upgrade all nodes, and check raft.max-feature-level',
+  );
 }
 
 function unknownCommand(args: Args): ErrorReply {

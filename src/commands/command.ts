@@ -223,8 +223,14 @@ export interface Stopwatch {
   start(command: DataCommand | LocalCommand, isSmall: boolean): number;
   /** It has run. Returns whether it was so slow that {@link explain} must follow. */
   stop(command: DataCommand | LocalCommand, startedAt: number, reply: unknown): boolean;
-  /** It has found nothing and waits: it will run again, and counts only then. */
-  waits(command: DataCommand): void;
+  /**
+   * Until {@link leave}, what runs belongs to the proposal `from`, or to no client of this node.
+   * `index`: its log entry, or 0. `isReplay`: this node had that entry before it started.
+   */
+  enter(from: object | null, index: number, isReplay: boolean): void;
+  leave(): void;
+  /** A command has left this many values to the garbage collector, as its client asked. */
+  freesLazily?(values: number): void;
   /** What the slow command was, and whose: the session or proposal that it came with, or null. */
   explain(words: Args | readonly string[], from: object | null): void;
   /** A script is about to run a command. `args` are valid only during the call. */

@@ -34,6 +34,7 @@ export function wholeTable(
     all.map((one) => level1.apply(one)),
     (self) =>
       [...internalCommands(self), ...cacheCommands(engine)].map((one) => level1.applyToData(one)),
+    level,
   );
   engine.attach(table);
   return table;

@@ -137,6 +137,7 @@ export class Config {
     for (const [name, text] of pairs) {
       const parameter = findParameter(name);
       if (parameter === undefined) return unknownOption(name);
+      if (this.#isRestated(parameter, text, state)) continue;
       const reason = named.has(parameter.name) ? 'duplicate parameter' : immutability(parameter);
       if (reason !== null) return setFailed(name, reason);
       named.set(parameter.name, [parameter, text]);
@@ -154,6 +155,15 @@ export class Config {
     for (const change of changes) this.#take(change);
     for (const { parameter } of changes) this.#tell(parameter.name);
     return null;
+  }
+
+  /**
+   * Tools write back what CONFIG GET gave them, except what they know to be immutable in Redis. So other
+   * parameters that are fixed here accept their present value.
+   */
+  #isRestated(parameter: Parameter, text: string, state: ConfigState): boolean {
+    const isFixed = (immutability(parameter) ?? lockedReason(parameter, state)) !== null;
+    return isFixed && RESTATABLE.test(parameter.name) && text === this.#text(parameter.name);
   }
 
   #refusal(changes: readonly Change[]): string | null {
@@ -259,6 +269,8 @@ export class Config {
 const settingOf: ReadonlyMap<string, string> = new Map(
   Object.entries(PARAMETERS_BY_SETTING).map(([setting, parameter]) => [parameter.name, setting]),
 );
+
+const RESTATABLE = /^(port$|bind$|cluster-announce-|tls-|raft\.|ldap\.)/;
 
 function isGlob(pattern: string): boolean {
   return /[*?[]/.test(pattern);

@@ -56,6 +56,8 @@ export interface IntParameter extends ParameterFacts {
 /** Bytes; also written with k, m, g (powers of 1000) or kb, mb, gb (powers of 1024). */
 export interface MemoryParameter extends ParameterFacts {
   readonly type: 'memory';
+  /** It may be written as a percentage, whose value is negative: `10%` is -10. */
+  readonly percent?: boolean;
   readonly default: number;
   readonly min: number;
   readonly max: number;

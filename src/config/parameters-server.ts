@@ -191,12 +191,13 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
   },
   maxmemoryClients: {
     name: 'maxmemory-clients',
+    percent: true,
     type: 'memory',
     default: 0,
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Bytes that all clients together may hold in unfinished commands and unread replies; above it those with the most are disconnected. 0: a quarter of the memory, less while that is nearly full.',
+    text: 'Bytes, or a percentage of `maxmemory`, that all clients together may hold in unfinished commands and unread replies; above it those with the most are disconnected. 0: a quarter of the memory, less while that is nearly full.',
   },
   maxmemoryPolicy: {
     name: 'maxmemory-policy',

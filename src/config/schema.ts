@@ -11,8 +11,11 @@ function schemaOf(parameter: Parameter): Schema {
   const only = parameter.only === undefined ? {} : { const: parameter.only.value };
   switch (parameter.type) {
     case 'int':
-    case 'memory':
-      return { type: 'integer', minimum: parameter.min, maximum: parameter.max, ...only };
+    case 'memory': {
+      const minimum =
+        parameter.type === 'memory' && parameter.percent === true ? -100 : parameter.min;
+      return { type: 'integer', minimum, maximum: parameter.max, ...only };
+    }
     case 'bool':
       return { type: 'boolean', ...only };
     case 'enum':

@@ -29,6 +29,7 @@ export function readValue(
       return { value: value === undefined ? text : Number(value), text };
     }
     case 'memory': {
+      if (parameter.percent === true && /^\d+%$/.test(text)) return readPercent(text);
       const bytes = parseMemory(text);
       return bytes === null ? { value: text, text } : { value: Number(bytes), text: `${bytes}` };
     }
@@ -82,6 +83,12 @@ function parseMemory(text: string): bigint | null {
   if (match === null) return null;
   const bytes = BigInt(match[1] ?? '') * (UNITS[(match[2] ?? 'b').toLowerCase()] ?? 1n);
   return bytes > MAX_INT64 ? TOO_LARGE : bytes;
+}
+
+function readPercent(text: string): Reading | Unreadable {
+  const percent = Number.parseInt(text, 10);
+  if (percent > 100) return { reason: 'percentage argument must be less or equal to 100' };
+  return percent === 0 ? { value: 0, text: '0' } : { value: -percent, text: `${percent}%` };
 }
 
 function readBool(text: string): Reading {

@@ -1,3 +1,4 @@
+import { beginEntry } from '../commands/entry-budget.ts';
 import { payloadStart, recordKind, recordTerm } from '../../raftlog/index.ts';
 import { assert, fail } from '../base/assert.ts';
 import { requireSupported } from '../base/feature-level.ts';
@@ -17,6 +18,7 @@ import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, RunContext, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
+import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
 import type { TypeName } from '../keyspace/collection.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import { typeName } from '../keyspace/value.ts';
@@ -182,17 +184,25 @@ export class Applier {
     } else if (kind === ENTRY_COMMAND) {
       const db = buffer[payload + TIME_BYTES] as number;
       this.#isSmall = end - start < SMALL_BYTES;
-      if (proposal !== undefined) this.#answer(proposal, db, index);
+      this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
+      let reply: Reply = null;
+      if (proposal !== undefined) reply = this.#run(proposal.command, proposal.request, db, index);
       else this.#replay(buffer, payload, end, db, index);
       if (this.#isSlow) this.#explain(buffer.subarray(payload, end), proposal);
+      this.#stopwatch.leave();
+      if (proposal !== undefined) this.#answer(proposal, reply);
     } else {
       this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
     }
     if (this.#waiters.count > 0) this.#serve();
     const { outbox, clock } = this.#keyspace;
     if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
-    if (outbox.isEmpty) return;
-    const messages = outbox.take();
+    if (!outbox.isEmpty) this.#publish(index);
+    proposal?.afterApply();
+  }
+
+  #publish(index: LogIndex): void {
+    const messages = this.#keyspace.outbox.take();
     if (index > this.#known) this.#events.pubsub.published(messages, index);
   }
 
@@ -218,15 +228,31 @@ export class Applier {
   }
 
   /** A command from a client of this node. */
-  #answer(proposal: Proposal, db: number, index: LogIndex): void {
-    const { command, request } = proposal;
-    const reply = this.#run(command, request, db, index);
-    if (!(reply instanceof WaitReply) || command.kind === 'local') proposal.applied(reply);
-    else this.#proposals.park(proposal);
+  #answer(proposal: Proposal, reply: Reply): void {
+    if (reply instanceof WaitReply) this.#proposals.park(proposal);
+    else proposal.applied(reply);
   }
 
-  /** Ends a command's wait with `reply`; null: as if it had timed out. */
-  #end(waiter: Waiter, reply: Reply | null): void {
+  /** Ends a command's wait without running it again; `error` null: as if it had timed out. */
+  #end(waiter: Waiter, error: ErrorReply | null): void {
+    const { command } = waiter;
+    const proposal = this.#resume(waiter);
+    this.#isSlow = this.#stopwatch.stop(command, this.#stopwatch.start(command, true), error);
+    this.#finish(waiter, proposal, error);
+  }
+
+  /** What runs next belongs to the client of a waiting command. */
+  #resume(waiter: Waiter): Proposal | null {
+    const proposal = this.#proposals.parked(waiter.id) ?? null;
+    this.#stopwatch.enter(proposal, NO_INDEX, false);
+    return proposal;
+  }
+
+  /** Only its proposal still has the arguments of a waiting command, so other nodes do not log it. */
+  #finish(waiter: Waiter, proposal: Proposal | null, reply: Reply): void {
+    if (this.#isSlow && proposal !== null) this.#stopwatch.explain([waiter.command.name], proposal);
+    this.#isSlow = false;
+    this.#stopwatch.leave();
     this.#waiters.remove(waiter);
     this.#proposals.finish(waiter.id, reply ?? waiter.command.blocking?.timedOut ?? null);
   }
@@ -282,12 +308,12 @@ export class Applier {
   #retry(waiter: Waiter): boolean {
     const context = this.#context;
     context.db = this.#keyspace.database(waiter.db);
+    const proposal = this.#resume(waiter);
     const reply = this.#perform(waiter.command, waiter.request);
-    // Its words are in an older entry.
-    this.#isSlow = false;
-    if (reply instanceof WaitReply) return false;
-    this.#end(waiter, reply);
-    return true;
+    const isDone = !(reply instanceof WaitReply);
+    if (isDone) this.#finish(waiter, proposal, reply);
+    else this.#stopwatch.leave();
+    return isDone;
   }
 
   /** A command from another node, or from before a restart. */
@@ -323,18 +349,19 @@ export class Applier {
   /** Every run has its own budget, also when a waiting command is run again. */
   #perform(command: DataCommand, request: unknown): Reply {
     const context = this.#context;
-    context.budget.begin(this.#keyspace.entryBytes ?? DEFAULT_ENTRY_BYTES);
+    beginEntry(context.budget, this.#keyspace);
     this.#keyspace.narrator?.begins(command);
-    const startedAt = this.#stopwatch.start(command, this.#isSmall);
+    const counted = unwrappedCommand(command, request);
+    const startedAt = this.#stopwatch.start(counted, this.#isSmall);
     let reply: Reply;
     try {
       reply = command.run(context, request);
     } catch (error) {
       reply = refusalOf(error);
     }
-    if (command.blocking !== undefined && reply instanceof WaitReply) {
-      this.#stopwatch.waits(command);
-    } else this.#isSlow = this.#stopwatch.stop(command, startedAt, reply);
+    // A command that waits is counted when it ends.
+    const waits = command.blocking !== undefined && reply instanceof WaitReply;
+    if (!waits) this.#isSlow = this.#stopwatch.stop(counted, startedAt, reply);
     return reply;
   }
 

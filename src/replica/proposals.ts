@@ -26,6 +26,8 @@ export interface Proposal {
   /** Called before the entry is applied: earlier reads of the same connection must run now. */
   beforeApply(): void;
   applied(reply: Reply): void;
+  /** The entry has had all its effects: later reads of the same connection may run. */
+  afterApply(): void;
   /** This node no longer leads, or the entry was replaced: the outcome is unknown here. */
   outcomeUnknown(): void;
 }
@@ -109,6 +111,11 @@ export class Proposals {
   park(proposal: Proposal): void {
     this.#parked.set(proposal.index, proposal);
     proposal.hasWaited = true;
+  }
+
+  /** The proposal of a blocked command, if its client is on this node. */
+  parked(id: LogIndex): Proposal | undefined {
+    return this.#parked.get(id);
   }
 
   /** Passes the reply to a blocked command on; does nothing if its client is not on this node. */

@@ -35,6 +35,7 @@ import { Node } from './node/node.ts';
 import { PeerDoor } from './node/peer-door.ts';
 import { ProxyClient } from './proxy/client.ts';
 import { ProxyLinks } from './proxy/links.ts';
+import { ProxyObservation } from './proxy/observation.ts';
 import type { ProxyServerHost } from './proxy/server.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { Sentinel } from './sentinel/sentinel.ts';
@@ -110,7 +111,7 @@ export class Server
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
     this.table = wholeTable(world.scripts, undefined, () => this.node.level);
-    this.statistics = new Statistics(world, this.config);
+    this.statistics = new Statistics(this);
     this.#complaints = new Complaints(
       () => this.now(),
       (text) => logger.notice(text),
@@ -126,6 +127,7 @@ export class Server
     this.proxy = new ProxyClient({
       world,
       settings,
+      observation: new ProxyObservation(this),
       log: (text) => logger.verbose(text),
       touch: () => this.touch(),
       leads: () =>
@@ -196,6 +198,7 @@ export class Server
   loaded(): void {
     const keys = this.node.replica?.keyspace.size ?? 0;
     this.logger.notice(`the dataset is loaded: ${keys} keys`);
+    this.pubsub.tracking.forgetAll();
     this.touch();
   }
 
@@ -347,7 +350,11 @@ export class Server
   }
 
   runRead(pending: PendingReply): Reply {
-    return this.reads.run(pending);
+    const { observer } = this.statistics;
+    observer.enter(pending, NO_INDEX, false);
+    const reply = this.reads.run(pending);
+    observer.leave();
+    return reply;
   }
 
   readIsReady(pending: PendingReply): boolean {
@@ -418,6 +425,7 @@ export class Server
 
   #configured(name: string): void {
     if (name === 'loglevel') this.logger.level = this.settings.loglevel;
+    this.pubsub.tracking.trim();
     this.node.replica?.reconfigure();
     for (const connection of this.clients.all()) connection.reconfigure();
   }

@@ -1,7 +1,6 @@
-import type { Config } from '../config/config.ts';
 import { isError, type Reply } from '../resp/reply.ts';
 import type { World } from '../world/world.ts';
-import { Observer } from './observe/observer.ts';
+import { Observer, type ObserverHost } from './observe/observer.ts';
 
 const SAMPLES = 16;
 const SAMPLE_INTERVAL = 100;
@@ -28,12 +27,14 @@ export class Statistics {
   errors = 0;
   readonly errorCodes: Map<string, number> = new Map();
   readonly #rates: number[] = [];
+  #atReset: ReadonlyMap<string, number> = new Map();
   #lastCommands = 0;
   #lastSample: number;
 
-  constructor(world: World, config: Config) {
+  constructor(host: ObserverHost) {
+    const { world } = host;
     this.#world = world;
-    this.observer = new Observer(world, config);
+    this.observer = new Observer(host);
     this.#lastSample = world.clock.monotonic();
   }
 
@@ -62,7 +63,16 @@ export class Statistics {
     return Math.round(this.#rates.reduce((sum, rate) => sum + rate, 0) / this.#rates.length);
   }
 
-  reset(): void {
+  /** How much counters that are never reset have grown since {@link reset}. */
+  sinceReset(counters: ReadonlyMap<string, number>): (readonly [string, number])[] {
+    return [...counters].map(([name, value]) => [
+      name,
+      Math.max(0, value - (this.#atReset.get(name) ?? 0)),
+    ]);
+  }
+
+  reset(counters: ReadonlyMap<string, number>): void {
+    this.#atReset = counters;
     this.commands = 0;
     this.connections = 0;
     this.rejectedConnections = 0;

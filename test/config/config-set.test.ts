@@ -374,3 +374,17 @@ t.test('several options are set together or not at all', (t) => {
   t.same(told, ['timeout', 'raft.scan-size']);
   t.end();
 });
+
+t.test('maxmemory-clients takes a percentage', async (t) => {
+  const config = Config.of({ 'maxmemory-clients': '10%' });
+  t.strictSame(config.get(['maxmemory-clients']), [['maxmemory-clients', '10%']]);
+  t.equal(config.settings.maxmemoryClients, -10);
+  const reason = 'percentage argument must be less or equal to 100';
+  t.equal(set(config, 'maxmemory-clients', '101%'), failed('maxmemory-clients', reason));
+});
+
+t.test('a fixed parameter accepts its present value, unless Redis refuses that too', async (t) => {
+  const config = Config.of({ port: '5001' });
+  t.equal(config.set([['port', '5001']], { initialized: true }), null);
+  t.equal(set(config, 'databases', '16'), failed('databases', "can't set immutable config"));
+});

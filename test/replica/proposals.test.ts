@@ -17,7 +17,8 @@ t.test('any number of proposals may come to nothing at once', async (t) => {
       isGone: false,
       isPatient: false,
       hasWaited: false,
-      beforeApply: () => {},
+      afterApply: () => {},
+beforeApply: () => {},
       applied: () => {},
       outcomeUnknown: () => lost++,
     };

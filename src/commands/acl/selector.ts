@@ -164,7 +164,8 @@ export class Selector {
       this.#note(name, isAllowed);
       return null;
     }
-    const command = table.get(name) ?? everyCommand(table).find((one) => one.name === name);
+    const command =
+      table.get(name) ?? withSubcommands(SENTINEL_IN_RULES).find((one) => one.name === name);
     if (command !== undefined) {
       this.#set(command, isAllowed);
       this.#note(name, isAllowed);
@@ -295,7 +296,9 @@ function ruleOf({ text, reads, writes }: KeyPattern): string {
 }
 
 function everyCommand(table: CommandLookup): readonly Command[] {
-  return [...table.list(), SENTINEL_IN_RULES].flatMap((command) =>
-    command.kind === 'container' ? [command, ...command.subcommands] : [command],
-  );
+  return [...table.list(), SENTINEL_IN_RULES].flatMap(withSubcommands);
+}
+
+function withSubcommands(command: Command): readonly Command[] {
+  return command.kind === 'container' ? [command, ...command.subcommands] : [command];
 }

@@ -39,6 +39,23 @@ export const clusterMyId: LocalCommand = {
   },
 };
 
+/** A node's name begins with these hex digits of the cluster id. */
+const CLUSTER_ID_DIGITS = 32;
+
+export const clusterMyShardId: LocalCommand = {
+  ...clusterMyId,
+  name: 'cluster|myshardid',
+  since: '7.2.0',
+  summary: 'Returns the id of the only shard, which is the same on all nodes.',
+  tips: ['nondeterministic_output'],
+  run(context) {
+    const layout = clusterLayout(context);
+    if (isError(layout)) return layout;
+    const { name } = layout.master;
+    return name.slice(0, CLUSTER_ID_DIGITS).padEnd(name.length, '0');
+  },
+};
+
 function masterLine({ master, facts }: Layout): string {
   return `${start(master, 'master')} - ${end(master, facts.term)} ${FIRST_SLOT}-${LAST_SLOT}\n`;
 }

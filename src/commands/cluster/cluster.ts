@@ -4,7 +4,7 @@ import { helpCommand } from '../help.ts';
 import { keySlot } from '../key-slot.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { clusterLinks } from './cluster-links.ts';
-import { clusterMyId, clusterNodes } from './cluster-nodes.ts';
+import { clusterMyId, clusterMyShardId, clusterNodes } from './cluster-nodes.ts';
 import { clusterReplicas, clusterSlaves } from './cluster-replicas.ts';
 import { clusterShards } from './cluster-shards.ts';
 import { clusterCountKeysInSlot, clusterGetKeysInSlot } from './cluster-slot-keys.ts';
@@ -52,6 +52,7 @@ const subcommands: readonly LocalCommand[] = [
   clusterLinks,
   elsewhere('meet', '3.0.0', 'RAFT.CLUSTER JOIN on the new node'),
   clusterMyId,
+  clusterMyShardId,
   clusterNodes,
   clusterReplicas,
   elsewhere('replicate', '3.0.0', 'RAFT.CLUSTER JOIN on the new node'),

@@ -34,7 +34,6 @@ const subcommands: readonly LocalCommand[] = [
   clientUnblock,
 ];
 
-/** CLIENT PAUSE is missing: a leader that held back writes would look dead. */
 export const client: ContainerCommand = {
   kind: 'container',
   name: 'client',

@@ -1,3 +1,4 @@
+import { isString } from '../../keyspace/value.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
@@ -6,6 +7,21 @@ import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '..
 function runDelete(context: RunContext, keys: readonly string[]): Reply {
   let deleted = 0;
   for (const key of keys) if (context.db.delete(key)) deleted++;
+  return deleted;
+}
+
+/** Redis frees collections with more elements in the background, and counts them. */
+const LAZY_FROM = 64;
+
+function runUnlink(context: RunContext, keys: readonly string[]): Reply {
+  let deleted = 0;
+  for (const key of keys) {
+    const value = context.db.peek(key);
+    if (value !== undefined && !isString(value) && value.size > LAZY_FROM) {
+      context.stopwatch?.freesLazily?.(1);
+    }
+    if (context.db.delete(key)) deleted++;
+  }
   return deleted;
 }
 
@@ -42,5 +58,5 @@ export const unlink: DataCommand = dataCommand<readonly string[]>({
   syntax: 'key [key ...]',
   tips: ['request_policy:multi_shard', 'response_policy:agg_sum'],
   parse: (args) => readStrings(args, 1),
-  run: runDelete,
+  run: runUnlink,
 });

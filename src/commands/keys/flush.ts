@@ -18,15 +18,17 @@ function parseFlush(args: Args): FlushRequest | ErrorReply {
   return args.is(1, 'ASYNC') ? 'async' : SYNTAX_ERROR;
 }
 
-function runFlushdb(context: RunContext): Reply {
+function runFlushdb(context: RunContext, how: FlushRequest): Reply {
   context.budget.spendSteps(STEPS_OF_A_DATABASE);
-  context.db.clear();
+  const keys = context.db.clear();
+  if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }
 
-function runFlushall(context: RunContext): Reply {
+function runFlushall(context: RunContext, how: FlushRequest): Reply {
   context.budget.spendSteps(context.keyspace.count * STEPS_OF_A_DATABASE);
-  context.keyspace.clear();
+  const keys = context.keyspace.clear();
+  if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }
 

@@ -83,7 +83,7 @@ export class Access implements LocalUsers {
 
   constructor(host: AccessHost) {
     this.#host = host;
-    this.#denials = new Denials(host.world);
+    this.#denials = new Denials(host.world, host.settings);
     this.#door = new Door(host.world.files, () => host.settings.dir);
     this.#own = new OwnSession(host, () => {});
     const { userLines } = host.config;
@@ -172,6 +172,10 @@ export class Access implements LocalUsers {
     const answer = (): void => pending.session.finish(pending, reply);
     if (node.replica === null || isError(reply)) answer();
     else whenAllKnow(world, node.replica, pending.index, answer);
+  }
+
+  get denialCounts(): Readonly<Denials['counts']> {
+    return this.#denials.counts;
   }
 
   has(name: string): boolean {

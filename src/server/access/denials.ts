@@ -3,8 +3,6 @@ import type { World } from '../../world/world.ts';
 import { addressOf } from '../observe/address.ts';
 import type { Session } from '../session/session.ts';
 
-/** As Redis's default for `acllog-max-len`. */
-const MAX_DENIALS = 128;
 /** Ms within which the same refusal counts up instead of taking another line. */
 const SAME_WITHIN = 60_000;
 
@@ -25,14 +23,23 @@ interface Line {
   client: string;
   count: number;
   at: number;
+  readonly id: number;
+  /** Milliseconds since the Unix epoch. */
+  readonly createdAt: number;
+  updatedAt: number;
 }
 
 /** ACL LOG: what was refused on this node, the newest first. */
 export class Denials {
   readonly #world: Pick<World, 'clock'>;
+  readonly #settings: { readonly acllogMaxLen: number };
   #lines: Line[] = [];
+  #nextId = 0;
+  /** Since the process started, by reason. */
+  readonly counts: Record<Refused['reason'], number> = { command: 0, key: 0, channel: 0, auth: 0 };
 
-  constructor(world: Pick<World, 'clock'>) {
+  constructor(world: Pick<World, 'clock'>, settings: { readonly acllogMaxLen: number }) {
+    this.#settings = settings;
     this.#world = world;
   }
 
@@ -48,11 +55,27 @@ export class Denials {
         line.user === user &&
         at - line.at < SAME_WITHIN,
     );
-    const line = same ?? { reason, object, context, user, client, count: 0, at };
+    const wall = Math.floor(this.#world.clock.wall());
+    const times = { at, createdAt: wall, updatedAt: wall };
+    const line = same ?? {
+      id: this.#nextId++,
+      reason,
+      object,
+      context,
+      user,
+      client,
+      count: 0,
+      ...times,
+    };
+    this.counts[reason]++;
+    line.updatedAt = wall;
     line.count++;
     line.client = client;
     line.at = at;
-    this.#lines = [line, ...this.#lines.filter((one) => one !== line)].slice(0, MAX_DENIALS);
+    this.#lines = [line, ...this.#lines.filter((one) => one !== line)].slice(
+      0,
+      this.#settings.acllogMaxLen,
+    );
   }
 
   clear(): void {
@@ -71,6 +94,9 @@ export class Denials {
           ['username', line.user],
           ['age-seconds', new DoubleReply((now - line.at) / 1000)],
           ['client-info', line.client],
+          ['entry-id', line.id],
+          ['timestamp-created', line.createdAt],
+          ['timestamp-last-updated', line.updatedAt],
         ]),
     );
   }

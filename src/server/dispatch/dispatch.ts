@@ -19,7 +19,6 @@ import type { ServerContext } from '../local/context.ts';
 import type { Node } from '../node/node.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ProxyClient } from '../proxy/client.ts';
-import type { Tracking } from '../pubsub/tracking.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { isForLeader, mayTryOnFollower } from '../scripts/on-follower.ts';
 import { isPlanned, type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
@@ -47,7 +46,7 @@ export interface DispatchHost {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
   };
   readonly statistics: { readonly observer: Observer };
-  readonly pubsub: PlannerHost['pubsub'] & { readonly tracking: Tracking };
+  readonly pubsub: PlannerHost['pubsub'];
   localContext(session: Session): ServerContext;
   readonly sentinel: {
     /** What can be asked on `raft.sentinel-port`. */
@@ -81,7 +80,7 @@ export class Dispatcher {
     this.#routing = new Routing(host);
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
-    this.pause = new Pause(host.world.timers);
+    this.pause = new Pause(host.world);
   }
 
   dispatch(session: Session, args: Args): void {
@@ -142,6 +141,7 @@ export class Dispatcher {
   }
 
   #local(session: Session, command: LocalCommand, args: Args): void {
+    if (this.pause.isOn && this.pause.holds(session.transport, command, args)) return;
     const context = this.#host.localContext(session);
     const { observer } = this.#host.statistics;
     const startedAt = observer.start(command, true);
@@ -186,7 +186,6 @@ export class Dispatcher {
       }
       return;
     }
-    if (session.tracking !== null) this.#host.pubsub.tracking.reads(session, task);
     const waits = task.command.blocking !== undefined && this.#waits(task);
     if (waits && session.hasHungUp) {
       session.closeAfterReply();
@@ -270,6 +269,7 @@ export class Dispatcher {
   /** The place of a command's reply, which arrives later. */
   #pending(session: Session, task: Task, kind: number, request: unknown): PendingReply {
     const pending = new PendingReply(session, kind, task.command, request);
+    this.#host.statistics.observer.prepare(pending, task.args);
     if (task.internal !== null) {
       task.internal.sent();
       pending.receiver = task.internal.receiver?.() ?? null;
@@ -410,7 +410,10 @@ export class Dispatcher {
     const request = this.#parse(command, args);
     if (isError(request)) session.reply(request);
     else if (runsNow) {
+      const { observer } = this.#host.statistics;
+      observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session);
+      observer.leave();
       if (mayWrite && isForLeader(reply)) return false;
       session.reply(reply);
     } else {
@@ -446,7 +449,8 @@ export class Dispatcher {
         return;
       }
       const entry = this.#planner.entry(replica, session, pending.db, given);
-      Object.assign(pending, { command: entry.command, request: entry.request });
+      pending.command = entry.command;
+      pending.request = entry.request;
       pending.state = REPLY_OF_WRITE;
       session.lastWrite = replica.propose(pending, entry.args);
     }

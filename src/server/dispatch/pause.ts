@@ -1,33 +1,45 @@
-import type { DataCommand } from '../../commands/command.ts';
+import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
+import { clientPause } from '../../commands/connection/client-pause.ts';
 import type { LocalPause } from '../../commands/local.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
-import type { Timer, Timers } from '../../world/world.ts';
+import type { Timer, World } from '../../world/world.ts';
 import type { Holder } from './election-hold.ts';
 
+/** Timers cannot wait longer: 24 days. */
+const MAX_MILLISECONDS: number = 2 ** 31 - 1;
+const NEVER_HELD: readonly CommandFlag[] = ['admin', 'no_auth'];
+
 /**
- * CLIENT PAUSE: commands on the dataset wait, those of other nodes' clients too if this one leads.
- * Commands about connections and nodes go on, so that an operator can look around and end it.
+ * CLIENT PAUSE: commands wait, those of other nodes' clients too if this one leads. Logins and commands
+ * about the node go on, so that nodes can connect, and an operator can look around and end it.
  */
 export class Pause implements LocalPause {
-  readonly #timers: Timers;
+  readonly #world: Pick<World, 'timers' | 'clock'>;
   readonly #holders: Set<Holder> = new Set();
   #timer: Timer | null = null;
+  #endsAt = 0;
   #holdsReads = false;
 
-  constructor(timers: Timers) {
-    this.#timers = timers;
+  constructor(world: Pick<World, 'timers' | 'clock'>) {
+    this.#world = world;
   }
 
+  /** Of overlapping pauses, the later end and the stricter mode hold. */
   begin(milliseconds: number, holdsReads: boolean): void {
+    const { timers, clock } = this.#world;
+    const endsAt = clock.monotonic() + milliseconds;
+    this.#holdsReads ||= holdsReads;
+    if (this.isOn && endsAt <= this.#endsAt) return;
+    this.#endsAt = endsAt;
     this.#timer?.cancel();
-    this.#timer = this.#timers.after(milliseconds, () => this.end());
-    this.#holdsReads = holdsReads;
+    this.#timer = timers.after(Math.min(milliseconds, MAX_MILLISECONDS), () => this.end());
   }
 
   end(): void {
     this.#timer?.cancel();
     this.#timer = null;
+    this.#holdsReads = false;
     const holders = [...this.#holders];
     this.#holders.clear();
     for (const holder of holders) holder.release();
@@ -37,17 +49,34 @@ export class Pause implements LocalPause {
     return this.#timer !== null;
   }
 
+  /** Clients whose commands wait. */
+  get count(): number {
+    return this.#holders.size;
+  }
+
   /** True if the command waits, and is kept. */
-  holds(holder: Holder, command: DataCommand, args: Args): boolean {
-    if (this.#timer === null) return false;
-    const changes = command.kind === 'write' || publishes(command);
-    if (!changes && !this.#holdsReads) return false;
+  holds(holder: Holder, command: DataCommand | LocalCommand, args: Args): boolean {
+    if (this.#timer === null || !this.#concerns(command)) return false;
     holder.hold(args);
     this.#holders.add(holder);
     return true;
   }
 
+  #concerns(command: DataCommand | LocalCommand): boolean {
+    if (command.kind !== 'local') return this.#holdsReads || isHeldAsWrite(command);
+    if (!this.#holdsReads) return false;
+    if (command === clientPause) return true;
+    const isExempt = command.flags.some((flag) => NEVER_HELD.includes(flag));
+    return !isExempt && (command.group === 'connection' || command.group === 'pubsub');
+  }
+
   remove(holder: Holder): void {
     this.#holders.delete(holder);
   }
+}
+
+/** As in Redis, PFCOUNT counts as a write and SCRIPT LOAD does not, whichever makes a log entry. */
+function isHeldAsWrite(command: DataCommand): boolean {
+  if (command.name.startsWith('script|')) return false;
+  return command.kind === 'write' || publishes(command) || command.name === 'pfcount';
 }

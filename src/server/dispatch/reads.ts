@@ -19,6 +19,7 @@ import type {
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { keySlot } from '../../commands/key-slot.ts';
+import { unwrappedCommand } from '../../commands/transactions/wrappers.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
@@ -181,10 +182,11 @@ export class Reads {
     const { command } = pending;
     if (command.kind === 'local') return null;
     const { request, db, time } = pending;
-    const startedAt = this.#stopwatch.start(command, command.arity > 0);
+    const counted = unwrappedCommand(command, request);
+    const startedAt = this.#stopwatch.start(counted, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(pending.session);
     const reply = this.#run(command, request, db, time);
-    if (this.#stopwatch.stop(command, startedAt, reply)) {
+    if (this.#stopwatch.stop(counted, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), pending);
     }
     return reply;
@@ -209,10 +211,11 @@ export class Reads {
   /** Runs a read on what is applied here, whichever node leads. */
   runStale(command: DataCommand, request: unknown, session: Session): Reply {
     const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
-    const startedAt = this.#stopwatch.start(command, command.arity > 0);
+    const counted = unwrappedCommand(command, request);
+    const startedAt = this.#stopwatch.start(counted, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(session);
     const reply = this.#run(command, request, session.db, time);
-    if (this.#stopwatch.stop(command, startedAt, reply)) {
+    if (this.#stopwatch.stop(counted, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), session);
     }
     return reply;

@@ -1,6 +1,8 @@
 import { NO_NODE } from '../../base/ids.ts';
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import type { Access } from '../access/access.ts';
 import type { ElectionHold } from '../dispatch/election-hold.ts';
+import type { Pause } from '../dispatch/pause.ts';
 import type { Reads } from '../dispatch/reads.ts';
 import type { Housekeeper } from '../housekeeper.ts';
 import type { ProxyClient } from '../proxy/client.ts';
@@ -15,6 +17,8 @@ export type Fields = readonly (readonly [string, string | number])[];
 
 /** What INFO reports on. */
 export interface InfoSource extends Shared {
+  readonly access: Pick<Access, 'denialCounts'>;
+  readonly dispatcher: { readonly pause: Pause };
   readonly admin: Admin;
   readonly held: ElectionHold;
   readonly housekeeper: Housekeeper;
@@ -24,7 +28,7 @@ export interface InfoSource extends Shared {
   readonly saving: Saving;
 }
 
-export function server({ world, settings, runId, startedAt }: InfoSource): Fields {
+export function server({ world, settings, runId, startedAt, config }: InfoSource): Fields {
   const uptime = Math.floor((world.clock.monotonic() - startedAt) / 1000);
   return [
     ['redis_version', REDIS_VERSION],
@@ -42,16 +46,25 @@ export function server({ world, settings, runId, startedAt }: InfoSource): Field
     ['uptime_in_seconds', uptime],
     ['uptime_in_days', Math.floor(uptime / 86400)],
     ['hz', Math.round(1000 / settings.raftPeriodicInterval)],
+    ['config_file', config.file ?? ''],
   ];
 }
 
-export function clients({ clients: open, settings, proxy, held, node }: InfoSource): Fields {
+export function clients(source: InfoSource): Fields {
+  const { clients: open, settings, proxy, held, node, pubsub, dispatcher } = source;
   const blocked = node.replica?.blocked.facts();
   let input = 0;
   let output = 0;
   // Their commands wait at the leader.
   let blockedElsewhere = 0;
+  let subscribers = 0;
+  let watching = 0;
+  const watched = new Set<string>();
   for (const connection of open.all()) {
+    const { subscriptions, watches } = connection.session;
+    if (subscriptions !== null) subscribers++;
+    if (watches?.isEmpty === false) watching++;
+    for (const { db, key } of watches?.keys ?? []) watched.add(`${db}:${key}`);
     if (connection.session.blockedOn?.state === REPLY_FROM_ELSEWHERE) blockedElsewhere++;
     input = Math.max(input, connection.queryBufferBytes);
     output = Math.max(output, connection.socket.buffered);
@@ -62,8 +75,11 @@ export function clients({ clients: open, settings, proxy, held, node }: InfoSour
     ['maxclients', settings.maxclients],
     ['client_recent_max_input_buffer', input],
     ['client_recent_max_output_buffer', output],
-    ['blocked_clients', (blocked?.clients ?? 0) + blockedElsewhere],
-    ['tracking_clients', 0],
+    ['blocked_clients', (blocked?.clients ?? 0) + blockedElsewhere + dispatcher.pause.count],
+    ['tracking_clients', pubsub.tracking.counts().clients],
+    ['pubsub_clients', subscribers],
+    ['watching_clients', watching],
+    ['total_watched_keys', watched.size],
     ['clients_in_timeout_table', blocked?.withTimeout ?? 0],
     ['total_blocking_keys', blocked?.keys ?? 0],
     ['total_blocking_keys_on_nokey', blocked?.noticing ?? 0],
@@ -72,48 +88,31 @@ export function clients({ clients: open, settings, proxy, held, node }: InfoSour
   ];
 }
 
-export function memory({ world, settings, node, housekeeper }: InfoSource): Fields {
-  const { limits } = world.process;
-  const { total, heap } = world.process.memory();
-  const { used, peak } = housekeeper.evictor;
-  const resident = world.process.resident();
-  return [
-    ...withHuman('used_memory', used),
-    ...withHuman('used_memory_rss', resident),
-    ...withHuman('used_memory_peak', peak),
-    ['used_memory_peak_perc', `${((100 * used) / peak).toFixed(2)}%`],
-    ...withHuman('total_system_memory', limits.machine),
-    ...withHuman('maxmemory', settings.maxmemory),
-    ['maxmemory_policy', settings.maxmemoryPolicy],
-    ['mem_fragmentation_ratio', (resident / total).toFixed(2)],
-    ['heap_used', heap + (node.replica?.keyspace.cellBytes ?? 0)],
-    ['heap_and_buffers_used', total],
-    ['heap_limit', limits.heap],
-    ['writes_refused', housekeeper.outOfMemory === null ? 0 : 1],
-  ];
+/** Counters that other parts keep, and never reset. */
+export function lifetimeCounters({
+  node,
+  clients,
+  access,
+}: InfoSource): ReadonlyMap<string, number> {
+  const keyspace = node.replica?.keyspace;
+  const denied = access.denialCounts;
+  return new Map([
+    ['expired_keys', keyspace?.expired ?? 0],
+    ['expired_subkeys', keyspace?.expiredFields ?? 0],
+    ['evicted_keys', keyspace?.evicted ?? 0],
+    ['evicted_clients', clients.evicted],
+    ['keyspace_hits', keyspace?.hits ?? 0],
+    ['keyspace_misses', keyspace?.misses ?? 0],
+    ['acl_access_denied_auth', denied.auth],
+    ['acl_access_denied_cmd', denied.command],
+    ['acl_access_denied_key', denied.key],
+    ['acl_access_denied_channel', denied.channel],
+  ]);
 }
 
-function withHuman(name: string, bytes: number): Fields {
-  return [
-    [name, bytes],
-    [`${name}_human`, human(bytes)],
-  ];
-}
-
-const UNITS = ['B', 'K', 'M', 'G', 'T'];
-
-function human(bytes: number): string {
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1024 && unit < UNITS.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return unit === 0 ? `${bytes}B` : `${value.toFixed(2)}${UNITS[unit]}`;
-}
-
-export function stats({ statistics, node, pubsub, housekeeper }: InfoSource): Fields {
-  const { replica } = node;
+export function stats(source: InfoSource): Fields {
+  const { statistics, pubsub, housekeeper } = source;
+  const tracked = pubsub.tracking.counts();
   return [
     ['total_connections_received', statistics.connections],
     ['total_commands_processed', statistics.commands],
@@ -121,17 +120,18 @@ export function stats({ statistics, node, pubsub, housekeeper }: InfoSource): Fi
     ['total_net_input_bytes', statistics.netInput],
     ['total_net_output_bytes', statistics.netOutput],
     ['rejected_connections', statistics.rejectedConnections],
-    ['expired_keys', replica?.keyspace.expired ?? 0],
-    ['expired_subkeys', replica?.keyspace.expiredFields ?? 0],
-    ['evicted_keys', replica?.keyspace.evicted ?? 0],
+    ...statistics.sinceReset(lifetimeCounters(source)),
     ['total_eviction_exceeded_time', housekeeper.evictor.totalExceededTime],
     ['current_eviction_exceeded_time', housekeeper.evictor.exceededTime],
-    ['keyspace_hits', replica?.keyspace.hits ?? 0],
-    ['keyspace_misses', replica?.keyspace.misses ?? 0],
     ['pubsub_channels', pubsub.subscriptions.names('channel').length],
     ['pubsub_patterns', pubsub.subscriptions.names('pattern').length],
     ['pubsubshard_channels', pubsub.subscriptions.names('shard').length],
     ['latest_fork_usec', 0],
+    ['total_forks', 0],
+    ['migrate_cached_sockets', 0],
+    ['tracking_total_keys', tracked.keys],
+    ['tracking_total_items', tracked.items],
+    ['tracking_total_prefixes', tracked.prefixes],
     ['total_error_replies', statistics.errors],
   ];
 }

@@ -1,4 +1,5 @@
 import { commandStats, latencyStats } from './info-commands.ts';
+import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
 import type { InfoSource } from './info-sections.ts';
 import {
@@ -8,7 +9,6 @@ import {
   errorStats,
   type Fields,
   keyspace,
-  memory,
   modules,
   replication,
   server,

@@ -26,7 +26,7 @@ import type { Session } from '../session/session.ts';
 import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
 import { infoText, legacyRaftInfo } from './info.ts';
-import type { InfoSource } from './info-sections.ts';
+import { type InfoSource, lifetimeCounters } from './info-sections.ts';
 import { rewriteFile } from './rewrite-file.ts';
 import type { Asker } from './shutdown.ts';
 import { NOT_STOPPED } from './shutdown.ts';
@@ -34,10 +34,9 @@ import { NOT_STOPPED } from './shutdown.ts';
 type Parameters = readonly (readonly [name: string, value: string])[];
 
 export interface ViewHost extends InfoSource, OwnSessionHost {
-  readonly access: LocalUsers & Pick<Access, 'logInLater'>;
+  readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
   shutdown(how: 'graceful' | 'now', asker: Asker | null): void;
   abortShutdown(): ErrorReply | null;
-  readonly dispatcher: { readonly pause: LocalPause };
 }
 
 /** This node as the local commands see it. */
@@ -236,7 +235,7 @@ export class LocalView implements LocalNode {
   }
 
   resetStatistics(): void {
-    this.#server.statistics.reset();
+    this.#server.statistics.reset(lifetimeCounters(this.#server));
   }
 
   shutdown(session: Session, mode: ShutdownMode, done: (reply: Reply) => void): void {

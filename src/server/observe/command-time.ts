@@ -1,4 +1,5 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { isExec } from './carried.ts';
 import { Distribution } from './distribution.ts';
 
 /** So many calls are measured; then, of short ones, one in {@link ONE_IN}. */
@@ -9,6 +10,8 @@ const ONE_IN = 64;
 export class CommandTime {
   /** It does little for each of its arguments, so with few of them it cannot take long. */
   readonly isFast: boolean;
+  /** It runs the steps of a transaction. */
+  readonly isExec: boolean;
   calls = 0;
   /** Calls that were answered with an error. */
   failed = 0;
@@ -21,6 +24,7 @@ export class CommandTime {
   #last = 0;
 
   constructor(command: DataCommand | LocalCommand) {
+    this.isExec = isExec(command.name);
     this.isFast = command.flags.includes('fast') || command.complexity === 'O(1)';
   }
 

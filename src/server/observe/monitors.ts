@@ -1,4 +1,6 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { reset } from '../../commands/connection/quit.ts';
+import { exec } from '../../commands/transactions/multi.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Args } from '../../resp/args.ts';
 import { SimpleString } from '../../resp/reply.ts';
@@ -10,9 +12,16 @@ import { quoted, shortened, withoutSecrets } from './words.ts';
 const MOST_WORDS = 1024;
 const MOST_BYTES = 4096;
 
+type MonitorSettings = Pick<Settings, 'clientOutputBufferLimit' | 'databases'>;
+
+/** What a monitor sees of a command. */
+export function monitoredWords(args: Args): string[] {
+  return shortened(withoutSecrets(args), MOST_WORDS, MOST_BYTES);
+}
+
 /** The clients that watch what this node's clients send: MONITOR. */
 export class Monitors {
-  readonly #settings: Pick<Settings, 'clientOutputBufferLimit'>;
+  readonly #settings: MonitorSettings;
   readonly #wall: () => number;
   readonly #sessions: Set<Session> = new Set();
   /** A command that waits is dispatched again: the number of the last one shown of each client. */
@@ -20,31 +29,49 @@ export class Monitors {
   /** Whether anybody watches: without that, a command costs only this comparison. */
   isOn = false;
 
-  constructor(settings: Pick<Settings, 'clientOutputBufferLimit'>, wall: () => number) {
+  constructor(settings: MonitorSettings, wall: () => number) {
     this.#settings = settings;
     this.#wall = wall;
   }
 
   add(session: Session): void {
     // A relayed client would need a connection of its own.
-    if (session.transport.kind === 'socket') this.#sessions.add(session);
+    if (session.transport.kind !== 'socket') return;
+    this.#sessions.add(session);
+    session.isMonitor = true;
     this.isOn = this.#sessions.size > 0;
   }
 
   remove(session: Session): void {
     this.#sessions.delete(session);
+    session.isMonitor = false;
     this.isOn = this.#sessions.size > 0;
   }
 
   /** Commands of administrators are not shown, as in Redis, nor those that other nodes relay. */
   show(session: Session, command: DataCommand | LocalCommand, args: Args): void {
     if (session.transport.kind !== 'socket') return;
-    if (command.flags.includes('admin')) return;
+    const { transaction } = session;
+    // Queued commands are shown when EXEC comes.
+    if (transaction !== null && command.immediate !== true) return;
     if (this.#shown.get(session) === session.commands) return;
     this.#shown.set(session, session.commands);
+    if (command === reset) this.remove(session);
+    const queued = command === exec ? (transaction?.commands ?? []) : [];
+    let { db } = session;
+    for (const sent of [...queued, { command, args }]) {
+      if (sent.command.flags.includes('admin')) continue;
+      const selects = sent.command.kind === 'local' ? sent.command.selects : undefined;
+      const selected = selects?.(sent.args, this.#settings.databases);
+      if (typeof selected === 'number') db = selected;
+      this.showLine(db, addressOf(session), monitoredWords(sent.args));
+    }
+  }
+
+  /** `origin`: a client's address, or `lua`. */
+  showLine(db: number, origin: string, words: readonly string[]): void {
     const time = (this.#wall() / 1000).toFixed(6);
-    const words = shortened(withoutSecrets(args), MOST_WORDS, MOST_BYTES).map(quoted).join(' ');
-    const line = new SimpleString(`${time} [${session.db} ${addressOf(session)}] ${words}`);
+    const line = new SimpleString(`${time} [${db} ${origin}] ${words.map(quoted).join(' ')}`);
     for (const monitor of this.#sessions) {
       if (monitor.gone) this.remove(monitor);
       else this.#send(monitor, line);

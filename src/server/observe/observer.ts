@@ -1,16 +1,24 @@
+import type { Logger } from '../../base/logger.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../../commands/command.ts';
 import type { LocalObserver, TimesOfCommand } from '../../commands/observer.ts';
-import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
+import type { Accesses } from '../../keyspace/accesses.ts';
 import { Args } from '../../resp/args.ts';
-import { isError } from '../../resp/reply.ts';
+import { encodeArgs } from '../../resp/command-encoder.ts';
+import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import { type ClientEvent, MEASURE, MONITOR, NO_TOUCH, TRACK } from '../session/observation.ts';
 import { PendingReply, Session } from '../session/session.ts';
 import { addressOf } from './address.ts';
+import { clientCommands, decodeCommand, isExec } from './carried.ts';
+import { modesOf } from './client-modes.ts';
 import { CommandTime } from './command-time.ts';
 import { Delays } from './delays.ts';
-import { Monitors } from './monitors.ts';
+import { type Caller, Execution } from './execution.ts';
+import { Monitors, monitoredWords } from './monitors.ts';
+import { ScriptLog } from './script-log.ts';
 import { SlowLog } from './slow-log.ts';
 import { shortened, transactionOf, withoutSecrets } from './words.ts';
 
@@ -18,14 +26,46 @@ const NOT_MEASURED = -1;
 /** If shorter commands than this, in microseconds, are slow, every command is measured. */
 const SHORTEST_SLOW = 1000;
 
+/** Slow commands of one script or transaction that are kept, at least: the last ones. */
+const MAX_SLOW_INSIDE = 1024;
+
 type Runnable = DataCommand | LocalCommand;
+
+/** A slow command of a script, with its arguments, or of a transaction, with its position. */
+interface SlowInside {
+  readonly microseconds: number;
+  readonly what: readonly string[] | number;
+}
+
+export interface ObserverHost {
+  readonly world: World;
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly node: {
+    readonly replica: { readonly keyspace: { readonly accesses: Accesses } } | null;
+  };
+  readonly pubsub: {
+    readonly tracking: {
+      hasRead(session: Session, command: Runnable, args: Args): void;
+      invalidated(session: Session, keys: readonly string[]): void;
+    };
+  };
+  countError(reply: ErrorReply): void;
+}
 
 /** Watches the commands that this node runs: its clients', and those in the log. */
 export class Observer implements Stopwatch, LocalObserver {
   readonly slowLog: SlowLog;
   readonly delays: Delays;
   readonly monitors: Monitors;
+  readonly execution: Execution = new Execution();
+  /** Values that UNLINK or an asynchronous flush has left to the garbage collector. */
+  lazilyFreed = 0;
+  hasUsedLua = false;
+  readonly #host: ObserverHost;
   readonly #world: World;
+  readonly #scriptLog: ScriptLog;
+  #slowInside: SlowInside[] = [];
   /** Microseconds from which on a command enters the slow log, or is a delay. */
   #slowFrom = Number.POSITIVE_INFINITY;
   #delayedFrom = Number.POSITIVE_INFINITY;
@@ -36,9 +76,12 @@ export class Observer implements Stopwatch, LocalObserver {
   #time: CommandTime | null = null;
   #microseconds = 0;
 
-  constructor(world: World, config: Config) {
+  constructor(host: ObserverHost) {
+    const { world, config, logger } = host;
     const { settings } = config;
+    this.#host = host;
     this.#world = world;
+    this.#scriptLog = new ScriptLog(logger, world.clock);
     this.slowLog = new SlowLog(settings);
     this.delays = new Delays(settings);
     this.monitors = new Monitors(settings, () => world.clock.wall());
@@ -60,56 +103,179 @@ export class Observer implements Stopwatch, LocalObserver {
     if (time === undefined) {
       time = new CommandTime(command);
       this.#times.set(command, time);
+      this.hasUsedLua ||= command.group === 'scripting';
     }
     this.#command = command;
     this.#time = time;
     return time;
   }
 
+  /** A dataset command has arrived: notes what will be needed when it runs, here or at the leader. */
+  prepare(pending: Caller, args: Args): void {
+    const { session, command } = pending;
+    let observation = modesOf(session);
+    if (this.#slowFrom < SHORTEST_SLOW) observation |= MEASURE;
+    if (this.monitors.isOn && session.remote === null) observation |= MONITOR;
+    pending.observation = observation;
+    // The slow log takes the arguments of a write from its entry.
+    const mayBeSlow =
+      command.kind === 'read' &&
+      ((observation & MEASURE) !== 0 || command.arity < 0 || !this.#of(command).isFast);
+    if (mayBeSlow || (observation & TRACK) !== 0) pending.observed = encodeArgs(args);
+  }
+
+  enter(from: object | null, index: number, isReplay: boolean): void {
+    this.execution.begin(from instanceof PendingReply ? from : null, index, isReplay);
+  }
+
+  /** {@link prepare} and {@link enter} for a read that is answered as it arrives. */
+  enterNow(session: Session, command: DataCommand, args: Args): void {
+    const caller: Caller = { session, command, observation: 0, observed: null };
+    this.prepare(caller, args);
+    this.execution.begin(caller, 0, false);
+  }
+
+  leave(): void {
+    if ((this.execution.observation & NO_TOUCH) !== 0) this.#suspendAccesses(false);
+    this.execution.end();
+    if (this.#slowInside.length > 0) this.#slowInside = [];
+  }
+
+  #suspendAccesses(isSuspended: boolean): void {
+    const { replica } = this.#host.node;
+    if (replica !== null) replica.keyspace.accesses.isSuspended = isSuspended;
+  }
+
   /** Reading the clock twice would cost a SET of a pipeline 3 % of its time. */
   start(command: Runnable, isSmall: boolean): number {
+    const { execution } = this;
     const time = this.#of(command);
-    time.calls++;
-    if (isSmall && time.isFast && time.isTypical && this.#slowFrom >= SHORTEST_SLOW) {
-      return NOT_MEASURED;
-    }
+    if (time.isExec) execution.steps = 0;
+    else if (execution.steps >= 0 && command !== execution.scriptCommand) execution.steps++;
+    if ((execution.observation & NO_TOUCH) !== 0) this.#suspendAccesses(command.name !== 'touch');
+    const mustMeasure = this.#slowFrom < SHORTEST_SLOW || (execution.observation & MEASURE) !== 0;
+    if (isSmall && time.isFast && time.isTypical && !mustMeasure) return NOT_MEASURED;
     return this.#world.clock.microseconds();
   }
 
   stop(command: Runnable, startedAt: number, reply: unknown): boolean {
+    const { execution } = this;
     const time = this.#of(command);
+    time.calls++;
     if (isError(reply)) time.failed++;
-    if (startedAt < 0) {
-      time.skip();
-      return false;
+    if (time.isExec) execution.steps = -1;
+    const scriptArgs = command === execution.scriptCommand ? execution.scriptArgs : null;
+    execution.scriptCommand = null;
+    if ((execution.observation & TRACK) !== 0 && scriptArgs === null) {
+      this.#track(command, execution.args());
     }
+    if (startedAt >= 0) return this.#measure(command, startedAt, scriptArgs);
+    time.skip();
+    return false;
+  }
+
+  /** Whether the command was slow, by this node's threshold or by that of its client's node. */
+  #measure(command: Runnable, startedAt: number, scriptArgs: Args | null): boolean {
+    const { pending, steps } = this.execution;
     const took = this.#world.clock.microseconds() - startedAt;
-    time.measured(took, this.#isDistributed);
+    this.#of(command).measured(took, this.#isDistributed);
     if (took >= this.#delayedFrom) {
       const kind = command.flags.includes('fast') ? 'fast-command' : 'command';
       this.delays.note(kind, took / 1000, this.#world.clock.wall());
     }
-    if (took < this.#slowFrom || command.flags.includes('skip_slowlog')) return false;
+    const slowFrom = Math.min(this.#slowFrom, pending?.session.remote?.slowFrom ?? this.#slowFrom);
+    if (took < slowFrom || command.flags.includes('skip_slowlog')) return false;
     this.#microseconds = took;
+    if (scriptArgs !== null || steps > 0) {
+      const what = scriptArgs === null ? steps - 1 : shortened(withoutSecrets(scriptArgs));
+      const count = this.#slowInside.push({ microseconds: took, what });
+      if (count >= 2 * MAX_SLOW_INSIDE) this.#slowInside.splice(0, MAX_SLOW_INSIDE);
+    }
     return true;
   }
 
-  waits(command: Runnable): void {
-    this.#of(command).calls--;
+  #track(command: Runnable, args: Args | undefined): void {
+    const { pending } = this.execution;
+    if (pending === null || args === undefined) return;
+    this.#host.pubsub.tracking.hasRead(pending.session, command, args);
+  }
+
+  scriptCalls(command: Runnable, args: Args, db: number): void {
+    const { execution } = this;
+    execution.scriptCommand = command;
+    execution.scriptArgs = args;
+    if (execution.pending === null) return;
+    const { session, observation } = execution.pending;
+    session.scriptCommands++;
+    if ((observation & TRACK) !== 0) this.#track(command, args);
+    if ((observation & MONITOR) === 0) return;
+    const words = monitoredWords(args);
+    if (session.remote === null) this.monitors.showLine(db, 'lua', words);
+    else session.remote.report({ kind: 'script-call', db, words });
+  }
+
+  scriptLogs(level: number, text: string): void {
+    if (!this.execution.isReplay) this.#scriptLog.write(level, text);
+  }
+
+  scriptCatches(error: ErrorReply): void {
+    if (this.execution.pending !== null) this.#host.countError(error);
+  }
+
+  freesLazily(values: number): void {
+    this.lazilyFreed += values;
   }
 
   explain(words: Args | readonly string[], from: object | null): void {
-    const session = from instanceof PendingReply ? from.session : from;
-    const client = session instanceof Session ? session : null;
-    const given = words instanceof Args ? withoutSecrets(words) : words;
-    const isTransaction = given[0] === EXEC_WRITE || given[0] === EXEC_READ;
+    const pending = from instanceof PendingReply ? from : null;
+    const session = from instanceof Session ? from : (pending?.session ?? null);
+    const kept =
+      words instanceof Args ? null : (this.execution.pending?.observed ?? pending?.sent ?? null);
+    const given = kept === null ? words : decodeCommand(kept);
+    if (given instanceof Args) this.#explainArgs(unwrapped(given), session);
+    else this.#logSlow(shortened(given), this.#microseconds, session);
+  }
+
+  /** A transaction has a line of its own only if it was slow and none of its commands was. */
+  #explainArgs(args: Args, session: Session | null): void {
+    const inside = this.#slowInside.splice(0);
+    const commands = inside.length > 0 ? clientCommands(args) : [];
+    for (const { what, microseconds } of inside) {
+      const words = typeof what === 'number' ? shortened(commands[what]?.strings() ?? []) : what;
+      this.#logSlow(words, microseconds, session);
+    }
+    const isTransaction = isExec(args.string(0));
+    if (isTransaction && inside.length > 0) return;
+    const words = isTransaction ? transactionOf(args.strings()) : withoutSecrets(args);
+    this.#logSlow(shortened(words), this.#microseconds, session);
+  }
+
+  #logSlow(words: readonly string[], took: number, session: Session | null): void {
+    const microseconds = Math.round(took);
+    const { index } = this.execution;
+    const remote = session?.remote ?? null;
+    if (remote !== null && took >= remote.slowFrom) {
+      remote.report({ kind: 'slow', words, microseconds, index });
+    }
+    if (took < this.#slowFrom) return;
     this.slowLog.add({
       time: Math.floor(this.#world.clock.wall() / 1000),
-      microseconds: Math.round(this.#microseconds),
-      words: shortened(isTransaction ? transactionOf(given) : given),
-      address: client === null ? '?:0' : addressOf(client),
-      clientName: client?.name ?? '',
+      microseconds,
+      words,
+      address: session === null ? '?:0' : addressOf(session),
+      clientName: session?.name ?? '',
+      index: session === null ? index : 0,
     });
+  }
+
+  /** The leader reports on a client of this node. */
+  reported(session: Session, event: ClientEvent): void {
+    if (event.kind === 'invalidation') this.#host.pubsub.tracking.invalidated(session, event.words);
+    else if (event.kind === 'script-call') this.monitors.showLine(event.db, 'lua', event.words);
+    else {
+      if (event.index > 0) this.slowLog.supersede(event.index);
+      this.#logSlow(event.words, event.microseconds, session);
+    }
   }
 
   /** It does not run: because its arguments make no sense, which counts as a failed call, or at all. */
@@ -126,7 +292,9 @@ export class Observer implements Stopwatch, LocalObserver {
 
   /** By name, in the order in which they first ran. */
   *commands(): Iterable<readonly [name: string, time: CommandTime]> {
-    for (const [{ name }, time] of this.#times) yield [name, time];
+    for (const [{ name }, time] of this.#times) {
+      if (time.calls + time.rejected > 0) yield [name, time];
+    }
   }
 
   times(): ReadonlyMap<string, TimesOfCommand> {
@@ -140,6 +308,7 @@ export class Observer implements Stopwatch, LocalObserver {
 
   /** CONFIG RESETSTAT: the slow log and the delays have commands of their own for that. */
   reset(): void {
+    this.lazilyFreed = 0;
     this.#times = new Map();
     this.#command = null;
     this.#time = null;

@@ -1,9 +1,18 @@
 import type { SlowCommand } from '../../commands/observer.ts';
 
+/** Entries that the leader has reported as slow, and that this node may not have applied yet. */
+const MAX_REPORTED = 10_000;
+
+interface Line extends SlowCommand {
+  /** The log entry, if this node has applied it without knowing its client; otherwise 0. */
+  readonly index: number;
+}
+
 /** The commands that took longest, as far as `slowlog-max-len` goes; newest first. */
 export class SlowLog {
   readonly #settings: { readonly slowlogMaxLen: number };
-  readonly #commands: SlowCommand[] = [];
+  #lines: Line[] = [];
+  readonly #reported: number[] = [];
   #nextId = 0;
 
   constructor(settings: { readonly slowlogMaxLen: number }) {
@@ -11,18 +20,25 @@ export class SlowLog {
   }
 
   get commands(): readonly SlowCommand[] {
-    return this.#commands;
+    return this.#lines;
   }
 
-  add(command: Omit<SlowCommand, 'id'>): void {
-    const { time, microseconds, words, address, clientName } = command;
-    const id = this.#nextId++;
-    this.#commands.unshift({ id, time, microseconds, words, address, clientName });
+  add(line: Omit<Line, 'id'>): void {
+    while ((this.#reported[0] ?? line.index) < line.index) this.#reported.shift();
+    if (this.#reported[0] === line.index) return;
+    this.#lines.unshift({ ...line, id: this.#nextId++ });
     const { slowlogMaxLen } = this.#settings;
-    if (this.#commands.length > slowlogMaxLen) this.#commands.length = slowlogMaxLen;
+    if (this.#lines.length > slowlogMaxLen) this.#lines.length = slowlogMaxLen;
+  }
+
+  /** The leader reports on a proxied write. This node applies it too, and must log it only once. */
+  supersede(index: number): void {
+    this.#lines = this.#lines.filter((line) => line.index !== index);
+    this.#reported.push(index);
+    if (this.#reported.length > MAX_REPORTED) this.#reported.shift();
   }
 
   clear(): void {
-    this.#commands.length = 0;
+    this.#lines = [];
   }
 }

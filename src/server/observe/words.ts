@@ -8,6 +8,7 @@ const MOST_BYTES = 128;
 const MOST_DEPTH = 3;
 export const REDACTED: string = '(redacted)';
 const SECRETS_FOLLOW = /^(auth|setuser|raft\.password|raft\.user-\w+)$/i;
+const MAY_HAVE_SECRETS = /^(auth|hello|acl|config|sentinel|raft(\..*)?)$/i;
 const TAKES_LOGIN = /^(hello|raft|acl)$/i;
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
@@ -21,6 +22,7 @@ const SHORT_ESCAPES: Readonly<Record<string, string>> = {
 
 /** The words of a command for people to read: what follows AUTH or names a secret is hidden. */
 export function withoutSecrets(args: Args): string[] {
+  if (!MAY_HAVE_SECRETS.test(args.string(0))) return args.strings();
   const words: string[] = [];
   let isSecret = false;
   for (let i = 0; i < args.count; i++) {

@@ -5,6 +5,7 @@ import {
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_CLOSE,
   FRAME_PROXY_COMMAND,
+  FRAME_PROXY_EVENT,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
   FRAME_PROXY_USER,
@@ -19,6 +20,7 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
 import { type Lane, laneOf, type Relay, Way } from './lane.ts';
+import type { ProxyObservation } from './observation.ts';
 import {
   ANSWERED_LATE,
   NOT_LEADING,
@@ -52,6 +54,7 @@ export interface ProxyStats {
 export interface ProxyClientSetup {
   readonly world: World;
   readonly settings: Settings;
+  readonly observation: ProxyObservation;
   readonly log: (text: string) => void;
   /** Frames are queued: {@link ProxyClient.flush} must be called at the end of the turn. */
   readonly touch: () => void;
@@ -122,6 +125,7 @@ export class ProxyClient {
   renewSilent(replica: Replica): void {
     const link = this.#link;
     if (link === null) return;
+    if (this.#way !== null) this.#setup.observation.probe(this.#way);
     // Whatever swallowed one link of a node has most likely swallowed the others too.
     const isLost = replica.liveness.isSuspect(link) && this.#outstanding.size === 0;
     if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
@@ -167,6 +171,7 @@ export class ProxyClient {
   #retire(way: Way, patience: number): void {
     way.endsAt = this.#now() + patience;
     this.#oldWays.push(way);
+    this.#setup.observation.lost(way);
     this.#armSweeper();
   }
 
@@ -252,6 +257,7 @@ export class ProxyClient {
       way.user = pending.user;
       way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
     }
+    this.#setup.observation.announce(way, relay);
     const request = this.#nextRequest++;
     lane.take(relay, way, this.#term);
     const now = this.#now();
@@ -272,6 +278,7 @@ export class ProxyClient {
 
   #receive(link: PeerLink, frame: Frame): void {
     if (frame.type === FRAME_PROXY_REPLY) this.#reply(frame);
+    else if (frame.type === FRAME_PROXY_EVENT) this.#setup.observation.received(frame);
     else if (frame.type === FRAME_PROXY_CLOCK && link === this.#link) {
       const [leaderTime] = unpackNumbers(frame.header, 1) ?? [];
       if (leaderTime !== undefined) this.#heard(link, leaderTime);

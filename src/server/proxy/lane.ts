@@ -9,6 +9,11 @@ export class Way {
   term: Term = NO_TERM;
   /** User of the last command sent over it. */
   user = '';
+  /** What the leader was last told to observe, and the slow log threshold; -1: nothing yet. */
+  observation = -1;
+  slowFrom = -1;
+  /** The leader tracks keys for clients of this node. */
+  hasTracked = false;
   /** The connection is gone, but what is still in it may arrive. */
   isBroken = false;
   /** When commands sent over it are given up, by this node's clock. */

@@ -5,6 +5,7 @@ import {
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_CLOSE,
   FRAME_PROXY_COMMAND,
+  FRAME_PROXY_OBSERVE,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
   FRAME_PROXY_USER,
@@ -17,7 +18,9 @@ import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
+import type { ClientEvent, RemoteClient } from '../session/observation.ts';
 import type { Session, Transport } from '../session/session.ts';
+import { packEvent } from './events.ts';
 import {
   ANSWERED,
   ANSWERED_LATE,
@@ -54,13 +57,24 @@ interface ProxyLink {
   refuse(request: number, status: ProxyReplyHead['status']): void;
 }
 
+/** Beyond this backlog, lines for a follower's MONITOR and slow log are dropped. */
+const MAX_REPORT_BYTES: number = 8 * 1024 * 1024;
 const NO_HEADER = Buffer.alloc(0);
 const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
 
 /** A client of another node: its commands arrive in frames, and its replies leave in frames. */
-class ProxiedClient implements Transport {
+class ProxiedClient implements Transport, RemoteClient {
   readonly kind = 'proxy';
   readonly session: Session;
+  observation = 0;
+  slowFrom: number = Number.POSITIVE_INFINITY;
+  /** Its id at the other node. */
+  readonly #id: number;
+  /** Frames that leave before the next replies, and their bytes. */
+  #reports: Uint8Array[] = [];
+  #reportBytes = 0;
+  /** Frames that leave after them. */
+  readonly #invalidations: Uint8Array[] = [];
   readonly #host: ProxyServerHost;
   readonly #link: ProxyLink;
   /** Requests in the order of the commands, which is the order of the replies. */
@@ -71,11 +85,23 @@ class ProxiedClient implements Transport {
   /** A command of this attempt was refused, so all later ones are. */
   #refusedAttempt = 0;
 
-  constructor(host: ProxyServerHost, link: ProxyLink) {
+  constructor(host: ProxyServerHost, link: ProxyLink, id: number) {
+    this.#id = id;
     this.#host = host;
     this.#link = link;
     this.session = host.newSession(this);
     this.session.authenticated = true;
+    this.session.remote = this;
+  }
+
+  report(event: ClientEvent): void {
+    if (event.kind === 'invalidation') this.#invalidations.push(packEvent(this.#id, event));
+    else if (this.#reportBytes + this.#link.socket.buffered < MAX_REPORT_BYTES) {
+      const frame = packEvent(this.#id, event);
+      this.#reports.push(frame);
+      this.#reportBytes += frame.length;
+    }
+    this.session.host.dirty(this.session);
   }
 
   /** Whether the command may run: not behind a refused one, not late, and not for another leader. */
@@ -112,7 +138,9 @@ class ProxiedClient implements Transport {
   flush(session: Session): void {
     const { out } = session;
     const ends = session.takeReplyEnds();
-    const pieces: Uint8Array[] = [];
+    const pieces = this.#reports;
+    this.#reports = [];
+    this.#reportBytes = 0;
     const view = out.view();
     let start = 0;
     for (const end of ends) {
@@ -128,6 +156,7 @@ class ProxiedClient implements Transport {
       pieces.push(frameHead(FRAME_PROXY_REPLY, header, body.length), body);
       start = end;
     }
+    if (this.#invalidations.length > 0) pieces.push(Buffer.concat(this.#invalidations.splice(0)));
     const { length } = out;
     if (pieces.length === 0 || this.#link.socket.writev(pieces)) out.reset();
     else out.release();
@@ -154,6 +183,9 @@ export class ProxyServer implements ProxyLink {
   readonly #args = new Args();
   /** See {@link FRAME_PROXY_USER}. */
   #user = '';
+  /** See {@link FRAME_PROXY_OBSERVE}. */
+  #observation = 0;
+  #slowFrom: number = Number.POSITIVE_INFINITY;
 
   constructor(host: ProxyServerHost, socket: Socket, onClosed: () => void) {
     this.#host = host;
@@ -208,9 +240,16 @@ export class ProxyServer implements ProxyLink {
       }
       if (frame.type === FRAME_PROXY_COMMAND) this.#command(frame.header, frame.body);
       else if (frame.type === FRAME_PROXY_USER) this.#user = frame.header.latin1Slice();
+      else if (frame.type === FRAME_PROXY_OBSERVE) this.#observe(frame.header);
       else if (frame.type === FRAME_PROXY_CLOSE) this.#forget(frame.header);
       else if (frame.type === FRAME_PROXY_UNBLOCK) this.#unblock(frame.header);
     }
+  }
+
+  #observe(header: Buffer): void {
+    const [observation = 0, slowFrom = this.#slowFrom] = unpackNumbers(header, 2) ?? [];
+    this.#observation = observation;
+    this.#slowFrom = slowFrom;
   }
 
   #command(header: Buffer, body: Buffer): void {
@@ -221,7 +260,7 @@ export class ProxyServer implements ProxyLink {
     }
     let client = this.#clients.get(head.session);
     if (client === undefined) {
-      client = new ProxiedClient(this.#host, this);
+      client = new ProxiedClient(this.#host, this, head.session);
       client.session.keepReplyEnds();
       this.#clients.set(head.session, client);
     }
@@ -229,6 +268,8 @@ export class ProxyServer implements ProxyLink {
     const { session } = client;
     session.isNode = this.#user === '';
     if (!session.isNode) session.user = this.#user;
+    client.observation = this.#observation;
+    client.slowFrom = this.#slowFrom;
     session.db = head.db;
     session.protocol = head.protocol;
     if (parseCommand(body, 0, body.length, this.#args) !== body.length) session.reply(MALFORMED);

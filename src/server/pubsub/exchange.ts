@@ -8,6 +8,7 @@ import type { ErrorReply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import { redirect } from '../dispatch/routing.ts';
 import type { Node } from '../node/node.ts';
+import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
 import { Notifications } from './notifications.ts';
@@ -15,8 +16,6 @@ import { KeyObservers } from './observers.ts';
 import { type SubscriberCount, Subscriptions } from './subscriptions.ts';
 import { Tracking } from './tracking.ts';
 
-/** As Redis's default for `tracking-table-max-keys`. */
-const MAX_TRACKED_KEYS = 1_000_000;
 const MAX_INDEX: LogIndex = asLogIndex(Number.MAX_SAFE_INTEGER);
 /** With more, order matters less than memory. */
 const MAX_EARLY_MESSAGES = 10_000;
@@ -24,6 +23,7 @@ const MAX_EARLY_MESSAGES = 10_000;
 interface ExchangeHost {
   readonly config: Config;
   readonly node: Node;
+  readonly statistics: { readonly observer: { readonly execution: Execution } };
   readonly clients: Clients;
   readonly access: Pick<Access, 'rights'>;
   readonly sentinel: { readonly subscriptions: Subscriptions };
@@ -51,7 +51,8 @@ export class Exchange implements PubSubEvents {
     this.tracking = new Tracking({
       client: (id) => server.clients.get(id)?.session,
       mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
-      maxKeys: MAX_TRACKED_KEYS,
+      maxKeys: () => server.config.settings.trackingTableMaxKeys,
+      execution: () => server.statistics.observer.execution,
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),
     });
   }

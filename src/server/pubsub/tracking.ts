@@ -1,15 +1,19 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
-import { clientCaching } from '../../commands/connection/client-tracking.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { LocalTracking, TrackingOptions } from '../../commands/local.ts';
-import type { KeyObserver } from '../../keyspace/observer.ts';
+import type { KeyChange, KeyObserver } from '../../keyspace/observer.ts';
 import type { Args } from '../../resp/args.ts';
-import { ErrorReply, PushReply, type Reply } from '../../resp/reply.ts';
+import { ErrorReply, PushReply } from '../../resp/reply.ts';
+import type { Execution } from '../observe/execution.ts';
 import { ClientTracking } from '../session/client-tracking.ts';
+import { NO_LOOP } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
 
 /** Where RESP2 clients hear of invalid keys. */
 const CHANNEL = '__redis__:invalidate';
+
+/** NOLOOP does not hide these, even if the client's own command comes upon them. */
+const NOT_BY_CLIENT: readonly KeyChange[] = ['expired', 'evicted', 'fields-expired', 'fields-gone'];
 
 const OTHER_BROADCAST = new ErrorReply(
   "ERR You can't switch BCAST mode on/off before disabling tracking for this client, " +
@@ -21,29 +25,44 @@ const OTHER_CHOICE = new ErrorReply(
 );
 const NO_SUCH_CLIENT = new ErrorReply('ERR The client ID you want redirect to does not exist');
 
-interface Sent {
-  readonly command: DataCommand | LocalCommand;
-  readonly args: Args;
+/** `keys` null: all. */
+interface Invalidation {
+  readonly session: Session;
+  readonly keys: readonly string[] | null;
+}
+
+/** What INFO reports. */
+export interface TrackingCounts {
+  readonly clients: number;
+  readonly keys: number;
+  /** Pairs of a key and a client. */
+  readonly items: number;
+  readonly prefixes: number;
 }
 
 interface TrackingHost {
   /** A client of this node. */
   client(id: number): Session | undefined;
   mayRead(session: Session, key: string): boolean;
-  /** Most keys that are remembered for clients. */
-  readonly maxKeys: number;
+  /** Most keys that are remembered for clients; 0: no limit. */
+  maxKeys(): number;
+  execution(): Execution;
   /** The first client begins, or the last one ends. */
   observe(isWanted: boolean): void;
 }
 
 /**
- * Client side caching. Remembers which clients of this node have read which keys, wherever they were
- * read, and tells them when an entry that is applied here changes them. A client is told behind the
- * replies that it waits for, so it never keeps a value that is older than the news.
+ * Client side caching. The node that runs a read remembers its keys, and tells the client when an entry
+ * that is applied there changes them; a proxied client is told through its follower. An invalidation
+ * never overtakes the reply of a read that ran before the change.
  */
 export class Tracking implements LocalTracking, KeyObserver {
   readonly #host: TrackingHost;
   readonly #readers: Map<string, Set<Session>> = new Map();
+  /** The same by client, proxied ones included. */
+  readonly #keys: Map<Session, Set<string>> = new Map();
+  #deferred: Invalidation[] = [];
+  /** Clients of this node that have tracking on. */
   readonly #clients: Set<Session> = new Set();
   /** Those that want to hear of all keys, or of all with some prefix. */
   readonly #broadcast: Set<Session> = new Set();
@@ -61,12 +80,12 @@ export class Tracking implements LocalTracking, KeyObserver {
     if (refusal !== null) return refusal;
     const before = session.tracking;
     const earlier = before?.options.prefixes ?? [];
-    const prefixes = [...new Set([...earlier, ...options.prefixes])];
+    const added = options.isBroadcast && options.prefixes.length === 0 ? [''] : options.prefixes;
+    const prefixes = [...new Set([...earlier, ...added])];
     session.tracking = new ClientTracking({ ...options, prefixes });
-    for (const key of before?.keys ?? []) session.tracking.keys.add(key);
     this.#clients.add(session);
     if (options.isBroadcast) this.#broadcast.add(session);
-    if (this.#clients.size === 1) this.#host.observe(true);
+    this.#host.observe(true);
     return null;
   }
 
@@ -89,68 +108,79 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   end(session: Session): void {
-    if (!this.#clients.delete(session)) return;
+    const keys = this.#keys.get(session);
+    if (!this.#clients.delete(session) && keys === undefined) return;
+    this.#keys.delete(session);
     this.#broadcast.delete(session);
-    for (const key of session.tracking?.keys ?? []) {
+    for (const key of keys ?? []) {
       const readers = this.#readers.get(key);
       readers?.delete(session);
       if (readers?.size === 0) this.#readers.delete(key);
     }
     session.tracking = null;
     this.#news.delete(session);
-    if (this.#clients.size > 0) return;
-    this.#readers.clear();
-    this.#host.observe(false);
+    if (this.#clients.size + this.#keys.size === 0) this.#host.observe(false);
   }
 
-  /** A client with tracking sends this command, and may keep what it reads. */
-  reads(session: Session, { command, args }: Sent): void {
-    const { tracking, transaction } = session;
-    if (tracking === null) return;
-    let remembers = tracking.remembers();
-    for (const sent of [{ command, args }, ...(transaction?.commands ?? [])]) {
-      // CLIENT CACHING inside the transaction, which only runs when that is over.
-      if (sent.command === clientCaching) remembers = sent.args.is(2, 'YES');
-      if (!remembers || sent.command.kind === 'local' || !readsKeys(sent.command)) continue;
-      for (const i of getKeys(sent.command, sent.args))
-        this.#remember(session, sent.args.string(i));
+  /** The command has run here for a client that may cache its reply. */
+  hasRead(session: Session, command: DataCommand | LocalCommand, args: Args): void {
+    if (command.kind === 'local' || !command.flags.includes('readonly')) return;
+    if (command.runsOthers === true || command.group === 'transactions') return;
+    this.remember(session, command, args);
+  }
+
+  /** Remembers the keys that a command names. */
+  remember(session: Session, command: DataCommand, args: Args): void {
+    if (session.gone) return;
+    if (this.#isReplaced) this.#flushed();
+    let keys = this.#keys.get(session);
+    if (keys === undefined) {
+      keys = new Set();
+      this.#keys.set(session, keys);
+      this.#host.observe(true);
     }
-  }
-
-  #remember(session: Session, key: string): void {
-    session.tracking?.keys.add(key);
-    const readers = this.#readers.get(key);
-    if (readers !== undefined) {
-      readers.add(session);
-      return;
-    }
-    const oldest = this.#readers.keys().next().value;
-    const isFull = this.#readers.size >= this.#host.maxKeys && this.#host.maxKeys > 0;
-    if (isFull && oldest !== undefined) this.#invalidate(oldest);
-    this.#readers.set(key, new Set([session]));
-  }
-
-  changed(_db: number, key: string): void {
-    this.#invalidate(key);
-    for (const session of this.#broadcast) {
-      const { tracking } = session;
-      if (tracking === null || tracking.isSilent) continue;
-      const { prefixes } = tracking.options;
-      if (prefixes.length > 0 && !prefixes.some((prefix) => key.startsWith(prefix))) continue;
-      const keys = this.#news.get(session) ?? new Set();
+    for (const i of getKeys(command, args)) {
+      const key = args.string(i);
       keys.add(key);
-      this.#news.set(session, keys);
+      this.#readers.set(key, (this.#readers.get(key) ?? new Set<Session>()).add(session));
     }
   }
 
-  #invalidate(key: string): void {
+  /** Invalidates the oldest keys beyond `tracking-table-max-keys`. */
+  trim(): void {
+    const limit = this.#host.maxKeys();
+    if (limit === 0 || this.#readers.size <= limit) return;
+    for (const key of this.#readers.keys()) {
+      this.#invalidate(key, undefined);
+      if (this.#readers.size <= limit) return;
+    }
+  }
+
+  changed(_db: number, key: string, how: KeyChange): void {
+    const { pending, observation } = this.#host.execution();
+    const isSilent = (observation & NO_LOOP) !== 0 && !NOT_BY_CLIENT.includes(how);
+    const writer = isSilent ? pending?.session : undefined;
+    this.#invalidate(key, writer);
+    for (const session of this.#broadcast) {
+      const prefixes = session.tracking?.options.prefixes ?? [];
+      if (session === writer || !prefixes.some((prefix) => key.startsWith(prefix))) continue;
+      this.#news.set(session, (this.#news.get(session) ?? new Set<string>()).add(key));
+    }
+  }
+
+  #invalidate(key: string, except: Session | undefined): void {
     const readers = this.#readers.get(key);
     if (readers === undefined) return;
     this.#readers.delete(key);
     for (const session of readers) {
-      session.tracking?.keys.delete(key);
-      if (session.tracking?.isSilent === false) this.#tell(session, [key]);
+      this.#keys.get(session)?.delete(key);
+      if (session !== except && !this.#broadcast.has(session)) this.#tell(session, [key]);
     }
+  }
+
+  /** The leader has invalidated keys that it tracked for a client of this node; none: all. */
+  invalidated(session: Session, keys: readonly string[]): void {
+    if (!this.#broadcast.has(session)) this.#tell(session, keys.length === 0 ? null : keys);
   }
 
   replaced(_db: number): void {
@@ -158,45 +188,83 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#isReplaced = true;
   }
 
-  /** All that clients keep may be out of date. */
-  forgetAll(): void {
+  /** Proxied clients hear of a flush from their own node, which applies it too. */
+  #flushed(): void {
     this.#isReplaced = false;
     this.#readers.clear();
     this.#news.clear();
-    for (const session of this.#clients) {
-      session.tracking?.keys.clear();
-      this.#tell(session, null);
-    }
+    for (const keys of this.#keys.values()) keys.clear();
+    for (const session of this.#clients) this.#tell(session, null);
   }
 
-  /** Sends what has gathered for clients that want to know of all keys. */
+  /** All that clients keep may be out of date. */
+  forgetAll(): void {
+    for (const [session, keys] of this.#keys) {
+      if (session.remote !== null && keys.size > 0) this.#tell(session, null);
+    }
+    this.#flushed();
+  }
+
+  /** Sends what has gathered: to clients that want to know of all keys, one message for each prefix. */
   turnEnded(): void {
-    if (this.#isReplaced) this.forgetAll();
+    if (this.#isReplaced) this.#flushed();
+    if (this.#readers.size > 0) this.trim();
+    this.sendDeferred();
     if (this.#news.size === 0) return;
     for (const [session, keys] of this.#news) {
       const readable = [...keys].filter((key) => this.#host.mayRead(session, key));
-      if (readable.length > 0) this.#tell(session, readable);
+      for (const prefix of session.tracking?.options.prefixes ?? []) {
+        const matching = readable.filter((key) => key.startsWith(prefix));
+        if (matching.length > 0) this.#tell(session, matching);
+      }
     }
     this.#news.clear();
   }
 
-  /** `keys` null: all. */
-  #tell(session: Session, keys: Reply): void {
-    const redirect = session.tracking?.options.redirect ?? 0;
+  /** Sends the invalidations that had to wait for a reply. */
+  sendDeferred(): void {
+    if (this.#deferred.length === 0) return;
+    const deferred = this.#deferred;
+    this.#deferred = [];
+    for (const { session, keys } of deferred) this.#tell(session, keys);
+  }
+
+  #tell(session: Session, keys: Invalidation['keys']): void {
+    const { tracking, remote } = session;
+    if (remote !== null) remote.report({ kind: 'invalidation', words: keys ?? [] });
+    else if (this.#mustWait(session)) this.#deferred.push({ session, keys });
+    else if (tracking !== null) this.#push(session, tracking, keys);
+  }
+
+  /** Its command is running, or a push would pass replies that precede its blocking command. */
+  #mustWait(session: Session): boolean {
+    if (session === this.#host.execution().pending?.session) return true;
+    if (session.gone || session.leavesUnread) return false;
+    return session.blockedOn !== null && session.pending > 1;
+  }
+
+  #push(session: Session, tracking: ClientTracking, keys: Invalidation['keys']): void {
+    const { redirect } = tracking.options;
     const target = redirect === 0 ? session : this.#host.client(redirect);
-    if (target === undefined) {
-      if (session.tracking !== null) session.tracking.isRedirectBroken = true;
+    if (target === undefined || (redirect !== 0 && target.closing)) {
+      tracking.isRedirectBroken = true;
       if (session.protocol === 3) session.push(new PushReply(['tracking-redir-broken', redirect]));
-    } else if (target.protocol === 3) target.push(new PushReply(['invalidate', keys]));
-    else if (redirect !== 0 && target.subscriptions?.channel.has(CHANNEL) === true) {
+    } else if (target.protocol === 3) {
+      const message = new PushReply(['invalidate', keys]);
+      if (target === session) target.pushEarly(message);
+      else target.push(message);
+    } else if (redirect !== 0 && target.subscriptions !== null) {
       target.push(['message', CHANNEL, keys]);
     }
   }
-}
 
-/** Scripts may read any of their keys. */
-function readsKeys({ flags, group }: DataCommand): boolean {
-  return flags.includes('readonly') || group === 'scripting';
+  counts(): TrackingCounts {
+    let items = 0;
+    for (const keys of this.#keys.values()) items += keys.size;
+    const all = [...this.#broadcast].flatMap(({ tracking }) => tracking?.options.prefixes ?? []);
+    const prefixes = new Set(all).size;
+    return { clients: this.#clients.size, keys: this.#readers.size, items, prefixes };
+  }
 }
 
 function overlap(a: string, b: string): boolean {

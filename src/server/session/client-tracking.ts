@@ -3,15 +3,11 @@ import type { TrackingOptions } from '../../commands/local.ts';
 /** How one client wants to hear of changes to what it has read. */
 export class ClientTracking {
   readonly options: TrackingOptions;
-  /** What it has read and may keep. */
-  readonly keys: Set<string> = new Set();
   /** What CLIENT CACHING said about the next command; null: nothing. */
   next: boolean | null = null;
   /** The same about the present one. */
   now: boolean | null = null;
   #command = 0;
-  /** It writes itself just now, and does not want to hear of that. */
-  isSilent = false;
   /** The client that was to hear of changes in its place is gone. */
   isRedirectBroken = false;
 

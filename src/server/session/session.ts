@@ -20,6 +20,7 @@ import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } fr
 import { ClientOptions } from './client-options.ts';
 import type { ClientSubscriptions } from './client-subscriptions.ts';
 import type { ClientTracking } from './client-tracking.ts';
+import type { RemoteClient } from './observation.ts';
 import { NOTHING } from './placeholder.ts';
 import type { Receiver } from './receiver.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
@@ -70,6 +71,10 @@ export class Session extends ClientOptions implements LocalSession {
   subscriptions: ClientSubscriptions | null = null;
   /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
   confirmations: ReplyWriter | null = null;
+  /** Set for the client of another node. */
+  remote: RemoteClient | null = null;
+  /** Its entry is being applied: its later reads must see all of that, woken commands included. */
+  isApplying = false;
   /** Null: it does not keep what it reads. */
   tracking: ClientTracking | null = null;
   /** The blocking command it waits in, from the moment it was sent off. */
@@ -234,6 +239,15 @@ export class Session extends ClientOptions implements LocalSession {
     } else this.#write(reply, this.protocol);
   }
 
+  /** Like {@link push}, but ahead of the replies of commands that have not run yet. */
+  pushEarly(reply: Reply): void {
+    const first = this.#queue.first;
+    const hasNotRun = first?.state === REPLY_OF_READ || first?.state === REPLY_OF_WRITE;
+    const isInOrder = this.lane === null && this.pushed === 0 && first?.protocol === this.protocol;
+    if (hasNotRun && isInOrder) this.#write(reply, this.protocol);
+    else this.push(reply);
+  }
+
   #write(reply: Reply, protocol: 2 | 3): void {
     if (this.gone) return;
     if (typeof reply === 'object' && isError(reply)) this.host.countError(reply);
@@ -304,7 +318,11 @@ export class Session extends ClientOptions implements LocalSession {
       if (pending === undefined) break;
       if (this.leavesUnread) return;
       if (pending.state === REPLY_READY) this.#answer(pending, pending.reply);
-      else if (pending.state === REPLY_OF_READ && this.host.readIsReady(pending)) {
+      else if (
+        pending.state === REPLY_OF_READ &&
+        !this.isApplying &&
+        this.host.readIsReady(pending)
+      ) {
         pending.state = REPLY_READY;
         this.#firstWaitingRead();
         this.#answer(pending, pending.received(this.host.runRead(pending)));
@@ -357,7 +375,7 @@ const NOT_COMMITTED = new ErrorReply('TIMEOUT not committed yet');
 export class PendingReply implements Proposal {
   readonly session: Session;
   state: number;
-  readonly command: DataCommand | LocalCommand;
+  command: DataCommand | LocalCommand;
   request: unknown;
   readonly db: number;
   /** Whose rights count, whoever logs in behind it; empty: it is a node's own. */
@@ -379,6 +397,10 @@ export class PendingReply implements Proposal {
    * no longer leads, or a blocking command.
    */
   sent: Buffer | null = null;
+  /** The same, if tracking or the slow log may need its arguments. */
+  observed: Buffer | null = null;
+  /** See observation.ts. */
+  observation = 0;
   /** Its position among the session's commands. */
   order = 0;
   /** The client asked for no reply (CLIENT REPLY). */
@@ -419,18 +441,22 @@ export class PendingReply implements Proposal {
   }
 
   beforeApply(): void {
-    const { tracking } = this.session;
-    if (tracking?.options.isNoLoop === true) tracking.isSilent = !this.isPatient;
     this.session.runReadsBefore(this);
+    this.session.isApplying = true;
+  }
+
+  afterApply(): void {
+    this.session.isApplying = false;
+    if (this.session.hasWaitingRead) this.session.drain();
   }
 
   applied(reply: Reply): void {
     if (this.command.kind === 'local') reply = this.session.runForced(this);
-    if (this.session.tracking !== null) this.session.tracking.isSilent = false;
     const changesUsers =
       this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;
     if (changesUsers) this.session.host.access.acknowledge(this, reply);
     else this.session.finish(this, reply);
+    if (this.session.tracking !== null) this.session.host.pubsub.tracking.sendDeferred();
   }
 
   outcomeUnknown(): void {
@@ -455,7 +481,7 @@ export interface SessionHost {
   /** Undoes a command that took an element for a client that can no longer get it. */
   putBack(pending: PendingReply, reply: Reply): void;
   complain(text: string): void;
-  readonly pubsub: { forget(session: Session): void };
+  readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
   /** No password is required. */

@@ -36,7 +36,7 @@ function session(authenticated: boolean): Session {
     unblock: () => {},
     complain: () => {},
     access: { acknowledge: () => {} },
-    pubsub: { forget: () => {} },
+    pubsub: { forget: () => {}, tracking: { sendDeferred: (): void => {} } },
     isOpen: true,
   };
   return new Session({ id: 1, host, transport, authenticated });

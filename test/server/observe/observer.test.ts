@@ -19,7 +19,7 @@ t.test('the slow log has the words and the client of each command', async (t) =>
   simulation.run(simulation.now + 50);
   t.match(
     log.text,
-    /^\d+,\d+,\d+,lrange,l,0,-1,[^,]+:\d+,me,\d+,\d+,\d+,RPUSH,l,a,b,[^,]+:\d+,me$/,
+    /^\d+,\d+,\d+,LRANGE,l,0,-1,[^,]+:\d+,me,\d+,\d+,\d+,RPUSH,l,a,b,[^,]+:\d+,me$/,
   );
   t.equal(Number(length.text), 5);
 });

@@ -46,7 +46,7 @@ class Host implements ConnectionHost {
   dispatch = () => {};
   closed = () => {};
   complain = () => {};
-  pubsub = { forget: () => {} };
+  pubsub = { forget: () => {}, tracking: { sendDeferred: (): void => {} } };
   runRead = () => null;
   readIsReady = () => false;
   runForced = () => null;

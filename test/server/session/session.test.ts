@@ -34,7 +34,7 @@ class Host implements SessionHost {
   countError(): void {}
   putBack(): void {}
   unblock(): void {}
-  readonly pubsub = { forget: () => {} };
+  readonly pubsub = { forget: () => {}, tracking: { sendDeferred: (): void => {} } };
   complain(text: string): void {
     this.log.push(text);
   }
@@ -71,6 +71,8 @@ t.test('reads before an applied write run, those behind it wait', async (t) => {
   t.ok(client.hasWaitingRead);
   host.ready = true;
   client.drain();
+  t.ok(client.hasWaitingRead, 'not inside the entry');
+  write.afterApply();
   t.notOk(client.hasWaitingRead);
   t.equal(client.pending, 0);
   t.equal(client.out.view().toString(), '$4\r\nread\r\n:1\r\n$4\r\nread\r\n');

@@ -1,0 +1,29 @@
+import type { Args } from '../../resp/args.ts';
+import type { DataCommand } from '../command.ts';
+
+/** Internal commands that wrap another one, and how many arguments precede it. */
+const WRAPPERS: ReadonlyMap<string, number> = new Map([
+  ['raft.as', 2],
+  ['raft.as-reader', 2],
+  ['raft.answers', 2],
+  ['raft.sparing', 1],
+]);
+
+/** What the request of every wrapper has. */
+interface Wrapped {
+  readonly command: DataCommand;
+  readonly request: unknown;
+}
+
+/** The script or transaction inside internal wrappers; any other command as it is. */
+export function unwrappedCommand(command: DataCommand, request: unknown): DataCommand {
+  if (!command.name.startsWith('raft.') || !WRAPPERS.has(command.name)) return command;
+  const inner = request as Wrapped;
+  return unwrappedCommand(inner.command, inner.request);
+}
+
+/** The same for its arguments. */
+export function unwrapped(args: Args): Args {
+  const skipped = WRAPPERS.get(args.string(0));
+  return skipped === undefined ? args : unwrapped(args.rest(skipped));
+}

@@ -1,0 +1,30 @@
+import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import { unwrapped } from '../../commands/transactions/wrappers.ts';
+import { Args } from '../../resp/args.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+
+export function isExec(name: string): boolean {
+  return name === EXEC_WRITE || name === EXEC_READ;
+}
+
+/** The arguments of an encoded command. */
+export function decodeCommand(bytes: Buffer): Args {
+  const args = new Args();
+  parseCommand(bytes, 0, bytes.length, args);
+  return args;
+}
+
+/** The commands that a client has sent for this one: those of a transaction, or just one. */
+export function clientCommands(given: Args): readonly Args[] {
+  const args = unwrapped(given);
+  if (!isExec(args.string(0))) return [args];
+  const steps: Args[] = [];
+  // Three arguments for each watched key; then for each step its database, length and arguments.
+  for (let at = 2 + 3 * Number(args.string(1)); at < args.count; ) {
+    const step = new Args();
+    args.part(at + 2, Number(args.string(at + 1)), step);
+    steps.push(step);
+    at += 2 + step.count;
+  }
+  return steps;
+}

@@ -1,0 +1,25 @@
+import { clientCaching, clientTracking } from '../../commands/connection/client-tracking.ts';
+import { NO_LOOP, NO_TOUCH, TRACK } from '../session/observation.ts';
+import type { Session } from '../session/session.ts';
+
+/** The observation bits that a client's own modes give to the command that it sends now. */
+export function modesOf(session: Session): number {
+  const { tracking, transaction, noTouch, remote } = session;
+  if (remote !== null) return remote.observation;
+  const touch = noTouch ? NO_TOUCH : 0;
+  if (tracking === null && transaction === null) return touch;
+  const loop = tracking?.options.isNoLoop === true ? NO_LOOP : 0;
+  return touch | loop | (mayCache(session) ? TRACK : 0);
+}
+
+/** CLIENT commands in a transaction run after it, so it is tracked whole if any step must be. */
+function mayCache({ tracking, transaction }: Session): boolean {
+  let remembers = tracking?.remembers() ?? false;
+  if (transaction === null) return remembers;
+  for (const { command, args } of transaction.commands) {
+    if (command === clientCaching) remembers = args.is(2, 'YES');
+    else if (command === clientTracking) remembers = args.is(2, 'ON');
+    else if (remembers && command.kind !== 'local') return true;
+  }
+  return false;
+}

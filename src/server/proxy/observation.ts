@@ -1,0 +1,87 @@
+import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { Settings } from '../../config/settings.ts';
+import { FRAME_PROXY_OBSERVE, type Frame, frameHead } from '../../replica/links/frame.ts';
+import { isError } from '../../resp/reply.ts';
+import { clientCommands, decodeCommand } from '../observe/carried.ts';
+import type { Observer } from '../observe/observer.ts';
+import type { Tracking } from '../pubsub/tracking.ts';
+import type { Clients } from '../session/clients.ts';
+import { TRACK } from '../session/observation.ts';
+import { unpackEvent } from './events.ts';
+import type { Relay, Way } from './lane.ts';
+import { packNumbers } from './protocol.ts';
+
+/** A slow log threshold that nothing reaches: half an hour. */
+const NEVER_SLOW: number = 2 ** 31 - 1;
+
+interface ObservationHost {
+  readonly settings: Settings;
+  readonly table: CommandTable;
+  readonly clients: Clients;
+  readonly node: { readonly level: FeatureLevel };
+  readonly statistics: { readonly observer: Observer };
+  readonly pubsub: { readonly tracking: Tracking };
+}
+
+/**
+ * Tracking, MONITOR and the slow log for proxied commands. Only the leader sees what they do, so this
+ * follower tells it what to observe, and gets events back.
+ */
+export class ProxyObservation {
+  readonly #host: ObservationHost;
+
+  constructor(host: ObservationHost) {
+    this.#host = host;
+  }
+
+  /** The command is about to be sent over this connection. */
+  announce(way: Way, relay: Relay): void {
+    const { observation } = relay.pending;
+    const isTracked = (observation & TRACK) !== 0;
+    if (this.#host.node.level === FIRST_LEVEL) {
+      if (isTracked) this.#trackHere(relay);
+      return;
+    }
+    way.hasTracked ||= isTracked;
+    const threshold = this.#host.settings.slowlogLogSlowerThan;
+    const slowFrom = threshold < 0 ? NEVER_SLOW : Math.min(threshold, NEVER_SLOW);
+    if (observation === way.observation && slowFrom === way.slowFrom) return;
+    way.observation = observation;
+    way.slowFrom = slowFrom;
+    tell(way);
+  }
+
+  /** Level 1 has no events: this node tracks the keys that the command names, from now on. */
+  #trackHere({ pending, body }: Relay): void {
+    for (const args of clientCommands(decodeCommand(body))) {
+      const command = this.#host.table.resolve(args);
+      if (isError(command) || command.kind === 'local') continue;
+      if (!command.flags.includes('readonly') && command.group !== 'scripting') continue;
+      this.#host.pubsub.tracking.remember(pending.session, command, args);
+    }
+  }
+
+  received(frame: Frame): void {
+    const unpacked = unpackEvent(frame);
+    if (unpacked === null) return;
+    const session = this.#host.clients.get(unpacked.client)?.session;
+    if (session !== undefined) this.#host.statistics.observer.reported(session, unpacked.event);
+  }
+
+  /** Called periodically. Caches depend on the connection, and only traffic shows that it is dead. */
+  probe(way: Way): void {
+    if (!way.hasTracked || way.link.unansweredSince !== null) return;
+    tell(way);
+    way.link.flush();
+  }
+
+  /** No more invalidations will come over this connection. */
+  lost(way: Way): void {
+    if (way.hasTracked) this.#host.pubsub.tracking.forgetAll();
+  }
+}
+
+function tell({ link, observation, slowFrom }: Way): void {
+  link.send([frameHead(FRAME_PROXY_OBSERVE, packNumbers([observation, slowFrom]), 0)]);
+}

@@ -1,0 +1,35 @@
+// The bits of `PendingReply.observation`. They are fixed when a command arrives, because its client
+// may change modes before it runs, and they travel with a proxied command.
+
+/** The client may cache what the command reads. */
+export const TRACK = 1;
+/** The client gets no invalidation for what the command writes. */
+export const NO_LOOP = 2;
+/** The command does not count as a use of its keys. */
+export const NO_TOUCH = 4;
+/** The client's node has a monitor, which wants the commands of scripts. */
+export const MONITOR = 8;
+/** Even a fast command may enter the slow log. */
+export const MEASURE = 16;
+
+/** What the leader tells a follower about a client whose commands the follower proxies. */
+export type ClientEvent =
+  /** `words`: the keys; none: all keys. */
+  | { readonly kind: 'invalidation'; readonly words: readonly string[] }
+  | { readonly kind: 'script-call'; readonly words: readonly string[]; readonly db: number }
+  | {
+      readonly kind: 'slow';
+      readonly words: readonly string[];
+      readonly microseconds: number;
+      /** Its log entry; 0 for a read. */
+      readonly index: number;
+    };
+
+/** A proxied client, as the leader sees it. */
+export interface RemoteClient {
+  /** The bits of the command that is being dispatched. */
+  readonly observation: number;
+  /** The follower's slow log threshold in microseconds. */
+  readonly slowFrom: number;
+  report(event: ClientEvent): void;
+}
