@@ -1,4 +1,3 @@
-import { beginEntry } from '../commands/entry-budget.ts';
 import { payloadStart, recordKind, recordTerm } from '../../raftlog/index.ts';
 import { assert, fail } from '../base/assert.ts';
 import { requireSupported } from '../base/feature-level.ts';
@@ -17,6 +16,7 @@ import { Prng } from '../base/prng.ts';
 import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, RunContext, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
+import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
 import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
 import type { TypeName } from '../keyspace/collection.ts';

@@ -12,7 +12,7 @@ import type { LifeOrders } from '../replica/proof-of-life.ts';
 import type { ReplicaEvents } from '../replica/replica-setup.ts';
 import type { Args } from '../resp/args.ts';
 import { FOREIGN_COMMAND } from '../resp/foreign.ts';
-import { ErrorReply, isError, type Reply } from '../resp/reply.ts';
+import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { World } from '../world/world.ts';
 import { Access } from './access/access.ts';
@@ -175,19 +175,12 @@ export class Server
           ready(failed);
           return;
         }
+        this.admin.start();
         this.housekeeper.start();
         this.held.retry();
         this.logger.notice(`Ready to accept connections on port ${this.#listeners.ports}`);
-        if (this.settings.raftInit && this.node.state === 'uninitialized') this.#initialize();
         ready(null);
       });
-    });
-  }
-
-  #initialize(): void {
-    this.admin.init(null, (reply) => {
-      if (isError(reply)) this.logger.warning(`No cluster was begun: ${reply.text}`);
-      else this.logger.notice('A new cluster has begun, and this node leads it');
     });
   }
 

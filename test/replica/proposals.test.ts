@@ -18,7 +18,7 @@ t.test('any number of proposals may come to nothing at once', async (t) => {
       isPatient: false,
       hasWaited: false,
       afterApply: () => {},
-beforeApply: () => {},
+      beforeApply: () => {},
       applied: () => {},
       outcomeUnknown: () => lost++,
     };

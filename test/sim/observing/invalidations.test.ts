@@ -50,7 +50,9 @@ t.test('the expected counts are those of Redis', { skip: skipWithoutRedis8() }, 
   for (const [lines, own, later] of CASES) {
     const socket = net.connect(redis.port, '127.0.0.1');
     let text = '';
-    socket.on('data', (chunk) => { text += chunk; });
+    socket.on('data', (chunk) => {
+      text += chunk;
+    });
     const send = async (sent: readonly Line[]): Promise<number> => {
       socket.write(
         Buffer.concat([...sent, 'ECHO the-end'].map((line) => encodeCommand(split(line)))),
