@@ -10,6 +10,7 @@ import {
   hashOf,
   hasScript,
   kept,
+  loadScript,
   MAX_RUN_SCRIPTS,
   RUN,
 } from '../scripting/programs.ts';
@@ -74,6 +75,18 @@ function fcallOverride(engine: ScriptEngine): Override {
   };
 }
 
+/** Compiling is not charged. */
+function loadOverride(engine: ScriptEngine): Override {
+  return {
+    run({ keyspace }, source: string): Reply {
+      const shebang = readShebang(source);
+      const problem = isError(shebang) ? shebang : engine.scripts(FIRST_LEVEL).check(shebang.body);
+      if (problem === null) loadScript(keyspace, hashOf(source), source);
+      return problem ?? hashOf(source);
+    },
+  };
+}
+
 const zscan: Override = {
   run: (context, request: ElementScan, current) => current.run(context, withoutNoScores(request)),
 };
@@ -87,6 +100,7 @@ export function scriptingOverrides(engine: ScriptEngine): Overrides {
     evalsha_ro: evalOverride(engine, true),
     fcall: fcallOverride(engine),
     fcall_ro: fcallOverride(engine),
+    'script|load': loadOverride(engine),
     zscan,
   };
 }

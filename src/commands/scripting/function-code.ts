@@ -2,6 +2,7 @@ import { BAD_NAME, isName } from '../../lua/functions.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
 import type { Library } from './libraries.ts';
+import { ScriptLog } from './script-log.ts';
 import type { ScriptEngine } from './script-run.ts';
 import { wordsOf } from './shebang.ts';
 
@@ -41,7 +42,7 @@ function readHeader(code: string): Header | ErrorReply {
 /** Runs the code of a library to see which functions it has. `isTaken`: whether its name is. */
 export function readLibrary(
   engine: ScriptEngine,
-  { keyspace, budget }: RunContext,
+  { keyspace, budget, stopwatch }: RunContext,
   code: string,
   isTaken: (name: string) => boolean,
 ): Library | ErrorReply {
@@ -49,8 +50,11 @@ export function readLibrary(
   if (isError(header)) return header;
   const { name, body } = header;
   if (isTaken(name)) return new ErrorReply(`ERR Library '${name}' already exists`);
-  const functions = engine
-    .scripts(keyspace.level)
-    .functionsOf(body, (steps) => budget.spendSteps(steps));
+  const log = new ScriptLog(stopwatch);
+  const functions = engine.scripts(keyspace.level).functionsOf(
+    body,
+    (steps) => budget.spendSteps(steps),
+    (level, text) => log.write(level, text),
+  );
   return isError(functions) ? functions : { name, code, functions: [...functions.values()] };
 }

@@ -2,7 +2,6 @@ import type { Message } from '../../keyspace/outbox.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { Overspent } from '../budget.ts';
 import type {
   CommandLookup,
   DataCommand,
@@ -14,6 +13,7 @@ import { arityError } from '../command-table.ts';
 import { OOM } from '../errors.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { runStep, StepContext } from '../step.ts';
+import { spendOnScript } from './costs.ts';
 import {
   isAllowedInScript,
   LOCAL_HANDLERS,
@@ -25,10 +25,9 @@ import { receiversOf } from './subscribers.ts';
 
 const UNKNOWN = new ErrorReply('ERR Unknown Redis command called from script');
 const WRONG_ARITY = new ErrorReply('ERR Wrong number of args calling Redis command from script');
+const WRONG_CHECK = new ErrorReply('ERR Wrong number of args for redis.acl_check_cmd()');
 const ONLY_READS = new ErrorReply('ERR Write commands are not allowed from read-only scripts.');
 
-/** Lua and its commands together: about as long as Redis lets a script run before it answers BUSY. */
-const MAX_SCRIPT_STEPS = 5_000_000_000;
 /** For a call that is rejected or local; `runStep` charges the others. */
 const CALL_STEPS = 400;
 const WORD_STEPS = 100;
@@ -177,21 +176,20 @@ export class CommandHost implements ScriptHost, ScriptSession {
     return keyspace.database(this.db).has(args.string(2)) ? (answer ?? 0) : null;
   }
 
-  allows(args: Args): boolean | null {
+  allows(args: Args): boolean | ErrorReply | null {
     this.#chargeCall(args);
     const command = this.#resolve(args);
-    if (isError(command) || arityError(command, args) !== null) return null;
+    if (isError(command)) return command === WRONG_ARITY ? WRONG_CHECK : null;
+    if (arityError(command, args) !== null) return WRONG_CHECK;
     return this.#denial(command, args) === null;
   }
 
   work(steps: number): void {
-    const { budget } = this.context;
-    if (budget.spentSteps + steps > MAX_SCRIPT_STEPS) {
-      throw new Overspent(
-        `the script would take too long: more than ${MAX_SCRIPT_STEPS} steps of work`,
-      );
-    }
-    budget.spendSteps(steps);
+    spendOnScript(this.context.budget, steps);
+  }
+
+  steps(): number {
+    return this.context.budget.spentSteps;
   }
 
   log(level: number, text: string): void {

@@ -4,6 +4,7 @@ import type { Script, Scripts } from '../../lua/scripts.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
 import { OOM } from '../errors.ts';
+import { spendOnScript } from './costs.ts';
 import { CommandHost, NeedsLeader } from './host.ts';
 import type { ScriptFlags } from './shebang.ts';
 
@@ -14,7 +15,6 @@ export const MAY_WRITE: ErrorReply = new ErrorReply(
 export const WRITES_ON_FOLLOWER: ErrorReply = new ErrorReply(
   "READONLY You can't write against a read only replica.",
 );
-const STEPS_PER_COMPILED_CHAR = 60;
 
 /** Lua, and the commands that scripts can call. */
 export class ScriptEngine {
@@ -37,8 +37,7 @@ export class ScriptEngine {
 
   /** Null, or why the source does not compile. */
   check({ keyspace, budget }: RunContext, source: string): ErrorReply | null {
-    budget.spendSteps(source.length * STEPS_PER_COMPILED_CHAR);
-    return this.scripts(keyspace.level).check(source);
+    return this.scripts(keyspace.level).check(source, (steps) => spendOnScript(budget, steps));
   }
 
   /** `mustRead`: it was called by one of the `_RO` commands. */

@@ -36,13 +36,13 @@ function load(engine: ScriptEngine): DataCommand {
     syntax: 'script',
     tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
     parse: (args) => args.string(2),
-    run({ keyspace }, source): Reply {
+    run(context, source): Reply {
       const shebang = readShebang(source);
       if (isError(shebang)) return shebang;
-      const problem = engine.scripts(keyspace.level).check(shebang.body);
+      const problem = engine.check(context, shebang.body);
       if (problem !== null) return problem;
       const hash = hashOf(source);
-      loadScript(keyspace, hash, source);
+      loadScript(context.keyspace, hash, source);
       return hash;
     },
   });

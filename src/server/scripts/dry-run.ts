@@ -42,7 +42,7 @@ export class DryRun implements ScriptNode {
   #bytes = 0;
 
   constructor(host: DryRunHost, { keyspace, clock }: Replica, session: Session) {
-    const { random, process } = host.world;
+    const { random } = host.world;
     const prng = new Prng(random.uint32(), random.uint32());
     this.#host = host;
     this.#session = session;
@@ -51,7 +51,11 @@ export class DryRun implements ScriptNode {
       db: keyspace.database(0),
       now: laterOf(clock.read(), keyspace.clock),
       random: () => prng,
-      budget: new Budget(readBytesFor(process.limits.heap), undefined, MAX_DRY_RUN_STEPS),
+      budget: new Budget(
+        readBytesFor(host.world.process.limits.heap),
+        undefined,
+        MAX_DRY_RUN_STEPS,
+      ),
       rights: host.access.rights(session) ?? undefined,
       isAnswered: false,
       scriptNode: this,

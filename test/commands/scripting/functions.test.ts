@@ -11,7 +11,8 @@ import { Args } from '../../../src/resp/args.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import { sharedScripts } from '../../../src/world/lua-scripts.ts';
 import { plain } from '../harness.ts';
-import { RedisServer, skipWithoutRedis } from '../redis-server.ts';
+import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
+import { RedisServer } from '../redis-server.ts';
 
 type Words = readonly string[];
 
@@ -306,8 +307,8 @@ t.test('a failed FUNCTION RESTORE changes nothing', (t) => {
   t.end();
 });
 
-t.test('as in Redis', { skip: skipWithoutRedis() }, async (t) => {
-  const redis = await RedisServer.start();
+t.test('as in Redis', { skip: skipWithoutRedis8() }, async (t) => {
+  const redis = await RedisServer.start(redis8());
   t.teardown(() => redis.stop());
 
   await t.test('every reply', async (t) => {
