@@ -1,4 +1,13 @@
+import type { Database } from '../../keyspace/keyspace.ts';
+import { isString } from '../../keyspace/value.ts';
+import type { Args } from '../../resp/args.ts';
+import { DoubleReply, MapReply, PairsReply, type Reply, SetReply } from '../../resp/reply.ts';
 import { type Budget, Overspent } from '../budget.ts';
+import type { DataCommand } from '../command.ts';
+
+// What a command charges only has to stop one call that is far too large. A script is held to two
+// close limits: it may do what Redis does in a second, and must end within ten. So this file corrects
+// the charges by measurements of each command in a loop. The numbers are rules of the feature level.
 
 /** Lua and its commands together: about as long as Redis lets a script run before it answers BUSY. */
 const MAX_SCRIPT_STEPS = 5_000_000_000;
@@ -11,4 +20,71 @@ export function spendOnScript(budget: Budget, steps: number): void {
     );
   }
   budget.spendSteps(steps);
+}
+
+interface Correction {
+  /** Multiplies what the command has charged. */
+  readonly factor: number;
+  /** For each argument after the key and each element, if the value is a listpack that it searches. */
+  readonly searchSteps: number;
+}
+
+const CORRECTIONS: ReadonlyMap<string, Correction> = new Map(
+  (
+    [
+      [0.25, 0, 'bitop flushall swapdb'],
+      [0.45, 0, 'pfadd'],
+      [0.65, 0, 'bitcount publish spublish sintercard dump'],
+      [0.75, 0, 'get exists type strlen ttl pttl dbsize incr decr incrby decrby getbit'],
+      [0.75, 0, 'llen hlen scard zcard xlen lpush rpush'],
+      [0.8, 8, 'hget hmget hexists hstrlen hdel'],
+      [1.2, 8, 'hset hmset hsetnx hincrby hincrbyfloat hexpire hpexpire httl hpttl hgetex hsetex'],
+      [0.9, 16, 'sismember smismember sadd srem smove'],
+      [1, 40, 'zscore zmscore zrem zadd zincrby zcount zlexcount'],
+      [1, 80, 'zrank zrevrank'],
+      [1, 15, 'zrange zrevrange zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex'],
+      [1, 30, 'zremrangebyscore zremrangebylex zremrangebyrank'],
+      [1.5, 15, 'geoadd geodist geopos geohash'],
+      [1.5, 0, 'lmove rpoplpush bitfield zscan zrangestore linsert lcs'],
+      [2.5, 0, 'lindex keys'],
+    ] as const
+  ).flatMap(([factor, searchSteps, names]) =>
+    names.split(' ').map((name) => [name, { factor, searchSteps }] as const),
+  ),
+);
+
+/** Steps to add, or to refund, after a command has run and charged `charged`. */
+export function correctionFor(
+  command: DataCommand,
+  args: Args,
+  db: Database,
+  charged: number,
+): number {
+  const correction = CORRECTIONS.get(command.name);
+  if (correction === undefined) return 0;
+  const { factor, searchSteps } = correction;
+  const searched = searchSteps === 0 ? 0 : listpackSize(db, args.string(1)) * (args.count - 2);
+  return Math.round(charged * (factor - 1)) + searched * searchSteps;
+}
+
+function listpackSize(db: Database, key: string): number {
+  const value = db.peek(key);
+  if (value === undefined || isString(value)) return 0;
+  return value.encoding().startsWith('listpack') ? value.size : 0;
+}
+
+const ELEMENT_STEPS = 150;
+const DOUBLE_STEPS = 300;
+
+/** For building the elements of a reply, and for collecting them later. */
+export function replySteps(reply: Reply): number {
+  if (typeof reply !== 'object' || reply === null) return 0;
+  if (reply instanceof DoubleReply) return DOUBLE_STEPS;
+  if (reply instanceof MapReply) return replySteps(reply.pairs);
+  if (reply instanceof SetReply || reply instanceof PairsReply) return replySteps(reply.items);
+  if (!Array.isArray(reply)) return 0;
+  const items: readonly Reply[] = reply;
+  let steps = items.length * ELEMENT_STEPS;
+  for (const item of items) steps += replySteps(item);
+  return steps;
 }

@@ -13,7 +13,7 @@ import { arityError } from '../command-table.ts';
 import { OOM } from '../errors.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { runStep, StepContext } from '../step.ts';
-import { spendOnScript } from './costs.ts';
+import { correctionFor, replySteps, spendOnScript } from './costs.ts';
 import {
   isAllowedInScript,
   LOCAL_HANDLERS,
@@ -29,8 +29,9 @@ const WRONG_CHECK = new ErrorReply('ERR Wrong number of args for redis.acl_check
 const ONLY_READS = new ErrorReply('ERR Write commands are not allowed from read-only scripts.');
 
 /** For a call that is rejected or local; `runStep` charges the others. */
-const CALL_STEPS = 400;
+const CALL_STEPS = 600;
 const WORD_STEPS = 100;
+const ERROR_STEPS = 800;
 const LOG_STEPS = 200;
 /** What a write returns in a dry run: a number is what most scripts can go on with. */
 const DRY_WRITE = 1;
@@ -72,6 +73,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
   call(args: Args): Reply {
     this.work(0);
     const reply = this.#call(args);
+    this.context.budget.oweSteps(isError(reply) ? ERROR_STEPS : replySteps(reply));
     if (!isError(reply)) return reply;
     this.#chargeCall(args);
     this.#countError();
@@ -160,7 +162,10 @@ export class CommandHost implements ScriptHost, ScriptSession {
       return request;
     }
     const step = { db: this.db, command, request, words: args.count, bytes: args.totalSize() };
+    const { budget } = context;
+    const before = budget.spentSteps;
     const reply = runStep(context, step);
+    budget.oweSteps(correctionFor(command, args, context.db, budget.spentSteps - before));
     return publishes(command) ? receiversOf(context, request as Message) : reply;
   }
 
