@@ -13,9 +13,11 @@ NODES ?= 3
 DIR ?= .cluster
 TLS ?= no
 ONLY ?=
+FROM ?= 472b76a
 BENCH ?= resp commands keyspace-memory sim cluster families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
-SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases)
+SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
+  sim/upgrades/divergence
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
@@ -30,7 +32,7 @@ SUITE := node dist/test/support/suite.js
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
 
 .PHONY: help cluster cluster-clean build lint test bench sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-matrix
-.PHONY: examples example-clients example-raftlog clean
+.PHONY: upgrade applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -75,6 +77,17 @@ fuzz: $(BUILT)  ## malformed and random input, some of it against redis-server (
 conformance: $(BUILT)  ## random commands here and in redis-server (SEED= COMMANDS=1000000 FAMILIES='set geo')
 	@SEED=$(or $(SEED),$(DRAWN)) COMMANDS=$(or $(COMMANDS),1000000) FAULTS=$(or $(FAULTS),10) \
 	  $(SUITE) -t 0 dist/test/conformance/conformance.test.js
+
+upgrade: $(BUILT)  ## a rolling upgrade under load from an earlier commit, which is built in tmp/ (FROM=472b76a)
+	@set -e; commit=$$(git rev-parse --short --verify '$(FROM)^{commit}'); previous="$(CURDIR)/tmp/balsa-$$commit"; \
+	  if [ ! -e "$$previous/$(BUILT)" ]; then \
+	    mkdir -p "$$previous"; git archive $$commit | tar -x --exclude biome.json -C "$$previous"; $(MAKE) -s -C "$$previous" build; \
+	  fi; \
+	  BALSA_PREVIOUS="$$previous" $(SUITE) dist/test/system/upgrade.test.js
+
+applications: $(BUILT)  ## BullMQ, rspamd, redis_exporter and Nchan through a failover, without a network (Linux)
+	@unshare --net $$([ "$$(id -u)" = 0 ] || echo --map-current-user --keep-caps) \
+	  sh -c 'ip link set lo up && $(SUITE) $(filter dist/test/system/applications/%,$(TESTS))'
 
 jepsen: $(BUILT)  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= FAULTS= SEED=; HELP=yes tells all)
 	@$(JEPSEN) $(if $(HELP),--help)
