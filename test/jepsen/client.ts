@@ -106,6 +106,9 @@ export class Client {
       const replies = await within(PATIENCE, connection.pipeline(sent));
       const last = replies.at(-1) ?? null;
       if (isError(last)) return ofError(firstError(replies) ?? last.text, last.text);
+      // The rest of its transaction has happened.
+      const inner = Array.isArray(last) ? last.find(isError) : undefined;
+      if (inner !== undefined) return { kind: 'unknown', error: inner.text };
       return { kind: 'ok', reply: last };
     } catch (error) {
       this.close();
@@ -143,10 +146,10 @@ export class Client {
   }
 }
 
-/** EXEC names no address when its commands were redirected while they were queued. */
+/** EXEC names no reason, and no address, when its commands were refused while they were queued. */
 function firstError(replies: readonly Reply[]): string | undefined {
   const moved = replies.find((reply) => isError(reply) && reply.text.startsWith('MOVED'));
-  return isError(moved) ? moved.text : undefined;
+  return isError(moved) ? moved.text : replies.find(isError)?.text;
 }
 
 function ofError(error: string, last: string): Answer {

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '../../src/base/prng.ts';
+import { checkErrors } from './checkers/errors.ts';
 import type { Ground } from './faults/fault.ts';
 import type { Violation } from './history.ts';
 import type { Hosts } from './hosts/hosts.ts';
@@ -164,7 +165,7 @@ class Run {
       isWrite: ({ action }) => workload.writes(action),
       spans: this.#nemesis.spans,
       leaders,
-      violations: [...workload.check(operations), ...ofNodes],
+      violations: [...workload.check(operations), ...checkErrors(operations), ...ofNodes],
       notes: [
         hosts?.about ?? 'servers that ran already',
         ...preparation.notes,

@@ -9,6 +9,8 @@ import type { Simulation } from './machine/sim-world.ts';
 import { type Outcome, SimClient, type Words } from './sim-client.ts';
 
 const PORT = 6379;
+/** The log is watched rather than INFO, whose count is lost when the node restarts. */
+const DIVERGENCE = /diverged|Checksum mismatch at entry/;
 
 /** One complete balsa server on a simulated machine. */
 export class SimNode {
@@ -18,6 +20,8 @@ export class SimNode {
   exitCode: number | null = null;
   /** Changes the world that later processes see, for tests that plant a bug. */
   view: (world: World) => World = (world) => world;
+  /** Gets the log lines that report a divergence. */
+  onDivergence: (report: string) => void = () => {};
 
   constructor(machine: SimMachine, options: readonly string[]) {
     this.machine = machine;
@@ -53,7 +57,10 @@ export class SimNode {
       logger: new Logger({
         pid: world.process.pid,
         wall: () => world.clock.wall(),
-        write: (line) => world.process.log(line),
+        write: (line) => {
+          world.process.log(line);
+          if (DIVERGENCE.test(line)) this.onDivergence(`${this.machine.name} logged: ${line}`);
+        },
         level: 'verbose',
         role: () => 'X',
       }),

@@ -25,7 +25,7 @@ export class Node {
   isPaused = false;
   /** The end of what it printed. */
   log = '';
-  /** When and how it ended without being asked to. */
+  /** When and how it ended without being asked to, or reported a divergence. */
   readonly surprises: string[] = [];
   /** Whether it is no surprise if it ends now. */
   mayEnd = false;
@@ -61,6 +61,8 @@ export class Node {
     this.mayEnd = false;
     const note = (chunk: Buffer): void => {
       this.log = (this.log + chunk.toString()).slice(-LOG_CHARACTERS);
+      const [report] = /^.*(diverged|Checksum mismatch at entry).*/m.exec(chunk.toString()) ?? [];
+      if (report !== undefined) this.surprises.push(`${this.name} logged: ${report}`);
     };
     child.stdout.on('data', note);
     child.stderr.on('data', note);

@@ -7,12 +7,17 @@ const ACCOUNTS = 8;
 const START = 100;
 const KEYS = Array.from({ length: ACCOUNTS }, (_, i) => `account:${i}`);
 
+/** `audit` is a hash of all that the scripts saw, so the nodes' digests differ if any of it did. */
 const TRANSFER = `
 local from = tonumber(redis.call('GET', KEYS[1]))
 local amount = tonumber(ARGV[1])
 if from < amount then return 0 end
-redis.call('SET', KEYS[1], from - amount)
-redis.call('INCRBY', KEYS[2], amount)
+for key, change in pairs({ [KEYS[1]] = -amount, [KEYS[2]] = amount }) do
+  redis.call('INCRBY', key, change)
+end
+local seen = cmsgpack.pack(redis.call('GET', 'audit'), redis.call('TIME'), math.random(),
+  redis.call('SCAN', 0, 'COUNT', 3), redis.call('PUBLISH', 'transfers', amount))
+redis.call('SET', 'audit', redis.sha1hex(seen))
 return 1
 `;
 

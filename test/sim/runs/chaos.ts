@@ -2,7 +2,8 @@ import type { Prng } from '../../../src/base/prng.ts';
 import { isError, NullArrayReply, type Reply } from '../../../src/resp/reply.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import type { Outcome, SimClient, Words } from '../sim-client.ts';
-import { SimCluster } from '../sim-cluster.ts';
+import type { SimCluster } from '../sim-cluster.ts';
+import { CheckedCluster, type ExpectedErrors } from './checked-cluster.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import { type Operation, violations } from './history.ts';
 
@@ -212,6 +213,8 @@ function textOf(reply: Reply): string {
 export interface ChaosVariant {
   readonly options?: (random: Prng) => readonly string[];
   readonly faults?: readonly Fault[];
+  /** Errors besides those that every fault causes. */
+  readonly expects?: ExpectedErrors;
   /** Called once the cluster is formed. */
   readonly begin?: (cluster: SimCluster) => void;
   /** What must become true after the faults, besides all nodes being equal. */
@@ -231,7 +234,8 @@ export function chaos(seed: number, faults = 12, variant: ChaosVariant = {}): Ch
     ...(variant.options?.(random) ?? []),
   ];
   const kinds = [...FAULTS, ...(variant.faults ?? [])];
-  const cluster = new SimCluster(simulation, random.chance(0.7) ? 3 : 5, options);
+  const cluster = new CheckedCluster(simulation, random.chance(0.7) ? 3 : 5, options);
+  if (variant.expects !== undefined) cluster.expects = variant.expects;
   const problems: string[] = [];
   const workload = new Workload(cluster);
   try {
@@ -257,7 +261,7 @@ export function chaos(seed: number, faults = 12, variant: ChaosVariant = {}): Ch
   } catch (error) {
     problems.push(error instanceof Error ? (error.stack ?? error.message) : String(error));
   }
-  problems.push(...violations(workload.history));
+  problems.push(...violations(workload.history), ...cluster.problems);
   return {
     seed,
     problems,

@@ -4,9 +4,10 @@ import { dataCommands } from '../../../src/commands/data-commands.ts';
 import { localCommands } from '../../../src/commands/local-commands.ts';
 import { randomSequence } from '../../conformance/sequence.ts';
 import { Simulation } from '../machine/sim-world.ts';
-import type { SimClient } from '../sim-client.ts';
-import { SimCluster } from '../sim-cluster.ts';
-import { SCRIPTS } from './family-scripts.ts';
+import type { SimClient, Words } from '../sim-client.ts';
+import type { SimCluster } from '../sim-cluster.ts';
+import { CheckedCluster, type ExpectedErrors } from './checked-cluster.ts';
+import { isIntendedFailure, SCRIPTS } from './family-scripts.ts';
 import { stepClock } from './faults.ts';
 
 const CLIENTS = 3;
@@ -22,6 +23,8 @@ export interface FamiliesResult {
   readonly answered: number;
   readonly expired: number;
   readonly expiredFields: number;
+  /** The feature level at the end. */
+  readonly level: number;
 }
 
 interface Life {
@@ -47,9 +50,15 @@ function sequence(random: Prng, steps: number): string[][] {
   });
 }
 
-/** Sends a long random sequence of commands of all families, several at a time. */
-function work(cluster: SimCluster, client: SimClient, life: Life, steps: number): void {
-  const words = sequence(cluster.simulation.random, steps);
+/** Random commands are often invalid on purpose. The scripts among them are not. */
+export function isFromInvalidCommand(error: string, [name]: Words): boolean {
+  if (name === 'EVAL' || /script/i.test(error)) return isIntendedFailure(error);
+  if (/^ERR (internal|the command would)/.test(error)) return false;
+  return /^(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ|EXECABORT) /.test(error);
+}
+
+/** Sends a long sequence of commands, several at a time. */
+function work(cluster: SimCluster, client: SimClient, life: Life, words: readonly Words[]): void {
   let next = 0;
   let open = 0;
   life.running++;
@@ -84,6 +93,12 @@ function states(cluster: SimCluster): string[] {
 
 export interface FamiliesVariant {
   readonly steps?: number;
+  /** What one client sends; default: random commands of all families. */
+  readonly commands?: (random: Prng, steps: number) => readonly Words[];
+  /** Errors besides those that every fault causes. */
+  readonly expects?: ExpectedErrors;
+  /** Called once the cluster is formed. */
+  readonly begin?: (cluster: SimCluster) => void;
   readonly options?: (random: Prng) => readonly string[];
   /** Longest time that a crashed node is away, in ms. */
   readonly absence?: number;
@@ -94,14 +109,15 @@ export interface FamiliesVariant {
  * restart of all nodes; then all must hold the same.
  */
 export function families(seed: number, variant: FamiliesVariant = {}): FamiliesResult {
-  const steps = variant.steps ?? 250;
+  const { steps = 250, commands = sequence } = variant;
   const simulation = new Simulation({ seed });
   const { random } = simulation;
-  const cluster = new SimCluster(simulation, 3, [
+  const cluster = new CheckedCluster(simulation, 3, [
     ...['--raft.follower-proxy', 'yes'],
     ...(variant.options?.(random) ?? []),
   ]);
-  const problems: string[] = [];
+  cluster.expects = variant.expects ?? isFromInvalidCommand;
+  const { problems } = cluster;
   const life: Life = { answered: 0, running: 0 };
   const compare = (when: string): void => {
     cluster.converge();
@@ -109,11 +125,12 @@ export function families(seed: number, variant: FamiliesVariant = {}): FamiliesR
     if (found.size !== 1) problems.push(`${when}, nodes differ: ${[...found].join('; ')}`);
   };
   cluster.form();
+  variant.begin?.(cluster);
   for (let round = 0; round < 3; round++) {
     for (let i = 0; i < CLIENTS; i++) {
       const first = cluster.node(random.below(3)).address;
       const addresses = [first, ...cluster.nodes.map((node) => node.address)];
-      work(cluster, cluster.client(addresses, CLIENT_TIMEOUT), life, steps);
+      work(cluster, cluster.client(addresses, CLIENT_TIMEOUT), life, commands(random, steps));
     }
     for (let i = random.below(3); i > 0; i--) stepClock(cluster);
     simulation.run(simulation.now + 20 + random.below(200));
@@ -139,6 +156,7 @@ export function families(seed: number, variant: FamiliesVariant = {}): FamiliesR
   return {
     problems,
     answered: life.answered,
+    level: keyspace?.level ?? 0,
     expired: keyspace?.expired ?? 0,
     expiredFields: keyspace?.expiredFields ?? 0,
   };

@@ -1,3 +1,14 @@
+import { sha1 } from '../../../src/base/sha1.ts';
+
+const FAILS_HALFWAY = `redis.call('incr', 'script:half')
+   redis.call('publish', 'script', 'half')
+   redis.call('lpush', 'script:half', 'fails')`;
+
+/** Whether this is the one error that {@link SCRIPTS} are meant to give. */
+export function isIntendedFailure(error: string): boolean {
+  return error.startsWith('WRONGTYPE') && error.includes(sha1(FAILS_HALFWAY));
+}
+
 /**
  * Scripts that write what could differ between nodes if anything could: orders of tables and keys,
  * addresses, time, chance, steps of scans, memory in use.
@@ -35,9 +46,7 @@ export const SCRIPTS: readonly string[] = [
    redis.call('set', 'script:addresses', order .. collectgarbage('count'))`,
   `local json = cjson.encode({ third = 1 / 3, list = { 1.5, 2, 1e100 }, nothing = cjson.null })
    redis.call('set', 'script:json', json .. cmsgpack.pack(cjson.decode(json), math.pi))`,
-  `redis.call('incr', 'script:half')
-   redis.call('publish', 'script', 'half')
-   redis.call('lpush', 'script:half', 'fails')`,
+  FAILS_HALFWAY,
   `local t = {}
    for i = 1, 3000 do t['key' .. i * 7919 % 3001] = i end
    local sum = 0

@@ -43,7 +43,10 @@ t.test(
   async (t) => {
     let acknowledged = 0;
     for (let seed = FIRST; seed < FIRST + ROUNDS; seed++) {
-      const result = chaos(seed, 12, { faults: [...FULL, ...FULL] });
+      const result = chaos(seed, 12, {
+        faults: [...FULL, ...FULL],
+        expects: (error) => error.includes('MISCONF '),
+      });
       acknowledged += result.acknowledged;
       if (result.problems.length > 0) {
         t.fail(`seed ${seed}: ${result.problems.slice(0, 3).join('\n')}`);

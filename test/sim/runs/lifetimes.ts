@@ -2,7 +2,8 @@ import type { Prng } from '../../../src/base/prng.ts';
 import { isError, NullArrayReply } from '../../../src/resp/reply.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import type { Outcome, SimClient } from '../sim-client.ts';
-import { SimCluster, type SimNode } from '../sim-cluster.ts';
+import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import { CheckedCluster } from './checked-cluster.ts';
 import { driftClock, FAULTS, MAX_DRIFT, stepClock } from './faults.ts';
 import { Trouble } from './trouble.ts';
 
@@ -176,7 +177,7 @@ export function lifetimes(seed: number, view?: SimNode['view']): LifetimesResult
   const simulation = new Simulation({ seed });
   const { random } = simulation;
   const areRight = random.chance(0.25);
-  const cluster = new SimCluster(simulation, 3, [
+  const cluster = new CheckedCluster(simulation, 3, [
     ...['--raft.follower-proxy', random.chance(0.5) ? 'yes' : 'no'],
   ]);
   if (view !== undefined) for (const node of cluster.nodes) node.view = view;
@@ -197,5 +198,5 @@ export function lifetimes(seed: number, view?: SimNode['view']): LifetimesResult
   simulation.run(simulation.now + LONGEST);
   work.stop();
   trouble.stop();
-  return { problems: work.problems, ended: work.ended };
+  return { problems: [...work.problems, ...cluster.problems], ended: work.ended };
 }

@@ -124,4 +124,5 @@ export const MEMBERS: ChaosVariant = {
   faults: [...(CHECKPOINTS.faults ?? []), remove, remove, remove, loseDisk, loseDisk],
   begin: (cluster) => void new Caretaker(cluster),
   isSettled: allVote,
+  expects: (error) => error.includes('NOCLUSTER '),
 };

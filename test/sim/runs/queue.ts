@@ -2,7 +2,8 @@ import type { Prng } from '../../../src/base/prng.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { DEPARTURES, type Departure, type Outcome, type SimClient } from '../sim-client.ts';
-import { SimCluster, type SimNode } from '../sim-cluster.ts';
+import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import { CheckedCluster } from './checked-cluster.ts';
 import { FAULTS, type Fault } from './faults.ts';
 import { QueueBooks } from './queue-books.ts';
 import { QUEUE_KINDS, type QueueKind } from './queue-kinds.ts';
@@ -162,7 +163,7 @@ function trouble(cluster: SimCluster): void {
 export function queue(seed: number, view?: SimNode['view']): QueueResult {
   const simulation = new Simulation({ seed });
   const { random } = simulation;
-  const cluster = new SimCluster(simulation, 3, [
+  const cluster = new CheckedCluster(simulation, 3, [
     ...['--raft.follower-proxy', random.chance(0.6) ? 'yes' : 'no'],
     ...['--raft.election-hold', random.chance(0.3) ? '0' : '3000'],
     ...['--tcp-keepalive', '1'],
@@ -182,7 +183,11 @@ export function queue(seed: number, view?: SimNode['view']): QueueResult {
   simulation.run(simulation.now + KEEP_ALIVE_MS + CALM_MS);
   watch.stop();
   return {
-    problems: [...queues.flatMap((one) => lost(cluster, one)), ...nodeProblems(cluster)],
+    problems: [
+      ...queues.flatMap((one) => lost(cluster, one)),
+      ...nodeProblems(cluster),
+      ...cluster.problems,
+    ],
     delivered: queues.reduce((sum, { books }) => sum + books.delivered.length, 0),
     unanswered: queues.reduce((sum, { books }) => sum + books.unanswered.length, 0),
   };

@@ -1,0 +1,58 @@
+import { isError, type Reply } from '../../../src/resp/reply.ts';
+import type { SimClient, Words } from '../sim-client.ts';
+import { SimCluster } from '../sim-cluster.ts';
+
+/** What crashes, partitions and elections can make of any command. */
+const FROM_FAULTS =
+  /^(EXECABORT Transaction discarded because of: )?(MOVED|TIMEOUT|CLUSTERDOWN|NOTLEADER|LOADING|UNBLOCKED) /;
+/** The error that caused it was checked when its command was queued. */
+const ABORTED = 'EXECABORT Transaction discarded because of previous errors.';
+const MAX_PROBLEMS = 10;
+
+/** Whether a workload expects this error for this command. */
+export type ExpectedErrors = (error: string, words: Words) => boolean;
+
+/** The cluster of a random run. It notes every divergence, and every error reply that is not expected. */
+export class CheckedCluster extends SimCluster {
+  readonly problems: string[] = [];
+  /** Besides the errors that faults cause. */
+  expects: ExpectedErrors = () => false;
+
+  constructor(...args: ConstructorParameters<typeof SimCluster>) {
+    super(...args);
+    for (const node of this.nodes) node.onDivergence = (report) => this.#note(report);
+  }
+
+  override client(...args: Parameters<SimCluster['client']>): SimClient {
+    const client = super.client(...args);
+    const send = client.send.bind(client);
+    client.send = (words, done) =>
+      send(words, (outcome) => {
+        if (outcome.kind === 'reply') this.#check(words, outcome.reply);
+        done(outcome);
+      });
+    return client;
+  }
+
+  #check(words: Words, reply: Reply): void {
+    if (Array.isArray(reply)) for (const item of reply) this.#check(words, item);
+    if (!isError(reply)) return;
+    const { text } = reply;
+    if (FROM_FAULTS.test(text) || text === ABORTED || this.expects(text, words)) return;
+    if (isRefusedFault(text, words)) return;
+    this.#note(
+      `unexpected error: ${text}, for ${words.join(' ').replace(/\s+/g, ' ').slice(0, 200)}`,
+    );
+  }
+
+  #note(problem: string): void {
+    if (this.problems.length < MAX_PROBLEMS) this.problems.push(problem);
+  }
+}
+
+/** Faults ask for transfers, snapshots and changes of members at any moment, also at a bad one. */
+function isRefusedFault(error: string, [name]: Words): boolean {
+  return (
+    String(name).startsWith('RAFT.') && !/^ERR (internal|unknown|syntax|wrong number)/.test(error)
+  );
+}
