@@ -29,7 +29,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   lua: ['base', 'resp'],
   commands: ['base', 'resp', 'keyspace', 'lua'],
   world: ['base', 'raftlog', 'lua'],
-  config: ['base', 'resp', 'commands'],
+  config: ['base', 'resp', 'keyspace', 'commands'],
   replica: ['base', 'raft', 'resp', 'keyspace', 'commands', 'world', 'raftlog'],
   server: ['base', 'raft', 'resp', 'keyspace', 'commands', 'world', 'raftlog', 'config', 'replica'],
   admin: ['base', 'raft', 'resp', 'keyspace', 'world', 'raftlog', 'config', 'replica'],

@@ -230,6 +230,16 @@ export interface Newcomer {
   readonly wantsSecret: boolean;
   /** The client that asks has logged in as a node. */
   readonly isNode: boolean;
+  /** The member whose place it takes; absent: the one at its address, if any. */
+  readonly replaces?: number;
+}
+
+/** An empty node's question whether this one is in a cluster. */
+export interface ProbeRequest {
+  readonly from: number;
+  /** It founds a cluster if all peers are still empty. */
+  readonly confirms: boolean;
+  readonly isNode: boolean;
 }
 
 /** RAFT.* administration. `done` is called once with the reply. */
@@ -245,6 +255,7 @@ export interface RaftAdmin {
   uninitializedError(joins: boolean): ErrorReply | null;
   init(clusterId: string | null, done: (reply: Reply) => void): void;
   join(addresses: readonly HostPort[], done: (reply: Reply) => void): void;
+  probe(request: ProbeRequest): Reply;
   addNode(newcomer: Newcomer, done: (reply: Reply) => void): void;
   /** `isForced`: even if too few responsive nodes remain. */
   removeNode(id: number, isForced: boolean, done: (reply: Reply) => void): void;

@@ -36,6 +36,14 @@ export function peerCredentials(settings: Settings): {
   readonly user: string;
   readonly password: string;
 } {
+  // Nodes with one launch line have the same `requirepass`.
+  if (
+    settings.raftPeers !== '' &&
+    settings.raftClusterPassword === '' &&
+    settings.masterauth === ''
+  ) {
+    return { user: settings.raftClusterUser, password: settings.requirepass };
+  }
   if (settings.raftClusterPassword !== '' || settings.masterauth === '') {
     return { user: settings.raftClusterUser, password: settings.raftClusterPassword };
   }

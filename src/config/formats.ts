@@ -36,7 +36,7 @@ export function parseReachable(text: string): HostPort | null {
   return address === null || isUnspecified(address.host) ? null : address;
 }
 
-/** Addresses separated by commas or white space. Null if one is invalid or repeated, or there are too many. */
+/** Addresses separated by commas or white space. Null if one is invalid or repeated. */
 export function parsePeers(text: string): HostPort[] | null {
   const peers: HostPort[] = [];
   for (const word of text.match(/[^\s,]+/g) ?? []) {

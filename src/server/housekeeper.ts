@@ -25,6 +25,7 @@ export interface HousekeeperHost extends Shared {
   readonly pubsub: { readonly elsewhere: ErrorReply | null; sendElsewhere(): void };
   readonly sentinel: { look(): void };
   readonly peerDoor: { acknowledge(): void };
+  readonly admin: { readonly bootstrap: { turn(): void } };
   readonly voucher: { vouch(): void };
 }
 
@@ -75,6 +76,7 @@ export class Housekeeper {
     this.#tellOfMemory();
     this.evictor.configure();
     this.#server.access.settle();
+    this.#server.admin.bootstrap.turn();
     if (node.replica === null) return;
     this.noteLeader();
     node.replica.blocked.endGone();

@@ -1,7 +1,7 @@
 import type { LocalContext } from '../../src/commands/command.ts';
 import { arityError, CommandTable } from '../../src/commands/command-table.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';
-import type { LocalSubscriptions } from '../../src/commands/local.ts';
+import type { LocalSubscriptions, ProbeRequest } from '../../src/commands/local.ts';
 import {
   type ClientFacts,
   type ClusterFacts,
@@ -93,6 +93,11 @@ class FakeAdmin implements RaftAdmin {
   join(addresses: readonly HostPort[], done: (reply: Reply) => void): void {
     this.calls.push(`join ${addresses.map(({ host, port }) => `${host} ${port}`).join(', ')}`);
     done(OK);
+  }
+
+  probe({ from, confirms }: ProbeRequest): Reply {
+    this.calls.push(`probe ${from}${confirms ? ' confirm' : ''}`);
+    return OK;
   }
 
   addNode({ id, address, wantsSecret }: Newcomer, done: (reply: Reply) => void): void {

@@ -17,9 +17,10 @@ const ID_USED: ErrorReply = new ErrorReply('ERR node id has already been used in
 export const raftNode: LocalCommand = raftCommand({
   name: 'raft.node',
   summary: 'Adds a node to the cluster or removes one.',
-  syntax: '<ADD id host:port [SECRET] | REMOVE id [FORCE]>',
+  syntax: '<ADD id host:port [SECRET [REPLACE id]] | REMOVE id [FORCE] | PROBE id [CONFIRM]>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
+    if (args.is(1, 'PROBE')) return probe(context, args);
     const { admin } = context.node;
     const refused = admin.stateError() ?? admin.leaderError();
     if (refused !== null) return refused;
@@ -39,17 +40,29 @@ export const raftNode: LocalCommand = raftCommand({
  * that joins also asks for the cluster's secret.
  */
 function add(context: LocalContext, args: Args): Reply | Deferred {
-  const wantsSecret = args.count === 5 && args.is(4, 'SECRET');
+  const isReplacement = args.count === 7 && args.is(5, 'REPLACE');
+  const wantsSecret = (args.count === 5 || isReplacement) && args.is(4, 'SECRET');
   if (args.count !== 4 && !wantsSecret) return WRONG_ARITY;
   const id = readNodeId(args, 2);
-  if (id === undefined || id < 0) return INVALID_NODE_ID;
+  const replaces = isReplacement ? readNodeId(args, 6) : 0;
+  if (id === undefined || id < 0 || replaces === undefined) return INVALID_NODE_ID;
   const address = parseAddress(args.string(3));
   if (address === undefined || isUnspecified(address.host)) {
     return context.node.admin.usedNodeIds().includes(id) ? ID_USED : INVALID_ADDRESS;
   }
   const { isNode } = context.session;
-  context.node.admin.addNode({ id, address, wantsSecret, isNode }, context.defer());
+  const newcomer = { id, address, wantsSecret, isNode, ...(isReplacement && { replaces }) };
+  context.node.admin.addNode(newcomer, context.defer());
   return DEFERRED;
+}
+
+/** An empty node with `raft.peers` asks whether this one is in a cluster. */
+function probe({ node, session }: LocalContext, args: Args): Reply {
+  const confirms = args.count === 4 && args.is(3, 'CONFIRM');
+  if (args.count !== 3 && !confirms) return WRONG_ARITY;
+  const from = readNodeId(args, 2);
+  if (from === undefined || from <= 0) return INVALID_NODE_ID;
+  return node.admin.probe({ from, confirms, isNode: session.isNode });
 }
 
 function remove(context: LocalContext, args: Args): Reply | Deferred {

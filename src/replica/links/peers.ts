@@ -48,6 +48,11 @@ export class Peers {
     this.removalNotices = new RemovalNotices(setup.world.timers);
   }
 
+  /** What the consensus links report to. */
+  get events(): LinkEvents {
+    return this.#setup.events;
+  }
+
   all(): IterableIterator<PeerLink> {
     return this.#links.values();
   }

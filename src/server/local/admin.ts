@@ -1,6 +1,7 @@
 import { asNodeId, NO_NODE, type NodeId, type Term } from '../../base/ids.ts';
 import type { LocalCommand, LocalContext } from '../../commands/command.ts';
 import { arityError, type CommandTable } from '../../commands/command-table.ts';
+import type { ProbeRequest } from '../../commands/local.ts';
 import { Deferred, type HostPort, type Newcomer, type RaftAdmin } from '../../commands/local.ts';
 import { digest } from '../../keyspace/digest.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -10,7 +11,8 @@ import type { Timer } from '../../world/world.ts';
 import type { Reads } from '../dispatch/reads.ts';
 import { redirect } from '../dispatch/routing.ts';
 import { JOINING, LOADING, NO_CLUSTER } from '../errors.ts';
-import { Members, type MembersHost } from '../node/members.ts';
+import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
+import { Members } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
 import { Explicit } from '../session/internal.ts';
 import type { Session } from '../session/session.ts';
@@ -29,7 +31,7 @@ interface Transfer {
   readonly timer: Timer;
 }
 
-interface AdminHost extends MembersHost {
+interface AdminHost extends BootstrapHost {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
   localContext(session: Session): LocalContext & { finishDeferred(reply: Reply): boolean };
@@ -40,6 +42,7 @@ export class Admin implements RaftAdmin {
   readonly #server: AdminHost;
   readonly #table: CommandTable;
   readonly #members: Members;
+  readonly bootstrap: Bootstrap;
   #transfer: Transfer | null = null;
   readonly #inactive: Set<NodeId> = new Set();
   /** A command is running for RAFT.DEBUG EXEC. */
@@ -49,16 +52,16 @@ export class Admin implements RaftAdmin {
     this.#server = server;
     this.#table = table;
     this.#members = new Members(server);
+    this.bootstrap = new Bootstrap(server, this.#members);
   }
 
   /** The node has opened its files. */
   start(): void {
-    const { settings, node, logger } = this.#server;
-    if (!settings.raftInit || node.state !== 'uninitialized') return;
-    this.init(null, (reply) => {
-      if (isError(reply)) logger.warning(`No cluster was begun: ${reply.text}`);
-      else logger.notice('A new cluster has begun, and this node leads it');
-    });
+    this.bootstrap.start();
+  }
+
+  probe(request: ProbeRequest): Reply {
+    return this.bootstrap.answer(request);
   }
 
   stateError(): ErrorReply | null {

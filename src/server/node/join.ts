@@ -1,11 +1,10 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { parseAddress } from '../../commands/raft/address.ts';
-import { encodeCommand } from '../../resp/command-encoder.ts';
 import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
-import { ReplyParser } from '../../resp/reply-parser.ts';
-import type { Socket, Timer, World } from '../../world/world.ts';
+import type { Socket, Timer } from '../../world/world.ts';
 import type { Identity } from './member-files.ts';
+import { nameOf, type RequestSetup, request } from './request.ts';
 
 /** What a cluster tells a new node. */
 interface Welcome {
@@ -14,19 +13,19 @@ interface Welcome {
   readonly isOpen: boolean;
 }
 
-export interface JoinSetup {
-  readonly world: World;
+export interface JoinSetup extends RequestSetup {
   /** Tried in order, MOVED targets next. Nodes that may answer differently later are asked again. */
   readonly addresses: readonly HostPort[];
   readonly id: number;
   readonly self: HostPort;
-  /** The connection is encrypted, as those to other nodes will be. */
-  readonly isEncrypted: boolean;
-  readonly credentials: { readonly user: string; readonly password: string };
+  /** The member whose place it takes; 0: none, or the one at its address. */
+  readonly replaces: number;
   /** Milliseconds to wait for an address to answer. */
   readonly timeoutMs: number;
   /** Milliseconds to wait for a cluster that cannot take a node in yet. */
   readonly patienceMs: number;
+  /** Milliseconds to wait for a node that runs, but has no cluster yet. */
+  readonly initTimeoutMs: number;
   readonly log: (text: string) => void;
   /** The cluster has added this node; `leave` removes it again if the join fails here. */
   readonly joined: (welcome: Welcome, leave: () => void) => void;
@@ -57,8 +56,11 @@ export class Join {
   #again: HostPort[] = [];
   #socket: Socket | null = null;
   #timer: Timer | null = null;
+  /** The last failure of each address, which is not logged again. */
+  readonly #logged: Map<string, string> = new Map();
   #over = false;
   #isUsedUp = false;
+  #awaitsInit = false;
   readonly #startedAt: number;
 
   constructor(setup: JoinSetup) {
@@ -78,8 +80,9 @@ export class Join {
       this.#try(address);
       return;
     }
-    const { world, patienceMs, failed } = this.#setup;
-    const isLate = world.clock.monotonic() - this.#startedAt > patienceMs;
+    const { world, patienceMs, initTimeoutMs, failed } = this.#setup;
+    const timeout = this.#awaitsInit ? initTimeoutMs : patienceMs;
+    const isLate = world.clock.monotonic() - this.#startedAt >= timeout;
     if (this.#again.length === 0 || isLate) {
       this.#over = true;
       failed(this.#isUsedUp);
@@ -97,12 +100,15 @@ export class Join {
     const done = (why: string): void => {
       if (isOver) return;
       isOver = true;
-      this.#setup.log(`join: ${nameOf(address)}: ${why}`);
+      if (this.#logged.get(nameOf(address)) !== why)
+        this.#setup.log(`join: ${nameOf(address)}: ${why}`);
+      this.#logged.set(nameOf(address), why);
       this.#next();
       socket.destroy();
     };
     const add = ['RAFT.NODE', 'ADD', String(id), `${self.host}:${self.port}`, 'SECRET'];
-    const socket = this.#ask(address, add, {
+    if (this.#setup.replaces !== 0) add.push('REPLACE', String(this.#setup.replaces));
+    const socket = request(this.#setup, address, add, {
       answered: (reply) => {
         if (isError(reply)) {
           this.#refused(address, reply.text);
@@ -126,42 +132,6 @@ export class Join {
     });
   }
 
-  /** Sends a command to a node and passes its reply on; `closed` gets the reason if there is none. */
-  #ask(
-    address: HostPort,
-    command: readonly string[],
-    events: { answered(reply: Reply): void; closed(why: string): void },
-  ): Socket {
-    const { world, credentials, isEncrypted } = this.#setup;
-    const { user, password } = credentials;
-    const parser = new ReplyParser();
-    let awaiting = password === '' ? 1 : 2;
-    const socket: Socket = world.network.connect(
-      { ...address, tls: isEncrypted },
-      {
-        connected: () => {
-          if (password !== '') socket.write(encodeCommand(['AUTH', user, password]));
-          socket.write(encodeCommand([...command]));
-        },
-        data: (chunk) => {
-          parser.push(chunk);
-          for (let next = parser.next(); next.kind !== 'more'; next = parser.next()) {
-            if (next.kind === 'error') {
-              events.closed(next.text);
-              return;
-            }
-            awaiting--;
-            if (awaiting > 0 && !isError(next.reply)) continue;
-            events.answered(next.reply);
-            return;
-          }
-        },
-        closed: (error) => events.closed(error?.message ?? 'connection closed'),
-      },
-    );
-    return socket;
-  }
-
   #refused(address: HostPort, text: string): void {
     const [code, , to = ''] = text.split(' ');
     const moved = code === 'MOVED' ? parseAddress(to) : undefined;
@@ -174,6 +144,10 @@ export class Join {
       this.#queue = [];
       this.#again = [];
     } else if (PASSING.some((each) => each.test(text))) this.#again.push(address);
+    else if (code === 'NOCLUSTER') {
+      this.#awaitsInit = true;
+      this.#again.push(address);
+    }
   }
 
   #joined(address: HostPort, welcome: Welcome): void {
@@ -184,12 +158,10 @@ export class Join {
     this.#setup.joined(welcome, () => {
       const end = (): void => socket.end();
       const remove = ['RAFT.NODE', 'REMOVE', String(welcome.identity.nodeId)];
-      const socket = this.#ask(address, remove, { answered: end, closed: () => {} });
+      const socket = request(this.#setup, address, remove, { answered: end, closed: () => {} });
     });
   }
 }
-
-const nameOf = ({ host, port }: HostPort): string => `${host}:${port}`;
 
 /** The reply to RAFT.NODE ADD: node id, cluster id, secret, whether the door is open, feature level. */
 function readWelcome(reply: Reply): Welcome | null {

@@ -10,6 +10,7 @@ import { MemoryFiles } from '../../world/memory-files.ts';
 import { MemorySnapshotStores } from '../../world/memory-snapshot-store.ts';
 import type { SnapshotStores } from '../../world/snapshot-store.ts';
 import type { Files, World } from '../../world/world.ts';
+import { Markers } from './bootstrap/markers.ts';
 
 /** What a cluster member has on disk. */
 export interface MemberFiles {
@@ -59,6 +60,10 @@ export class NodeFiles {
   get #folder(): string {
     const slash = this.path.lastIndexOf('/');
     return slash < 0 ? '.' : this.path.slice(0, slash) || '/';
+  }
+
+  get markers(): Markers {
+    return new Markers(this.#doors.files, this.#folder, this.path);
   }
 
   get #snapshotPath(): string {
@@ -191,6 +196,12 @@ export class NodeFiles {
       this.#logger.warning(
         'RAFT.CLUSTER INIT was interrupted before it was answered: it has not happened',
       );
+      log.abandon();
+      files.remove(this.path);
+      return null;
+    }
+    // The node died before it had stored the founding entries, and before it spoke to any peer.
+    if (log.lastIndex === 0 && this.markers.reservedId === log.nodeId) {
       log.abandon();
       files.remove(this.path);
       return null;

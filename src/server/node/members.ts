@@ -18,7 +18,7 @@ const ID_USED = new ErrorReply('ERR node id has already been used in this cluste
 const NO_SUCH_NODE = new ErrorReply('ERR node id does not exist');
 const NOT_COMMITTED = new ErrorReply('TIMEOUT not committed yet');
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
-const NODES_ONLY = new ErrorReply(
+export const NODES_ONLY: ErrorReply = new ErrorReply(
   'WRONGPASS the secret of the cluster is for nodes alone: log in with raft.cluster-password',
 );
 const WAS_REMOVED = new ErrorReply(
@@ -32,9 +32,18 @@ const ANSWER_LOOK = 5;
 
 type Done = (reply: Reply) => void;
 
+/** A join that `raft.peers` has started. It asks each address once, since its caller tries again. */
+interface AutomaticJoin {
+  readonly id: NodeId;
+  readonly replaces: number;
+  /** The cluster will never accept this id. */
+  usedUp(): void;
+  log(text: string): void;
+}
+
 export interface MembersHost extends Shared {
   /** Whether clients must log in. */
-  readonly access: { readonly isForAll: boolean; close(): void };
+  readonly access: { readonly isForAll: boolean; readonly knowsUsers: boolean; close(): void };
   /** This node is no longer a member. */
   removed(): void;
 }
@@ -66,7 +75,7 @@ export class Members {
     );
   }
 
-  join(addresses: readonly HostPort[], done: Done): void {
+  join(addresses: readonly HostPort[], done: Done, automatic?: AutomaticJoin): void {
     const { node, settings, world, logger, access } = this.#server;
     // It has joined before but no node has reached it: it announces its address again.
     const { replica } = node;
@@ -77,7 +86,9 @@ export class Members {
       return;
     }
     node.joining = true;
-    const id = replica?.self ?? this.#ownId ?? node.newNodeId(new Set(), settings.raftId);
+    const timeout = automatic === undefined ? settings.raftJoinTimeout : 0;
+    const id =
+      replica?.self ?? automatic?.id ?? this.#ownId ?? node.newNodeId(new Set(), settings.raftId);
     this.#ownId = id;
     new Join({
       world,
@@ -87,11 +98,10 @@ export class Members {
       isEncrypted: encryptsLinks(settings),
       credentials: peerCredentials(settings),
       timeoutMs: Math.min(settings.raftJoinTimeout, settings.raftConnectionTimeout * 2),
-      patienceMs: Math.min(
-        settings.raftJoinTimeout,
-        settings.raftElectionTimeout * PATIENT_ELECTIONS,
-      ),
-      log: (text) => logger.notice(text),
+      patienceMs: Math.min(timeout, settings.raftElectionTimeout * PATIENT_ELECTIONS),
+      initTimeoutMs: timeout,
+      replaces: automatic?.replaces ?? 0,
+      log: automatic?.log ?? ((text) => logger.notice(text)),
       joined: ({ identity, isOpen }, leave) => {
         if (replica !== null) {
           done(identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
@@ -111,6 +121,7 @@ export class Members {
         this.#server.touch();
       },
       failed: (isUsedUp) => {
+        if (isUsedUp) automatic?.usedUp();
         this.#failed(replica !== null && isUsedUp ? WAS_REMOVED : JOIN_FAILED, done);
         if (replica !== null && isUsedUp) this.#server.removed();
       },
@@ -123,7 +134,7 @@ export class Members {
     this.#server.touch();
   }
 
-  add({ id: wanted, address, wantsSecret, isNode }: Newcomer, done: Done): void {
+  add({ id: wanted, address, wantsSecret, isNode, replaces }: Newcomer, done: Done): void {
     const { node, settings } = this.#server;
     if (wantsSecret && !isNode && settings.raftClusterPassword !== '') {
       done(NODES_ONLY);
@@ -157,20 +168,20 @@ export class Members {
       return;
     }
     const there = configuration.members.find((member) => isAt(member, address));
-    if (there !== undefined && replica.membership.answers(there.id)) {
-      done(
-        new ErrorReply(
-          `ERR node ${there.id} is at ${address.host}:${address.port}, and it answers: remove it first ` +
-            `(RAFT.NODE REMOVE ${there.id})`,
-        ),
-      );
+    const gone = replaces === undefined ? there : findMember(configuration, asNodeId(replaces));
+    if (replaces !== undefined && (gone === undefined || (there ?? gone) !== gone)) {
+      done(TRY_AGAIN);
+      return;
+    }
+    if (gone !== undefined && replica.membership.answers(gone.id)) {
+      done(stillAnswers(gone));
       return;
     }
     const member: Member = { id, host: address.host, port: address.port, voting: false };
     refuse(
-      there === undefined
+      gone === undefined
         ? replica.membership.addLearner(member, settled)
-        : replica.membership.replace(there.id, member, settled),
+        : replica.membership.replace(gone.id, member, settled),
     );
   }
 
@@ -233,6 +244,12 @@ export class Members {
 
 function isAt(member: HostPort, { host, port }: HostPort): boolean {
   return member.host === host && member.port === port;
+}
+
+function stillAnswers({ id, host, port }: Member): ErrorReply {
+  return new ErrorReply(
+    `ERR node ${id} is at ${host}:${port}, and it answers: remove it first (RAFT.NODE REMOVE ${id})`,
+  );
 }
 
 /** The others do not vote yet, and without `id` they never will. */

@@ -6,10 +6,13 @@ import { type Place, peerCredentials } from '../../config/address.ts';
 import type { Settings } from '../../config/settings.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { nodeIdFromRandom } from '../../raft/raft.ts';
+import { receiveEntries } from '../../replica/received.ts';
 import { Replica } from '../../replica/replica.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
+import { FOUNDING_ENTRIES, FOUNDING_TERM } from './bootstrap/founding.ts';
+import type { Markers } from './bootstrap/markers.ts';
 import { type Identity, type MemberFiles, NodeFiles } from './member-files.ts';
 
 export type NodeState = 'uninitialized' | 'joining' | 'loading' | 'up';
@@ -32,6 +35,10 @@ export class Node {
   /** `loading` until {@link open} has read the disk. */
   #state: NodeState = 'loading';
   #replica: Replica | null = null;
+  /** `raft.init` is about to create a cluster: commands wait, as they do while files are opened. */
+  isAboutToInit = false;
+  /** What the cluster had committed when this node became a founding member, late. */
+  commitAtJoin = 0;
 
   constructor(setup: NodeSetup) {
     this.#setup = setup;
@@ -39,7 +46,12 @@ export class Node {
   }
 
   get state(): NodeState {
-    return this.#replica?.snapshots.isLoading === true ? 'loading' : this.#state;
+    const isLoading = this.#replica?.snapshots.isLoading ?? this.isAboutToInit;
+    return isLoading ? 'loading' : this.#state;
+  }
+
+  get markers(): Markers {
+    return this.#files.markers;
   }
 
   get replica(): Replica | null {
@@ -102,7 +114,24 @@ export class Node {
     return this.#start(this.#files.create(identity, hardState));
   }
 
+  /** Creates the log of a founding member, with the founding entries if `records` has them. */
+  createFounder(identity: Identity, records: Buffer, done: (error: Error | null) => void): void {
+    const count = records.length === 0 ? 0 : FOUNDING_ENTRIES;
+    if (count > 0 && receiveEntries(records, 1, count, 0) === null) {
+      throw new Error('the founding entries are damaged');
+    }
+    const hardState = { term: FOUNDING_TERM, vote: 0 };
+    const files = this.#files.create(identity, hardState);
+    this.#state = 'joining';
+    const batch = { first: 1, count, pieces: [records], bytes: records.length };
+    files.log.append({ ...batch, hardState, truncateFrom: 0 }, (error) => {
+      if (error === null) this.#start(files);
+      done(error);
+    });
+  }
+
   #start(files: MemberFiles): Replica {
+    this.markers.release();
     const { world, settings, table, address, events, logger } = this.#setup;
     const { clusterId } = files.log;
     const keyspace = new Keyspace(settings.databases, {

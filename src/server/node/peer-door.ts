@@ -21,6 +21,7 @@ import type { ProxyServerHost } from '../proxy/server.ts';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
 import type { Shared } from '../shared.ts';
+import type { FoundingGuard } from './bootstrap/founding-guard.ts';
 import { LifeInbound, PeerInbound } from './peer-inbound.ts';
 
 const NO_GREETING = new ErrorReply('ERR a proof without a greeting before it');
@@ -73,6 +74,7 @@ function readHello(text: string): ReceivedHello | ErrorReply {
 }
 
 interface PeerDoorHost extends Shared, ProxyServerHost {
+  readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
   readonly proxyLinks: ProxyLinks;
   connectionOf(session: Session): Connection | undefined;
   /** The connection belongs to a peer from now on. */
@@ -103,6 +105,7 @@ export class PeerDoor {
     const hello = readHello(text);
     if (isError(hello)) return session.authenticated ? hello : NOAUTH;
     const { replica, state } = this.#server.node;
+    if (hello.clusterId !== replica?.clusterId) this.#server.admin.bootstrap.guard.called(hello);
     if (replica === null) return state === 'joining' ? JOINING : NO_CLUSTER;
     if (hello.clusterId !== replica.clusterId) return OTHER_CLUSTER;
     if (hello.to !== replica.self) return OTHER_NODE;

@@ -1,0 +1,229 @@
+import { requireSupported } from '../../../base/feature-level.ts';
+import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { entryBytesFor } from '../../../commands/budget.ts';
+import type { ProbeRequest } from '../../../commands/local.ts';
+import { peerCredentials } from '../../../config/address.ts';
+import { newSecret } from '../../../replica/links/handshake.ts';
+import { encryptsLinks } from '../../../replica/links/peer-link.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { JOINING, LOADING } from '../../errors.ts';
+import { type Members, type MembersHost, NODES_ONLY } from '../members.ts';
+import { type Decision, decide } from './decision.ts';
+import { foundingRecords } from './founding.ts';
+import { FoundingGuard } from './founding-guard.ts';
+import { searchMembers } from './peer-search.ts';
+import { type EmptyReport, type Invitation, probe } from './probe.ts';
+import { emptyReport, memberReport, peersOf } from './reports.ts';
+
+const NO_PEERS = new ErrorReply('NOCLUSTER No Raft Cluster, and raft.peers is not set');
+/** In ms: between rounds of probes, between searches for members, between equal log lines. */
+const PROBE_INTERVAL = 200;
+const SEARCH_INTERVAL = 2000;
+const REMINDER_INTERVAL = 30_000;
+
+export interface BootstrapHost extends MembersHost {
+  readonly held: { retry(): void };
+  readonly isStopping: boolean;
+  /** Stops the server with an error. */
+  unfit(why: string): void;
+}
+
+/**
+ * Makes an empty node a member without an operator's command: `raft.peers` and `raft.init`.
+ *
+ * A node founds a cluster only after two rounds in which all peers were empty under the same ids.
+ * Answering the second round, the confirmation, voids the answers that a node itself is waiting for.
+ * So at most one of two rivals founds, and nobody accepts a late invitation from a founder that has
+ * since lost its disk.
+ */
+export class Bootstrap {
+  readonly guard: FoundingGuard;
+  readonly #server: BootstrapHost;
+  readonly #members: Members;
+  #id: NodeId = NO_NODE;
+  #nextAt = 0;
+  #isProbing = false;
+  /** Confirmations given to other nodes. */
+  #confirmations = 0;
+  #logged: { readonly why: string; readonly at: number } = { why: '', at: 0 };
+
+  constructor(server: BootstrapHost, members: Members) {
+    this.#server = server;
+    this.#members = members;
+    this.guard = new FoundingGuard(server);
+  }
+
+  /** The node has opened its files. */
+  start(): void {
+    const { node, settings, logger } = this.#server;
+    this.guard.start();
+    if (!settings.raftInit || node.state !== 'uninitialized') return;
+    if (settings.raftPeers === '') node.isAboutToInit = true;
+    else logger.warning('raft.init is ignored, because raft.peers is set. Remove raft.init');
+  }
+
+  /** Periodic work. */
+  turn(): void {
+    const { node, settings } = this.#server;
+    if (node.isAboutToInit && this.guard.hasListened) this.#init();
+    const now = this.#server.now();
+    if (settings.raftPeers === '' || now < this.#nextAt || this.#isProbing) return;
+    if (node.replica !== null) {
+      this.#nextAt = now + SEARCH_INTERVAL;
+      searchMembers(node.replica, peersOf(settings));
+    } else if (node.state === 'uninitialized' && this.#reserveId()) this.#probe(null);
+  }
+
+  /** RAFT.NODE PROBE. */
+  answer({ from, confirms, isNode }: ProbeRequest): Reply {
+    const { node, settings } = this.#server;
+    if (!isNode && settings.raftClusterPassword !== '') return NODES_ONLY;
+    if (node.replica !== null) {
+      return JSON.stringify(memberReport(this.#server, node.replica, asNodeId(from)));
+    }
+    if (node.state === 'loading') return LOADING;
+    if (settings.raftPeers === '') return NO_PEERS;
+    if (this.#id === NO_NODE) return JOINING;
+    if (confirms && from !== this.#id) this.#confirmations++;
+    return JSON.stringify(this.#report());
+  }
+
+  #init(): void {
+    const { node, logger, held } = this.#server;
+    node.isAboutToInit = false;
+    const { objection } = this.guard;
+    if (objection !== null) {
+      logger.warning(
+        `raft.init creates no cluster: ${objection}. Send RAFT.CLUSTER JOIN with the address of a ` +
+          'member, or RAFT.CLUSTER INIT if you do want a new cluster',
+      );
+    } else {
+      this.#members.init(null, (reply) => {
+        if (isError(reply)) logger.warning(`raft.init failed: ${reply.text}`);
+        else logger.notice('Created a new cluster with this node as its leader');
+      });
+    }
+    held.retry();
+  }
+
+  /** Returns whether this node has an id to offer. */
+  #reserveId(): boolean {
+    const { node, settings } = this.#server;
+    if (this.#id !== NO_NODE) return true;
+    try {
+      if (settings.raftId !== 0) {
+        throw new Error('raft.id is set, but an empty node needs a new id. Remove raft.id');
+      }
+      const id = node.markers.reservedId || node.newNodeId(new Set(), 0);
+      node.markers.reserve(id);
+      this.#id = id;
+    } catch (error) {
+      this.#wait(messageOf(error));
+    }
+    return this.#id !== NO_NODE;
+  }
+
+  #report(): EmptyReport {
+    const isReady = this.#server.node.state === 'uninitialized' && this.guard.hasListened;
+    const objection = this.guard.objection ?? (isReady ? '' : 'it is starting');
+    return emptyReport(this.#server, this.#id, objection);
+  }
+
+  /** `expected`: the founders that the first round has found, if this is the second. */
+  #probe(expected: readonly EmptyReport[] | null): void {
+    const { world, settings, node } = this.#server;
+    const setup = {
+      world,
+      isEncrypted: encryptsLinks(settings),
+      credentials: peerCredentials(settings),
+      timeoutMs: settings.raftConnectionTimeout,
+    };
+    const command = ['RAFT.NODE', 'PROBE', String(this.#id), ...(expected ? ['CONFIRM'] : [])];
+    const confirmations = this.#confirmations;
+    const { raftPeers } = settings;
+    this.#isProbing = true;
+    probe(setup, peersOf(settings), command, (answers) => {
+      this.#isProbing = false;
+      this.#nextAt = this.#server.now() + PROBE_INTERVAL;
+      const isVoid = confirmations !== this.#confirmations || raftPeers !== settings.raftPeers;
+      if (isVoid || node.state !== 'uninitialized' || this.#server.isStopping) return;
+      this.#act(decide(this.#report(), answers), expected);
+    });
+  }
+
+  #act(decision: Decision, expected: readonly EmptyReport[] | null): void {
+    if (decision.kind === 'wait') this.#wait(decision.why);
+    else if (decision.kind === 'accept') this.#accept(decision.clusterId, decision.invitation);
+    else if (decision.kind === 'join') this.#join(decision);
+    else if (expected === null) this.#probe(decision.founders);
+    else if (decision.founders.every(({ id }, i) => id === expected[i]?.id)) this.#found(expected);
+  }
+
+  #found(founders: readonly EmptyReport[]): void {
+    const { node, world, settings } = this.#server;
+    const level = Math.min(...founders.map((founder) => founder.level));
+    const records = foundingRecords({
+      level,
+      entryBytes: entryBytesFor(world.process.limits.heap),
+      // The first leader sets the log's time, once it has compared clocks.
+      time: 0,
+      configuration: {
+        change: { kind: 'bootstrap', id: this.#id },
+        members: founders.map(({ id, host, port }) => ({
+          id: asNodeId(id),
+          host,
+          port,
+          voting: true,
+        })),
+        databases: settings.databases,
+      },
+    }).toString('base64');
+    const secret = newSecret(world.random);
+    this.#accept(node.newClusterId(), { secret, level, records, commit: 0, isOpen: true });
+  }
+
+  #accept(clusterId: string, { secret, level, records, commit, isOpen }: Invitation): void {
+    const { node, access, logger } = this.#server;
+    const identity = { clusterId, secret, nodeId: this.#id, contentVersion: level };
+    const done = (error: unknown): void => {
+      if (error === null)
+        logger.notice(`Founding member of cluster ${clusterId}: node ${this.#id}`);
+      else this.#server.unfit(`Cannot create the Raft log: ${messageOf(error)}`);
+    };
+    try {
+      requireSupported('the cluster', level);
+      if (!isOpen) access.close();
+      node.commitAtJoin = commit;
+      node.createFounder(identity, Buffer.from(records, 'base64'), done);
+    } catch (error) {
+      done(error);
+    }
+  }
+
+  #join({ via, replaces }: Decision & { kind: 'join' }): void {
+    const { logger, node } = this.#server;
+    const usedUp = (): void => {
+      node.markers.release();
+      this.#id = NO_NODE;
+    };
+    const done = (reply: Reply): void => {
+      if (isError(reply)) {
+        this.#wait(reply.text);
+        return;
+      }
+      const how = replaces === 0 ? '' : `, replacing node ${replaces}`;
+      logger.notice(`Joined cluster ${node.replica?.clusterId} as node ${this.#id}${how}`);
+    };
+    const log = (why: string): void => this.#wait(why);
+    this.#members.join(via, done, { id: this.#id, replaces, usedUp, log });
+  }
+
+  #wait(why: string): void {
+    const at = this.#server.now();
+    const interval = why === this.#logged.why ? REMINDER_INTERVAL : SEARCH_INTERVAL;
+    if (this.#logged.why !== '' && at < this.#logged.at + interval) return;
+    this.#logged = { why, at };
+    this.#server.logger.warning(`Waiting to form or join a cluster: ${why}`);
+  }
+}

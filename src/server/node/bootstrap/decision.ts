@@ -1,0 +1,73 @@
+import type { HostPort } from '../../../commands/local.ts';
+import { nameOf } from '../request.ts';
+import type { Answer, EmptyReport, Invitation, MemberReport } from './probe.ts';
+
+export type Decision =
+  | { readonly kind: 'wait'; readonly why: string }
+  /** All peers are empty, and this node has the lowest id. */
+  | { readonly kind: 'found'; readonly founders: readonly EmptyReport[] }
+  /** Another node has founded a cluster with this one among its voters. */
+  | { readonly kind: 'accept'; readonly clusterId: string; readonly invitation: Invitation }
+  /** `replaces`: the member whose disk was lost, or 0. */
+  | { readonly kind: 'join'; readonly via: readonly HostPort[]; readonly replaces: number };
+
+const wait = (why: string): Decision => ({ kind: 'wait', why });
+
+/** What an empty node does, given the answers of all addresses in `raft.peers`. */
+export function decide(self: EmptyReport, answers: readonly Answer[]): Decision {
+  const members = answers.filter((answer) => answer.state === 'member');
+  const [newest] = members.toSorted((a, b) => b.index - a.index);
+  if (newest === undefined) return decideFounding(self, answers);
+  const { clusterId } = newest;
+  const other = members.find((member) => member.clusterId !== clusterId);
+  if (other !== undefined) {
+    const both = `${nameOf(newest.address)} and ${nameOf(other.address)}`;
+    return wait(`${both} belong to different clusters. Correct raft.peers`);
+  }
+  for (const { invitation } of members) {
+    if (invitation !== undefined) return { kind: 'accept', clusterId, invitation };
+  }
+  const replaces = predecessor(self, newest, answers);
+  if (replaces === null) return wait(`cannot tell which member it replaces: ${silent(answers)}`);
+  return { kind: 'join', via: members.map(({ address }) => address), replaces };
+}
+
+/** Takes every peer, not a majority: the one that is silent may be the one with the data. */
+function decideFounding(self: EmptyReport, answers: readonly Answer[]): Decision {
+  const founders = answers.filter((answer) => answer.state === 'empty');
+  if (founders.length < answers.length) return wait(silent(answers));
+  for (const { address, objection, peers } of founders) {
+    if (objection !== '') return wait(`${nameOf(address)}: ${objection}`);
+    if (peers !== self.peers) return wait(`${nameOf(address)} has other raft.peers: ${peers}`);
+  }
+  const ids = founders.map(({ id }) => id);
+  if (new Set(ids).size < ids.length) return wait('two addresses in raft.peers lead to one node');
+  if (new Set(founders.map(nameOf)).size < ids.length) {
+    return wait('two nodes announce the same address. Set raft.addr on each');
+  }
+  if (!ids.includes(self.id)) return wait('this node is not in raft.peers, so it can only join');
+  const lowest = Math.min(...ids);
+  return lowest === self.id ? { kind: 'found', founders } : wait(`node ${lowest} creates it`);
+}
+
+/** The member that this node was before it lost its disk; 0: none; null: not known yet. */
+function predecessor(
+  self: EmptyReport,
+  { members }: MemberReport,
+  answers: readonly Answer[],
+): number | null {
+  if (members.some(({ id }) => id === self.id)) return 0;
+  const present = answers.filter((answer) => answer.state !== 'unknown').map(({ id }) => id);
+  const missing = members.filter(({ id }) => !present.includes(id));
+  const atThisAddress = missing.find((member) => nameOf(member) === nameOf(self));
+  if (atThisAddress !== undefined) return atThisAddress.id;
+  // The cluster is being enlarged.
+  if (!present.includes(self.id) || members.length < answers.length) return 0;
+  if (present.length < answers.length) return null;
+  // With members that raft.peers does not list, any of the missing ones may be alive.
+  return members.length === answers.length ? (missing[0]?.id ?? 0) : 0;
+}
+
+function silent(answers: readonly Answer[]): string {
+  return answers.flatMap((answer) => (answer.state === 'unknown' ? [answer.why] : [])).join('; ');
+}

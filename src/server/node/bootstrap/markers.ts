@@ -1,0 +1,50 @@
+import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
+import type { Files } from '../../../world/world.ts';
+
+/** What the files beside a node's log say about the node while it has no log. */
+export class Markers {
+  readonly #files: Files;
+  readonly #directory: string;
+  readonly #logPath: string;
+
+  constructor(files: Files, directory: string, logPath: string) {
+    this.#files = files;
+    this.#directory = directory;
+    this.#logPath = logPath;
+  }
+
+  /** An id under which this node has never voted or stored an entry for a leader; 0: none. */
+  get reservedId(): NodeId {
+    return asNodeId(Number(this.#find(/^(\d+)\.reserved$/)?.[1] ?? NO_NODE));
+  }
+
+  /** A file that shows that this node was a member once; null: there is none. */
+  get formerMembership(): string | null {
+    const found = this.#find(/^(\d+\.bak|image)$/);
+    return found === undefined ? null : `${this.#logPath}.${found[0]}`;
+  }
+
+  reserve(id: NodeId): void {
+    this.#files.open(`${this.#logPath}.${id}.reserved`, { create: true }).close();
+    this.#files.syncDirectory(this.#directory);
+  }
+
+  /** Must precede the node's first act as a member: if it loses its log, it needs a new id. */
+  release(): void {
+    const id = this.reservedId;
+    if (id === NO_NODE) return;
+    this.#files.remove(`${this.#logPath}.${id}.reserved`);
+    this.#files.syncDirectory(this.#directory);
+  }
+
+  /** Matches what follows the log's name and a dot. */
+  #find(suffix: RegExp): RegExpExecArray | undefined {
+    if (!this.#files.exists(this.#directory)) return undefined;
+    const prefix = `${this.#logPath.slice(this.#logPath.lastIndexOf('/') + 1)}.`;
+    return this.#files
+      .list(this.#directory)
+      .filter((name) => name.startsWith(prefix))
+      .map((name) => suffix.exec(name.slice(prefix.length)))
+      .find((match) => match !== null);
+  }
+}

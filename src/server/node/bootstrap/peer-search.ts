@@ -1,0 +1,30 @@
+import type { HostPort } from '../../../commands/local.ts';
+import type { PeerLink } from '../../../replica/links/peer-link.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { nameOf } from '../request.ts';
+
+/**
+ * Dials each unreachable member once at every other address of `raft.peers`. The handshake does the
+ * rest: only that member accepts it, learns this node's address from it, and dials back with its own.
+ */
+export function searchMembers({ peers }: Replica, addresses: readonly HostPort[]): void {
+  const links = [...peers.all()];
+  const taken = links.filter(({ connected }) => connected).map(({ address }) => nameOf(address));
+  for (const { id, address: known, connected } of links) {
+    if (connected) continue;
+    for (const address of addresses) {
+      if (nameOf(address) === nameOf(known) || taken.includes(nameOf(address))) continue;
+      const close = (): void => link.close();
+      const ignore = (): void => {};
+      const link: PeerLink = peers.open({ id, ...address }, 'consensus', {
+        up: close,
+        // A link logs its first failure.
+        log: close,
+        refusedAsRemoved: () => peers.events.refusedAsRemoved(link),
+        down: ignore,
+        frame: ignore,
+        refused: ignore,
+      });
+    }
+  }
+}

@@ -1,0 +1,119 @@
+import { Ajv, type ValidateFunction } from 'ajv';
+import type { HostPort } from '../../../commands/local.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
+import { nameOf, type RequestSetup, request } from '../request.ts';
+
+/** A node's reply to RAFT.NODE PROBE, as JSON. */
+export type Report = EmptyReport | MemberReport;
+
+export interface EmptyReport extends HostPort {
+  readonly state: 'empty';
+  /** Reserved on its disk, so a node that loses the disk comes back with another. */
+  readonly id: number;
+  /** Its `raft.peers`, sorted. */
+  readonly peers: string;
+  /** The highest feature level that it allows. */
+  readonly level: number;
+  /** Why it takes no part in a new cluster; empty: it does. */
+  readonly objection: string;
+}
+
+export interface MemberReport {
+  readonly state: 'member';
+  readonly id: number;
+  readonly clusterId: string;
+  /** Its newest configuration, and the index of that. */
+  readonly members: readonly ({ readonly id: number } & HostPort)[];
+  readonly index: number;
+  /** Only for an empty node that is among the founding members. */
+  readonly invitation?: Invitation;
+}
+
+/** What a founding member needs to create its log. */
+export interface Invitation {
+  readonly secret: string;
+  readonly level: number;
+  /** The founding entries in base64; empty once the log is compacted. */
+  readonly records: string;
+  /** The sender's commit index. */
+  readonly commit: number;
+  /** Clients need not log in. */
+  readonly isOpen: boolean;
+}
+
+/** A peer's report, or why there is none. */
+export type Answer = { readonly address: HostPort } & (
+  | Report
+  | { readonly state: 'unknown'; readonly why: string }
+);
+
+const STRING = { type: 'string' };
+const COUNT = { type: 'integer', minimum: 0 };
+const ID = { type: 'integer', minimum: 1, maximum: 2147483647 };
+const NODE = { id: ID, host: STRING, port: { type: 'integer', minimum: 1, maximum: 65535 } };
+
+function objectOf(required: object, optional: object = {}): object {
+  const properties = { ...required, ...optional };
+  return { type: 'object', required: Object.keys(required), properties };
+}
+
+const INVITATION = objectOf({
+  secret: STRING,
+  level: ID,
+  records: STRING,
+  commit: COUNT,
+  isOpen: { type: 'boolean' },
+});
+const MEMBERS = { type: 'array', items: objectOf(NODE) };
+const REPORT = {
+  anyOf: [
+    objectOf({ state: { const: 'empty' }, ...NODE, peers: STRING, level: ID, objection: STRING }),
+    objectOf(
+      { state: { const: 'member' }, id: ID, clusterId: STRING, members: MEMBERS, index: COUNT },
+      { invitation: INVITATION },
+    ),
+  ],
+};
+
+/** Compiled on first use: only empty nodes need it. */
+let validate: ValidateFunction<Report> | undefined;
+
+function readReport(reply: Reply): Report | string {
+  if (isError(reply)) {
+    const isLogin = /^(NOAUTH|WRONGPASS|NOPERM)/.test(reply.text);
+    return isLogin ? `${reply.text} Set the same raft.cluster-password on all nodes` : reply.text;
+  }
+  validate ??= new Ajv({ meta: false, validateSchema: false }).compile<Report>(REPORT);
+  try {
+    const value: unknown = JSON.parse(String(reply));
+    return validate(value) ? value : 'unexpected reply';
+  } catch {
+    return 'unexpected reply';
+  }
+}
+
+/** Sends `command` to all addresses at once. `done` gets their answers, in the same order. */
+export function probe(
+  setup: RequestSetup & { readonly timeoutMs: number },
+  addresses: readonly HostPort[],
+  command: readonly string[],
+  done: (answers: readonly Answer[]) => void,
+): void {
+  const answers: Answer[] = [];
+  let missing = addresses.length;
+  for (const [i, address] of addresses.entries()) {
+    const finish = (found: Report | string): void => {
+      if (answers[i] !== undefined) return;
+      answers[i] =
+        typeof found === 'string'
+          ? { address, state: 'unknown', why: `${nameOf(address)}: ${found}` }
+          : { ...found, address };
+      timer.cancel();
+      socket.destroy();
+      if (--missing === 0) done(answers);
+    };
+    const timer = setup.world.timers.after(setup.timeoutMs, () => finish('no answer'));
+    const answered = (reply: Reply): void => finish(readReport(reply));
+    const socket = request(setup, address, command, { answered, closed: finish });
+  }
+}

@@ -1,0 +1,35 @@
+import type { NodeId } from '../../../base/ids.ts';
+import type { HostPort } from '../../../commands/local.ts';
+import { parsePeers } from '../../../config/formats.ts';
+import type { Settings } from '../../../config/settings.ts';
+import { isVoter } from '../../../raft/configuration.ts';
+import { allowedLevel } from '../../../replica/feature-levels.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { MembersHost } from '../members.ts';
+import { nameOf } from '../request.ts';
+import { FOUNDING_ENTRIES } from './founding.ts';
+import type { EmptyReport, MemberReport } from './probe.ts';
+
+export function peersOf({ raftPeers }: Settings): readonly HostPort[] {
+  return parsePeers(raftPeers) ?? [];
+}
+
+export function emptyReport(server: MembersHost, id: NodeId, objection: string): EmptyReport {
+  const { host, port } = server.address();
+  const peers = peersOf(server.settings).map(nameOf).sort().join(',');
+  return { state: 'empty', id, host, port, peers, level: allowedLevel(server.settings), objection };
+}
+
+export function memberReport({ access }: MembersHost, replica: Replica, to: NodeId): MemberReport {
+  const { raft, self: id, clusterId, store, levels } = replica;
+  const { configuration, configurationIndex: index, commit } = raft;
+  const members = configuration.members.map((member) => replica.member(member.id) ?? member);
+  const report: MemberReport = { state: 'member', id, clusterId, members, index };
+  // A node that joins later is a learner until it has a log.
+  if (!isVoter(configuration, to)) return report;
+  const pieces = raft.firstIndex === 1 ? store.pieces(1, FOUNDING_ENTRIES) : [];
+  const records = Buffer.concat(pieces).toString('base64');
+  const isOpen = raft.last === FOUNDING_ENTRIES || (access.knowsUsers && access.isForAll);
+  const { secret } = replica.keys();
+  return { ...report, invitation: { secret, level: levels.required, records, commit, isOpen } };
+}
