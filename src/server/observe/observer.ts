@@ -47,7 +47,6 @@ export interface ObserverHost {
   readonly pubsub: {
     readonly tracking: {
       hasRead(session: Session, command: Runnable, args: Args): void;
-      invalidated(session: Session, keys: readonly string[]): void;
     };
   };
   countError(reply: ErrorReply): void;
@@ -268,14 +267,10 @@ export class Observer implements Stopwatch, LocalObserver {
     });
   }
 
-  /** The leader reports on a client of this node. */
-  reported(session: Session, event: ClientEvent): void {
-    if (event.kind === 'invalidation') this.#host.pubsub.tracking.invalidated(session, event.words);
-    else if (event.kind === 'script-call') this.monitors.showLine(event.db, 'lua', event.words);
-    else {
-      if (event.index > 0) this.slowLog.supersede(event.index);
-      this.#logSlow(event.words, event.microseconds, session);
-    }
+  /** The leader reports a slow command of a client of this node. */
+  wasSlow(session: Session, event: Extract<ClientEvent, { kind: 'slow' }>): void {
+    if (event.index > 0) this.slowLog.supersede(event.index);
+    this.#logSlow(event.words, event.microseconds, session);
   }
 
   /** It does not run: because its arguments make no sense, which counts as a failed call, or at all. */

@@ -12,7 +12,8 @@ export function packEvent(client: number, event: ClientEvent): Buffer {
   let numbers = [0, 0];
   if (event.kind === 'slow') numbers = [event.microseconds, event.index];
   else if (event.kind === 'script-call') numbers = [event.db, 0];
-  const body = encodeCommand([event.kind, ...event.words]);
+  else if (event.kind === 'proposed') numbers = [event.index, event.term];
+  const body = encodeCommand([event.kind, ...('words' in event ? event.words : [])]);
   const head = frameHead(FRAME_PROXY_EVENT, packNumbers([client, ...numbers]), body.length);
   return Buffer.concat([head, body]);
 }
@@ -26,6 +27,8 @@ export function unpackEvent(frame: Frame): { client: number; event: ClientEvent 
       return { client, event: { kind, words } };
     case 'script-call':
       return { client, event: { kind, words, db: first } };
+    case 'proposed':
+      return { client, event: { kind, index: first, term: second } };
     case 'slow':
       return { client, event: { kind, words, microseconds: first, index: second } };
     default:

@@ -66,7 +66,14 @@ export class ProxyObservation {
     const unpacked = unpackEvent(frame);
     if (unpacked === null) return;
     const session = this.#host.clients.get(unpacked.client)?.session;
-    if (session !== undefined) this.#host.statistics.observer.reported(session, unpacked.event);
+    if (session === undefined) return;
+    const { event } = unpacked;
+    const { observer } = this.#host.statistics;
+    const { tracking } = this.#host.pubsub;
+    if (event.kind === 'invalidation') tracking.invalidated(session, event.words);
+    else if (event.kind === 'proposed') tracking.proposed(session, event.index, event.term);
+    else if (event.kind === 'slow') observer.wasSlow(session, event);
+    else observer.monitors.showLine(event.db, 'lua', event.words);
   }
 
   /** Called periodically. Caches depend on the connection, and only traffic shows that it is dead. */

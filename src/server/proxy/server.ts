@@ -18,7 +18,7 @@ import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
-import type { ClientEvent, RemoteClient } from '../session/observation.ts';
+import { type ClientEvent, NO_LOOP, type RemoteClient } from '../session/observation.ts';
 import type { Session, Transport } from '../session/session.ts';
 import { packEvent } from './events.ts';
 import {
@@ -57,7 +57,7 @@ interface ProxyLink {
   refuse(request: number, status: ProxyReplyHead['status']): void;
 }
 
-/** Beyond this backlog, lines for a follower's MONITOR and slow log are dropped. */
+/** Beyond this backlog, events other than invalidations are dropped. */
 const MAX_REPORT_BYTES: number = 8 * 1024 * 1024;
 const NO_HEADER = Buffer.alloc(0);
 const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
@@ -92,6 +92,14 @@ class ProxiedClient implements Transport, RemoteClient {
     this.session = host.newSession(this);
     this.session.authenticated = true;
     this.session.remote = this;
+  }
+
+  dispatch(args: Args): void {
+    const before = this.session.lastWrite;
+    this.#host.dispatch(this.session, args);
+    const index = this.session.lastWrite;
+    if ((this.observation & NO_LOOP) === 0 || index <= before) return;
+    this.report({ kind: 'proposed', index, term: this.#term });
   }
 
   report(event: ClientEvent): void {
@@ -130,7 +138,7 @@ class ProxiedClient implements Transport, RemoteClient {
     this.#held = null;
     if (args === null) return;
     if (!this.#host.leads(this.#term)) this.session.reply(NOT_RUN_HERE);
-    else if (!this.session.gone) this.#host.dispatch(this.session, args);
+    else if (!this.session.gone) this.dispatch(args);
     if (this.#held === null) this.#link.resume();
   }
 
@@ -273,7 +281,7 @@ export class ProxyServer implements ProxyLink {
     session.db = head.db;
     session.protocol = head.protocol;
     if (parseCommand(body, 0, body.length, this.#args) !== body.length) session.reply(MALFORMED);
-    else this.#host.dispatch(session, this.#args);
+    else client.dispatch(this.#args);
   }
 
   #forget(header: Buffer): void {

@@ -53,6 +53,7 @@ export class Exchange implements PubSubEvents {
       mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
       maxKeys: () => server.config.settings.trackingTableMaxKeys,
       execution: () => server.statistics.observer.execution,
+      termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),
     });
   }

@@ -12,6 +12,9 @@ import type { Session } from '../session/session.ts';
 /** Where RESP2 clients hear of invalid keys. */
 const CHANNEL = '__redis__:invalidate';
 
+/** The latest proxied writes of NOLOOP clients that a follower recognises when it applies them. */
+const MAX_PROXIED_WRITES = 10_000;
+
 /** NOLOOP does not hide these, even if the client's own command comes upon them. */
 const NOT_BY_CLIENT: readonly KeyChange[] = ['expired', 'evicted', 'fields-expired', 'fields-gone'];
 
@@ -47,6 +50,7 @@ interface TrackingHost {
   /** Most keys that are remembered for clients; 0: no limit. */
   maxKeys(): number;
   execution(): Execution;
+  termAt(index: number): number | undefined;
   /** The first client begins, or the last one ends. */
   observe(isWanted: boolean): void;
 }
@@ -61,6 +65,8 @@ export class Tracking implements LocalTracking, KeyObserver {
   readonly #readers: Map<string, Set<Session>> = new Map();
   /** The same by client, proxied ones included. */
   readonly #keys: Map<Session, Set<string>> = new Map();
+  /** By the index of their entries. */
+  #proxiedWrites: Map<number, { readonly client: number; readonly term: number }> = new Map();
   #deferred: Invalidation[] = [];
   /** Clients of this node that have tracking on. */
   readonly #clients: Set<Session> = new Set();
@@ -157,15 +163,32 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   changed(_db: number, key: string, how: KeyChange): void {
-    const { pending, observation } = this.#host.execution();
-    const isSilent = (observation & NO_LOOP) !== 0 && !NOT_BY_CLIENT.includes(how);
-    const writer = isSilent ? pending?.session : undefined;
+    const writer = NOT_BY_CLIENT.includes(how) ? undefined : this.#silentWriter();
     this.#invalidate(key, writer);
     for (const session of this.#broadcast) {
       const prefixes = session.tracking?.options.prefixes ?? [];
       if (session === writer || !prefixes.some((prefix) => key.startsWith(prefix))) continue;
       this.#news.set(session, (this.#news.get(session) ?? new Set<string>()).add(key));
     }
+  }
+
+  /** The client whose command runs now, if it has asked for NOLOOP. */
+  #silentWriter(): Session | undefined {
+    const { pending, observation, index } = this.#host.execution();
+    if (pending !== null) return (observation & NO_LOOP) !== 0 ? pending.session : undefined;
+    const write = this.#proxiedWrites.get(index);
+    if (write === undefined || write.term !== this.#host.termAt(index)) return undefined;
+    return this.#host.client(write.client);
+  }
+
+  /**
+   * The leader has appended the write of a NOLOOP client of this node. If the entry is applied before
+   * this is known, the client only gets a needless invalidation.
+   */
+  proposed({ id }: Session, index: number, term: number): void {
+    this.#proxiedWrites.set(index, { client: id, term });
+    if (this.#proxiedWrites.size < 2 * MAX_PROXIED_WRITES) return;
+    this.#proxiedWrites = new Map([...this.#proxiedWrites].slice(-MAX_PROXIED_WRITES));
   }
 
   #invalidate(key: string, except: Session | undefined): void {

@@ -16,6 +16,8 @@ export const MEASURE = 16;
 export type ClientEvent =
   /** `words`: the keys; none: all keys. */
   | { readonly kind: 'invalidation'; readonly words: readonly string[] }
+  /** A write with NO_LOOP has become this entry. */
+  | { readonly kind: 'proposed'; readonly index: number; readonly term: number }
   | { readonly kind: 'script-call'; readonly words: readonly string[]; readonly db: number }
   | {
       readonly kind: 'slow';

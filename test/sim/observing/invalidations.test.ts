@@ -25,6 +25,7 @@ const CASES: readonly (readonly [lines: readonly Line[], own: number, later: num
   [[ON, 'MULTI', ['EVAL', "redis.call('GET','a')", '0'], 'SET b 1', 'GET k', 'EXEC'], 0, 1],
   [[ON, 'MULTI', 'GET k', 'DISCARD'], 0, 0],
   [['MULTI', ON, 'GET k', 'EXEC'], 0, 1],
+  [[`${NOLOOP} BCAST`, 'SET k 1'], 0, 1],
   [[ON, 'WATCH k'], 0, 0],
   [[ON, ['EVAL', READ, '0']], 0, 1],
   [[ON, ['EVAL_RO', READ, '0']], 0, 1],
@@ -74,8 +75,6 @@ for (const where of ['leader', 'follower', 'READONLY follower']) {
     const { cluster, leader, followers, other } = scene(1);
     cluster.ask(other, split(USER));
     for (const [lines, own, later] of CASES) {
-      // A read that the follower runs itself is invalidated by every write, even with NOLOOP.
-      if (where.startsWith('READONLY') && lines[0] === NOLOOP && lines[1] === 'GET k') continue;
       const client = new Listener(cluster, where === 'leader' ? leader : followers[0]);
       client.send('HELLO 3', where.startsWith('READONLY') ? 'READONLY' : 'PING');
       const first = count(client.send(...lines));
