@@ -235,6 +235,8 @@ export interface Stopwatch {
   explain(words: Args | readonly string[], from: object | null): void;
   /** A script is about to run a command. `args` are valid only during the call. */
   scriptCalls?(command: DataCommand | LocalCommand, args: Args, db: number): void;
+  /** A script has called a command that its user has no permission for. */
+  scriptDenied?(command: DataCommand | LocalCommand, args: Args): void;
   /** A script has called `redis.log`; `level` is 0 (debug) to 3 (warning). */
   scriptLogs?(level: number, text: string): void;
   /** A command of a script has failed, and the script's reply is not that error. */

@@ -1,4 +1,5 @@
-import { type Reply, SimpleString } from '../resp/reply.ts';
+import type { Args } from '../resp/args.ts';
+import { ErrorReply, type Reply, SimpleString } from '../resp/reply.ts';
 import type { DataCommand, LocalCommand } from './command.ts';
 
 /** The sub-command HELP of a container with these other `subcommands`. */
@@ -30,4 +31,12 @@ function helpText(container: string, subcommands: readonly (DataCommand | LocalC
     lines.push(`${called} ${command.syntax}`.trim(), `    ${command.summary}`);
   }
   return lines.map((line) => new SimpleString(line));
+}
+
+/** For a subcommand whose arity sets no upper limit. */
+export function tooManyArguments(args: Args): ErrorReply {
+  return new ErrorReply(
+    `ERR unknown subcommand or wrong number of arguments for '${args.string(1)}'. ` +
+      `Try ${args.string(0).toUpperCase()} HELP.`,
+  );
 }

@@ -278,6 +278,7 @@ export class Server
   dispatch(session: Session, args: Args): void {
     this.statistics.commands++;
     this.dispatcher.dispatch(session, args);
+    if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
   }
 
   localContext(session: Session): ServerContext {

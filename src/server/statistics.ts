@@ -1,8 +1,8 @@
 import { isError, type Reply } from '../resp/reply.ts';
 import type { World } from '../world/world.ts';
 import { Observer, type ObserverHost } from './observe/observer.ts';
+import { Rate } from './observe/rate.ts';
 
-const SAMPLES = 16;
 const SAMPLE_INTERVAL = 100;
 const MAX_ERROR_CODES = 128;
 
@@ -26,9 +26,10 @@ export class Statistics {
   netOutput = 0;
   errors = 0;
   readonly errorCodes: Map<string, number> = new Map();
-  readonly #rates: number[] = [];
+  readonly inputRate: Rate = new Rate();
+  readonly outputRate: Rate = new Rate();
+  readonly #commandRate: Rate = new Rate();
   #atReset: ReadonlyMap<string, number> = new Map();
-  #lastCommands = 0;
   #lastSample: number;
 
   constructor(host: ObserverHost) {
@@ -47,20 +48,19 @@ export class Statistics {
     }
   }
 
-  /** Called periodically; notes the rate of commands since the last call. */
+  /** Called periodically; notes the rates since the last call. */
   sample(): void {
     const now = this.#world.clock.monotonic();
     const elapsed = now - this.#lastSample;
     if (elapsed < SAMPLE_INTERVAL) return;
-    this.#rates.push(((this.commands - this.#lastCommands) * 1000) / elapsed);
-    if (this.#rates.length > SAMPLES) this.#rates.shift();
-    this.#lastCommands = this.commands;
+    this.#commandRate.sample(this.commands, elapsed);
+    this.inputRate.sample(this.netInput, elapsed);
+    this.outputRate.sample(this.netOutput, elapsed);
     this.#lastSample = now;
   }
 
   get commandsPerSecond(): number {
-    if (this.#rates.length === 0) return 0;
-    return Math.round(this.#rates.reduce((sum, rate) => sum + rate, 0) / this.#rates.length);
+    return Math.round(this.#commandRate.perSecond);
   }
 
   /** How much counters that are never reset have grown since {@link reset}. */
@@ -81,7 +81,6 @@ export class Statistics {
     this.errors = 0;
     this.errorCodes.clear();
     this.observer.reset();
-    this.#rates.length = 0;
-    this.#lastCommands = 0;
+    for (const rate of [this.#commandRate, this.inputRate, this.outputRate]) rate.reset();
   }
 }

@@ -17,7 +17,7 @@ import type {
   LocalContext,
 } from '../command.ts';
 import { arityError } from '../command-table.ts';
-import { helpCommand } from '../help.ts';
+import { helpCommand, tooManyArguments } from '../help.ts';
 import type { Deferred, LocalUsers } from '../local.ts';
 import { aclCat } from './acl-cat.ts';
 import {
@@ -234,6 +234,7 @@ const log: LocalCommand = {
   summary: 'Shows the last refused commands and logins of this node, or forgets them.',
   syntax: '[count | RESET]',
   run({ node }, args) {
+    if (args.count > 3) return tooManyArguments(args);
     if (args.count > 2 && args.is(2, 'RESET')) {
       node.users.forgetDenials();
       return OK;

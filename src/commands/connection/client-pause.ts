@@ -1,6 +1,7 @@
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { LocalCommand } from '../command.ts';
+import { tooManyArguments } from '../help.ts';
 
 const NO_TIMEOUT = new ErrorReply('ERR timeout is not an integer or out of range');
 const NEGATIVE = new ErrorReply('ERR timeout is negative');
@@ -17,6 +18,7 @@ export const clientPause: LocalCommand = {
   complexity: 'O(1)',
   syntax: 'timeout [WRITE | ALL]',
   run({ node }, args): Reply {
+    if (args.count > 4) return tooManyArguments(args);
     const timeout = readNumber(args, 2);
     if (isError(timeout)) return NO_TIMEOUT;
     if (timeout < 0) return NEGATIVE;

@@ -36,7 +36,8 @@ export const clientTracking: LocalCommand = {
   run({ node, session }, args): Reply {
     const options = readOptions(args);
     if (isError(options)) return options;
-    if (args.is(2, 'ON')) return node.tracking.begin(session, options) ?? OK;
+    if (args.is(2, 'ON'))
+      return contradiction(options) ?? node.tracking.begin(session, options) ?? OK;
     if (!args.is(2, 'OFF')) return SYNTAX_ERROR;
     node.tracking.end(session);
     return OK;
@@ -57,7 +58,7 @@ function readOptions(args: Args): TrackingOptions | ErrorReply {
     } else if (word === 'PREFIX' && i + 1 < args.count) prefixes.push(args.string(++i));
     else return SYNTAX_ERROR;
   }
-  const options = {
+  return {
     isBroadcast: words.BCAST,
     isOptIn: words.OPTIN,
     isOptOut: words.OPTOUT,
@@ -65,7 +66,6 @@ function readOptions(args: Args): TrackingOptions | ErrorReply {
     redirect,
     prefixes,
   };
-  return contradiction(options) ?? options;
 }
 
 function contradiction(options: TrackingOptions): ErrorReply | null {

@@ -3,7 +3,7 @@ import { readStrings } from '../args.ts';
 import { localBudget } from '../budget.ts';
 import type { ContainerCommand, LocalCommand, LocalContext } from '../command.ts';
 import { Glob } from '../glob.ts';
-import { helpCommand } from '../help.ts';
+import { helpCommand, tooManyArguments } from '../help.ts';
 import type { SubscriptionKind } from './kinds.ts';
 
 type Facts = Pick<LocalCommand, 'name' | 'arity' | 'since' | 'summary' | 'syntax' | 'run'>;
@@ -20,6 +20,7 @@ function subcommand(facts: Facts): LocalCommand {
 
 function names(kind: SubscriptionKind): LocalCommand['run'] {
   return ({ node }, args): Reply => {
+    if (args.count > 3) return tooManyArguments(args);
     const all = node.subscriptions.names(kind);
     if (args.count < 3) return all;
     const glob = new Glob(args.string(2), localBudget());

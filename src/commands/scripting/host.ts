@@ -126,7 +126,10 @@ export class CommandHost implements ScriptHost, ScriptSession {
     if (arityError(command, args) !== null) return WRONG_ARITY;
     if (!isAllowedInScript(command)) return NOT_ALLOWED;
     const denial = this.#denial(command, args);
-    if (denial !== null) return new ErrorReply(`ERR ACL failure in script: ${denial}`);
+    if (denial !== null) {
+      this.context.stopwatch?.scriptDenied?.(command, args);
+      return new ErrorReply(`ERR ACL failure in script: ${denial}`);
+    }
     if (command.kind === 'local' || !hasEffect(command)) return null;
     if (this.#isReadOnly) return ONLY_READS;
     if (this.#mode === 'follower-read') throw new NeedsLeader();

@@ -61,7 +61,7 @@ function readExample(context: LocalContext, args: Args): Example | ErrorReply {
   const example = args.rest(2);
   const command = context.table.resolve(example);
   if (isError(command)) return INVALID_COMMAND;
-  if (command.keys === undefined) return NO_KEYS;
+  if ((command.keys ?? []).every(({ access }) => access === 'not_key')) return NO_KEYS;
   if (arityError(command, example) !== null) return INVALID_COUNT;
   return { command, args: example };
 }

@@ -1,7 +1,7 @@
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { CommandFlag, ContainerCommand, LocalCommand } from '../command.ts';
-import { helpCommand } from '../help.ts';
+import { helpCommand, tooManyArguments } from '../help.ts';
 import type { SlowCommand } from '../observer.ts';
 
 const FLAGS: readonly CommandFlag[] = ['admin', 'loading', 'stale'];
@@ -20,6 +20,7 @@ const slowlogGet: LocalCommand = {
   syntax: '[count]',
   tips: ['request_policy:all_nodes', 'nondeterministic_output'],
   run({ node }, args) {
+    if (args.count > 3) return tooManyArguments(args);
     const { commands } = node.observer.slowLog;
     const count = args.count > 2 ? readNumber(args, 2) : DEFAULT_COUNT;
     if (isError(count) || count < -1) return BAD_COUNT;

@@ -174,6 +174,12 @@ export class Access implements LocalUsers {
     else whenAllKnow(world, node.replica, pending.index, answer);
   }
 
+  /** For ACL LOG. */
+  deniedInScript(session: Session, command: Command, args: Args): void {
+    const denial = this.#users.get(session.user)?.check(command, args) ?? null;
+    if (denial !== null) this.#denials.note({ ...denial, context: 'lua', session });
+  }
+
   get denialCounts(): Readonly<Denials['counts']> {
     return this.#denials.counts;
   }

@@ -27,7 +27,7 @@ import { REPLY_FROM_ELSEWHERE, REPLY_OF_READ, REPLY_OF_WRITE } from '../session/
 import type { Session } from '../session/session.ts';
 import { PendingReply } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
-import { allGates, type GateFacts, internalGates } from './gates.ts';
+import { allGates, awaitsEarlier, type GateFacts, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
 import { firstKeySlot, type Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
@@ -142,6 +142,10 @@ export class Dispatcher {
 
   #local(session: Session, command: LocalCommand, args: Args): void {
     if (this.pause.isOn && this.pause.holds(session.transport, command, args)) return;
+    if (session.pending > 0 && awaitsEarlier(command)) {
+      session.holdUntilIdle(args);
+      return;
+    }
     const context = this.#host.localContext(session);
     const { observer } = this.#host.statistics;
     const startedAt = observer.start(command, true);

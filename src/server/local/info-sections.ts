@@ -119,6 +119,8 @@ export function stats(source: InfoSource): Fields {
     ['instantaneous_ops_per_sec', statistics.commandsPerSecond],
     ['total_net_input_bytes', statistics.netInput],
     ['total_net_output_bytes', statistics.netOutput],
+    ['instantaneous_input_kbps', (statistics.inputRate.perSecond / 1024).toFixed(2)],
+    ['instantaneous_output_kbps', (statistics.outputRate.perSecond / 1024).toFixed(2)],
     ['rejected_connections', statistics.rejectedConnections],
     ...statistics.sinceReset(lifetimeCounters(source)),
     ['total_eviction_exceeded_time', housekeeper.evictor.totalExceededTime],

@@ -43,6 +43,8 @@ export function persistence({ node, saving, world }: InfoSource): Fields {
     ['rdb_current_bgsave_time_sec', seconds],
     ['rdb_saves', checkpoints?.history.created ?? 0],
     ['aof_enabled', 0],
+    ['aof_rewrite_in_progress', 0],
+    ['aof_rewrite_scheduled', 0],
     ['aof_last_write_status', 'ok'],
   ];
   if (node.state !== 'loading') return fields;

@@ -26,6 +26,7 @@ export class Monitors {
   readonly #sessions: Set<Session> = new Set();
   /** A command that waits is dispatched again: the number of the last one shown of each client. */
   #shown: WeakMap<Session, number> = new WeakMap();
+  readonly #ownLines: SimpleString[] = [];
   /** Whether anybody watches: without that, a command costs only this comparison. */
   isOn = false;
 
@@ -64,18 +65,24 @@ export class Monitors {
       const selects = sent.command.kind === 'local' ? sent.command.selects : undefined;
       const selected = selects?.(sent.args, this.#settings.databases);
       if (typeof selected === 'number') db = selected;
-      this.showLine(db, addressOf(session), monitoredWords(sent.args));
+      this.showLine(db, session, monitoredWords(sent.args));
     }
   }
 
-  /** `origin`: a client's address, or `lua`. */
-  showLine(db: number, origin: string, words: readonly string[]): void {
+  showLine(db: number, origin: Session | 'lua', words: readonly string[]): void {
     const time = (this.#wall() / 1000).toFixed(6);
-    const line = new SimpleString(`${time} [${db} ${origin}] ${words.map(quoted).join(' ')}`);
+    const from = origin === 'lua' ? origin : addressOf(origin);
+    const line = new SimpleString(`${time} [${db} ${from}] ${words.map(quoted).join(' ')}`);
     for (const monitor of this.#sessions) {
       if (monitor.gone) this.remove(monitor);
+      else if (monitor === origin) this.#ownLines.push(line);
       else this.#send(monitor, line);
     }
+  }
+
+  /** A monitor sees a command of its own only after the reply, which its client expects first. */
+  dispatched(session: Session): void {
+    for (const line of this.#ownLines.splice(0)) if (!session.closing) this.#send(session, line);
   }
 
   /** As a subscriber, a monitor cannot make the others wait: so it has the limits of one. */

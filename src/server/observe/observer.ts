@@ -49,6 +49,7 @@ export interface ObserverHost {
       hasRead(session: Session, command: Runnable, args: Args): void;
     };
   };
+  readonly access: { deniedInScript(session: Session, command: Runnable, args: Args): void };
   countError(reply: ErrorReply): void;
 }
 
@@ -211,6 +212,11 @@ export class Observer implements Stopwatch, LocalObserver {
     const words = monitoredWords(args);
     if (session.remote === null) this.monitors.showLine(db, 'lua', words);
     else session.remote.report({ kind: 'script-call', db, words });
+  }
+
+  scriptDenied(command: Runnable, args: Args): void {
+    const { pending } = this.execution;
+    if (pending !== null) this.#host.access.deniedInScript(pending.session, command, args);
   }
 
   scriptLogs(level: number, text: string): void {

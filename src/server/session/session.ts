@@ -13,6 +13,7 @@ import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { Proposal } from '../../replica/proposals.ts';
+import type { Args } from '../../resp/args.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import type { Holder } from '../dispatch/election-hold.ts';
@@ -102,6 +103,7 @@ export class Session extends ClientOptions implements LocalSession {
   /** Position of the first command that was dropped; 0: none was. */
   #gap = 0;
   #nextOrder = 1;
+  #awaitsIdle = false;
   /** Pending commands after which no more are read. */
   #window = MAX_PENDING_COMMANDS;
   /** Where each reply in `out` ends, for a transport that sends them one by one. */
@@ -204,6 +206,12 @@ export class Session extends ClientOptions implements LocalSession {
     if (pending.state === REPLY_OF_READ) this.#reads.push(pending);
   }
 
+  /** Dispatches this command again when all earlier ones are answered. */
+  holdUntilIdle(args: Args): void {
+    this.#awaitsIdle = true;
+    this.transport.hold(args);
+  }
+
   /** For a command that another node answers. */
   enqueueRelayed(pending: PendingReply): void {
     this.#window = MAX_RELAYED_COMMANDS;
@@ -302,7 +310,11 @@ export class Session extends ClientOptions implements LocalSession {
 
   #answer(pending: PendingReply, reply: Reply): void {
     this.#queue.shift();
-    if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
+    if (this.#queue.length === 0) {
+this.#window = MAX_PENDING_COMMANDS;
+this.resumes ||= this.#awaitsIdle;
+this.#awaitsIdle = false;
+}
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;

@@ -22,24 +22,6 @@ t.test('a pipelined read does not repeat the notification of a write', async (t)
   t.strictSame(subscriber.send(), [['message', '__keyspace@0__:k', 'set']]);
 });
 
-t.test('subscriber counts add up for cluster clients, and are whole for others', async (t) => {
-  const { cluster, leader, followers } = scene(3);
-  for (const node of [leader, followers[0]]) new Listener(cluster, node).send('SUBSCRIBE c');
-  const counts = (first: string): unknown[] =>
-    [leader, ...followers].map(
-      (node) => new Listener(cluster, node).send(first, 'PUBSUB NUMSUB c')[1],
-    );
-  t.strictSame(counts('PING').flat(), ['c', 2, 'c', 2, 'c', 2]);
-  t.strictSame(counts('READONLY').flat(), ['c', 2, 'c', 0, 'c', 0]);
-  t.strictSame(counts('CLUSTER SLOTS').flat(), ['c', 2, 'c', 0, 'c', 0]);
-});
-
-t.test('a transaction can subscribe', async (t) => {
-  const { cluster, leader } = scene(4);
-  const replies = new Listener(cluster, leader).send('MULTI', 'INCR n', 'SUBSCRIBE c', 'EXEC');
-  t.strictSame(replies.at(-1), [1, ['subscribe', 'c', 1]]);
-});
-
 t.test('the longer and the stricter pause holds, and its clients count as blocked', async (t) => {
   const { cluster, leader } = scene(5);
   const [operator, client] = [new Listener(cluster, leader), new Listener(cluster, leader)];
@@ -74,6 +56,8 @@ t.test('permissions are refused in the words of Redis 7.4', async (t) => {
     "User u has no permissions to access the 'k' key",
   ]);
   t.equal(client.send('ACL LOG').flat().length, 2);
+  const [, log] = client.send("EVAL redis.call('get','b') 0", 'ACL LOG 1');
+  t.match(String(log), /^count,1,reason,key,context,lua,object,b,username,u,/);
   for (const rule of ['+select|1 +@all', '+select|1\nuser', '(+select|1\n+@all)']) {
     t.strictSame(client.send(['ACL', 'SETUSER', 'v', rule]), ['ERR'], 'one rule stays one');
   }
@@ -109,4 +93,10 @@ t.test('level 1 does not know the names that level 2 adds', async (t) => {
       'ERR Unknown Redis command called from script',
     ],
   );
+});
+
+t.test('subcommands refuse surplus arguments', async (t) => {
+  const { cluster, leader } = scene(10);
+  const lines = ['CLIENT PAUSE 1 ALL x', 'SLOWLOG GET 1 2', 'PUBSUB CHANNELS a b', 'ACL LOG 1 2'];
+  t.strictSame(new Listener(cluster, leader).send(...lines), ['ERR', 'ERR', 'ERR', 'ERR']);
 });

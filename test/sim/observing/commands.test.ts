@@ -9,7 +9,7 @@ import { Listener } from './listener.ts';
 function slowLog(operator: Listener): string[] {
   const [rows] = operator.send('SLOWLOG GET -1', 'SLOWLOG RESET') as [unknown[][]];
   const lines = rows.map((row) => `${row[5]}: ${(row[3] as string[]).join(' ')}`);
-  return lines.filter((line) => !line.includes('SLOWLOG')).reverse();
+  return lines.filter((line) => !/SLOWLOG|RAFT\.PEER/.test(line)).reverse();
 }
 
 for (const where of ['leader', 'follower']) {
@@ -18,6 +18,10 @@ for (const where of ['leader', 'follower']) {
     const node = where === 'leader' ? leader : followers[0];
     const [monitor, client] = [new Listener(cluster, node), new Listener(cluster, node)];
     t.strictSame([...monitor.send('MONITOR'), ...monitor.send('RESET')], ['OK', 'RESET']);
+    const pinging = new Listener(cluster, node);
+    const [, pong] = pinging.send('MONITOR', 'PING', 'CLIENT REPLY OFF', 'QUIT');
+    t.equal(pong, 'PONG', 'the reply comes before the line');
+    pinging.close();
     // It waits from here on, so each line is taken for the reply to one of these.
     monitor.send('MONITOR', ...Array.from({ length: 20 }, () => 'BLPOP nothing 0'));
     client.send("EVAL redis.call('set','k','v') 0");
@@ -81,7 +85,7 @@ t.test('redis.log writes one clean line, not again on replay, and not without en
     'hello\n\x1b[2J',
   ]);
   cluster.node(0).crash('kill');
-  cluster.node(0).boot();
+  cluster.node(0).restart();
   pass(cluster, 3000);
   for (let i = 0; i < 30; i++)
     cluster.ask(client, ['EVAL', 'for i=1,50 do redis.log(2,"flood") end', '0']);
@@ -136,4 +140,11 @@ t.test('INFO has the figures that exporters read, and RESETSTAT resets its count
   t.strictSame(client.info(...counters), ['1', '1', '1']);
   client.send('CONFIG RESETSTAT');
   t.strictSame(client.info(...counters), ['0', '0', '0']);
+});
+
+t.test('INFO sees the writes before it in a pipeline, and not those after it', async (t) => {
+  const { cluster, leader } = scene(6);
+  const [, info, last] = new Listener(cluster, leader).send('SET a 1', 'INFO keyspace', 'SET b 1');
+  t.match(info, /db0:keys=1,/);
+  t.equal(last, 'OK');
 });
