@@ -18,15 +18,11 @@ import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts'
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import type { Holder } from '../dispatch/election-hold.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
-import { ClientOptions } from './client-options.ts';
-import type { ClientSubscriptions } from './client-subscriptions.ts';
-import type { ClientTracking } from './client-tracking.ts';
+import { ClientState } from './client-state.ts';
 import type { RemoteClient } from './observation.ts';
 import { NOTHING } from './placeholder.ts';
 import type { Receiver } from './receiver.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
-import type { Transaction } from './transaction.ts';
-import type { Watches } from './watches.ts';
 
 const REPLY_TOO_LARGE = new ErrorReply(
   `ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`,
@@ -42,7 +38,7 @@ export interface RelayLane {
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
  * order of the commands; one that arrives while the queue is empty is written at once.
  */
-export class Session extends ClientOptions implements LocalSession {
+export class Session extends ClientState implements LocalSession {
   readonly id: number;
   readonly host: SessionHost;
   readonly transport: Transport;
@@ -61,23 +57,12 @@ export class Session extends ClientOptions implements LocalSession {
   /** With more unread bytes than this, commands and replies wait. */
   #maxUnread = MAX_UNREAD_REPLY_BYTES;
   lastWrite: LogIndex = NO_INDEX;
-  lastCommand = 'NULL';
-  commands = 0;
-  /** Commands that its scripts have run. */
-  scriptCommands = 0;
-  /** Between MULTI and EXEC. */
-  transaction: Transaction | null = null;
-  watches: Watches | null = null;
-  /** Null: none. */
-  subscriptions: ClientSubscriptions | null = null;
   /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
   confirmations: ReplyWriter | null = null;
   /** Set for the client of another node. */
   remote: RemoteClient | null = null;
   /** Its entry is being applied: its later reads must see all of that, woken commands included. */
   isApplying = false;
-  /** Null: it does not keep what it reads. */
-  tracking: ClientTracking | null = null;
   /** The blocking command it waits in, from the moment it was sent off. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
@@ -311,10 +296,10 @@ export class Session extends ClientOptions implements LocalSession {
   #answer(pending: PendingReply, reply: Reply): void {
     this.#queue.shift();
     if (this.#queue.length === 0) {
-this.#window = MAX_PENDING_COMMANDS;
-this.resumes ||= this.#awaitsIdle;
-this.#awaitsIdle = false;
-}
+      this.#window = MAX_PENDING_COMMANDS;
+      this.resumes ||= this.#awaitsIdle;
+      this.#awaitsIdle = false;
+    }
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
@@ -359,11 +344,6 @@ this.#awaitsIdle = false;
 
   runForced(pending: PendingReply): Reply {
     return this.host.runForced(pending);
-  }
-
-  forgetTransaction(): void {
-    this.transaction = null;
-    this.watches?.clear();
   }
 
   closeAfterReply(): void {

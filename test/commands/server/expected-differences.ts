@@ -5,6 +5,12 @@ const DEPRECATED_LATER = 'newer documentation calls it deprecated';
 
 /** Intended differences from Redis 7.0 in the facts about commands, each with its reason. */
 export const EXPECTED: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    ['blmove', 'blpop', 'brpop', 'brpoplpush', 'bzpopmax', 'bzpopmin'].map((name) => [
+      `${name} flags`,
+      'Since 7.2 scripts may call it.',
+    ]),
+  ),
   'asking flags': WHILE_LOADING,
   'cluster|info flags': WHILE_LOADING,
   'cluster|keyslot flags': WHILE_LOADING,

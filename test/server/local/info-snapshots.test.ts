@@ -24,6 +24,8 @@ const PERSISTENCE: readonly string[] = [
   'rdb_current_bgsave_time_sec',
   'rdb_saves',
   'aof_enabled',
+  'aof_rewrite_in_progress',
+  'aof_rewrite_scheduled',
   'aof_last_write_status',
 ];
 const LOADING: readonly string[] = [

@@ -1,7 +1,11 @@
 import type { ReplyMode } from '../../commands/local.ts';
+import type { ClientSubscriptions } from './client-subscriptions.ts';
+import type { ClientTracking } from './client-tracking.ts';
+import type { Transaction } from './transaction.ts';
+import type { Watches } from './watches.ts';
 
-/** What a client has told about itself, and the modes that it has chosen. */
-export class ClientOptions {
+/** What a client's commands have set up: its identity, modes, transaction and subscriptions. */
+export class ClientState {
   name = '';
   libraryName = '';
   libraryVersion = '';
@@ -19,6 +23,22 @@ export class ClientOptions {
   noTouch = false;
   /** It has sent MONITOR. */
   isMonitor = false;
+  lastCommand = 'NULL';
+  commands = 0;
+  /** Commands that its scripts have run. */
+  scriptCommands = 0;
+  /** Between MULTI and EXEC. */
+  transaction: Transaction | null = null;
+  watches: Watches | null = null;
+  /** Null: none. */
+  subscriptions: ClientSubscriptions | null = null;
+  /** Null: it does not keep what it reads. */
+  tracking: ClientTracking | null = null;
+
+  forgetTransaction(): void {
+    this.transaction = null;
+    this.watches?.clear();
+  }
 
   /** Whether the reply to the command being read must not be sent. */
   takeSilence(): boolean {
