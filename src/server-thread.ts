@@ -21,6 +21,7 @@ import { Server } from './server/server.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
+import { readLuaProgram } from './world/lua-scripts.ts';
 import { openRealWorld } from './world/real.ts';
 
 /**
@@ -44,6 +45,7 @@ async function main(start: ServerStart): Promise<void> {
   const { config, notices } = asked;
   const { settings } = config;
   checkLogFile(settings.logfile);
+  checkLuaProgram();
   tell({ kind: 'begun', logFile: settings.logfile });
   const world = openRealWorld({ ...start, logFile: settings.logfile });
   let roleLetter = (): string => 'S';
@@ -91,6 +93,16 @@ function checkLogFile(file: string): void {
     appendFileSync(file, '');
   } catch (error) {
     writeText(STANDARD_ERROR, `Can't open the log file: ${String(error)}\n`);
+    process.exit(1);
+  }
+}
+
+/** Lua starts with the first script, which is too late to learn that its binary is the wrong one. */
+function checkLuaProgram(): void {
+  try {
+    readLuaProgram();
+  } catch (error) {
+    writeText(STANDARD_ERROR, `Cannot start: ${error instanceof Error ? error.message : error}\n`);
     process.exit(1);
   }
 }

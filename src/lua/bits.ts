@@ -1,5 +1,5 @@
+import type { LuaLibrary } from './library.ts';
 import { LUA_NUMBER, LUA_STRING, type Lua, type LuaFunction } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 
 const TYPE_NAMES: Readonly<Record<number, string>> = {
   [-1]: 'no value',
@@ -54,7 +54,7 @@ const sum = new DataView(new ArrayBuffer(8));
 /** The low 32 bits of a number, with a sign; above 2^51 they are what is left of them. */
 function bitsArgument(lua: Lua, index: number): number {
   const value = numberArgument(lua, index);
-  if (Number.isNaN(value)) return 0;
+  if (value === (value | 0) || Number.isNaN(value)) return value | 0;
   sum.setFloat64(0, value + SHIFTER);
   return sum.getInt32(4);
 }

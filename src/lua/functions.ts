@@ -1,6 +1,6 @@
 import { ErrorReply } from '../resp/reply.ts';
+import { type LuaLibrary, REGISTRY } from './library.ts';
 import { LUA_FUNCTION, LUA_NIL, LUA_NUMBER, LUA_STRING, LUA_TABLE, type Lua } from './lua.ts';
-import { type LuaLibrary, REGISTRY } from './machine.ts';
 import { raise } from './redis-library.ts';
 
 /** What scripts and functions can say about themselves, in the order in which Redis lists it. */

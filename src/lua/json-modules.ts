@@ -1,7 +1,7 @@
 import { jsonFunctions } from './json.ts';
 import { chooseOption, JSON_CONSTANTS, type JsonModule, MARK_ARRAYS } from './json-settings.ts';
+import { GLOBALS, type LuaLibrary } from './library.ts';
 import type { LuaFunction } from './lua.ts';
-import { GLOBALS, type LuaLibrary } from './machine.ts';
 import type { MeteredLua } from './metered-lua.ts';
 
 const FIRST_UPVALUE: number = GLOBALS - 1;
@@ -12,7 +12,10 @@ const ARRAY_MARK = '__is_cjson_array';
  * `cjson.new`, with which the prelude makes `cjson` itself. The functions of a module share a table
  * that holds their settings. `indexOf` makes a function callable from C.
  */
-export function jsonModules(lua: MeteredLua, indexOf: (run: LuaFunction) => number): LuaLibrary {
+export function jsonModules(
+  lua: MeteredLua,
+  indexOf: (run: LuaFunction, name: string) => number,
+): LuaLibrary {
   const module: JsonModule = {
     holder: FIRST_UPVALUE,
     markArray: () => markArray(lua),
@@ -34,7 +37,7 @@ export function jsonModules(lua: MeteredLua, indexOf: (run: LuaFunction) => numb
   const indexes = Object.entries({
     ...jsonFunctions(module, create),
     decode_array_with_array_mt: () => chooseOption(lua, module, MARK_ARRAYS),
-  }).map(([name, run]) => [name, indexOf(run)] as const);
+  }).map(([name, run]) => [name, indexOf(run, name)] as const);
   return { name: 'cjson', functions: { new: create } };
 }
 

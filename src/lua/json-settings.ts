@@ -18,6 +18,8 @@ export const MARK_ARRAYS = 9;
 const DEFAULTS: readonly number[] = [0, 2, 10, 1000, 1, 14, 0, 1000, 1];
 export const MAX_INT: number = 2 ** 31 - 1;
 
+const PARSE_STEPS = 800;
+
 export const JSON_CONSTANTS: Readonly<Record<string, string | null>> = {
   _NAME: 'cjson',
   _VERSION: '2.1.0',
@@ -56,7 +58,9 @@ export function readSettings(lua: Lua, module: JsonModule): readonly number[] {
   lua.getIndex(module.holder, SETTINGS);
   const changed = lua.text(-1);
   lua.pop();
-  return changed === null ? DEFAULTS : changed.split(' ').map(Number);
+  if (changed === null) return DEFAULTS;
+  lua.surcharge(PARSE_STEPS);
+  return changed.split(' ').map(Number);
 }
 
 function changeSetting(lua: Lua, module: JsonModule, setting: number, value: number): void {
@@ -102,7 +106,7 @@ export function chooseOption(
   lua: Lua,
   module: JsonModule,
   setting: number,
-  names = ['off', 'on'],
+  names: readonly string[] = ['off', 'on'],
 ): number {
   if (setting !== SPARSE_AS_OBJECT) expectAtMost(lua, 1);
   const type = lua.type(1);

@@ -1,3 +1,4 @@
+import { ESCAPES, escapeLength, STAYS, unescaped } from './json-escapes.ts';
 import {
   DECODE_DEPTH,
   DECODE_INVALID,
@@ -28,24 +29,14 @@ import {
 const LUA_LIGHT_USERDATA = 2;
 /** So many levels fit on the stack without asking for room. */
 const SHALLOW = 5;
-const STEPS_PER_VALUE = 150;
-const STEPS_PER_BYTE = 4;
+/** For numbers other than short integers. */
+const FORMAT_STEPS = 1500;
+const PARSE_STEPS = 200;
 
 /** Enough for most texts, so that they need no memory of their own. */
 const FIRST_OUTPUT: Uint8Array = new Uint8Array(65_536);
 /** Lua could not hold a longer text, as it needs it twice for a moment. */
 const MAX_OUTPUT_BYTES: number = 128 * 1024 * 1024;
-
-/** What stands after a backslash, and what it means. */
-const LETTERS = '"\\/bfnrt';
-const MEANINGS = '"\\/\b\f\n\r\t';
-/** By byte: what a text has in its place, or nothing if it stays as it is. */
-const ESCAPES: readonly string[] = Array.from({ length: 256 }, (_, byte) => {
-  const letter = LETTERS.charAt(MEANINGS.indexOf(String.fromCharCode(byte)));
-  if (letter !== '') return `\\${letter}`;
-  return byte < 32 || byte === 127 ? `\\u${byte.toString(16).padStart(4, '0')}` : '';
-});
-const STAYS: Uint8Array = Uint8Array.from(ESCAPES, (text) => (text === '' ? 1 : 0));
 
 const PUNCTUATION = '\0,:{}[]';
 const TOKENS: readonly string[] =
@@ -57,8 +48,6 @@ const HEXADECIMAL = '0x(?=\\.?[\\da-f])[\\da-f]*\\.?[\\da-f]*(p[+-]?\\d+)?';
 /** What C reads as a number, and what of it is allowed without `decode_invalid_numbers`. */
 const NUMBER = new RegExp(`[+-]?(${HEXADECIMAL}|${DECIMAL}|inf(inity)?|nan(\\(\\w*\\))?)`, 'iy');
 const STRICT_NUMBER = new RegExp(`-?(?!0[\\dx])${DECIMAL}`, 'iy');
-/** The code of a char, or of two surrogates. */
-const UNICODE = /^\\u(?:d[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|(?!d[89a-f])[\da-f]{4})/i;
 
 /** JSON for Lua, as Redis has it: lua-cjson 2.1. */
 export function jsonFunctions(
@@ -98,7 +87,7 @@ class Encoder {
   run(): number {
     const lua = this.#lua;
     do {
-      lua.work(STEPS_PER_VALUE);
+      lua.work(lua.prices.jsonValue);
       const type = lua.type(-1);
       if (type === LUA_TABLE) {
         this.#open();
@@ -151,7 +140,7 @@ class Encoder {
       // Redis keeps it in a C int, which greater keys make negative.
       if (key > greatest) greatest = key > MAX_INT ? -MAX_INT - 1 : key;
       count++;
-      lua.work(STEPS_PER_VALUE);
+      lua.work(lua.prices.jsonValue);
       lua.pop();
     }
     const ratio = this.#settings[SPARSE_RATIO] as number;
@@ -197,6 +186,8 @@ class Encoder {
   }
 
   #number(value: number): void {
+    const limit = POWERS_OF_TEN[this.#settings[PRECISION] as number] as number;
+    if (!Number.isInteger(value) || Math.abs(value) >= limit) this.#lua.surcharge(FORMAT_STEPS);
     const invalid = this.#settings[ENCODE_INVALID];
     if (Number.isFinite(value)) this.#ascii(formatNumber(value, this.#settings[PRECISION]));
     else if (invalid === 0) this.#lua.fail('Cannot serialise number: must not be NaN or Inf');
@@ -207,7 +198,7 @@ class Encoder {
   #text(index: number): void {
     const start = this.#lua.textStart(index);
     const end = start + this.#lua.length(index);
-    this.#lua.work((end - start) * STEPS_PER_BYTE);
+    this.#lua.work((end - start) * this.#lua.prices.jsonByte);
     this.#ascii('"');
     this.#makeRoom(end - start);
     const memory = this.#memory;
@@ -215,7 +206,7 @@ class Encoder {
       const byte = memory[i] as number;
       if (STAYS[byte] === 1) this.#output[this.#size++] = byte;
       else {
-        this.#lua.work(STEPS_PER_VALUE / 2);
+        this.#lua.work(this.#lua.prices.jsonEscapeWritten);
         this.#ascii(ESCAPES[byte] as string);
         this.#makeRoom(end - i);
       }
@@ -242,6 +233,7 @@ class Encoder {
 function formatNumber(value: number, precision = 14): string {
   const size = Math.abs(value);
   const end = POWERS_OF_TEN[precision] as number;
+  if (Number.isInteger(value) && size < end) return Object.is(value, -0) ? '-0' : String(value);
   if (size >= 1e-4 && size < end) {
     const text = String(value);
     if (text.length <= precision) return text;
@@ -274,7 +266,7 @@ class Decoder {
 
   constructor(lua: Lua, module: JsonModule) {
     if (lua.top !== 1) lua.badArgument(1, 'expected 1 argument');
-    lua.work(lua.length(1) * STEPS_PER_BYTE);
+    lua.work(lua.length(1) * lua.prices.jsonByte);
     this.#lua = lua;
     this.#module = module;
     this.#settings = readSettings(lua, module);
@@ -305,7 +297,7 @@ class Decoder {
   #value(): boolean {
     const lua = this.#lua;
     const char = this.#skipSpace();
-    lua.work(STEPS_PER_VALUE);
+    lua.work(lua.prices.jsonValue);
     if (char !== '{' && char !== '[') {
       this.#scalar(char, 'value');
       return true;
@@ -398,6 +390,7 @@ class Decoder {
     const isWhole = integer > 0 && char !== '0' && (code === 44 || code === 93 || code === 125);
     this.#at = end;
     if (isWhole && end - start <= 15) return integer;
+    this.#lua.surcharge(PARSE_STEPS);
     const isStrict = this.#settings[DECODE_INVALID] === 0;
     const pattern = isStrict ? STRICT_NUMBER : NUMBER;
     pattern.lastIndex = start;
@@ -419,31 +412,24 @@ class Decoder {
 
   #string(expected: string): string {
     const text = this.#text;
-    let from = this.#at + 1;
-    let result = '';
+    const from = this.#at + 1;
+    let isPlain = true;
     for (let at = from; ; at++) {
       const code = text.charCodeAt(at);
       if (code === 34) {
         this.#at = at + 1;
-        return result + text.slice(from, at);
+        return isPlain ? text.slice(from, at) : unescaped(text, from, at);
       }
       if (code === 0 || at >= text.length) this.#fail(expected, at, 'unexpected end of string');
       if (code !== 92) continue;
-      const letter = text.charAt(at + 1);
-      this.#lua.work(STEPS_PER_VALUE * (letter === 'u' ? 10 : 1));
-      const meaning =
-        letter === 'u' ? readUnicode(text, at) : MEANINGS.charAt(LETTERS.indexOf(letter || ' '));
-      const kind = letter === 'u' ? 'unicode escape' : 'escape';
-      if (meaning === '') this.#fail(expected, at, `invalid ${kind} code`);
-      result += text.slice(from, at) + meaning;
-      at += letter !== 'u' ? 1 : meaning.length === 4 ? 11 : 5;
-      from = at + 1;
+      isPlain = false;
+      const { prices } = this.#lua;
+      const isUnicode = text.charAt(at + 1) === 'u';
+      this.#lua.work(isUnicode ? prices.jsonUnicodeRead : prices.jsonEscapeRead);
+      const length = escapeLength(text, at);
+      if (length === 0)
+        this.#fail(expected, at, `invalid ${isUnicode ? 'unicode ' : ''}escape code`);
+      at += length - 1;
     }
   }
-}
-
-/** The UTF-8 bytes of `\u20ac`, or of a pair of surrogates; nothing if it is invalid. */
-function readUnicode(text: string, at: number): string {
-  const found = UNICODE.exec(text.slice(at, at + 12));
-  return found === null ? '' : Buffer.from(JSON.parse(`"${found[0]}"`)).latin1Slice();
 }

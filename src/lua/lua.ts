@@ -1,3 +1,4 @@
+import type { Prices } from './prices.ts';
 import type { LuaExports } from './wasm.ts';
 
 /** Types of Lua values, as `lua_type` numbers them. */
@@ -38,14 +39,19 @@ export class Lua {
   #words: Int32Array;
   /** Charges work against what the script may still cost; a step is about a nanosecond. */
   work: (steps: number) => void = () => {};
+  readonly prices: Prices;
 
-  constructor(exports: LuaExports) {
+  constructor(exports: LuaExports, prices: Prices) {
+    this.prices = prices;
     this.#x = exports;
     this.#lengthAt = exports.malloc(8);
     this.#scratch = exports.malloc(SCRATCH_BYTES);
     this.#memory = Buffer.from(exports.memory.buffer);
     this.#words = new Int32Array(exports.memory.buffer);
   }
+
+  /** Like {@link work}, for work that is free at feature level 1. */
+  surcharge(_steps: number): void {}
 
   /** All memory of Lua. Valid until Lua allocates again. */
   get memory(): Buffer {

@@ -2,26 +2,13 @@ import { assert } from '../base/assert.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { FIELD } from './binary/layout.ts';
 import type { FunctionFacts, Functions, Registration } from './functions.ts';
+import { GLOBALS, type LibraryMaker, type LuaLibrary, REGISTRY } from './library.ts';
 import { LUA_TABLE, type Lua, type LuaFunction } from './lua.ts';
 import { NO_HOST, type RunningScript } from './redis-library.ts';
 import { functionIndex, indexOfExport, type LuaExports } from './wasm.ts';
 
-/** A global table of functions and constants. */
-export interface LuaLibrary {
-  readonly name: string;
-  readonly functions: Readonly<Record<string, LuaFunction>>;
-  /** Null: the value that stands for JSON's null, a pointer to nowhere. */
-  readonly constants?: Readonly<Record<string, string | number | null>>;
-}
-
 /** How a call has ended. */
 export type Outcome = 'returned' | 'raised';
-
-/** The index of a table that only C code and the prelude can reach. */
-export const REGISTRY = -10000;
-export const GLOBALS = -10002;
-/** For libraries that need the functions of C which they replace. */
-export type LibraryMaker = (exports: LuaExports, lua: Lua) => LuaLibrary;
 
 /** What errors call a program. */
 export const SCRIPT_NAME = '@user_script';
@@ -62,7 +49,7 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
   /** The size of the compiled programs that are kept. */
   abstract get cacheBytes(): number;
   /** The function as C code calls it. Errors of Lua unwind C; all others end the script. */
-  protected abstract guarded(run: LuaFunction): (state: number) => number;
+  protected abstract guarded(run: LuaFunction, name: string): (state: number) => number;
 
   get heapBytes(): number {
     return this.lua.memory.readUInt32LE(this.globalState + FIELD.totalBytes);
@@ -89,8 +76,8 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
     x.lua_call(this.state, 0, 1);
   }
 
-  protected functionIndex(run: LuaFunction): number {
-    return functionIndex(this.#x, this.guarded(run));
+  protected functionIndex(run: LuaFunction, name: string): number {
+    return functionIndex(this.#x, this.guarded(run, name));
   }
 
   /** Functions are added to a global table that may exist already (`math`). */
@@ -108,7 +95,7 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
     lua.setConstants(2, constants);
     for (const [field, run] of Object.entries(functions)) {
       lua.push(field);
-      x.lua_pushcclosure(this.state, this.functionIndex(run), 0);
+      x.lua_pushcclosure(this.state, this.functionIndex(run, field), 0);
       lua.set(2);
     }
     lua.setTop(0);

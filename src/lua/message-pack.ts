@@ -1,5 +1,5 @@
+import type { LuaLibrary } from './library.ts';
 import { LUA_BOOLEAN, LUA_NUMBER, LUA_STRING, LUA_TABLE, type Lua } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 import { checkText, integerArgument, Output } from './struct.ts';
 
 /** Deeper tables are packed as nil. */
@@ -8,11 +8,8 @@ const MAX_NESTING = 16;
 const MAX_SLOTS = 8000;
 /** What Lua leaves free on the stack for a function it calls. */
 const FREE_SLOTS = 20;
-const VALUE_STEPS = 100;
-const KEY_STEPS = 80;
 /** Strings go through JavaScript, whose garbage they are then. */
 const TEXT_STEPS = 100;
-const BYTE_STEPS = 4;
 const TWO_32: number = 2 ** 32;
 const TWO_63: number = 2 ** 63;
 
@@ -36,7 +33,7 @@ class Packer {
   /** `slots` is how much of the stack Redis's library would use, this value included. */
   put(index: number, level: number, slots: number): void {
     const lua = this.#lua;
-    lua.work(VALUE_STEPS);
+    lua.work(lua.prices.packedValue);
     const type = lua.type(index);
     if (type === LUA_STRING) this.#putText(index);
     else if (type === LUA_NUMBER) this.#putNumber(lua.number(index));
@@ -138,7 +135,7 @@ class Packer {
     let isList = true;
     lua.push(null);
     while (lua.next(table)) {
-      lua.work(KEY_STEPS);
+      lua.work(lua.prices.packedKey);
       lua.pop();
       count++;
       if (!isList) continue;
@@ -224,7 +221,7 @@ class Unpacker {
   /** Pushes a value, or a table that is still empty. */
   #begin(): void {
     const lua = this.#lua;
-    lua.work(VALUE_STEPS);
+    lua.work(lua.prices.packedValue);
     const code = this.#take(1);
     if (this.#slots >= MAX_SLOTS) overflow(lua, TOO_MANY);
     if (this.#slots + 2 > this.#reserved) this.#reserve();
@@ -287,7 +284,7 @@ class Unpacker {
 
   #pushText(length: number): void {
     this.#need(length);
-    this.#lua.work(TEXT_STEPS + BYTE_STEPS * length);
+    this.#lua.work(TEXT_STEPS + this.#lua.prices.copiedByte * length);
     const at = this.#at;
     this.#at += length;
     this.#lua.push(this.#memory.latin1Slice(at, at + length));

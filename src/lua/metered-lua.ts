@@ -1,4 +1,5 @@
 import {
+  CACHE_TAGS,
   CELL,
   FIELD,
   FUEL_PER_STEP,
@@ -9,8 +10,10 @@ import {
   VALUE_BYTES,
 } from './binary/layout.ts';
 import { patchedProgram } from './binary/patches.ts';
+import { compareBytes, findByte } from './long-strings.ts';
 import { LUA_NONE, LUA_NUMBER, Lua } from './lua.ts';
-import { parseDecimal, parseUnsigned } from './numerals.ts';
+import { parseNumber, parseUnsigned } from './numerals.ts';
+import { PRICES } from './prices.ts';
 import { callbackIndex, instantiate, type LuaExports } from './wasm.ts';
 
 /** Fuel between two charges. */
@@ -19,7 +22,7 @@ const PORTION: number = 100_000 * FUEL_PER_STEP;
 const FIRST_REENTRY = 10_000_000;
 /** Lower indexes do not name a place on the stack. */
 const LOWEST_INDEX = -9999;
-const ACCESS_STEPS = 4;
+const ACCESS_FUEL = 48;
 const TEXT_STEPS = 60;
 
 /** Lua has raised an error outside any protected call. Only a lack of memory does that. */
@@ -40,13 +43,13 @@ export class MeteredLua extends Lua {
     const x = instantiate(patchedProgram(program), ({ memory }) => {
       new Int32Array(memory.buffer)[CELL.fuel >> 2] = PORTION;
     });
-    super(x);
+    super(x, PRICES);
     this.exports = x;
     this.#words = new Int32Array(x.memory.buffer);
     this.#doubles = new Float64Array(x.memory.buffer);
     this.work = (steps) => this.#spend(steps);
     for (const { at, text } of Object.values(STRINGS)) this.memory.latin1Write(text, at);
-    const hooks: Record<Hook, (a: number, b: number) => number> = {
+    const hooks: Record<Hook, (a: number, b: number, c: number) => number> = {
       refuel: () => {
         this.settle();
         return 0;
@@ -54,8 +57,10 @@ export class MeteredLua extends Lua {
       panic: () => {
         throw new LuaPanic();
       },
-      parseUnsigned: (start, base) => parseUnsigned(this, start, base, CELL.number),
-      parseDecimal: (start, result) => (parseDecimal(this, start, result) ? 1 : 0),
+      parseUnsigned: (start, base, result) => parseUnsigned(this, start, base, result),
+      findByte: (start, byte, length) => findByte(this, start, byte, length),
+      compareBytes: (one, other, length) => compareBytes(this, one, other, length),
+      parseNumber: (start, result) => (parseNumber(this, start, result) ? 1 : 0),
     };
     for (const hook of HOOKS) callbackIndex(x, hooks[hook]);
   }
@@ -76,6 +81,7 @@ export class MeteredLua extends Lua {
     this.#nextReentry = FIRST_REENTRY;
     this.words[CELL.fuel >> 2] = PORTION;
     this.words[CELL.reenter >> 2] = 0;
+    this.words.fill(0, CACHE_TAGS.at >> 2, (CACHE_TAGS.at + CACHE_TAGS.count) >> 2);
   }
 
   /** Charges what has been spent so far, and `more`. Returns all steps since {@link meter}. */
@@ -90,6 +96,10 @@ export class MeteredLua extends Lua {
     }
     this.#charge(steps);
     return this.#steps;
+  }
+
+  override surcharge(steps: number): void {
+    this.#spend(steps);
   }
 
   #spend(steps: number): void {
@@ -108,10 +118,11 @@ export class MeteredLua extends Lua {
 
   /** The address of a value on the stack, or 0. Reading it there is quicker than calling C. */
   #slot(index: number): number {
-    this.#spend(ACCESS_STEPS);
-    const top = this.#field(FIELD.top);
+    const { words, state } = this;
+    words[CELL.fuel >> 2] = (words[CELL.fuel >> 2] as number) - ACCESS_FUEL;
+    const top = words[(state + FIELD.top) >> 2] as number;
     if (index < 0) return top + index * VALUE_BYTES;
-    const slot = this.#field(FIELD.base) + (index - 1) * VALUE_BYTES;
+    const slot = (words[(state + FIELD.base) >> 2] as number) + (index - 1) * VALUE_BYTES;
     return slot < top ? slot : 0;
   }
 
@@ -147,10 +158,10 @@ export class MeteredLua extends Lua {
 
   override push(value: string | number | boolean | null): void {
     if (typeof value !== 'number') {
+      if (typeof value === 'string') this.#spend(TEXT_STEPS);
       super.push(value);
       return;
     }
-    this.#spend(ACCESS_STEPS);
     const top = this.#field(FIELD.top);
     this.#doubles[top >> 3] = value;
     this.#words[(top + FIELD.type) >> 2] = LUA_NUMBER;

@@ -3,14 +3,16 @@ import { FIELD } from './binary/layout.ts';
 import { bitLibrary } from './bits.ts';
 import { type Functions, registrationLibrary } from './functions.ts';
 import { jsonModules } from './json-modules.ts';
+import { GLOBALS, type LuaLibrary } from './library.ts';
 import { type LuaFunction, LuaRaise } from './lua.ts';
-import { GLOBALS, LIBRARY_NAME, type LuaLibrary, LuaMachine, SCRIPT_NAME } from './machine.ts';
+import { LIBRARY_NAME, LuaMachine, SCRIPT_NAME } from './machine.ts';
 import { LuaMemory } from './memory.ts';
 import { messagePackLibrary } from './message-pack.ts';
 import { MeteredLua } from './metered-lua.ts';
 import { PRELUDE } from './prelude.ts';
+import { CALL_STEPS, STEPS_BY_FUNCTION } from './prices.ts';
 import { randomLibrary } from './random.ts';
-import { NO_HOST, redisLibrary } from './redis-library.ts';
+import { NO_HOST, redisLibrary, type Sha1 } from './redis-library.ts';
 import { readReply } from './replies.ts';
 import { structLibrary } from './struct.ts';
 import { LONG_JUMP } from './wasm.ts';
@@ -20,12 +22,14 @@ const START_STEPS = 5000;
 const STEPS_PER_SOURCE_CHAR = 1;
 /** A program that takes longer to compile and load is charged for that, and not cached. */
 const MAX_FREE_STEPS = 1_000_000_000;
-/** For a call of a function in JavaScript, and for an exception in one. */
-const CALL_STEPS = 30;
-const THROW_STEPS = 3000;
+/** For an exception in JavaScript. */
+const THROW_STEPS = 4000;
 const STEPS_PER_SECOND = 1e9;
 /** Most scripts allocate less than this, and so never collect garbage. */
 const UNCOLLECTED_BYTES: number = 256 * 1024;
+/** From this size on the heap grows by a fixed amount between collections, and does not double. */
+const CROWDED_BYTES: number = 128 * 1024 * 1024;
+const CROWDED_GROWTH_BYTES: number = 16 * 1024 * 1024;
 const COLLECT_ALL = 2;
 /** Replies are read and encoded by recursion, into the heap of the server. */
 const MAX_REPLY_DEPTH = 1000;
@@ -34,17 +38,20 @@ const MAX_REPLY_BYTES: number = 256 * 1024 * 1024;
 /** Lua from feature level 2 on: a patched binary that counts its own instructions. */
 export class MeteredMachine extends LuaMachine<MeteredLua> {
   readonly #memory: LuaMemory<Functions | null>;
-  readonly #charge = (steps: number): void => this.running.host.work(steps);
+  readonly #charge = (steps: number): void => {
+    this.#hastenCollection();
+    this.running.host.work(steps);
+  };
 
-  constructor(program: Uint8Array) {
+  constructor(program: Uint8Array, sha1: Sha1) {
     const lua = new MeteredLua(program);
     super(lua.exports, lua);
     const libraries = [
-      redisLibrary(this.running),
+      redisLibrary(this.running, sha1),
       registrationLibrary(this.registration, 'redis'),
       registrationLibrary(this.registration, 'server'),
       bitLibrary,
-      jsonModules(lua, (run) => this.functionIndex(run)),
+      jsonModules(lua, (run, name) => this.functionIndex(run, name)),
       messagePackLibrary,
       structLibrary,
       randomLibrary(this.running),
@@ -67,13 +74,14 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
     return { name: 'os', functions: { clock } };
   }
 
-  protected override guarded(run: LuaFunction): (state: number) => number {
+  protected override guarded(run: LuaFunction, name: string): (state: number) => number {
+    const price = STEPS_BY_FUNCTION[name] ?? CALL_STEPS;
     const { lua } = this;
     return (state) => {
       const caller = lua.state;
       lua.state = state;
       try {
-        lua.work(CALL_STEPS);
+        lua.work(price);
         return run(lua);
       } catch (error) {
         if (error !== LONG_JUMP && !(error instanceof LuaRaise)) throw error;
@@ -161,6 +169,14 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
   #postponeCollection(): void {
     const threshold = 2 * this.heapBytes + UNCOLLECTED_BYTES;
     this.lua.memory.writeUInt32LE(threshold, this.globalState + FIELD.gcThreshold);
+  }
+
+  /** Lua 5.1 does not collect when memory runs out, so garbage alone could end a script. */
+  #hastenCollection(): void {
+    const { memory } = this.lua;
+    const at = this.globalState + FIELD.gcThreshold;
+    const latest = Math.max(CROWDED_BYTES, this.heapBytes + CROWDED_GROWTH_BYTES);
+    if (memory.readUInt32LE(at) > latest) memory.writeUInt32LE(latest, at);
   }
 
   override setList(name: string, items: readonly string[]): void {

@@ -4,16 +4,17 @@ import type { Lua } from './lua.ts';
 const [PLUS, MINUS, POINT, ZERO = 0, LETTER_A = 0, LETTER_X] = Buffer.from('+-.0ax');
 const LOWER_CASE = 0x20;
 const NO_DIGIT = 99;
-const MAX_UNSIGNED: bigint = 2n ** 64n - 1n;
+const HALF: number = 2 ** 32;
 /** Doubles hold all integers of so many digits. */
 const EXACT_DIGITS = 15;
 const MAX_DECIMAL_BYTES = 64;
+/** `0x` and 64 bits. */
+const MAX_HEX_BYTES = 18;
 const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 
 const CALL_STEPS = 40;
-const BYTE_STEPS = 4;
+const BYTE_STEPS = 8;
 const SLOW_STEPS = 300;
-const BIG_DIGIT_STEPS = 40;
 
 function digitOf(byte = 0): number {
   if (byte >= ZERO && byte < ZERO + 10) return byte - ZERO;
@@ -35,24 +36,23 @@ export function parseUnsigned(lua: Lua, start: number, base: number, result: num
   const hasPrefix = memory[at] === ZERO && ((memory[at + 1] as number) | LOWER_CASE) === LETTER_X;
   if (base === 16 && hasPrefix && digitOf(memory[at + 2]) < base) at += 2;
   const first = at;
-  let value = 0;
-  while (digitOf(memory[at]) < base) value = value * base + digitOf(memory[at++]);
-  lua.work(CALL_STEPS + (at - start) * BYTE_STEPS);
-  if (isNegative || value > Number.MAX_SAFE_INTEGER) {
-    let exact = 0n;
-    for (let i = first; i < at && exact <= MAX_UNSIGNED; i++) {
-      lua.work(BIG_DIGIT_STEPS);
-      exact = exact * BigInt(base) + BigInt(digitOf(memory[i]));
-    }
-    if (exact > MAX_UNSIGNED) value = Number(MAX_UNSIGNED);
-    else value = Number(BigInt.asUintN(64, isNegative ? -exact : exact));
+  let high = 0;
+  let low = 0;
+  for (; digitOf(memory[at]) < base; at++) {
+    const sum = low * base + digitOf(memory[at]);
+    low = sum >>> 0;
+    high = high * base + Math.floor(sum / HALF);
   }
+  let value = high * HALF + low;
+  if (high >= HALF) value = HALF * HALF;
+  else if (isNegative && value > 0) value = (HALF - high) * HALF - low;
+  lua.work(CALL_STEPS + (at - start) * BYTE_STEPS);
   memory.writeDoubleLE(value, result);
   return at === first ? start : at;
 }
 
-/** Reads a string that is nothing but a decimal number. False leaves it to C's `strtod`. */
-export function parseDecimal(lua: Lua, start: number, result: number): boolean {
+/** Reads a string that is nothing but a number in a common form. False leaves it to C's `strtod`. */
+export function parseNumber(lua: Lua, start: number, result: number): boolean {
   const { memory } = lua;
   let at = memory[start] === MINUS ? start + 1 : start;
   let digits = 0;
@@ -73,6 +73,10 @@ export function parseDecimal(lua: Lua, start: number, result: number): boolean {
     // Both are exact, so the quotient is rounded correctly.
     memory.writeDoubleLE((memory[start] === MINUS ? -value : value) / (divisor || 1), result);
     return true;
+  }
+  if (memory[start] === ZERO && memory[start + 1] === LETTER_X) {
+    const end = parseUnsigned(lua, start, 16, result);
+    return memory[end] === 0 && end - start <= MAX_HEX_BYTES;
   }
   lua.work(SLOW_STEPS);
   while (memory[at] !== 0 && at < start + MAX_DECIMAL_BYTES) at++;

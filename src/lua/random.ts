@@ -1,6 +1,6 @@
 import { intArgument } from './bits.ts';
+import type { LuaLibrary } from './library.ts';
 import type { Lua } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 import type { RunningScript } from './redis-library.ts';
 
 /** C's `lrand48`: x = (MULTIPLIER x + INCREMENT) modulo 2^48. */

@@ -1,10 +1,9 @@
-import { sha1 } from '../base/sha1.ts';
 import { REDIS_VERSION } from '../base/version.ts';
 import { Args } from '../resp/args.ts';
 import { formatDouble } from '../resp/numbers.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
+import type { LuaLibrary } from './library.ts';
 import { LUA_NUMBER, LUA_STRING, type Lua, type LuaFunction } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 import { cString, type Protocol, pushReply } from './replies.ts';
 import { isNumber } from './struct.ts';
 
@@ -12,7 +11,7 @@ import { isNumber } from './struct.ts';
 export interface ScriptHost {
   /** Runs a command. The arguments are valid until it returns. */
   call(args: Args): Reply;
-  /** Whether the user of the script may run this command; null: there is no such command. An error is raised. */
+  /** Whether the script's user may run this command; null: no such command. An error is raised. */
   allows(args: Args): boolean | ErrorReply | null;
   /** Charges work; throws to end the script. A step is about a nanosecond. */
   work(steps: number): void;
@@ -40,6 +39,9 @@ export interface RunningScript {
   random: number | null;
 }
 
+/** SHA-1 of a latin1 string, in hexadecimal. */
+export type Sha1 = (text: string) => string;
+
 /** The details of `redis` that depend on the feature level. */
 export interface RedisRules {
   /** Replaces a number by the string that a command gets, unless Lua prints the same. */
@@ -53,14 +55,15 @@ export interface RedisRules {
   /** Whether an argument counts as a number, and which log level or protocol a number selects. */
   isNumber(lua: Lua, index: number): boolean;
   integer(value: number): number;
+  /** `redis.log` ignores the arguments after so many bytes. */
+  readonly maxLogBytes: number;
   readonly badLogLevel: string;
   readonly badReplCount: string;
 }
 
 const STEPS_PER_ARGUMENT = 20;
-const STEPS_PER_INTEGER = 60;
-const STEPS_PER_FRACTION = 600;
-const STEPS_PER_CHAR = 10;
+const STEPS_PER_INTEGER = 200;
+const STEPS_PER_FRACTION = 1000;
 const LEVELS: Readonly<Record<string, number>> = {
   LOG_DEBUG: 0,
   LOG_VERBOSE: 1,
@@ -125,6 +128,7 @@ const RULES: RedisRules = {
   },
   isNumber,
   integer: Math.trunc,
+  maxLogBytes: 1024 * 1024,
   badLogLevel: 'ERR Invalid log level.',
   badReplCount: 'ERR redis.set_repl() requires one argument.',
 };
@@ -134,7 +138,11 @@ function trimLineBreaks(text: string): string {
 }
 
 /** `redis`: what scripts reach the server by. */
-export function redisLibrary(running: RunningScript, rules: RedisRules = RULES): LuaLibrary {
+export function redisLibrary(
+  running: RunningScript,
+  sha1: Sha1,
+  rules: RedisRules = RULES,
+): LuaLibrary {
   const args = new Args();
   const call = (lua: Lua, protects: boolean): number => {
     const problem = readArgs(lua, rules, args);
@@ -150,7 +158,7 @@ export function redisLibrary(running: RunningScript, rules: RedisRules = RULES):
     sha1hex(lua) {
       if (lua.top !== 1) raise(lua, 'ERR wrong number of arguments');
       const text = lua.text(1) ?? '';
-      lua.work(text.length * STEPS_PER_CHAR);
+      lua.work(text.length * lua.prices.hashedByte);
       lua.push(sha1(text));
       return 1;
     },
@@ -224,9 +232,10 @@ function writeLog(lua: Lua, rules: RedisRules, host: ScriptHost): void {
   const level = rules.integer(lua.number(1));
   if (!(level >= 0 && level <= 3)) raise(lua, rules.badLogLevel);
   const words: string[] = [];
-  for (let i = 2; i <= count; i++) {
+  for (let i = 2, bytes = 0; i <= count && bytes < rules.maxLogBytes; i++) {
     const word = lua.text(i);
     if (word !== null) words.push(word);
+    bytes += word?.length ?? 0;
   }
   host.log(level, words.join(' '));
 }

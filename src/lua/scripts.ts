@@ -1,7 +1,8 @@
 import { ErrorReply, isError, type Reply } from '../resp/reply.ts';
 import { type Functions, functionKey } from './functions.ts';
+import { REGISTRY } from './library.ts';
 import { LUA_STRING, LUA_TABLE, type Lua, LuaRaise } from './lua.ts';
-import { type LuaMachine, type Outcome, REGISTRY } from './machine.ts';
+import type { LuaMachine, Outcome } from './machine.ts';
 import { LuaPanic } from './metered-lua.ts';
 import { NO_HOST, type ScriptHost } from './redis-library.ts';
 import { ReplyTooLarge } from './replies.ts';

@@ -1,5 +1,5 @@
+import type { LuaLibrary } from './library.ts';
 import { LUA_NONE, LUA_NUMBER, LUA_STRING, type Lua } from './lua.ts';
-import type { LuaLibrary } from './machine.ts';
 
 /** Names of the LUA_… types, from {@link LUA_NONE} on. */
 const TYPE_NAMES: readonly string[] = [
@@ -23,9 +23,9 @@ const MAX_SIZE = 0x7fffffff;
 const MAX_INTEGER_BYTES = 32;
 const DEFAULT_ALIGNMENT = 8;
 const MAX_SLOTS = 8000;
-const OPTION_STEPS = 200;
-/** For each byte of a string that is copied, more than once in the end. */
-const BYTE_STEPS = 4;
+const FLOAT_STEPS = 200;
+/** Up to this length a loop is quicker than a call out of JavaScript. */
+const SHORT_BYTES = 64;
 const FIRST_BYTES = 512;
 const MAX_BYTES: number = 256 * 1024 * 1024;
 /** Bytes of the options that have always the same. */
@@ -102,7 +102,7 @@ class Format {
   next(): boolean {
     const option = this.#text.charAt(this.#at++);
     if (option === '' || option === '\0') return false;
-    this.#lua.work(OPTION_STEPS);
+    this.#lua.work(this.#lua.prices.structOption);
     this.option = option;
     this.size = this.#sizeOf(option);
     return true;
@@ -186,10 +186,12 @@ export class Output {
 
   /** Appends the first bytes of a string of the stack. */
   copy(index: number, bytes: number): void {
-    this.#lua.work(BYTE_STEPS * bytes);
+    this.#lua.work(this.#lua.prices.copiedByte * bytes);
     const to = this.take(bytes);
     const from = this.#lua.textStart(index);
-    this.#lua.memory.copy(this.#buffer, to, from, from + bytes);
+    const { memory } = this.#lua;
+    if (bytes > SHORT_BYTES) memory.copy(this.#buffer, to, from, from + bytes);
+    else for (let i = 0; i < bytes; i++) this.#buffer[to + i] = memory[from + i] as number;
   }
 
   push(): void {
@@ -230,6 +232,7 @@ function pack(lua: Lua): number {
     if (INTEGERS.includes(option)) {
       packInteger(output, numberArgument(lua, argument++), format);
     } else if (option === 'f' || option === 'd') {
+      lua.surcharge(FLOAT_STEPS);
       packFloat(output, numberArgument(lua, argument++), format);
     } else if (option === 's' || option === 'c') {
       checkText(lua, argument);
@@ -332,7 +335,7 @@ function unpackOption(lua: Lua, format: Format, place: number, hasResults: boole
 }
 
 function pushText(lua: Lua, start: number, length: number): void {
-  lua.work(BYTE_STEPS * length);
+  lua.work(lua.prices.copiedByte * length);
   lua.push(lua.memory.latin1Slice(start, start + length));
 }
 

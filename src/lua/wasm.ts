@@ -120,7 +120,7 @@ export function instantiate(program: Uint8Array, setUp?: (lua: LuaExports) => vo
 /** `(i32) -> i32`, Lua's C functions, and `(i32, i32) -> nothing`, its hooks. */
 const FUNCTION_TYPE = [0x60, 1, 0x7f, 1, 0x7f];
 const HOOK_TYPE = [0x60, 2, 0x7f, 0x7f, 0];
-const CALLBACK_TYPE: readonly number[] = [0x60, 2, 0x7f, 0x7f, 1, 0x7f];
+const CALLBACK_TYPE: readonly number[] = [0x60, 3, 0x7f, 0x7f, 0x7f, 1, 0x7f];
 
 /**
  * Puts a JavaScript function into the table of functions that C code can call; returns its index.
@@ -130,7 +130,7 @@ const CALLBACK_TYPE: readonly number[] = [0x60, 2, 0x7f, 0x7f, 1, 0x7f];
 function tableIndexOf(
   lua: LuaExports,
   type: readonly number[],
-  run: (state: number, record: number) => unknown,
+  run: (a: number, b: number, c: number) => unknown,
 ): number {
   const bytes = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
   bytes.push(1, type.length + 1, 1, ...type);
@@ -151,7 +151,10 @@ export function hookIndex(lua: LuaExports, run: (state: number) => void): number
   return tableIndexOf(lua, HOOK_TYPE, run);
 }
 
-export function callbackIndex(lua: LuaExports, run: (a: number, b: number) => number): number {
+export function callbackIndex(
+  lua: LuaExports,
+  run: (a: number, b: number, c: number) => number,
+): number {
   return tableIndexOf(lua, CALLBACK_TYPE, run);
 }
 

@@ -15,11 +15,17 @@ const byLevel: Map<FeatureLevel, Scripts> = new Map();
 export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
   let scripts = byLevel.get(level);
   if (scripts === undefined) {
-    const Machine = level === FIRST_LEVEL ? Level1Machine : MeteredMachine;
-    scripts = new Scripts(new Machine(readLuaProgram()));
+    const program = readLuaProgram();
+    scripts = new Scripts(
+      level === FIRST_LEVEL ? new Level1Machine(program) : new MeteredMachine(program, sha1),
+    );
     byLevel.set(level, scripts);
   }
   return scripts;
+}
+
+function sha1(text: string): string {
+  return createHash('sha1').update(text, 'latin1').digest('hex');
 }
 
 /** The installed binary of Lua is not the one that the feature levels are defined by. */
@@ -36,7 +42,7 @@ export function readLuaProgram(
   const hash = createHash('sha256').update(program).digest('hex');
   if (hash === PROGRAM_SHA256) return program;
   throw new LuaProgramError(
-    `Cannot run scripts: ${path} has SHA-256 ${hash}, expected ${PROGRAM_SHA256}. ` +
+    `Lua binary ${path} has SHA-256 ${hash}, expected ${PROGRAM_SHA256}. ` +
       'Reinstall the dependencies with `npm ci`',
   );
 }

@@ -5,6 +5,7 @@
  * - it sees the same bits in every NaN, whose sign and payload depend on the processor and on V8.
  */
 import { assemble, opcode, unsigned } from './assembler.ts';
+import { defineCacheLookup, FIRST_UNCACHED, LOAD_BYTES, modelledLoads } from './cache-model.ts';
 import { C, CELL, getCell, spend } from './layout.ts';
 import { Reader, type WasmFunction, type WasmModule } from './module.ts';
 
@@ -45,6 +46,7 @@ const COSTS: Uint8Array = tabulate(1, {
 
 /** A function counts in a local, and a loop pays when this much has come together. */
 const MAX_UNPAID = 4000;
+const LOOKUP_FUEL = 12;
 /** What 0/0 gives on x86, so it prints as `-nan` as it does in Redis there. */
 const NAN_BITS: bigint = -(2n ** 51n);
 
@@ -59,24 +61,32 @@ function tabulate(others: number, values: Readonly<Record<string, number>>): Uin
 /** Instruments all functions that the module has now. */
 export function instrument(module: WasmModule): void {
   const snippets = new Map<number, Snippets>();
-  for (const [index, edited] of module.functions) {
+  const functions = [...module.functions];
+  const lookup = defineCacheLookup(module);
+  for (const [index, edited] of functions) {
     // Its path depends on how far earlier scripts have grown the memory.
     if (index === C.sbrk_region) continue;
     const counter = edited.signature.params.length + edited.locals.length;
-    const own = snippets.get(counter) ?? snippetsFor(counter);
+    const own = snippets.get(counter) ?? snippetsFor(counter, lookup);
     snippets.set(counter, own);
-    edited.locals.push(...assemble('i32 f64'));
-    edited.code = rewrite(edited, own);
+    edited.locals.push(...assemble('i32 f64 i32'));
+    edited.code = rewrite(edited, own, modelledLoads(index));
   }
 }
 
-type Snippets = Readonly<Record<'count' | 'pay' | 'payInLoop' | 'oneNan', readonly number[]>>;
+type Snippets = Readonly<
+  Record<'count' | 'pay' | 'payInLoop' | 'oneNan' | 'load', readonly number[]>
+>;
 
-/** `counter` is the first of the two added locals. */
-function snippetsFor(counter: number): Snippets {
+/** `counter` is the first of the three added locals. */
+function snippetsFor(counter: number, lookup: number): Snippets {
   const pay = spend(`local.get ${counter}`);
   const value = counter + 1;
+  const address = counter + 2;
   return {
+    load: assemble(`local.tee ${address} local.get ${address} i32.const ${FIRST_UNCACHED} i32.gt_u
+      if void local.get ${address} call ${lookup}
+      local.get ${counter} i32.const ${LOOKUP_FUEL} i32.add local.set ${counter} end`),
     count: assemble(`local.get ${counter} i32.add local.set ${counter}`),
     pay: assemble(pay),
     payInLoop: assemble(`local.get ${counter} i32.const ${MAX_UNPAID} i32.gt_u
@@ -87,7 +97,11 @@ function snippetsFor(counter: number): Snippets {
 }
 
 /** The old body is left through an inner block when it returns, and an outer one when it unwinds. */
-function rewrite({ code, signature }: WasmFunction, snippets: Snippets): Buffer {
+function rewrite(
+  { code, signature }: WasmFunction,
+  snippets: Snippets,
+  loads: readonly number[],
+): Buffer {
   const [result = opcode('void')] = signature.results;
   const out: number[] = [BLOCK, opcode('void'), BLOCK, result];
   const reader = new Reader(code);
@@ -104,6 +118,12 @@ function rewrite({ code, signature }: WasmFunction, snippets: Snippets): Buffer 
     cost += COSTS[op] as number;
     if (op >= LOOP && op <= RETURN) count();
     else if (READS_BITS.includes(op)) out.push(...snippets.oneNan);
+    else if (
+      reader.at - start === LOAD_BYTES &&
+      loads.includes(code.readUIntBE(start, LOAD_BYTES))
+    ) {
+      out.push(...snippets.load);
+    }
     if (op === RETURN) out.push(BR, ...unsigned(depth));
     else for (let at = start; at < reader.at; at++) out.push(code[at] as number);
     if (op >= BLOCK && op <= IF) depth++;

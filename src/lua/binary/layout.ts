@@ -13,12 +13,15 @@ export const C = {
   lua_replace: 36,
   lua_type: 38,
   lua_isstring: 42,
-  lua_tonumber: 47,
   lua_tointeger: 48,
   lua_toboolean: 49,
+  lua_tolstring: 50,
   lua_topointer: 55,
   lua_pushstring: 60,
   lua_getfield: 68,
+  lua_rawget: 69,
+  lua_rawgeti: 70,
+  lua_getmetatable: 72,
   lua_setmetatable: 78,
   lua_error: 89,
   lua_next: 90,
@@ -32,10 +35,10 @@ export const C = {
   luaB_tonumber: 160,
   luaG_runerror: 228,
   luaD_rawrunprotected: 232,
+  luaD_precall: 236,
   f_parser: 243,
   sweeplist: 252,
   propagatemark: 256,
-  reallymarkobject: 257,
   luaO_str2d: 347,
   luaY_parser: 363,
   luaS_resize: 388,
@@ -49,14 +52,16 @@ export const C = {
   luaH_get: 415,
   luaH_set: 418,
   luaH_setnum: 419,
+  luaV_gettable: 442,
+  luaV_settable: 443,
+  luaV_lessthan: 444,
   luaV_execute: 449,
   memcpy: 460,
   memchr: 490,
   memcmp: 491,
-  strcmp: 503,
-  strlen: 507,
   strtoul: 517,
   sbrk_region: 534,
+  free: 538,
   longjmp: 548,
 } as const;
 
@@ -91,6 +96,8 @@ export const CELL = {
   /** A double that a hook returns. */
   number: 80,
 } as const;
+/** One byte for each line of the simulated cache, at the far end of C's stack, which is never reached. */
+export const CACHE_TAGS = { at: 65_536, count: 8192 } as const;
 /** Fuel is counted in simple instructions. So many take about a nanosecond. */
 export const FUEL_PER_STEP = 4;
 
@@ -101,14 +108,21 @@ export const STRINGS = {
   tooComplex: { at: 256, text: 'pattern too complex' },
 } as const;
 
-/** JavaScript functions of two integers, in the order in which they follow C's in the table. */
-export const HOOKS = ['refuel', 'panic', 'parseUnsigned', 'parseDecimal'] as const;
+/** JavaScript functions of three integers, in the order in which they follow C's in the table. */
+export const HOOKS = [
+  'refuel',
+  'panic',
+  'parseUnsigned',
+  'parseNumber',
+  'findByte',
+  'compareBytes',
+] as const;
 export type Hook = (typeof HOOKS)[number];
 const TABLE_SIZE = 177;
-/** The index of `(i32, i32) -> i32`. */
-const HOOK_TYPE = 4;
+/** The index of `(i32, i32, i32) -> i32`. */
+const HOOK_TYPE = 1;
 
-/** Instructions that call a hook with two arguments. */
+/** Instructions that call a hook with three arguments. */
 export function callHook(hook: Hook): string {
   return `i32.const ${TABLE_SIZE + HOOKS.indexOf(hook)} call_indirect ${HOOK_TYPE} 0`;
 }
@@ -127,5 +141,5 @@ export function setCell(cell: number, value: string): string {
 export function spend(amount: string): string {
   return `${setCell(CELL.fuel, `${getCell(CELL.fuel)} ${amount} i32.sub`)}
     ${getCell(CELL.fuel)} i32.const 0 i32.lt_s
-    if void i32.const 0 i32.const 0 ${callHook('refuel')} drop end`;
+    if void i32.const 0 i32.const 0 i32.const 0 ${callHook('refuel')} drop end`;
 }

@@ -7,6 +7,7 @@ import {
   callHook,
   FIELD,
   getCell,
+  type Hook,
   READ_ONLY_BIT,
   STRINGS,
   setCell,
@@ -17,6 +18,9 @@ import { WasmModule } from './module.ts';
 /** Each level of a pattern takes this much of C's 4 MB of stack, which bounds V8's stack too. */
 const MATCH_FRAME_BYTES = 1024;
 const MIN_STACK_POINTER: number = 1024 * 1024;
+/** C looks at so many bytes of a string before a call of JavaScript pays off. */
+const SHORT_BYTES = 32;
+const LONG_BYTES = 256;
 /** For a call from JavaScript. */
 const ENTRY_FUEL = 40;
 /** The index of `(i32, i32) -> nothing`. */
@@ -30,6 +34,7 @@ export function patchedProgram(program: Uint8Array): Uint8Array {
   followRedis(module);
   guardMemory(module);
   speedUp(module);
+  speedUpLongStrings(module);
   instrument(module);
   unwindByReturning(module);
   return module.encode();
@@ -67,7 +72,8 @@ function widenIntegers(module: WasmModule): void {
   module.replace(
     C.luaB_tonumber,
     `local.get 2 local.get 3 i32.const 12 i32.add local.get 1 call ${C.strtoul} local.set 4`,
-    `local.get 3 local.get 2 local.get 1 ${callHook('parseUnsigned')} i32.store 12`,
+    `local.get 3 local.get 2 local.get 1 i32.const ${CELL.number}
+    ${callHook('parseUnsigned')} i32.store 12`,
   );
   const result = `i32.const 0 f64.load ${CELL.number}`;
   module.replace(C.luaB_tonumber, 'local.get 4 f64.convert_i32_u', result);
@@ -154,7 +160,7 @@ function guardMemory(module: WasmModule): void {
     global.get 0 i32.const ${MATCH_FRAME_BYTES} i32.add global.set 0`,
   );
   module.replace(C.match, `call ${C.match}`, `call ${nested}`, 8);
-  module.prepend(C.panic, `i32.const 0 i32.const 0 ${callHook('panic')} return`);
+  module.prepend(C.panic, `i32.const 0 i32.const 0 i32.const 0 ${callHook('panic')} return`);
 }
 
 /** Where this build is so much slower than native code that its steps would not suffice. */
@@ -163,7 +169,7 @@ function speedUp(module: WasmModule): void {
   // C's `strtod` computes with emulated 128-bit floats.
   module.prepend(
     C.luaO_str2d,
-    `i32.const 1 local.get 0 local.get 1 ${callHook('parseDecimal')} br_if 0 drop`,
+    `i32.const 1 local.get 0 local.get 1 i32.const 0 ${callHook('parseNumber')} br_if 0 drop`,
   );
   // V8 cannot optimize a running function. The test for debug hooks, which are not used, makes room.
   module.replace(
@@ -172,6 +178,48 @@ function speedUp(module: WasmModule): void {
     `${getCell(CELL.reenter)} i32.eqz br_if 0 ${setCell(CELL.reenter, 'i32.const 0')}
     local.get 0 local.get 5 i32.store ${FIELD.savedpc}
     local.get 0 local.get 1 call ${C.luaV_execute} return`,
+  );
+}
+
+/** C goes through the beginning of a long string, and a hook through the rest. */
+function speedUpLongStrings(module: WasmModule): void {
+  const inTwoParts = (hook: Hook, first: number) => (original: number) =>
+    `
+    local.get 0 local.get 1 local.get 2 local.get 2 i32.const ${LONG_BYTES} i32.gt_u
+    if void
+      local.get 0 local.get 1 i32.const ${first} call ${original} local.tee 3 local.get 3 br_if 1
+      local.get 0 local.get 1 local.get 2 ${callHook(hook)} return
+    end
+    call ${original}`;
+  // Other callers of `memchr` pass lengths that reach beyond the memory.
+  const find = module.define(
+    'i32 i32 i32 -> i32',
+    inTwoParts('findByte', LONG_BYTES)(C.memchr),
+    'i32',
+  );
+  module.replace(C.str_find_aux, `call ${C.memchr}`, `call ${find}`);
+  module.wrap(C.memcmp, inTwoParts('compareBytes', SHORT_BYTES), 'i32');
+  // The order of two Lua strings, by their bytes and then by their lengths.
+  const order = module.define(
+    'i32 i32 i32 i32 -> i32',
+    `local.get 0 i32.const 16 i32.add local.get 2 i32.const 16 i32.add
+    local.get 1 local.get 3 local.get 1 local.get 3 i32.lt_u select call ${C.memcmp}
+    local.tee 0 local.get 1 local.get 3 i32.sub local.get 0 select`,
+  );
+  const string = (value: number): string =>
+    `local.get ${value} i32.load 0 local.get ${value} i32.load 0 i32.load 12`;
+  // `<` and `<=` skip their own loops.
+  const less = 'local.get 1 i32.load 0 local.tee 3 i32.const 16 i32.add';
+  module.replace(
+    C.luaV_lessthan,
+    less,
+    `${string(1)} ${string(2)} call ${order} local.set 2 br 0 ${less}`,
+  );
+  const atMost = 'local.get 2 i32.load 0 local.tee 2 i32.const 16 i32.add local.tee 3';
+  module.replace(
+    C.luaV_execute,
+    atMost,
+    `${string(2)} ${string(5)} call ${order} local.set 5 br 0 ${atMost}`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { intArgument } from '../bits.ts';
+import type { LuaLibrary } from '../library.ts';
 import { LUA_NIL, LUA_STRING, LUA_TABLE, type Lua, type LuaFunction } from '../lua.ts';
-import type { LuaLibrary } from '../machine.ts';
 import { functionIndex, type LuaExports } from '../wasm.ts';
 import { formatting } from './format.ts';
 import { nativeFunction } from './patterns.ts';

@@ -1,12 +1,28 @@
-/** How `redis`, `cjson` and `math.random` differ at feature level 1. */
+/** How the libraries in JavaScript differ at feature level 1. */
+
+import { sha1 } from '../../base/sha1.ts';
 import { formatDouble } from '../../resp/numbers.ts';
 import { jsonFunctions } from '../json.ts';
 import { JSON_CONSTANTS } from '../json-settings.ts';
+import { GLOBALS, type LuaLibrary, REGISTRY } from '../library.ts';
 import { LUA_NUMBER, LUA_TABLE, type Lua } from '../lua.ts';
-import { GLOBALS, type LuaLibrary, REGISTRY } from '../machine.ts';
+import type { Prices } from '../prices.ts';
 import { FIRST_SEED, randomFunctions, stateOf } from '../random.ts';
 import { type RunningScript, redisLibrary } from '../redis-library.ts';
 import { pushReply } from '../replies.ts';
+
+export const LEVEL_1_PRICES: Prices = {
+  jsonValue: 150,
+  jsonByte: 4,
+  jsonEscapeWritten: 75,
+  jsonEscapeRead: 150,
+  jsonUnicodeRead: 1500,
+  packedValue: 100,
+  packedKey: 80,
+  copiedByte: 4,
+  structOption: 200,
+  hashedByte: 10,
+};
 
 /** Lua prints whole numbers below this as they are. */
 const PRINTED_BY_LUA = 1e14;
@@ -21,13 +37,14 @@ function spell(lua: Lua, index: number): void {
 
 /** Arguments are free, -0 keeps its sign, and `error_reply` adds no code. */
 export function level1Redis(running: RunningScript): LuaLibrary {
-  return redisLibrary(running, {
+  return redisLibrary(running, sha1, {
     spell,
     chargeArguments: () => {},
     pushError: (lua, error) => pushReply(lua, error, 2),
     errorText: (text) => text.replace(/^-/, '').replace(/\r\n$/, ''),
     isNumber: (lua, index) => lua.type(index) === LUA_NUMBER,
     integer: (value) => value,
+    maxLogBytes: Number.POSITIVE_INFINITY,
     badLogLevel: 'ERR Invalid debug level.',
     badReplCount: 'ERR redis.set_repl() requires two arguments.',
   });

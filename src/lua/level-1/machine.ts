@@ -9,7 +9,7 @@ import { readReply } from '../replies.ts';
 import { structLibrary } from '../struct.ts';
 import { hookIndex, instantiate, type LuaExports } from '../wasm.ts';
 import { boundedGlobals, boundedStrings, boundedTables } from './bounds.ts';
-import { level1Json, level1Random, level1Redis } from './libraries.ts';
+import { LEVEL_1_PRICES, level1Json, level1Random, level1Redis } from './libraries.ts';
 import { patternLibrary } from './patterns.ts';
 import { PRELUDE } from './prelude.ts';
 import { StringTable } from './string-table.ts';
@@ -46,7 +46,7 @@ export class Level1Machine extends LuaMachine {
 
   constructor(program: Uint8Array) {
     const x = instantiate(program);
-    super(x, new Lua(x));
+    super(x, new Lua(x, LEVEL_1_PRICES));
     this.#x = x;
     this.lua.work = (steps) => this.running.host.work(steps);
     this.#hook = hookIndex(x, (state) => this.#look(state));

@@ -1,4 +1,5 @@
 import { intArgument, typeName } from '../bits.ts';
+import type { LuaLibrary } from '../library.ts';
 import {
   LUA_FUNCTION,
   LUA_NIL,
@@ -9,7 +10,6 @@ import {
   type LuaFunction,
   LuaRaise,
 } from '../lua.ts';
-import type { LuaLibrary } from '../machine.ts';
 import { functionIndex, type LuaExports } from '../wasm.ts';
 import { DIGIT_0, isDigit, Matcher, NO_MATCH } from './pattern-matcher.ts';
 
