@@ -20,8 +20,8 @@ import type { LifeOrders } from './replica/proof-of-life.ts';
 import { Server } from './server/server.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
-import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { readLuaProgram } from './world/lua-scripts.ts';
+import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { openRealWorld } from './world/real.ts';
 
 /**

@@ -17,7 +17,7 @@ import {
   textArgument,
 } from './json-settings.ts';
 import {
-  LUA_BOOLEAN,
+  LUA_BOOLEAN, LUA_LIGHT_USERDATA,
   LUA_NIL,
   LUA_NUMBER,
   LUA_STRING,
@@ -26,7 +26,6 @@ import {
   type LuaFunction,
 } from './lua.ts';
 
-const LUA_LIGHT_USERDATA = 2;
 /** So many levels fit on the stack without asking for room. */
 const SHALLOW = 5;
 /** For numbers other than short integers. */

@@ -5,6 +5,7 @@ import type { LuaExports } from './wasm.ts';
 export const LUA_NONE = -1;
 export const LUA_NIL = 0;
 export const LUA_BOOLEAN = 1;
+export const LUA_LIGHT_USERDATA = 2;
 export const LUA_NUMBER = 3;
 export const LUA_STRING = 4;
 export const LUA_TABLE = 5;

@@ -52,7 +52,7 @@ export interface RedisRules {
   pushError(lua: Lua, error: ErrorReply): void;
   /** The `err` field of `redis.error_reply(text)`. */
   errorText(text: string): string;
-  /** Whether an argument counts as a number, and which log level or protocol a number selects. */
+  /** Whether an argument counts as a number, and the `int` that C makes of one. */
   isNumber(lua: Lua, index: number): boolean;
   integer(value: number): number;
   /** `redis.log` ignores the arguments after so many bytes. */
@@ -94,7 +94,7 @@ function withoutEffect(rules: RedisRules): Record<string, LuaFunction> {
     },
     set_repl(lua) {
       if (lua.top !== 1) raise(lua, rules.badReplCount);
-      if ((lua.number(1) & ~3) === 0) return 0;
+      if ((rules.integer(lua.number(1)) & ~3) === 0) return 0;
       return raise(
         lua,
         'ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.',
@@ -127,7 +127,7 @@ const RULES: RedisRules = {
     return (text.slice(0, codeEnd) || 'ERR ') + trimLineBreaks(text.slice(codeEnd));
   },
   isNumber,
-  integer: Math.trunc,
+  integer: (value) => (Math.abs(value) < 2 ** 31 ? value | 0 : -(2 ** 31)),
   maxLogBytes: 1024 * 1024,
   badLogLevel: 'ERR Invalid log level.',
   badReplCount: 'ERR redis.set_repl() requires one argument.',

@@ -33,6 +33,7 @@ export const C = {
   luaB_pcall: 152,
   luaB_setmetatable: 159,
   luaB_tonumber: 160,
+  luaB_tostring: 161,
   luaG_runerror: 228,
   luaD_rawrunprotected: 232,
   luaD_precall: 236,
@@ -57,6 +58,7 @@ export const C = {
   luaV_lessthan: 444,
   luaV_execute: 449,
   memcpy: 460,
+  frexp: 482,
   memchr: 490,
   memcmp: 491,
   strtoul: 517,
@@ -106,6 +108,7 @@ export const STRINGS = {
   err: { at: 128, text: 'err' },
   readOnly: { at: 192, text: 'Attempt to modify a readonly table' },
   tooComplex: { at: 256, text: 'pattern too complex' },
+  null: { at: 320, text: 'userdata: (nil)' },
 } as const;
 
 /** JavaScript functions of three integers, in the order in which they follow C's in the table. */

@@ -1,5 +1,5 @@
 /** Turns stock Lua 5.1 for 32 bits into the Lua of Redis. Every byte here is part of level 2. */
-import { LUA_TABLE } from '../lua.ts';
+import { LUA_LIGHT_USERDATA, LUA_TABLE } from '../lua.ts';
 import { instrument } from './instrument.ts';
 import {
   C,
@@ -124,6 +124,12 @@ function widenFormat(module: WasmModule, toLong: number): void {
 function followRedis(module: WasmModule): void {
   // Hash all bytes of a string and not 32 of them. This also decides the order of `pairs`.
   module.replace(C.luaS_newlstr, 'local.get 2 i32.const 5 i32.shr_u', 'i32.const 0');
+  // `cjson.null` prints as glibc prints a null pointer.
+  module.prepend(C.luaB_tostring,
+    `local.get 0 i32.const 1 call ${C.lua_type} i32.const ${LUA_LIGHT_USERDATA} i32.eq
+    if void local.get 0 i32.const ${STRINGS.null.at} call ${C.lua_pushstring} i32.const 1 return end`);
+  // The exponent of infinity and NaN is 0, and not what an earlier script has left on C's stack.
+  module.prepend(C.frexp, 'local.get 1 i32.const 0 i32.store 0');
   // `pcall` returns the text of an error reply, not its table.
   module.wrap(
     C.luaB_pcall,
