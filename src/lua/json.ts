@@ -17,7 +17,8 @@ import {
   textArgument,
 } from './json-settings.ts';
 import {
-  LUA_BOOLEAN, LUA_LIGHT_USERDATA,
+  LUA_BOOLEAN,
+  LUA_LIGHT_USERDATA,
   LUA_NIL,
   LUA_NUMBER,
   LUA_STRING,

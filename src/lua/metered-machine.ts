@@ -4,6 +4,7 @@ import { bitLibrary } from './bits.ts';
 import { type Functions, registrationLibrary } from './functions.ts';
 import { jsonModules } from './json-modules.ts';
 import { GLOBALS, type LuaLibrary } from './library.ts';
+import { repeatString } from './long-strings.ts';
 import { type LuaFunction, LuaRaise } from './lua.ts';
 import { LIBRARY_NAME, LuaMachine, SCRIPT_NAME } from './machine.ts';
 import { LuaMemory } from './memory.ts';
@@ -55,6 +56,7 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
       messagePackLibrary,
       structLibrary,
       randomLibrary(this.running),
+      { name: 'string', functions: { rep: repeatString } },
       this.#osLibrary(),
       sandboxLibrary(lua),
     ];

@@ -50,7 +50,7 @@ return function(problem)
   local text
   if type(problem) == 'table' then text = problem.err else text = 'ERR ' .. tostring(problem) end
   if type(text) == 'number' then text = tostring(text) end
-  if type(text) == 'string' then text = text:match('^%Z*') end
+  if type(text) == 'string' then text = text:sub(1, (text:find('\\0', 1, true) or 0) - 1) end
   return { err = text, source = place and place.source, line = place and place.currentline }
 end
 `;

@@ -68,10 +68,17 @@ function pushObject(lua: Lua, reply: Reply, protocol: Protocol): void {
   else if (reply instanceof VerbatimReply) lua.push(reply.text);
   else if (reply instanceof MapReply) {
     const { pairs, isNested } = reply;
-    pushList(lua, isNested ? pairs : pairs.flat(), protocol);
+    pushList(lua, isNested ? pairs : flatten(pairs), protocol);
   } else if (reply instanceof SetReply || reply instanceof PairsReply) {
     pushList(lua, reply.items, protocol);
   } else lua.push(false);
+}
+
+/** Several times quicker than `Array.flat`. */
+function flatten(pairs: readonly (readonly [Reply, Reply])[]): Reply[] {
+  const items: Reply[] = [];
+  for (const pair of pairs) items.push(pair[0], pair[1]);
+  return items;
 }
 
 /** The types that only RESP3 has. */

@@ -3,8 +3,8 @@ import t from 'tap';
 import { RedisServer } from '../commands/redis-server.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
-import { CASES, STATEMENTS } from './script-library-cases.ts';
 import { casesOf, sweep } from './script-library-calls.ts';
+import { CASES, STATEMENTS } from './script-library-cases.ts';
 
 const LIST_FUNCTIONS = `
 local names = {}

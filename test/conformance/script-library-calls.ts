@@ -28,8 +28,8 @@ local function long_keys() local t = {} for i = 1, 9 do t[i .. ('k'):rep(70)] = 
 
 /** A script that returns what each case of a function gives. */
 export function casesOf(name: string): string {
-      const calls = (CASES[name] ?? []).map((one) => `show(pcall(function() return ${one} end))`);
-      return `${HELPERS} return { ${calls.join(', ').replaceAll('@', name)} }`;
+  const calls = (CASES[name] ?? []).map((one) => `show(pcall(function() return ${one} end))`);
+  return `${HELPERS} return { ${calls.join(', ').replaceAll('@', name)} }`;
 }
 
 /** Calls a function with all pairs of some awkward values, each also after a string and a list. */
@@ -54,4 +54,3 @@ export function sweep(name: string): string {
   end
   return results`;
 }
-

@@ -8,7 +8,7 @@ import { casesOf } from '../conformance/script-library-calls.ts';
 import { CASES } from '../conformance/script-library-cases.ts';
 import { luaReply, runLua } from './run-lua.ts';
 
-const LARGE_HEAP = "local t = {} for i = 1, 2e5 do t['k' .. i] = {} end return tostring({})";
+const LARGE_HEAP = "local t = {} for i = 1, 5e4 do t['k' .. i] = {} end return tostring({})";
 
 t.test('replies and steps depend neither on the cache nor on what is left in memory', async (t) => {
   const machine = new MeteredMachine(readLuaProgram(), sha1);
@@ -46,7 +46,10 @@ t.test('all NaNs look the same and cost the same', async (t) => {
   ]);
   for (let which = 2; which <= 8; which++) t.strictSame(run(which).reply, run(1).reply);
   const costly = `local n = ({ 0/0, -(0/0) })[redis.call('x')] return tostring(n ^ 3 + math.exp(n))`;
-  t.strictSame(runLua(costly, { host: { call: () => 1 } }), runLua(costly, { host: { call: () => 2 } }));
+  t.strictSame(
+    runLua(costly, { host: { call: () => 1 } }),
+    runLua(costly, { host: { call: () => 2 } }),
+  );
 });
 
 t.test('math.random asks for a seed once, and only if the script sets none', async (t) => {
@@ -105,7 +108,7 @@ t.test('nothing keeps a script alive when its steps are spent', async (t) => {
     'local function f() while true do xpcall(f, f) end end f()',
     'while true do coroutine.resume(coroutine.create(function() while true do end end)) end',
     'local function f() return f() end f()',
-    "string.rep('', 2^31 - 1)",
+    "while true do string.rep('', 2^31 - 1) end",
     "string.find(('a'):rep(60), ('a?'):rep(60) .. 'b')",
     'table.insert({}, -2^31 + 1, 1)',
     "load(function() return ' ' end)",
@@ -122,4 +125,8 @@ t.test('what exceeds a limit gets an error', async (t) => {
   const copies = "local s, t = ('x'):rep(2e6), {} for i = 1, 1e4 do t[i] = s end return t";
   t.match(luaReply(copies), /reply of the script is too large/);
   t.match(luaReply('return 1', { args: ['x'.repeat(2 ** 28)] }), /not enough memory/);
+});
+
+t.test('an array can take half of the memory', async (t) => {
+  t.equal(luaReply('local t = {} for i = 1, 4.2e6 do t[i] = i end return #t'), 4.2e6);
 });

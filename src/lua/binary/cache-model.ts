@@ -3,17 +3,17 @@
  * first reach an object or a slot pass a simulated direct-mapped cache, and pay for its misses.
  */
 import { assemble } from './assembler.ts';
-import { C, CACHE_TAGS, FUEL_PER_STEP, spend } from './layout.ts';
+import { C, CACHE_TAGS, FUEL_PER_STEP, getCell, HEAP_END, spend } from './layout.ts';
 import type { WasmModule } from './module.ts';
 
 /** Lower addresses count as cached: C's stack, and the first 2 MB of the heap. */
 export const FIRST_UNCACHED: number = 6 * 1024 * 1024;
 const LINE_BITS = 8;
 const TAG_SHIFT: number = LINE_BITS + Math.log2(CACHE_TAGS.count);
-/** A high address means a large heap, of which the processor's outer caches hold less. */
+/** The larger the heap, the less of it the processor's outer caches hold. */
 const MISS_STEPS = 40;
-const MISS_STEPS_PER_MEGABYTE = 4;
-const MAX_MISS_STEPS = 220;
+const MISS_STEPS_PER_MEGABYTE = 3;
+const MAX_MISS_STEPS = 240;
 
 const MARKED = 'i32.load8_u 5';
 const VALUE_TYPE = 'i32.load 8';
@@ -38,6 +38,7 @@ const LOADS: Readonly<Record<number, readonly string[]>> = {
   [C.lua_tolstring]: [STRING_LENGTH],
   [C.lua_getmetatable]: ['i32.load 8'],
   [C.luaV_lessthan]: [STRING_LENGTH],
+  [C.attempt_allocate]: ['i32.load 0'],
   [C.free]: ['i32.load 4'],
 };
 /** The encoded instructions above all have this many bytes. */
@@ -61,7 +62,7 @@ export function defineCacheLookup(module: WasmModule): number {
     ${slot(0)} ${tag} i32.store8 ${CACHE_TAGS.at}
     ${isCached(-1)} ${isCached(1)} i32.or
     if i32 i32.const ${MISS_STEPS} else
-      local.get 0 i32.const 20 i32.shr_u i32.const ${MISS_STEPS_PER_MEGABYTE} i32.mul
+      ${getCell(HEAP_END)} i32.const 20 i32.shr_u i32.const ${MISS_STEPS_PER_MEGABYTE} i32.mul
       i32.const ${MISS_STEPS} i32.add local.tee 1
       i32.const ${MAX_MISS_STEPS} local.get 1 i32.const ${MAX_MISS_STEPS} i32.lt_u select
     end

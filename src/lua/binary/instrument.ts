@@ -44,6 +44,9 @@ const COSTS: Uint8Array = tabulate(1, {
   'call call_indirect': 12,
 });
 
+/** Their branches are hard to predict, so each instruction takes twice as long. */
+const SLOW_FUNCTIONS: readonly number[] = [C.printf_core, C.fmt_fp, C.math_fmod];
+
 /** A function counts in a local, and a loop pays when this much has come together. */
 const MAX_UNPAID = 4000;
 const LOOKUP_FUEL = 12;
@@ -70,7 +73,7 @@ export function instrument(module: WasmModule): void {
     const own = snippets.get(counter) ?? snippetsFor(counter, lookup);
     snippets.set(counter, own);
     edited.locals.push(...assemble('i32 f64 i32'));
-    edited.code = rewrite(edited, own, modelledLoads(index));
+    edited.code = rewrite(edited, own, index);
   }
 }
 
@@ -97,11 +100,9 @@ function snippetsFor(counter: number, lookup: number): Snippets {
 }
 
 /** The old body is left through an inner block when it returns, and an outer one when it unwinds. */
-function rewrite(
-  { code, signature }: WasmFunction,
-  snippets: Snippets,
-  loads: readonly number[],
-): Buffer {
+function rewrite({ code, signature }: WasmFunction, snippets: Snippets, index: number): Buffer {
+  const loads = modelledLoads(index);
+  const weight = SLOW_FUNCTIONS.includes(index) ? 2 : 1;
   const [result = opcode('void')] = signature.results;
   const out: number[] = [BLOCK, opcode('void'), BLOCK, result];
   const reader = new Reader(code);
@@ -115,7 +116,7 @@ function rewrite(
     const start = reader.at;
     const op = code[reader.at++] as number;
     skipImmediates(reader, op);
-    cost += COSTS[op] as number;
+    cost += weight * (COSTS[op] as number);
     if (op >= LOOP && op <= RETURN) count();
     else if (READS_BITS.includes(op)) out.push(...snippets.oneNan);
     else if (

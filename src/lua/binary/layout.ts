@@ -40,6 +40,7 @@ export const C = {
   f_parser: 243,
   sweeplist: 252,
   propagatemark: 256,
+  math_fmod: 312,
   luaO_str2d: 347,
   luaY_parser: 363,
   luaS_resize: 388,
@@ -62,8 +63,12 @@ export const C = {
   memchr: 490,
   memcmp: 491,
   strtoul: 517,
+  printf_core: 523,
+  fmt_fp: 529,
   sbrk_region: 534,
+  attempt_allocate: 536,
   free: 538,
+  realloc: 539,
   longjmp: 548,
 } as const;
 
@@ -86,6 +91,9 @@ export const FIELD = {
 export const VALUE_BYTES = 16;
 /** The one bit of `marked` that the collector neither reads nor changes. */
 export const READ_ONLY_BIT = 0x80;
+
+/** Where C keeps the end of its heap. */
+export const HEAP_END = 26_556;
 
 /** Addresses below 1024, which the C program leaves unused. */
 export const CELL = {

@@ -7,6 +7,7 @@ import {
   callHook,
   FIELD,
   getCell,
+  HEAP_END,
   type Hook,
   READ_ONLY_BIT,
   STRINGS,
@@ -21,6 +22,9 @@ const MIN_STACK_POINTER: number = 1024 * 1024;
 /** C looks at so many bytes of a string before a call of JavaScript pays off. */
 const SHORT_BYTES = 32;
 const LONG_BYTES = 256;
+const LARGE_BLOCK_BYTES: number = 1024 * 1024;
+/** The most that the allocator leaves after the block for which it has grown the heap. */
+const HEAP_TAIL_BYTES = 256;
 /** For a call from JavaScript. */
 const ENTRY_FUEL = 40;
 /** The index of `(i32, i32) -> nothing`. */
@@ -33,6 +37,7 @@ export function patchedProgram(program: Uint8Array): Uint8Array {
   widenIntegers(module);
   followRedis(module);
   guardMemory(module);
+  growInPlace(module);
   speedUp(module);
   speedUpLongStrings(module);
   instrument(module);
@@ -125,9 +130,11 @@ function followRedis(module: WasmModule): void {
   // Hash all bytes of a string and not 32 of them. This also decides the order of `pairs`.
   module.replace(C.luaS_newlstr, 'local.get 2 i32.const 5 i32.shr_u', 'i32.const 0');
   // `cjson.null` prints as glibc prints a null pointer.
-  module.prepend(C.luaB_tostring,
+  module.prepend(
+    C.luaB_tostring,
     `local.get 0 i32.const 1 call ${C.lua_type} i32.const ${LUA_LIGHT_USERDATA} i32.eq
-    if void local.get 0 i32.const ${STRINGS.null.at} call ${C.lua_pushstring} i32.const 1 return end`);
+    if void local.get 0 i32.const ${STRINGS.null.at} call ${C.lua_pushstring} i32.const 1 return end`,
+  );
   // The exponent of infinity and NaN is 0, and not what an earlier script has left on C's stack.
   module.prepend(C.frexp, 'local.get 1 i32.const 0 i32.store 0');
   // `pcall` returns the text of an error reply, not its table.
@@ -167,6 +174,21 @@ function guardMemory(module: WasmModule): void {
   );
   module.replace(C.match, `call ${C.match}`, `call ${nested}`, 8);
   module.prepend(C.panic, `i32.const 0 i32.const 0 i32.const 0 ${callHook('panic')} return`);
+}
+
+/** A large array at the end of the heap grows with the heap, and leaves no hole of its own size. */
+function growInPlace(module: WasmModule): void {
+  const size = 'local.get 0 i32.const 4 i32.sub i32.load 0';
+  module.prepend(
+    C.realloc,
+    `block void
+      local.get 1 i32.const ${LARGE_BLOCK_BYTES} i32.lt_s local.get 0 i32.eqz i32.or br_if 0
+      local.get 1 ${size} i32.lt_u br_if 0
+      ${getCell(HEAP_END)} local.get 0 i32.sub ${size} i32.sub
+      i32.const ${HEAP_TAIL_BYTES} i32.gt_u br_if 0
+      local.get 1 ${size} i32.sub i32.const 32 i32.add call ${C.sbrk_region} drop
+    end`,
+  );
 }
 
 /** Where this build is so much slower than native code that its steps would not suffice. */
