@@ -17,7 +17,7 @@ FROM ?= 472b76a
 BENCH ?= resp commands keyspace-memory sim cluster families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
-  sim/upgrades/divergence
+  sim/upgrades/divergence sim/bootstrap/first-starts
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots
 
 # Tests print their seed; without SEED= the long random ones draw a new one.

@@ -8,6 +8,8 @@ export interface KnownDifference {
   readonly reason: string;
   /** Redis 8 differs in the same way. */
   readonly inRedis8?: true;
+  /** The datasets may differ afterwards, so the rest of the sequence is not compared. */
+  readonly changesData?: true;
   /** Whether this explains different replies to `words`. */
   readonly explains: (words: Words, ours: Decoded, theirs: Decoded) => boolean;
   /** Commands on empty servers; the reply to the last one differs. */

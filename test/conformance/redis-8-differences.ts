@@ -27,11 +27,66 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   ...KNOWN_DIFFERENCES.filter(({ inRedis8 }) => inRedis8 === true),
   {
     reason: 'Redis 8.8 refuses a count of LREM that has no opposite.',
+    changesData: true,
     explains: (words, _, theirs) =>
       isCall(words, 'LREM') &&
       words[2] === '-9223372036854775808' &&
       isError(theirs, /out of range/),
     example: [['LREM', 'l', '-9223372036854775808', 'x']],
+  },
+  {
+    reason: 'In Redis 8.8 a huge index wraps around in a small list.',
+    changesData: true,
+    explains: ([name = '', , index], _, theirs) =>
+      /^L(SET|INDEX)$/i.test(name) && Math.abs(Number(index)) >= 2 ** 31 && theirs.type !== '-',
+    example: [
+      ['RPUSH', 'l', 'a'],
+      ['LSET', 'l', '9223372036854775807', 'b'],
+    ],
+  },
+  {
+    reason: 'As in Redis 7, SORT takes an empty string for 0.',
+    changesData: true,
+    explains: (words, ours, theirs) =>
+      /^SORT/i.test(words[0] ?? '') &&
+      ours.type !== '-' &&
+      isError(theirs, /converted into double/),
+    example: [
+      ['RPUSH', 'l', ''],
+      ['SORT', 'l'],
+    ],
+  },
+  {
+    reason: 'XDELEX ACKED answers -1 for a missing entry, also if a group has not read that far.',
+    explains: (words, ours, { items = [] }) =>
+      isCall(words, 'XDELEX') &&
+      ours.items?.length === items.length &&
+      ours.items.every(
+        ({ text }, i) => text === items[i]?.text || (text === '-1' && items[i]?.text === '2'),
+      ),
+    example: [
+      ['XGROUP', 'CREATE', 'x', 'g', '0', 'MKSTREAM'],
+      ['XDELEX', 'x', 'ACKED', 'IDS', '1', '1-1'],
+    ],
+  },
+  {
+    reason: 'The error for a malformed CLAIM time has another text.',
+    explains: (words, ours, theirs) =>
+      isCall(words, 'XREADGROUP') &&
+      isError(ours, /min-idle-time/) &&
+      isError(theirs, /min-idle-time/),
+    example: [['XREADGROUP', 'GROUP', 'g', 'c', 'CLAIM', 'x', 'STREAMS', 'x', '>']],
+  },
+  {
+    reason: 'DELEX with a condition on another type answers WRONGTYPE, not ERR.',
+    explains: (words, ours, theirs) =>
+      isCall(words, 'DELEX') &&
+      isError(ours, /^WRONGTYPE/) &&
+      isError(theirs, /^ERR Key should be/),
+    example: [
+      ['RPUSH', 'l', 'a'],
+      ['DELEX', 'l', 'IFEQ', 'a'],
+    ],
   },
   {
     reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',
@@ -68,7 +123,7 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     reason: 'XDELEX and XACKDEL check their list of ids before they look for the key or the group.',
     explains: (words, ours, theirs) =>
       (isCall(words, 'XDELEX') || isCall(words, 'XACKDEL')) &&
-      isError(ours, /^ERR (Invalid stream ID|The `numids`)/) &&
+      isError(ours, /^ERR (Invalid stream ID|Number of IDs|The `numids`)/) &&
       (theirs.type === '-' || theirs.items?.every(({ text }) => text === '-1') === true),
     example: [['XDELEX', 'x', 'IDS', '1', 'x']],
   },

@@ -109,6 +109,12 @@ export function compare(trial: Trial, theirs: Buffer, start: number): Compared {
   const free = freeReplies(trial);
   let queued: Words[] = [];
   let db = 0;
+  let isApart = false;
+  const isKnown: KnownDifference['explains'] = (words, mine, reply) => {
+    const known = knownDifference(words, mine, reply, trial.known);
+    isApart ||= known?.changesData === true;
+    return isApart || known !== undefined;
+  };
   for (const [i, words] of trial.commands.entries()) {
     const begun = at;
     const ours = i >= skipped ? trial.replies[i - skipped] : undefined;
@@ -120,11 +126,11 @@ export function compare(trial: Trial, theirs: Buffer, start: number): Compared {
       at = next;
       if (finding !== undefined || ours === undefined || free.has(i - skipped)) continue;
       const mine = decode(ours, 0).reply;
-      if (!agree(trial.known, words, queued, mine, reply)) {
+      if (!agree(isKnown, words, queued, mine, reply)) {
         finding = { words, ours: mine, theirs: reply, inState: i >= trial.stateAt };
       }
     }
-    if (i >= trial.stateAt && finding === undefined) {
+    if (i >= trial.stateAt && finding === undefined && !isApart) {
       if (words[0] === 'SELECT') db = Number(words[1]);
       if (words[0] === 'DUMP')
         finding = carriedOver(trial.balsa, db, words, theirs.subarray(begun));
@@ -170,7 +176,7 @@ function freeReplies({ steps }: Trial): ReadonlySet<number> {
 
 /** EXEC's reply is compared element by element, each as the reply to its queued command. */
 function agree(
-  known: readonly KnownDifference[],
+  isKnown: KnownDifference['explains'],
   words: Words,
   queued: readonly Words[],
   ours: Decoded,
@@ -180,13 +186,13 @@ function agree(
     const { items } = theirs;
     return (
       ours.items.length === items.length &&
-      ours.items.every((reply, i) => agree(known, queued[i] ?? [], [], reply, items[i] as Decoded))
+      ours.items.every((reply, i) =>
+        agree(isKnown, queued[i] ?? [], [], reply, items[i] as Decoded),
+      )
     );
   }
   const asked = commandIn(words);
-  return (
-    sameReply(asked, ours, theirs) || knownDifference(asked, ours, theirs, known) !== undefined
-  );
+  return sameReply(asked, ours, theirs) || isKnown(asked, ours, theirs);
 }
 
 export interface Compared {
