@@ -106,6 +106,12 @@ export class Database extends ReadableDatabase {
     this.entries.setVersion(id, version);
   }
 
+  /** Notes that the value of an existing key has another encoding, but the same content. */
+  reweigh(key: string): void {
+    const id = this.#findLive(key);
+    if (id !== -1) this.#follow(id, key, this.entries.value(id));
+  }
+
   /** Returns whether the key existed. */
   delete(key: string, changes = 1): boolean {
     const id = this.#findLive(key);

@@ -40,7 +40,7 @@ interface Fixture {
   readonly process: FakeProcess;
   readonly guard: MemoryGuard;
   readonly settings: { maxmemoryClients: number };
-  readonly evictor: { isFull: boolean };
+  readonly evictor: { isFull: boolean; used: number };
   readonly statistics: { commands: number; netInput: number };
   readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
   /** Some time later. */
@@ -50,7 +50,7 @@ interface Fixture {
 function fixture(usable = 7000 * MB): Fixture {
   const process = new FakeProcess(usable);
   const settings = { maxmemory: 0, maxmemoryClients: 0 };
-  const evictor = { isFull: false };
+  const evictor = { isFull: false, used: 0 };
   const statistics = { commands: 0, netInput: 0 };
   const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0 };
   const guard = new MemoryGuard({
@@ -214,3 +214,16 @@ t.test('keys outside the heap count against its limit, until they are deleted', 
   later();
   t.equal(guard.refusal, null);
 });
+
+t.test(
+  'a dataset that has lost half its size is saved once, which frees the deleted values',
+  async (t) => {
+    const { evictor, state, later } = fixture();
+    const saves = [200, 120, 90, 90, 20, 0].map((megabytes) => {
+      evictor.used = megabytes * MB;
+      later();
+      return state.saves;
+    });
+    t.strictSame(saves, [0, 0, 1, 1, 2, 2]);
+  },
+);

@@ -34,6 +34,7 @@ function runSadd({ keyspace, db, budget }: RunContext, { key, members }: Members
   oweForm(budget, before, set);
   if (found === undefined) db.set(key, set, added);
   else if (added > 0) db.touch(key, added);
+  else if (set.encoding() !== before) db.reweigh(key);
   return added;
 }
 

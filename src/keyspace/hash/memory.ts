@@ -6,6 +6,8 @@ const FLAT_BYTES = 200;
 const FLAT_FIELD_BYTES = 24;
 const TABLE_BYTES = 1600;
 const TABLE_FIELD_BYTES = 48;
+/** With more, a hash that has shrunk is still a table, so it is counted between the two forms. */
+const SURELY_FLAT_FIELDS = 56;
 
 export function packedMemory(packed: string): number {
   return PACKED_BYTES + packed.length;
@@ -14,7 +16,7 @@ export function packedMemory(packed: string): number {
 /** Goes by the form that the fields get when a snapshot is loaded, so that all nodes agree. */
 export function storeMemory({ encoding, count, longNames, stringBytes }: FieldStore): number {
   const isTable = encoding === 'hashtable' && (count > MAX_FLAT_FIELDS || longNames > 0);
-  return isTable
-    ? TABLE_BYTES + count * TABLE_FIELD_BYTES + stringBytes
-    : FLAT_BYTES + count * FLAT_FIELD_BYTES + stringBytes;
+  if (isTable) return TABLE_BYTES + count * TABLE_FIELD_BYTES + stringBytes;
+  const mayBeTable = encoding === 'hashtable' && count > SURELY_FLAT_FIELDS;
+  return (mayBeTable ? TABLE_BYTES : FLAT_BYTES) + count * FLAT_FIELD_BYTES + stringBytes;
 }

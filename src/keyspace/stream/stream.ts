@@ -19,8 +19,8 @@ import { indexOfName, insertByName } from './names.ts';
 import type { NodeWatch } from './nodes.ts';
 import { StreamGroupsUndo, StreamNodesUndo } from './undo.ts';
 
-/** Approximate memory of a stream without entries and groups. */
-const EMPTY_STREAM_BYTES = 1000;
+/** Approximate memory of a stream without entries and groups, with half of what snapshots add. */
+const EMPTY_STREAM_BYTES = 1500;
 
 /** Snapshots that hold the stream in parts are told of changes in advance. */
 export interface StreamWatch extends NodeWatch {
