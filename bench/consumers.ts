@@ -21,6 +21,8 @@ async function measure(peer: Peer): Promise<void> {
   await client.ok('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
   const consumers: RespClient[] = [];
   while (consumers.length < CONSUMERS) consumers.push(await RespClient.connect(peer.port));
+  // Accepting the connections is not measured.
+  await Promise.all(consumers.map((consumer) => consumer.ok('PING')));
   const waiting = await cpuMs(peer, async () => {
     for (const [i, consumer] of consumers.entries()) {
       consumer.send('XREADGROUP', 'GROUP', 'g', `c${i}`, 'BLOCK', '0', 'STREAMS', 's', '>');

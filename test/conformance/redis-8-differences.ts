@@ -57,36 +57,12 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     ],
   },
   {
-    reason: 'XDELEX ACKED answers -1 for a missing entry, also if a group has not read that far.',
-    explains: (words, ours, { items = [] }) =>
-      isCall(words, 'XDELEX') &&
-      ours.items?.length === items.length &&
-      ours.items.every(
-        ({ text }, i) => text === items[i]?.text || (text === '-1' && items[i]?.text === '2'),
-      ),
-    example: [
-      ['XGROUP', 'CREATE', 'x', 'g', '0', 'MKSTREAM'],
-      ['XDELEX', 'x', 'ACKED', 'IDS', '1', '1-1'],
-    ],
-  },
-  {
     reason: 'The error for a malformed CLAIM time has another text.',
     explains: (words, ours, theirs) =>
       isCall(words, 'XREADGROUP') &&
       isError(ours, /min-idle-time/) &&
       isError(theirs, /min-idle-time/),
     example: [['XREADGROUP', 'GROUP', 'g', 'c', 'CLAIM', 'x', 'STREAMS', 'x', '>']],
-  },
-  {
-    reason: 'DELEX with a condition on another type answers WRONGTYPE, not ERR.',
-    explains: (words, ours, theirs) =>
-      isCall(words, 'DELEX') &&
-      isError(ours, /^WRONGTYPE/) &&
-      isError(theirs, /^ERR Key should be/),
-    example: [
-      ['RPUSH', 'l', 'a'],
-      ['DELEX', 'l', 'IFEQ', 'a'],
-    ],
   },
   {
     reason: 'Redis 8 prints coordinates with the fewest digits that read back as the same.',

@@ -2,10 +2,11 @@ import { Stream } from '../../keyspace/stream/stream.ts';
 import { lengthOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { isError } from '../../resp/reply.ts';
-import { SYNTAX_ERROR } from '../errors.ts';
+import { SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
 import type { FieldsRequest } from '../hash/fields.ts';
 import { parseFieldsLast } from '../hash/hsetex.ts';
 import type { DeleteRequest } from '../stream/xdelex.ts';
+import { NOT_A_STRING } from '../string/delex.ts';
 import type { RangeRequest } from '../string/get.ts';
 import { rejectsFunctionRestore, rejectsRestore } from './data-restore.ts';
 import type { Override, Overrides } from './override.ts';
@@ -42,6 +43,13 @@ const XDELEX: Override = typed<DeleteRequest>({
   },
 });
 
+const DELEX: Override = {
+  run(context, request, current) {
+    const reply = current.run(context, request);
+    return reply === NOT_A_STRING ? WRONG_TYPE : reply;
+  },
+};
+
 const HSETEX: Override = {
   rejects(args) {
     const request = parseFieldsLast(args);
@@ -52,6 +60,7 @@ const HSETEX: Override = {
 /** Commands on keys and values that differ at level 1. */
 export const DATA_OVERRIDES: Overrides = {
   bitcount: { rejects: (args) => (args.count === 3 ? SYNTAX_ERROR : null) },
+  delex: DELEX,
   getrange: GETRANGE,
   substr: GETRANGE,
   hexpire: FIELDS_LAST,

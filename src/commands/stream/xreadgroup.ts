@@ -1,8 +1,10 @@
 import { type Consumer, type ConsumerGroup, countUp } from '../../keyspace/stream/group.ts';
 import { compareIds, idAfter, MAX_ID, type StreamId } from '../../keyspace/stream/id.ts';
+import { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply, WaitReply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { rerunsOnEveryChange } from '../level-1/data-rules.ts';
 import { claimIdle, findIdle } from './claim-idle.ts';
 import { noKeyOrGroup } from './errors.ts';
 import { readId } from './ids.ts';
@@ -32,7 +34,12 @@ interface ReadGroupRequest {
   readonly minIdle: number | undefined;
   readonly keys: readonly string[];
   readonly from: readonly ReadFrom[];
+  /** It has found nothing before, and is blocked. Never set at level 1. */
+  readonly isBlocked?: true;
 }
+
+/** A blocked consumer that gets nothing counts as seen again at most this often, in ms. */
+const SEEN_INTERVAL = 1000;
 
 const END_IN_GROUP: ErrorReply = meaningless('$');
 const LAST_IN_GROUP: ErrorReply = meaningless('+');
@@ -76,6 +83,7 @@ interface Source extends StreamAndGroup {
 }
 
 function runReadGroup(context: RunContext, request: ReadGroupRequest): Reply {
+  if (staysBlocked(context, request)) return new WaitReply(request);
   const sources = findSources(context, request);
   if (isError(sources)) return sources;
   for (const source of sources) spendSource(context, source, request);
@@ -96,8 +104,28 @@ function runReadGroup(context: RunContext, request: ReadGroupRequest): Reply {
     const changes = group.consumers.length - consumers + pairs.length - answered;
     noteGroupChange(context, key, changes);
   }
-  const waits = pairs.length === 0 && request.block !== undefined;
-  return waits ? new WaitReply(request) : streamsReply(pairs);
+  if (pairs.length > 0 || request.block === undefined) return streamsReply(pairs);
+  return new WaitReply(rerunsOnEveryChange(context.keyspace) ? request : blocked(request));
+}
+
+/** Spelled out: V8 gives each spread copy with a new field its own shape, and reads those slowly. */
+function blocked(request: ReadGroupRequest): ReadGroupRequest {
+  const { group, consumer, count, block, acknowledge, minIdle, keys, from } = request;
+  return { group, consumer, count, block, acknowledge, minIdle, keys, from, isBlocked: true };
+}
+
+/** An XADD reruns all consumers of a group and serves one. This lets the others off without a write. */
+function staysBlocked({ db, now }: RunContext, request: ReadGroupRequest): boolean {
+  if (request.isBlocked !== true || request.minIdle !== undefined) return false;
+  for (const key of request.keys) {
+    const stream = db.peek(key);
+    if (!(stream instanceof Stream)) return false;
+    const group = stream.group(request.group);
+    if (group === undefined || compareIds(stream.lastId, group.lastId) > 0) return false;
+    const consumer = group.consumer(request.consumer);
+    if (consumer === undefined || now - consumer.seenTime >= SEEN_INTERVAL) return false;
+  }
+  return true;
 }
 
 /** Charges for what will be read, before any group is changed. */

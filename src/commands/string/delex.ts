@@ -1,5 +1,5 @@
 import type { Args } from '../../resp/args.ts';
-import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
 import { findString, readString } from './lookup.ts';
@@ -9,6 +9,10 @@ interface DeleteRequest {
   readonly key: string;
   readonly match: Match | undefined;
 }
+
+export const NOT_A_STRING: ErrorReply = new ErrorReply(
+  'ERR Key should be of string type if conditions are specified',
+);
 
 function parseDelex(args: Args): DeleteRequest | ErrorReply {
   const key = args.string(1);
@@ -21,7 +25,7 @@ function parseDelex(args: Args): DeleteRequest | ErrorReply {
 function runDelex({ db, budget }: RunContext, { key, match }: DeleteRequest): Reply {
   if (match !== undefined) {
     const found = findString(db, key);
-    if (isError(found)) return found;
+    if (isError(found)) return NOT_A_STRING;
     if (!isMatch(match, found, budget)) return 0;
   }
   return db.delete(key) ? 1 : 0;

@@ -126,8 +126,9 @@ export class FlatFields implements FieldStore {
         deadlines.length--;
       }
     } else {
-      items.splice(2 * at, 2);
-      deadlines?.splice(at, 1);
+      // Not spliced in place, which would keep the larger backing store.
+      this.#items = items.toSpliced(2 * at, 2);
+      this.#deadlines = deadlines?.toSpliced(at, 1);
     }
   }
 

@@ -45,7 +45,9 @@ t.test('DELEX compares digests in either case of letters', async (t) => {
 t.test('DELEX without a condition deletes any type, with one only strings', async (t) => {
   const h = new Harness();
   h.call('RPUSH', 'l', 'a');
-  t.same(h.call('DELEX', 'l', 'IFEQ', 'a'), WRONG_TYPE);
+  t.same(h.call('DELEX', 'l', 'IFEQ', 'a'), {
+    error: 'ERR Key should be of string type if conditions are specified',
+  });
   t.equal(h.call('DELEX', 'l'), 1);
   t.equal(h.call('DELEX', 'l'), 0);
   t.same(h.call('DELEX', 'l', 'NX', 'a'), SYNTAX);

@@ -30,10 +30,14 @@ function startWaiting(s: Scene): Pending {
 
 /** A rerun shows in the idle time of the consumer. */
 function reruns(s: Scene, line: string): boolean {
-  pass(s.cluster, 200);
+  pass(s.cluster, 1000);
   say(s, line);
+  return idleTime(s) < 1000;
+}
+
+function idleTime(s: Scene): number {
   const [first = []] = say(s, 'XINFO CONSUMERS s g') as unknown[][];
-  return Number(first[first.indexOf('idle') + 1]) < 200;
+  return Number(first[first.indexOf('idle') + 1]);
 }
 
 t.test('changes that bring nothing to read rerun nobody, and reach snapshots', async (t) => {
@@ -45,7 +49,7 @@ t.test('changes that bring nothing to read rerun nobody, and reach snapshots', a
     [],
   );
   restartFromSnapshot(s);
-  say(s, 'XREADGROUP GROUP g last STREAMS s >');
+  for (const name of ['c', 'last']) say(s, `XREADGROUP GROUP g ${name} STREAMS s >`);
   restartFromSnapshot(s);
   t.ok(nodesAgree(s));
   say(s, 'XADD s 4 f v');
@@ -76,3 +80,18 @@ for (const [line, reply] of [
     t.strictSame(waiting.reply, reply);
   });
 }
+
+t.test('a consumer that others are served before is marked as seen once a second', async (t) => {
+  const s = scene(4);
+  startWaiting(s);
+  restartFromSnapshot(s);
+  const idleAfterLosing = (): number => {
+    for (const line of ['MULTI', 'XADD s * f v', 'XREADGROUP GROUP g c STREAMS s >', 'EXEC'])
+      say(s, line);
+    return idleTime(s);
+  };
+  t.ok(idleAfterLosing() < 300);
+  pass(s.cluster, 300);
+  t.ok(idleAfterLosing() >= 300);
+  t.ok(nodesAgree(s), 'also on the node whose waiter comes from a snapshot');
+});

@@ -36,6 +36,11 @@ const CASES: readonly (readonly [string, unknown, unknown])[] = [
     1,
   ],
   ['HPEXPIRETIME h FIELDS 2 a b', [-1, -2], [4e12, 5e12]],
+  [
+    'DELEX h IFEQ 1',
+    { error: 'WRONGTYPE Operation against a key holding the wrong kind of value' },
+    { error: 'ERR Key should be of string type if conditions are specified' },
+  ],
   ['XDELEX s ACKED IDS 1 1', [-1], [2]],
   ['XACKDEL s g IDS 2 1 1', [-1, -1], [1, -1]],
   ["EVAL return(redis.call('SORT','set','BY','nosort')) 0", ['b', 'c', 'a'], ['a', 'b', 'c']],
