@@ -23,8 +23,8 @@ const MIN_STACK_POINTER: number = 1024 * 1024;
 const SHORT_BYTES = 32;
 const LONG_BYTES = 256;
 const LARGE_BLOCK_BYTES: number = 1024 * 1024;
-/** The most that the allocator leaves after the block for which it has grown the heap. */
-const HEAP_TAIL_BYTES = 256;
+/** Room for the allocator's own marks at the end of the heap. */
+const HEAP_TAIL_BYTES = 64;
 /** For a call from JavaScript. */
 const ENTRY_FUEL = 40;
 /** The index of `(i32, i32) -> nothing`. */
@@ -178,15 +178,19 @@ function guardMemory(module: WasmModule): void {
 
 /** A large array at the end of the heap grows with the heap, and leaves no hole of its own size. */
 function growInPlace(module: WasmModule): void {
-  const size = 'local.get 0 i32.const 4 i32.sub i32.load 0';
+  // Each block is preceded by its size. The one after the array is usually the free rest of the heap.
+  const next = (block: string): string =>
+    `${block} ${block} i32.const 4 i32.sub i32.load 0 i32.add`;
+  const beyondHeap = (address: string): string =>
+    `${address} i32.const ${HEAP_TAIL_BYTES} i32.add ${getCell(HEAP_END)} i32.sub`;
+  const missing = beyondHeap('local.get 0 local.get 1 i32.add');
   module.prepend(
     C.realloc,
     `block void
       local.get 1 i32.const ${LARGE_BLOCK_BYTES} i32.lt_s local.get 0 i32.eqz i32.or br_if 0
-      local.get 1 ${size} i32.lt_u br_if 0
-      ${getCell(HEAP_END)} local.get 0 i32.sub ${size} i32.sub
-      i32.const ${HEAP_TAIL_BYTES} i32.gt_u br_if 0
-      local.get 1 ${size} i32.sub i32.const 32 i32.add call ${C.sbrk_region} drop
+      ${beyondHeap(next(next('local.get 0')))} i32.const 0 i32.lt_s br_if 0
+      ${missing} i32.const ${HEAP_TAIL_BYTES} i32.lt_s br_if 0
+      ${missing} call ${C.sbrk_region} drop
     end`,
   );
 }
