@@ -84,7 +84,7 @@ export class Budget {
     this.begin(bytes);
   }
 
-  /** Starts over for another entry or read: `bytes` for one command, `total` for all its commands. */
+  /** Starts over for another entry or read: `bytes` for one command, `total` for all. */
   begin(bytes: number, total: number = bytes): void {
     this.#steps = Math.min(NOTED_STEPS, this.#maxSteps);
     this.#bytes = bytes / NOTED_PART;
@@ -98,7 +98,9 @@ export class Budget {
   }
 
   /**
-   * Level 1 only. For costs that may differ between nodes, like those of a scan step, whose boundaries depend on
+   * Level 1 only.
+   *
+   * For costs that may differ between nodes, like those of a scan step, whose boundaries depend on
    * how a table has grown. When it runs out, only the command that needed more is refused. Commands
    * that change anything must not use it.
    */

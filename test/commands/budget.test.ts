@@ -116,11 +116,11 @@ for (const line of THROUGH_ALL) {
 }
 
 t.test('numbers of thousands of digits are charged for what it takes to add them', async (t) => {
-  t.ok(spentOn(9, 'INCRBYFLOAT n 1e4000') > 100 * spentOn(9, 'GET n'));
-  t.ok(spentOn(9, 'HINCRBYFLOAT n f 1e-4000') > 100 * spentOn(9, 'GET n'));
+  t.ok(spentOn(9, 'INCRBYFLOAT n 1e4000') > 100 * spentOn(9, 'STRLEN n'));
+  t.ok(spentOn(9, 'HINCRBYFLOAT n f 1e-4000') > 100 * spentOn(9, 'STRLEN n'));
 });
 
-t.test('what a part of a scan comes to depends on the node, and ends nothing else', async (t) => {
+t.test('a scan in a transaction returns and costs the same after a restart', async (t) => {
   const twins = [new Twin(), new Twin()] as const;
   const names = Array.from({ length: 1000 }, (_, i) => `m${i}`);
   const limits = { steps: Infinity, bytes: Infinity };
@@ -131,6 +131,6 @@ t.test('what a part of a scan comes to depends on the node, and ends nothing els
     const scans = [1, 7, 20, 50].map((count) => ['SSCAN', 's', '0', 'COUNT', String(count)]);
     return twin.run(transaction(...scans), limits);
   });
-  t.notSame(spent[0]?.reply, spent[1]?.reply, 'tables differ');
+  t.strictSame(spent[0]?.reply, spent[1]?.reply);
   t.equal(spent[0]?.spent, spent[1]?.spent);
 });

@@ -3,12 +3,13 @@ import { Journal } from '../../keyspace/undo/journal.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { refusalOf } from '../budget.ts';
+import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { SharedTexts } from '../shared-texts.ts';
-import { runStep, type Step, StepContext } from '../step.ts';
+import { runStep, runUncharged, type Step, StepContext } from '../step.ts';
+import { isBounded } from './bounded.ts';
 
 /** A key that must not have changed since it was watched. */
 export interface Watch {
@@ -46,6 +47,7 @@ export function failedCheck(keyspace: Keyspace, request: ExecRequest): Reply {
 function runExec(context: RunContext, request: ExecRequest, isWrite: boolean): Reply {
   const failure = failedCheck(context.keyspace, request);
   if (failure !== null) return failure;
+  if (isBounded(request.steps)) return runBounded(new StepContext(context), request.steps);
   const journal = isWrite ? new Journal(context.keyspace) : undefined;
   try {
     const replies = runSteps(new StepContext(context), request.steps, isWrite);
@@ -56,6 +58,13 @@ function runExec(context: RunContext, request: ExecRequest, isWrite: boolean): R
     journal?.rollBack();
     return discardedFor(refusal);
   }
+}
+
+function runBounded(context: StepContext, steps: readonly Step[]): Reply[] {
+  return steps.map((step) => {
+    context.budget.begin(DEFAULT_ENTRY_BYTES);
+    return runUncharged(context, step);
+  });
 }
 
 function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean): Reply[] {

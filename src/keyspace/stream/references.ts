@@ -20,7 +20,7 @@ export function deleteReferenced(
   // Groups may also hold ids of entries that are gone already.
   if (references === 'delete') for (const group of stream.groups) group.acknowledge(id);
   if (references === 'acknowledged' && !isAcknowledged(stream, id)) {
-    return stream.entries.find(id) === undefined ? 'missing' : 'referenced';
+    return 'referenced';
   }
   return stream.delete(id) ? 'deleted' : 'missing';
 }

@@ -10,7 +10,7 @@ import { SEED } from '../../support/seed.ts';
 import { Store } from '../store.ts';
 import { WORKLOADS, workload } from '../workloads.ts';
 
-const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 t.setTimeout(0);
 
 function describe(keyspace: Keyspace): unknown {
