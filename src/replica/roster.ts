@@ -165,6 +165,13 @@ export class Roster {
     else this.#moved.set(id, { host: at.host, port: at.port });
   }
 
+  /** A node that catches up passes through old configurations, whose addresses may be dead. */
+  #keepKnownAddress(id: NodeId): void {
+    const link = this.#peers.link(id);
+    const known = link?.connected === true ? link.address : this.#unlisted.get(id);
+    if (known !== undefined) this.moves(id, known);
+  }
+
   /** Opens and closes links to match the configuration. */
   follow(): void {
     const { configuration, committedConfiguration, self } = this.#raft;
@@ -172,6 +179,7 @@ export class Roster {
     this.#linked = configuration;
     this.#linkedCommitted = committedConfiguration;
     for (const [id, at] of this.#moved) this.moves(id, at);
+    for (const { id } of configuration.members) this.#keepKnownAddress(id);
     const members = configuration.members.map((member) => this.#located(member));
     for (const member of members) this.#unlisted.delete(member.id);
     // Links to a node being removed stay until its removal is committed: a leader that removes
