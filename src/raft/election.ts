@@ -41,13 +41,18 @@ export function campaign(raft: RaftState, requester: Requester | null): void {
   raft.votes = new Map([[raft.self, true]]);
   if (requester === null && !raft.isOnlyVoter) {
     raft.role = 'pre-candidate';
+    raft.roleCause = 'election timeout, no contact with a leader';
     requestVotes(raft, true);
     return;
   }
-  becomeCandidate(raft);
+  becomeCandidate(
+    raft,
+    requester === null ? 'it is the only voter' : `requested by the ${requester}`,
+  );
 }
 
-function becomeCandidate(raft: RaftState): void {
+function becomeCandidate(raft: RaftState, cause: string): void {
+  raft.roleCause = cause;
   raft.role = 'candidate';
   raft.term = nextTerm(raft.term);
   raft.vote = raft.self;
@@ -108,7 +113,9 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   }
   if (message.term > raft.term) {
     if (undisturbed) return;
-    becomeFollower(raft, message.term, NO_NODE);
+    const cause =
+      raft.transferTarget === message.from ? 'leadership transfer to' : 'vote request from';
+    becomeFollower(raft, message.term, NO_NODE, `${cause} node ${message.from}`);
   }
   const free = raft.vote === NO_NODE || raft.vote === message.from;
   const granted =
@@ -123,6 +130,7 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   }
   if (granted) {
     // If this node was about to campaign itself, it lets the other go first.
+    if (raft.role !== 'follower') raft.roleCause = `voted for node ${message.from}`;
     raft.role = 'follower';
     raft.resetElectionTimer();
   }
@@ -142,7 +150,7 @@ function respond(raft: RaftState, to: VoteRequest, granted: boolean, term: Term)
 
 export function onVoteResponse(raft: RaftState, message: VoteResponse): void {
   if (!message.granted && message.term > raft.term) {
-    becomeFollower(raft, message.term, NO_NODE);
+    becomeFollower(raft, message.term, NO_NODE, `node ${message.from} has a higher term`);
     return;
   }
   if (raft.role !== (message.preVote ? 'pre-candidate' : 'candidate')) return;
@@ -158,17 +166,19 @@ export function onVoteResponse(raft: RaftState, message: VoteResponse): void {
 function countVotes(raft: RaftState): void {
   const outcome = tally(voterIds(raft.configuration), raft.votes);
   if (outcome === 'lost') {
+    raft.roleCause = 'a majority refused its vote';
     raft.role = 'follower';
     raft.votes.clear();
     return;
   }
   if (outcome === 'pending') return;
-  if (raft.role === 'pre-candidate') becomeCandidate(raft);
-  else if (raft.votes.get(raft.self) === true) becomeLeader(raft);
+  if (raft.role === 'pre-candidate') becomeCandidate(raft, 'won the pre-vote');
+  else if (raft.votes.get(raft.self) === true) becomeLeader(raft, 'won the election');
 }
 
 /** Becomes leader; the shell must now propose the first entry of the term (a no-op). */
-function becomeLeader(raft: RaftState): void {
+function becomeLeader(raft: RaftState, cause: string): void {
+  raft.roleCause = cause;
   raft.role = 'leader';
   raft.leader = raft.self;
   raft.leaderLost = false;
@@ -194,7 +204,7 @@ export function bootstrap(raft: RaftState): void {
   raft.term = FIRST_TERM;
   raft.vote = raft.self;
   raft.persistHardState();
-  becomeLeader(raft);
+  becomeLeader(raft, 'it created the cluster');
 }
 
 export function onTimeoutNow(raft: RaftState, message: TimeoutNow): void {
@@ -215,6 +225,11 @@ export function checkQuorum(raft: RaftState): void {
   }
   const voters = voterIds(raft.configuration);
   if (voters.length > 0 && tally(voters, votes) === 'lost') {
-    becomeFollower(raft, raft.term, NO_NODE);
+    becomeFollower(
+      raft,
+      raft.term,
+      NO_NODE,
+      `no quorum for ${2 * raft.options.electionTimeout} ms`,
+    );
   }
 }

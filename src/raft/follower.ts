@@ -25,7 +25,7 @@ function acceptLeader(raft: RaftState, message: Append | Heartbeat): boolean {
     'a term has at most one leader (election safety)',
   );
   if (message.term > raft.term || raft.role !== 'follower' || raft.leader !== message.from) {
-    becomeFollower(raft, message.term, message.from);
+    becomeFollower(raft, message.term, message.from, `node ${message.from} is the leader`);
   }
   raft.leaderHeard = raft.now;
   raft.leaderLost = false;

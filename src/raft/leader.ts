@@ -22,7 +22,7 @@ import { bestSuccessor, maybeSendTimeoutNow } from './transfer.ts';
 /** Common to all answers: a newer term ends leadership; otherwise the sender is alive. */
 function contact(raft: RaftState, message: AppendResponse | HeartbeatResponse): Progress | null {
   if (message.term > raft.term) {
-    becomeFollower(raft, message.term, NO_NODE);
+    becomeFollower(raft, message.term, NO_NODE, `node ${message.from} has a higher term`);
     return null;
   }
   if (raft.role !== 'leader' || message.term < raft.term) return null;
@@ -151,5 +151,5 @@ function onConfigurationCommitted(raft: RaftState, before: LogIndex): void {
     broadcastHeartbeat(raft);
     raft.nameSuccessor(successor);
   }
-  becomeFollower(raft, raft.term, NO_NODE);
+  becomeFollower(raft, raft.term, NO_NODE, 'removed from the cluster');
 }

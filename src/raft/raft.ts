@@ -82,6 +82,9 @@ export class Raft {
   get role(): Role {
     return this.#raft.role;
   }
+  get roleCause(): string {
+    return this.#raft.roleCause;
+  }
   get term(): Term {
     return this.#raft.term;
   }
@@ -271,8 +274,8 @@ export class Raft {
   }
 
   /** Stops leading at once, if this node leads. */
-  resign(): void {
-    resign(this.#raft);
+  resign(cause: string): void {
+    resign(this.#raft, cause);
   }
 
   /** The connected voter with the longest log, this node excluded; 0: none. */

@@ -6,7 +6,7 @@ import type { RaftState } from './state.ts';
  * Becomes follower in `term`, the current or a later one. The vote survives within a term: clearing
  * it here would allow two votes (SPEC, S2).
  */
-export function becomeFollower(raft: RaftState, term: Term, leader: NodeId): void {
+export function becomeFollower(raft: RaftState, term: Term, leader: NodeId, cause: string): void {
   assert(term >= raft.term, 'a term never falls');
   if (term > raft.term) {
     raft.flush();
@@ -16,6 +16,7 @@ export function becomeFollower(raft: RaftState, term: Term, leader: NodeId): voi
     raft.persistHardState();
   }
   if (raft.role === 'leader' && raft.transferTarget !== NO_NODE) raft.transferTarget = NO_NODE;
+  if (raft.role !== 'follower') raft.roleCause = cause;
   raft.role = 'follower';
   raft.leader = leader;
   raft.votes.clear();

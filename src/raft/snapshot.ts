@@ -58,7 +58,7 @@ export function offerSnapshot(
 ): SnapshotVerdict {
   // The snapshot was committed in that term or before it. A leader of an older term may have other
   // entries there, and must not be told that this node has them (SPEC, I3).
-  if (term > raft.term) becomeFollower(raft, term, NO_NODE);
+  if (term > raft.term) becomeFollower(raft, term, NO_NODE, 'a snapshot came with a higher term');
   if (raft.role === 'leader') return 'stale';
   const isStale = snapshot.index <= raft.commit;
   // Equal index and term: the logs are equal up to there (SPEC, L1), and all of it is committed.
@@ -85,6 +85,7 @@ export function installSnapshot(raft: RaftState, snapshot: SnapshotPoint): void 
 }
 
 function endCampaign(raft: RaftState): void {
+  if (raft.role !== 'follower') raft.roleCause = 'loading a snapshot';
   raft.role = 'follower';
   raft.votes.clear();
 }

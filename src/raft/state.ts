@@ -37,6 +37,8 @@ export class RaftState {
   now: MonotonicMs;
 
   role: Role = 'follower';
+  /** Why the role was last set, for the log. No rule reads it. */
+  roleCause = '';
   /** Never falls (SPEC, S1). */
   term: Term;
   /** This node's vote in `term`; cleared only with a new term (SPEC, S2). */

@@ -36,11 +36,11 @@ export function startTransfer(raft: RaftState, target: NodeId): TransferRefusal 
  * Steps down without waiting for a successor to catch up. The best one is told to campaign; if it
  * loses, an ordinary election follows.
  */
-export function resign(raft: RaftState): void {
+export function resign(raft: RaftState, cause: string): void {
   if (raft.role !== 'leader') return;
   const successor = bestSuccessor(raft);
   if (successor !== NO_NODE) raft.nameSuccessor(successor);
-  becomeFollower(raft, raft.term, NO_NODE);
+  becomeFollower(raft, raft.term, NO_NODE, cause);
 }
 
 /** The connected voter with the longest log, to take over from a leader; 0: none. */

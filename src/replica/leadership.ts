@@ -39,7 +39,7 @@ export class Leadership {
     const { raft, events, clock, proposals, roster, address } = this.#setup;
     const isLost = this.#role === 'leader' && (role !== 'leader' || term !== this.#term);
     if (role !== this.#role) {
-      events.notice(`term ${term}: ${this.#role} becomes ${role}`);
+      events.notice(`term ${term}: ${this.#role} becomes ${role}: ${raft.roleCause}`);
     } else if (leader !== this.#leader && leader !== NO_NODE) {
       events.notice(`term ${term}: following node ${leader}`);
     }

@@ -52,7 +52,7 @@ export class Repair {
     );
     this.count++;
     this.#majority = majority;
-    raft.resign();
+    raft.resign('its dataset differs from the majority');
     snapshots.discardState();
     proposals.abandon();
     touch();

@@ -21,6 +21,21 @@ t.test('a majority of empty nodes waits for the last one, and says so', async (t
   t.equal(askNode(cluster, cluster.node(1), 'TTL', 'k'), 100);
 });
 
+t.test('every change of role is logged with its cause', async (t) => {
+  const { cluster, log } = peersCluster(11, 3);
+  formed(cluster);
+  askNode(cluster, cluster.leader() as SimNode, 'RAFT.TRANSFER_LEADER');
+  cluster.simulation.network.isolate(cluster.leader()?.machine.name ?? '');
+  pass(cluster, 5000);
+  const changes = log.filter((line) => line.includes(' becomes ')).join('\n');
+  t.notMatch(changes, /becomes [a-z-]+:? ?$/m);
+  t.match(changes, 'becomes pre-candidate: election timeout');
+  t.match(changes, 'becomes leader: won the election');
+  t.match(changes, 'leader becomes follower: leadership transfer to node');
+  t.match(changes, 'becomes candidate: requested by the leader');
+  t.match(changes, 'leader becomes follower: no quorum for 2000 ms');
+});
+
 const SETUPS = [[], ['--raft.log-filename', ''], ['--raft.max-feature-level', '1']];
 for (const options of SETUPS) {
   t.test(`every node in turn loses its volume, and the data stays (${options})`, async (t) => {
