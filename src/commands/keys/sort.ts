@@ -9,6 +9,8 @@ import { readNumber } from '../args.ts';
 import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { STRING_TOO_LONG, SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
+import { chargesWholeValue } from '../level-1/data-rules.ts';
+import { spendSeek } from '../list/read.ts';
 import { answerOf } from '../string/lookup.ts';
 import { chargedLookup, spendSorting, spendStored, spendWeight } from './sort-cost.ts';
 import { sortElements } from './sort-order.ts';
@@ -81,7 +83,7 @@ function runSort(context: RunContext, request: SortRequest): Reply {
   const value = db.lookupWrite(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
   const lookup = chargedLookup(budget, (key) => db.peek(key));
-  const elements = sorted(value, request, { budget, lookup }, context.isInScript === true);
+  const elements = sorted(context, value, request, lookup);
   if (isError(elements)) return elements;
   if (request.store === undefined) return answers({ elements, gets: request.gets, lookup, budget });
   const stored = storable({ elements, gets: request.gets, lookup, budget });
@@ -96,23 +98,29 @@ function runSortReadOnly(context: RunContext, request: SortRequest): Reply {
   const lookup = chargedLookup(budget, (key) => db.lookupRead(key, now));
   const value = lookup(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
-  const elements = sorted(value, request, { budget, lookup }, context.isInScript === true);
+  const elements = sorted(context, value, request, lookup);
   return isError(elements) ? elements : answers({ elements, gets: request.gets, lookup, budget });
 }
 
 /** The requested elements, in order. */
 function sorted(
+  context: RunContext,
   value: Value | undefined,
   request: SortRequest,
-  { budget, lookup }: Pick<Results, 'budget' | 'lookup'>,
-  isInScript: boolean,
+  lookup: Lookup,
 ): string[] | ErrorReply {
   if (value === undefined || !isSortable(value)) return [];
+  const { budget } = context;
   const { asIs, descending } = request;
   const window = windowOf(request.offset, request.count, value.size);
   // What is stored, or seen by a script, must not depend on the inner order of a set.
-  const sortsSet = asIs && value instanceof SetValue && (request.store !== undefined || isInScript);
-  budget.answer(value.size, ELEMENT_BYTES);
+  const sortsSet =
+    asIs &&
+    value instanceof SetValue &&
+    (request.store !== undefined || context.isInScript === true);
+  const isPartial = asIs && !(value instanceof SetValue) && !chargesWholeValue(context.keyspace);
+  if (isPartial && value instanceof ListValue) spendSeek(context, value, window.from);
+  budget.answer(isPartial ? window.to - window.from : value.size, ELEMENT_BYTES);
   if (asIs && !sortsSet) return elementsInOrder(value, window, descending);
   const by = asIs ? undefined : request.by;
   const all = elementsOf(value);

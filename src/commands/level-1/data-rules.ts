@@ -15,3 +15,8 @@ export function rerunsOnEveryChange({ level }: Keyspace): boolean {
 export function refusesFarDeadlines({ level }: Keyspace): boolean {
   return level === FIRST_LEVEL;
 }
+
+/** Level 1 charges list commands and SORT for the whole value, however little of it they visit. */
+export function chargesWholeValue({ level }: Keyspace): boolean {
+  return level === FIRST_LEVEL;
+}

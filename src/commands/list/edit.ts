@@ -4,10 +4,12 @@ import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { chargesWholeValue } from '../level-1/data-rules.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import {
   KEY_DELETED,
   KEY_INSERTED,
+  oweCompaction,
   readSpan,
   resolveSpan,
   type Span,
@@ -62,12 +64,31 @@ function runRemove(context: RunContext, { key, count, element }: RemoveRequest):
   const list = findAs(db, key, ListValue);
   if (isError(list)) return list;
   if (list === undefined) return 0;
-  spendSearch(context, list.size, element);
-  spendEdit(context, list);
+  const searched = chargesWholeValue(context.keyspace)
+    ? list.size
+    : searchedFor(list, element, count);
+  spendSearch(context, searched, element);
+  spendEdit(context, list, searched);
+  const { nodes } = list;
   const limit = count === 0 ? Number.POSITIVE_INFINITY : Math.abs(count);
   const removed = list.removeMatches(element, limit, count < 0 ? 'tail' : 'head');
+  if (list.nodes < nodes) oweCompaction(context, list);
   if (removed > 0) noteChange(db, key, list, removed);
   return removed;
+}
+
+/** LREM looks ahead for its matches in this part of a list only, so that little is searched twice. */
+const NEAR_PART: number = 1 / 4;
+
+/** At most how many elements LREM compares. */
+function searchedFor(list: ListValue, element: string, count: number): number {
+  if (count === 0 || list.nodes === 1) return list.size;
+  const start = count < 0 ? 'tail' : 'head';
+  const limit = Math.abs(count);
+  const within = Math.ceil(list.size * NEAR_PART);
+  const last = list.positions({ element, start, skip: limit - 1, limit: 1, within })[0];
+  if (last === undefined) return list.size;
+  return start === 'head' ? last + 1 : list.size - last;
 }
 
 interface TrimRequest extends Span {
@@ -87,7 +108,7 @@ function runTrim(context: RunContext, request: TrimRequest): Reply {
   if (list === undefined) return OK;
   const { size } = list;
   const { from, to } = resolveSpan(request, size);
-  spendEdit(context, list);
+  spendEdit(context, list, size - (to - from));
   list.keep(from, to);
   noteChange(db, key, list, size - list.size);
   return OK;

@@ -5,7 +5,7 @@ import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NO_SUCH_KEY } from '../errors.ts';
 import { findAs, readAs } from '../lookup.ts';
-import { KEY_READ, spendEdit, spendSeek } from './read.ts';
+import { depthOf, KEY_READ, spendEdit, spendSeek } from './read.ts';
 
 const INDEX_OUT_OF_RANGE: ErrorReply = new ErrorReply('ERR index out of range');
 
@@ -38,8 +38,9 @@ function runIndex(context: RunContext, { key, index }: IndexRequest): Reply {
   if (list === undefined) return null;
   if (isError(list)) return list;
   if (isError(index)) return index;
-  spendSeek(context, list);
-  return list.at(index < 0 ? index + list.size : index) ?? null;
+  const i = index < 0 ? index + list.size : index;
+  spendSeek(context, list, i);
+  return list.at(i) ?? null;
 }
 
 function runSet(context: RunContext, { key, index, element }: SetRequest): Reply {
@@ -50,7 +51,7 @@ function runSet(context: RunContext, { key, index, element }: SetRequest): Reply
   if (isError(index)) return index;
   const i = index < 0 ? index + list.size : index;
   if (i < 0 || i >= list.size) return INDEX_OUT_OF_RANGE;
-  spendEdit(context, list);
+  spendEdit(context, list, depthOf(list, i));
   list.set(i, element);
   db.touch(key);
   return OK;

@@ -31,7 +31,7 @@ function runRange(context: RunContext, request: RangeRequest): Reply {
   if (isError(list)) return list;
   if (list === undefined) return [];
   const { from, to } = resolveSpan(request, list.size);
-  spendSeek(context, list);
+  spendSeek(context, list, from);
   context.budget.answer(to - from, ELEMENT_BYTES);
   return list.range(from, to);
 }

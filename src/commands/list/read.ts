@@ -5,6 +5,7 @@ import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { KeySpec, RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { chargesWholeValue } from '../level-1/data-rules.ts';
 
 /** Two positions, both inclusive; negative ones count from the tail. */
 export interface Span {
@@ -37,14 +38,29 @@ const STEPS_OF_AN_EDIT = 10_000;
 const STEPS_OF_A_COMPARISON = 15;
 const BYTES_COMPARED_PER_STEP = 8;
 
-/** Charges for finding an element by its index. */
-export function spendSeek({ budget }: RunContext, list: ListValue): void {
-  budget.spendSteps(list.nodes * STEPS_OF_A_NODE);
+/** Steps for the nodes that may hold `count` elements. */
+function nodeSteps({ keyspace }: RunContext, { nodes }: ListValue, count: number): number {
+  return (chargesWholeValue(keyspace) ? nodes : Math.min(nodes, count)) * STEPS_OF_A_NODE;
 }
 
-/** The same for an element to be changed. */
-export function spendEdit({ budget }: RunContext, list: ListValue): void {
-  budget.spendSteps(list.nodes * STEPS_OF_A_NODE + STEPS_OF_AN_EDIT);
+/** Number of elements from the nearer end up to number `i`; 0 if there is no such element. */
+export function depthOf(list: ListValue, i: number): number {
+  return Math.max(0, Math.min(i + 1, list.size - i));
+}
+
+/** Charges for finding element number `i`. */
+export function spendSeek(context: RunContext, list: ListValue, i: number): void {
+  context.budget.spendSteps(nodeSteps(context, list, depthOf(list, i)));
+}
+
+/** Charges for a change that passes `count` elements. */
+export function spendEdit(context: RunContext, list: ListValue, count: number = list.size): void {
+  context.budget.spendSteps(nodeSteps(context, list, count) + STEPS_OF_AN_EDIT);
+}
+
+/** Charges for closing the gap that an emptied node has left. */
+export function oweCompaction({ keyspace, budget }: RunContext, list: ListValue): void {
+  if (!chargesWholeValue(keyspace)) budget.oweSteps(list.nodes * STEPS_OF_A_NODE);
 }
 
 /** Charges for comparing `count` elements with `element`. */

@@ -99,3 +99,28 @@ t.test('LTRIM looks at its numbers first', async (t) => {
   t.match(h.call('LTRIM', 's', '0', '1'), WRONG_TYPE);
   t.equal(h.call('LTRIM', 'none', '0', '1'), 'OK');
 });
+
+t.test('work near an end costs the same in a list of any length, except at level 1', async (t) => {
+  const steps = (line: string, size: number, level: number): number => {
+    const h = new Harness();
+    h.keyspace.level = level;
+    h.call('RPUSH', 'l', 'a', ...Array.from({ length: size }, () => 'x'.repeat(1000)), 'z');
+    h.call(...line.split(' '));
+    return h.budget.spentSteps;
+  };
+  for (const line of [
+    'LREM l 1 a',
+    'LREM l -1 z',
+    'LINDEX l -1',
+    'LRANGE l 0 9',
+    'LSET l 0 b',
+    'LTRIM l 1 -1',
+    'SORT l BY nosort LIMIT 0 5',
+  ]) {
+    t.equal(steps(line, 1000, 2), steps(line, 100, 2), line);
+    t.ok(steps(line, 1000, 1) > steps(line, 100, 1), line);
+  }
+  for (const line of ['LREM l 1 z', 'LREM l 2 a', 'LREM l 0 a', 'LINDEX l 50']) {
+    t.ok(steps(line, 1000, 2) > steps(line, 100, 2), line);
+  }
+});
