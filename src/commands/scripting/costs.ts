@@ -34,9 +34,10 @@ const CORRECTIONS: ReadonlyMap<string, Correction> = new Map(
     [
       [0.25, 0, 'bitop flushall swapdb'],
       [0.45, 0, 'pfadd'],
-      [0.65, 0, 'bitcount publish spublish sintercard dump'],
+      [0.65, 0, 'bitcount sintercard dump'],
       [0.75, 0, 'get exists type strlen ttl pttl dbsize incr decr incrby decrby getbit'],
       [0.75, 0, 'llen hlen scard zcard xlen lpush rpush'],
+      [0.85, 0, 'publish spublish'],
       [0.8, 8, 'hget hmget hexists hstrlen hdel'],
       [1.2, 8, 'hset hmset hsetnx hincrby hincrbyfloat hexpire hpexpire httl hpttl hgetex hsetex'],
       [0.9, 16, 'sismember smismember sadd srem smove'],

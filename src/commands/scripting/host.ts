@@ -32,6 +32,8 @@ const ONLY_READS = new ErrorReply('ERR Write commands are not allowed from read-
 const CALL_STEPS = 600;
 const WORD_STEPS = 100;
 const ERROR_STEPS = 800;
+/** In a transaction: for recording a change, and for undoing it if the script never ends. */
+const UNDO_STEPS = 3000;
 const LOG_STEPS = 200;
 /** What a write returns in a dry run: a number is what most scripts can go on with. */
 const DRY_WRITE = 1;
@@ -167,8 +169,11 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const step = { db: this.db, command, request, words: args.count, bytes: args.totalSize() };
     const { budget } = context;
     const before = budget.spentSteps;
+    const { journal } = context.db;
+    const journaled = journal?.bytes;
     const reply = runStep(context, step);
     budget.oweSteps(correctionFor(command, args, context.db, budget.spentSteps - before));
+    if (journal?.bytes !== journaled) budget.oweSteps(UNDO_STEPS);
     return publishes(command) ? receiversOf(context, request as Message) : reply;
   }
 

@@ -10,7 +10,7 @@ const LOOPS: readonly (readonly [string, number, number])[] = [
   ["redis.call('PING')", 3000, 6000],
   ["redis.pcall('NOSUCH')", 1500, 4000],
   ["redis.log(redis.LOG_DEBUG, 'x')", 3000, 20_000],
-  ["redis.call('PUBLISH', 'c', 'x')", 2500, 4000],
+  ["redis.call('PUBLISH', 'c', 'x')", 2300, 4000],
   ["redis.call('INCR', 'n')", 2500, 4000],
   ["redis.call('ZRANK', 'z', 100)", 300, 600],
   ["redis.call('ZRANGE', 'z', 0, -1)", 80, 200],
@@ -30,7 +30,8 @@ for (const [body, least, most] of LOOPS) {
 }
 
 t.test('the same entry draws other numbers in another cluster', async (t) => {
-  const draw = (seed: number): unknown => new Runner(2, seed).call('EVAL', 'return math.random(1e9)', '0');
+  const draw = (seed: number): unknown =>
+    new Runner(2, seed).call('EVAL', 'return math.random(1e9)', '0');
   t.equal(draw(1), draw(1));
   t.not(draw(1), draw(2));
 });

@@ -36,7 +36,14 @@ export class Runner {
     const prng = new Prng(0, this.#index);
     const budget = new Budget();
     budget.spendSteps(this.spentBefore);
-    const context = { keyspace, db: keyspace.database(0), now, random: () => prng, budget, isAnswered: true };
+    const context = {
+      keyspace,
+      db: keyspace.database(0),
+      now,
+      random: () => prng,
+      budget,
+      isAnswered: true,
+    };
     try {
       return plain(command.run(context, command.parse(args)));
     } catch (error) {
