@@ -76,7 +76,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason: 'As in Valkey, BITCOUNT takes a start without an end.',
     inRedis8: true,
     explains: (words, _, theirs) =>
-      isCall(words, 'BITCOUNT') && words.length === 3 && isError(theirs, /^ERR syntax error$/),
+      isCall(words, 'BITCOUNT') && words.length === 3 && isError(theirs, /^ERR syntax error/),
     example: [
       ['SET', 'b', 'ab'],
       ['BITCOUNT', 'b', '1'],

@@ -22,7 +22,7 @@ function shortened(reply: Decoded): Decoded {
 
 const WITH_FIELDS = /^H(P?EXPIRE(AT|TIME)?|P?TTL|PERSIST|GETEX|SETEX|GETDEL)$/i;
 
-/** Intended differences from Redis 8.8. Where 7.4 and 8 differ, balsa follows 7.4, the version that it reports. */
+/** Intended differences from Redis 8.8. Where 7.4 and 8 differ, balsa follows 7.4. */
 export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   ...KNOWN_DIFFERENCES.filter(({ inRedis8 }) => inRedis8 === true),
   {
@@ -75,7 +75,7 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason: 'Redis 8 does not mention arguments if an unknown command has none.',
-    explains: (_, ours, theirs) => ours.text === `${theirs.text}, with args beginning with: `,
+    explains: (_, ours, theirs) => ours.text === `$theirs.text, with args beginning with: `,
     example: [['NOPE']],
   },
   {

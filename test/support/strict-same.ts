@@ -1,9 +1,9 @@
 import { Same } from 'tcompare';
 
 /**
- * Loading this makes `t.same` and `t.notSame` compare primitives with `===`, at any depth. tap uses `==`, which
- * takes the integer reply 1 for the string '1', and 0 for ''. Unlike with `t.strictSame`, an instance of a class
- * still equals a literal with the same fields.
+ * Loading this makes `t.same` and `t.notSame` compare primitives with `===`, at any depth.
+ * tap uses `==`, which takes the integer reply 1 for the string '1', and 0 for ''.
+ * Unlike with `t.strictSame`, an instance of a class still equals a literal with the same fields.
  */
 const looseTest = Same.prototype.test;
 

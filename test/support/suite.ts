@@ -21,7 +21,7 @@ const LONG_SECONDS = 10;
 
 /** What measures its process, changes it or runs for very long would not get on with other files. */
 const LONER =
-  /process\.(memoryUsage|on|once)\(|process\.env\['\w+'\] = |^t\.setTimeout\(|reportCalls\(/m;
+  /process\.(memoryUsage|on|once)\(|process\.env\[['"]\w+['"]\] = |^t\.setTimeout\(|reportCalls\(/m;
 
 const { values, positionals: files } = parseArgs({
   options: { time: { type: 'string', short: 't', default: '240' } },

@@ -2,8 +2,8 @@ import { rmSync } from 'node:fs';
 import t, { type Test } from 'tap';
 import { eventually, freePort, RealCluster, temporaryFolder } from '../support/real-cluster.ts';
 import { RespClient, replyText } from '../support/resp-client.ts';
-import { BASE, NO_SLAPD, SEARCHER, Slapd } from '../support/slapd.ts';
 import { TestCertificates } from '../support/test-certificates.ts';
+import { BASE, NO_SLAPD, SEARCHER, Slapd } from './slapd.ts';
 
 t.setTimeout(120_000);
 

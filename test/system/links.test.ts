@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { cannotDrop, Firewall } from '../support/firewall.ts';
 import { eventually, RealCluster } from '../support/real-cluster.ts';
 import { replyText } from '../support/resp-client.ts';
+import { cannotDrop, Firewall } from './firewall.ts';
 
 /** Duration of each outage in seconds: OUTAGES='10 60 180'. */
 const OUTAGES = (process.env['OUTAGES'] ?? '4').split(' ').map(Number);

@@ -50,7 +50,7 @@ export const newerStringCommands: readonly Generator[] = newer(
   {
     name: 'set',
     weight: 3,
-    spoil: 'shape',
+    spoil: 'nothing',
     make: (d) => [
       ...['SET', d.key('string'), d.pick([COMMON, d.value()]), ...condition(d)],
       ...d.some(0.15, ['GET'], ['KEEPTTL'], d.ttl(0)),

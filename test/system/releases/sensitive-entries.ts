@@ -116,7 +116,7 @@ const RECORD_REPLY = `redis.call('SELECT', 9)
   redis.call('RPUSH', 'replies', table.concat(ARGV, ' '):sub(1, 30) .. ' -> ' .. reply)`;
 const LEAVES_DATABASE = /^(eval|multi|select|flushall|swapdb|move|copy)$/;
 
-/** Random commands of every family, valid or not, with the replies that a script saw. Their keys would age. */
+/** Random commands of every family, with the replies that a script saw. No key stays: TTLs would age. */
 function randomReplies(): Words[] {
   const options = { steps: 80, has: (name: string) => !LEAVES_DATABASE.test(name) };
   const commands = times(25, (i) => [...randomSequence(new Prng(1, i), options), ['FLUSHDB']]);
