@@ -10,8 +10,8 @@ import { Keyspace } from '../../../src/keyspace/keyspace.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import { sharedScripts } from '../../../src/world/lua-scripts.ts';
-import { plain } from '../harness.ts';
 import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
+import { plain } from '../harness.ts';
 import { RedisServer } from '../redis-server.ts';
 
 type Words = readonly string[];
@@ -217,7 +217,10 @@ async function differences(
   await redis.batch([['FUNCTION', 'FLUSH'], ['FLUSHALL']]);
   const expected = await redis.batch(commands);
   return commands.flatMap((words, i) => {
-    const [ours, theirs] = [settled(node.call(...words)), settled(expected[i])];
+    // A payload ends with the server's RDB version and a checksum.
+    const [ours, theirs] = [node.call(...words), expected[i]].map((reply) =>
+      words[1] === 'DUMP' && typeof reply === 'string' ? reply.slice(0, -10) : settled(reply),
+    );
     return isDeepStrictEqual(ours, theirs) ? [] : [{ words, ours, theirs }];
   });
 }
