@@ -7,7 +7,6 @@ import type { CommandLookup, DataCommand, RunContext } from '../command.ts';
 import { arityError } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';
 import { publishes } from '../pubsub/publish.ts';
-import { ScriptLog } from '../scripting/script-log.ts';
 import { StepContext } from '../step.ts';
 import { runWholeScan } from './script-scan.ts';
 import { runLevel1Step } from './step.ts';
@@ -43,11 +42,9 @@ export class Level1ScriptHost implements ScriptHost {
   /** The database that it has selected. */
   #db: number;
   #steps = 0;
-  readonly #log: ScriptLog;
 
   constructor(table: CommandLookup, context: RunContext, isReadOnly: boolean) {
     this.#table = table;
-    this.#log = new ScriptLog(context.stopwatch);
     this.#context = new StepContext(context, true);
     this.#isReadOnly = isReadOnly;
     this.#db = context.db.index;
@@ -131,6 +128,6 @@ export class Level1ScriptHost implements ScriptHost {
   }
 
   log(level: number, text: string): void {
-    this.#log.write(level, text);
+    this.#context.stopwatch?.scriptLogs?.(level, text);
   }
 }

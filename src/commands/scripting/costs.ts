@@ -33,21 +33,23 @@ const CORRECTIONS: ReadonlyMap<string, Correction> = new Map(
   (
     [
       [0.25, 0, 'bitop flushall swapdb'],
-      [0.45, 0, 'pfadd'],
+      [0.55, 0, 'pfadd'],
       [0.65, 0, 'bitcount sintercard dump'],
       [0.75, 0, 'get exists type strlen ttl pttl dbsize incr decr incrby decrby getbit'],
       [0.75, 0, 'llen hlen scard zcard xlen lpush rpush'],
       [0.85, 0, 'publish spublish'],
       [0.8, 8, 'hget hmget hexists hstrlen hdel'],
       [1.2, 8, 'hset hmset hsetnx hincrby hincrbyfloat hexpire hpexpire httl hpttl hgetex hsetex'],
-      [0.9, 16, 'sismember smismember sadd srem smove'],
-      [1, 40, 'zscore zmscore zrem zadd zincrby zcount zlexcount'],
+      [0.9, 26, 'sismember smismember sadd srem smove'],
+      [1, 40, 'zscore zmscore zrem zcount zlexcount'],
+      [1, 55, 'zadd zincrby'],
       [1, 80, 'zrank zrevrank'],
       [1, 15, 'zrange zrevrange zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex'],
       [1, 30, 'zremrangebyscore zremrangebylex zremrangebyrank'],
       [1.5, 15, 'geoadd geodist geopos geohash'],
-      [1.5, 0, 'lmove rpoplpush bitfield zscan zrangestore linsert lcs'],
-      [2.5, 0, 'lindex keys'],
+      [1.5, 0, 'lmove rpoplpush bitfield zrangestore linsert lcs'],
+      [3, 0, 'keys'],
+      [3.5, 0, 'lindex zscan'],
     ] as const
   ).flatMap(([factor, searchSteps, names]) =>
     names.split(' ').map((name) => [name, { factor, searchSteps }] as const),
@@ -74,7 +76,7 @@ function listpackSize(db: Database, key: string): number {
   return value.encoding().startsWith('listpack') ? value.size : 0;
 }
 
-const ELEMENT_STEPS = 150;
+const ELEMENT_STEPS = 200;
 const DOUBLE_STEPS = 300;
 
 /** For building the elements of a reply, and for collecting them later. */

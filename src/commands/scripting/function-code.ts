@@ -2,7 +2,6 @@ import { BAD_NAME, isName } from '../../lua/functions.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
 import type { Library } from './libraries.ts';
-import { ScriptLog } from './script-log.ts';
 import type { ScriptEngine } from './script-run.ts';
 import { wordsOf } from './shebang.ts';
 
@@ -50,11 +49,10 @@ export function readLibrary(
   if (isError(header)) return header;
   const { name, body } = header;
   if (isTaken(name)) return new ErrorReply(`ERR Library '${name}' already exists`);
-  const log = new ScriptLog(stopwatch);
   const functions = engine.scripts(keyspace.level).functionsOf(
     body,
     (steps) => budget.spendSteps(steps),
-    (level, text) => log.write(level, text),
+    (level, text) => stopwatch?.scriptLogs?.(level, text),
   );
   return isError(functions) ? functions : { name, code, functions: [...functions.values()] };
 }

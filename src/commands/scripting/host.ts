@@ -20,7 +20,6 @@ import {
   NOT_ALLOWED,
   type ScriptSession,
 } from './local-commands.ts';
-import { ScriptLog } from './script-log.ts';
 import { receiversOf } from './subscribers.ts';
 
 const UNKNOWN = new ErrorReply('ERR Unknown Redis command called from script');
@@ -34,7 +33,7 @@ const WORD_STEPS = 100;
 const ERROR_STEPS = 800;
 /** In a transaction: for recording a change, and for undoing it if the script never ends. */
 const UNDO_STEPS = 3000;
-const LOG_STEPS = 200;
+const LOG_STEPS = 300;
 /** What a write returns in a dry run: a number is what most scripts can go on with. */
 const DRY_WRITE = 1;
 
@@ -57,7 +56,6 @@ export class CommandHost implements ScriptHost, ScriptSession {
   readonly #isReadOnly: boolean;
   /** Memory is short, and the script has not written yet. After its first write it may finish. */
   #deniesOom: boolean;
-  #log: ScriptLog | null = null;
   /** Not counted yet, because it may become the script's reply, which counts too. */
   #lastError: ErrorReply | null = null;
   readonly #isAnswered: boolean;
@@ -207,8 +205,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
 
   log(level: number, text: string): void {
     this.work(LOG_STEPS);
-    this.#log ??= new ScriptLog(this.context.stopwatch);
-    this.#log.write(level, text);
+    this.context.stopwatch?.scriptLogs?.(level, text);
   }
 
   /** An entry's generator depends on its index alone; the hash seed makes clusters differ. */

@@ -10,10 +10,10 @@ const LOOPS: readonly (readonly [string, number, number])[] = [
   ["redis.call('PING')", 3000, 6000],
   ["redis.pcall('NOSUCH')", 1500, 4000],
   ["redis.log(redis.LOG_DEBUG, 'x')", 3000, 20_000],
-  ["redis.call('PUBLISH', 'c', 'x')", 2300, 4000],
+  ["redis.call('PUBLISH', 'c', 'x')", 2000, 4000],
   ["redis.call('INCR', 'n')", 2500, 4000],
   ["redis.call('ZRANK', 'z', 100)", 300, 600],
-  ["redis.call('ZRANGE', 'z', 0, -1)", 80, 200],
+  ["redis.call('ZRANGE', 'z', 0, -1)", 60, 200],
 ];
 
 for (const [body, least, most] of LOOPS) {
