@@ -23,7 +23,7 @@ const FIRST_REENTRY = 10_000_000;
 /** Lower indexes do not name a place on the stack. */
 const LOWEST_INDEX = -9999;
 const ACCESS_FUEL = 48;
-const TEXT_STEPS = 60;
+const TEXT_STEPS = 120;
 
 /** Lua has raised an error outside any protected call. Only a lack of memory does that. */
 export class LuaPanic extends Error {

@@ -23,6 +23,9 @@ const START_STEPS = 5000;
 const STEPS_PER_SOURCE_CHAR = 1;
 /** A program that takes longer to compile and load is charged for that, and not cached. */
 const MAX_FREE_STEPS = 1_000_000_000;
+/** Caching takes about this long. A program that compiles faster is cached at its second run. */
+const KEEPING_STEPS = 100_000;
+const MAX_SEEN_ONCE = 500;
 /** For an exception in JavaScript. */
 const THROW_STEPS = 4000;
 const STEPS_PER_SECOND = 1e9;
@@ -39,6 +42,7 @@ const MAX_REPLY_BYTES: number = 256 * 1024 * 1024;
 /** Lua from feature level 2 on: a patched binary that counts its own instructions. */
 export class MeteredMachine extends LuaMachine<MeteredLua> {
   readonly #memory: LuaMemory<Functions | null>;
+  readonly #seenOnce: Set<string> = new Set();
   readonly #charge = (steps: number): void => {
     this.#hastenCollection();
     this.running.host.work(steps);
@@ -158,8 +162,17 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
     this.lua.settle();
     this.#postponeCollection();
     if (isError(result)) this.#charge(unpaid);
-    else if (total <= MAX_FREE_STEPS) this.#memory.keep(source, name, result);
+    else if (total <= MAX_FREE_STEPS && (total > KEEPING_STEPS || this.#isRepeated(source))) {
+      this.#memory.keep(source, name, result);
+    }
     return result;
+  }
+
+  #isRepeated(source: string): boolean {
+    if (this.#seenOnce.delete(source)) return true;
+    if (this.#seenOnce.size >= MAX_SEEN_ONCE) this.#seenOnce.clear();
+    this.#seenOnce.add(source);
+    return false;
   }
 
   #reset(charge: (steps: number) => void): void {

@@ -3,7 +3,7 @@
  * where a script ends, so a change needs a new feature level.
  */
 export const PRICES = {
-  jsonValue: 70,
+  jsonValue: 100,
   jsonByte: 4,
   jsonEscapeWritten: 25,
   jsonEscapeRead: 15,

@@ -20,13 +20,17 @@ t.test('replies and steps depend neither on the cache nor on what is left in mem
     const script = { source, name: 'f', keys: [], args: [], isFunction };
     return [scripts.run(script, { ...NO_HOST, work: see, log: see }), seen.join()];
   };
+  const compare = (source: string, isFunction: boolean): void => {
+    const [first, ...later] = [0, 0xa5, 0xff].map((litter) => run(source, isFunction, litter));
+    t.strictSame(later, [first, first], source.slice(-60));
+  };
   const own = ['return { math.frexp(1/0) }', 'return os.clock() * 1e9', 'return +', LARGE_HEAP];
   for (const body of [...Object.keys(CASES).map(casesOf), ...own]) {
-    t.strictSame(run(body, false, 0), run(body, false, 0xa5), body.slice(-60));
+    compare(body, false);
   }
   const library = `local n = 0 redis.log(3, 'loaded')
     redis.register_function('f', function() n = n + 1 return { n, tostring({}) } end)`;
-  t.strictSame(run(library, true, 0), run(library, true, 0xa5), 'a function');
+  compare(library, true);
 });
 
 t.test('all NaNs look the same and cost the same', async (t) => {

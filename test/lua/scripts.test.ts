@@ -15,7 +15,7 @@ t.test('each level answers and charges as recorded, with a cold and a warm cache
     const library = `redis.register_function('f', function() ${body} end)`;
     for (const [i, expected] of runs.entries()) {
       const level = i + 1;
-      for (const cache of ['cold', 'warm']) {
+      for (const cache of ['cold', 'seen once', 'warm']) {
         const { reply, steps } = runLua(`${CONSTANTS} ${body}`, { level, host });
         const asFunction = runLua(library, { level, host, isFunction: true });
         const found = [isError(reply) ? reply.text : reply, steps, asFunction.steps];

@@ -26,7 +26,7 @@ const LARGE_BLOCK_BYTES: number = 1024 * 1024;
 /** Room for the allocator's own marks at the end of the heap. */
 const HEAP_TAIL_BYTES = 64;
 /** For a call from JavaScript. */
-const ENTRY_FUEL = 40;
+const ENTRY_FUEL = 100;
 /** The index of `(i32, i32) -> nothing`. */
 const PROTECTED_TYPE = 3;
 
