@@ -154,9 +154,12 @@ export interface Socket {
 export interface Files {
   /**
    * `create`: create the file if absent. `like`: with the permissions of that file, and its owner
-   * if allowed. Always readable and writable.
+   * if allowed. Readable and writable unless `readOnly`.
    */
-  open(path: string, options: { readonly create: boolean; readonly like?: string }): File;
+  open(
+    path: string,
+    options: { readonly create: boolean; readonly like?: string; readonly readOnly?: boolean },
+  ): File;
   exists(path: string): boolean;
   /** Names in a folder, sorted. */
   list(path: string): readonly string[];
