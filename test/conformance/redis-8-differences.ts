@@ -75,7 +75,7 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     reason: 'Redis 8 does not mention arguments if an unknown command has none.',
-    explains: (_, ours, theirs) => ours.text === `$theirs.text, with args beginning with: `,
+    explains: (_, ours, theirs) => ours.text === `${theirs.text}, with args beginning with: `,
     example: [['NOPE']],
   },
   {
