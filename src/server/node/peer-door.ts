@@ -126,10 +126,14 @@ export class PeerDoor {
     if (greeting === undefined || replica === null) return NO_GREETING;
     const { secret } = replica.keys();
     if (!isSameProof(proof, proofOfCaller(secret, greeting))) return UNPROVEN;
-    const { raftClusterPassword, requirepass } = this.#server.settings;
+    const { raftClusterPassword, requirepass, masteruser, masterauth } = this.#server.settings;
     const password = raftClusterPassword || requirepass;
-    const expected = proofOfPassword({ secret, password }, greeting);
-    const isProven = password === '' || session.isNode || isSameProof(ofPassword, expected);
+    const proves = (known: string): boolean =>
+      isSameProof(ofPassword, proofOfPassword({ secret, password: known }, greeting));
+    // Nodes that log in as a user of their own prove that user's password.
+    const hasNodeUser = raftClusterPassword === '' && masteruser !== '' && masterauth !== '';
+    const isProven =
+      password === '' || session.isNode || proves(password) || (hasNodeUser && proves(masterauth));
     if (!isProven) return WRONG_PASSWORD;
     return this.#welcome(session, greeting.hello, replica);
   }
