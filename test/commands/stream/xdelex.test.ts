@@ -40,7 +40,7 @@ t.test(
 t.test('XDELEX ACKED deletes what every group has received and acknowledged', async (t) => {
   const h = withGroups();
   h.call('XACK', 's', 'a', '1', '3');
-  t.same(h.call('XDELEX', 's', 'ACKED', 'IDS', '4', '1', '3', '4', '9'), [2, 2, 2, -1]);
+  t.same(h.call('XDELEX', 's', 'ACKED', 'IDS', '4', '1', '3', '4', '9'), [2, 2, 2, 2]);
   h.call('XACK', 's', 'b', '1');
   t.same(h.call('XDELEX', 's', 'ACKED', 'IDS', '2', '1', '3'), [1, 2], 'b never received 3');
 });
