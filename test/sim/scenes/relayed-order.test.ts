@@ -28,9 +28,12 @@ t.test('a relayed write never comes after a later one that was acknowledged', as
 
 t.test('a leader that wakes up deposed passes on what came meanwhile', async (t) => {
   for (let seed = 1; seed <= 5; seed++) {
-    const { cluster, leader, direct } = scene(seed);
+    const { cluster, leader, direct, relayed } = scene(seed);
     cluster.ask(direct, ['SET', 'x', '1']);
+    cluster.converge();
     leader.machine.pause(4000);
+    // Elected before silent links are reopened: a link in its handshake would carry no message.
+    cluster.ask(relayed, ['RAFT.TIMEOUT_NOW']);
     cluster.until('another node leads', () => cluster.nodes.some((n) => n !== leader && n.leads));
     // The new leader's messages arrive first, and are handled in the same turn.
     pass(cluster, 500);
