@@ -56,7 +56,8 @@ export const clientInfo: LocalCommand = {
   run({ node, session }) {
     const own = node.clients().find((client) => client.id === session.id);
     assert(own !== undefined, 'the connection that sends a command is listed');
-    return listing([own]);
+    // Without the totals: some clients parse this line, and reject fields that 7.4 does not have.
+    return new VerbatimReply('txt', `${describe(own)}\n`);
   },
 };
 
@@ -74,11 +75,11 @@ function listByIds(clients: readonly ClientFacts[], args: Args): Reply {
 }
 
 function listing(clients: readonly ClientFacts[]): Reply {
-  return new VerbatimReply('txt', clients.map(describe).join(''));
+  return new VerbatimReply('txt', clients.map(describeWithTotals).join(''));
 }
 
 /**
- * The line of Redis 7.4, and the totals of Redis 8.
+ * The line of Redis 7.4.
  * Fields without a counterpart here (descriptors, parts of buffers) are kept
  * for programs that expect them, with the number that Redis uses for "none".
  */
@@ -115,9 +116,12 @@ function describe(client: ClientFacts): string {
     ['resp', client.protocol],
     ['lib-name', client.libraryName],
     ['lib-ver', client.libraryVersion],
-    ['tot-net-in', client.netInput],
-    ['tot-net-out', client.netOutput],
-    ['tot-cmds', client.totalCommands],
   ];
-  return `${fields.map(([name, value]) => `${name}=${value}`).join(' ')}\n`;
+  return fields.map(([name, value]) => `${name}=${value}`).join(' ');
+}
+
+function describeWithTotals(client: ClientFacts): string {
+  const { netInput, netOutput, totalCommands } = client;
+  const totals = `tot-net-in=${netInput} tot-net-out=${netOutput} tot-cmds=${totalCommands}`;
+  return `${describe(client)} ${totals}\n`;
 }

@@ -62,7 +62,8 @@ function withOne(): FakeContext {
 t.test('CLIENT LIST and INFO write the line of Redis 7.4', async (t) => {
   const context = withOne();
   t.equal(context.wire('CLIENT LIST'), `$${LINE.length}\r\n${LINE}\r\n`);
-  t.equal(context.wire('CLIENT INFO'), `$${LINE.length}\r\n${LINE}\r\n`);
+  const own = LINE.replace(/ tot-net-in.*/, '');
+  t.equal(context.wire('CLIENT INFO'), `$${own.length}\r\n${own}\r\n`);
   context.session.protocol = 3;
   t.equal(context.wire('CLIENT LIST'), `=${LINE.length + 4}\r\ntxt:${LINE}\r\n`);
 });
