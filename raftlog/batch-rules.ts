@@ -49,13 +49,13 @@ export function whyRefused(
   { hardState: before, last, kept }: BatchPlace,
 ): string | null {
   const { hardState, truncateFrom, first, count, pieces, bytes } = batch;
-  if (hardState.term < before.term) return 'the term goes back';
+  if (hardState.term < before.term) return 'the term decreases';
   const sameTerm = hardState.term === before.term;
   if (sameTerm && before.vote !== 0 && hardState.vote !== before.vote) {
     return 'the vote of a term changes';
   }
   if (truncates && truncateFrom <= kept) {
-    return `truncation from ${truncateFrom} into what was compacted`;
+    return `cannot truncate from ${truncateFrom}: already compacted`;
   }
   const next = truncates ? truncateFrom : last + 1;
   if (count > 0 && first !== next) return `batch from ${first}, expected ${next}`;

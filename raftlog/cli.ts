@@ -15,11 +15,11 @@ const PREVIEW_BYTES = 64;
 const COMMANDS: readonly string[] = ['dump', 'verify', 'stat'];
 const RANGE_OPTIONS: readonly string[] = ['--from', '--to', '--count'];
 
-const HELP = `raftlog: looks into a log, changes nothing.
+const HELP = `raftlog: inspects a log without changing it.
 
   raftlog dump FILE [--from INDEX] [--to INDEX] [--count N]   one line per entry
   raftlog verify FILE                                         check every byte
-  raftlog stat FILE                                           what the log holds, in numbers
+  raftlog stat FILE                                           print statistics
   raftlog --help | --version
 
 A line of dump: index, term, kind, offset of the record, length of the payload, and
@@ -27,7 +27,7 @@ A line of dump: index, term, kind, offset of the record, length of the payload, 
 const PREVIEW_HELP = `the first ${PREVIEW_BYTES} bytes of the payload (\\xNN where they are not printable).
 `;
 const STATUS_HELP = `
-Exit status: 0 fine (a torn tail of unacknowledged bytes is fine), 1 damaged or
+Exit status: 0 intact (an unacknowledged torn tail is not damage), 1 damaged or
 not a log, 2 wrong usage or no such file.
 `;
 
@@ -121,7 +121,7 @@ function parse(args: readonly string[], allowed: readonly string[]): Asked | str
     }
     numbers.set(arg, Number(text));
   }
-  if (path === null) return 'no file named';
+  if (path === null) return 'missing FILE';
   const [from, to, count] = RANGE_OPTIONS.map((option) => numbers.get(option));
   if (from !== undefined && to !== undefined && to < from) {
     return `--to ${to} comes before --from ${from}`;

@@ -200,7 +200,7 @@ export class Compaction {
       opened = replaceLog(files, path);
     } catch (error) {
       // It is now unknown which of the two files a crash would leave.
-      const failed = ioError(path, 'putting the compacted log in place', error);
+      const failed = ioError(path, 'installing the compacted log', error);
       commit.abandon(failed);
       this.#stop(failed, done);
       return;
@@ -251,7 +251,9 @@ export class Compaction {
   }
 
   #over(): RaftLogError {
-    return new RaftLogError('RAFTLOG_CLOSED', 'the compaction is over', { file: this.#host.path });
+    return new RaftLogError('RAFTLOG_CLOSED', 'the compaction has ended', {
+      file: this.#host.path,
+    });
   }
 }
 

@@ -95,7 +95,7 @@ function withoutLog(
 
 function headerDetail(found: Exclude<HeaderFound, { kind: 'log' }>, size: number): string {
   if (found.kind === 'other-version') {
-    return `format version ${found.version}, this program knows up to ${FORMAT_VERSION}`;
+    return `format version ${found.version} is not supported (newest: ${FORMAT_VERSION})`;
   }
   return `${size} bytes`;
 }
@@ -109,6 +109,6 @@ function sizeOf(file: LogFile, path: string): number {
   try {
     return file.size();
   } catch (error) {
-    throw ioError(path, 'asking for the size', error);
+    throw ioError(path, 'reading the file size', error);
   }
 }

@@ -53,7 +53,7 @@ function indexState(index: LogFile | null, header: FileHeader, scan: Scan): stri
   const facts = readIndexFacts(index, header);
   if (facts === null) return 'damaged or of another log';
   const wrong = firstWrongOffset(index, facts, scan.table);
-  return wrong > scan.table.last ? 'complete' : `right up to entry ${wrong - 1}`;
+  return wrong > scan.table.last ? 'complete' : `valid up to entry ${wrong - 1}`;
 }
 
 /** What the next opening will cut off the end of the log, in words; null if nothing. */
@@ -61,6 +61,6 @@ export function tornTail({ path, found, log }: Inspection): string | null {
   const { row, size, detail } = found;
   if (row.verdict !== 'cut' || log === null) return null;
   const { end } = log.scan;
-  const next = `${size - end} bytes from offset ${end} will be cut at the next start`;
+  const next = `${size - end} bytes from offset ${end} will be truncated at the next start`;
   return `${path}: ${row.meaning} (${row.label}): ${detail}; ${next}`;
 }

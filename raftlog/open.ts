@@ -125,7 +125,7 @@ function settle(
     writeAgain(file, path, Math.max(scan.watermark, attested, FILE_HEADER_BYTES), scan.end);
     file.sync();
   } catch (error) {
-    throw ioError(path, 'settling the end of the log', error);
+    throw ioError(path, 'truncating the tail of the log', error);
   }
   return row.verdict === 'cut' ? scan.end : size;
 }
@@ -166,7 +166,7 @@ function openFile(options: LogOptions, notes: string[]): LogFile | null {
   try {
     if (files.exists(newPath(path))) {
       files.remove(newPath(path));
-      notes.push(`${newPath(path)}: removed, a log that was never finished`);
+      notes.push(`${newPath(path)}: removed an incomplete log`);
     }
     return files.exists(path) ? files.open(path, { create: false }) : null;
   } catch (error) {
@@ -180,7 +180,7 @@ function generationAfter(options: CreateOptions): number {
   const found = readHeader(files, path);
   if (found.kind === 'empty') return 0;
   if (options.replace !== true) {
-    throw new RaftLogError('RAFTLOG_EXISTS', 'there is a log already', { file: path });
+    throw new RaftLogError('RAFTLOG_EXISTS', 'the log already exists', { file: path });
   }
   return found.kind === 'log' ? found.header.generation + 1 : 0;
 }

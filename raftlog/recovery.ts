@@ -70,7 +70,7 @@ export const RECOVERY_TABLE: readonly RecoveryRow[] = [
   row('R6', 'other-version', 'any', 'any', 'bad-version', 'the format version is not known'),
   row('R7', 'log', 'end', false, 'open', 'the log ends cleanly'),
   row('R8', 'log', 'end', true, 'corrupt', 'durable bytes are missing at the end'),
-  row('R9', 'log', 'zeros', false, 'open', 'the log ends cleanly, in space set aside'),
+  row('R9', 'log', 'zeros', false, 'open', 'the log ends cleanly, in preallocated space'),
   row('R10', 'log', 'zeros', true, 'corrupt', 'durable bytes have become zeros'),
   row('R11', 'log', 'no-batch-header', false, 'cut', 'the last write was torn in a batch header'),
   row('R12', 'log', 'no-batch-header', true, 'corrupt', 'a durable batch header is damaged'),

@@ -181,7 +181,7 @@ export class GroupCommit {
         done(this.#failure);
       });
     } catch (error) {
-      this.#fail(ioError(path, 'settling the end', error));
+      this.#fail(ioError(path, 'truncating the tail', error));
       done(this.#failure);
     }
   }

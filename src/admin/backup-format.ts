@@ -42,14 +42,14 @@ export function encodeHead({ nodeId, stored }: BackupHead): Buffer {
 /** Reads the node and the length of the head from a file's first bytes, or says why this is no backup. */
 export function decodeHeader(bytes: Buffer): { nodeId: number; metaBytes: number } | string {
   const magic = bytes.subarray(0, MAGIC.length);
-  if (!MAGIC.subarray(0, magic.length).equals(magic)) return 'this is no backup';
+  if (!MAGIC.subarray(0, magic.length).equals(magic)) return 'not a balsa backup';
   if (bytes.length < HEADER_BYTES) return `the file ends in its header, at offset ${bytes.length}`;
   const sum = crc32c(bytes, 0, HEADER_SUM_AT, 0) >>> 0;
   const isWhole = sum === bytes.readUInt32LE(HEADER_SUM_AT);
   if (!isWhole) return 'the header at offset 0 is damaged: its checksum does not match';
   const version = bytes.readUInt32LE(VERSION_AT);
   if (version !== BACKUP_VERSION) {
-    return `format version ${version} is not known, this program knows ${BACKUP_VERSION}`;
+    return `format version ${version} is not supported (newest: ${BACKUP_VERSION})`;
   }
   return { nodeId: bytes.readUInt32LE(NODE_AT), metaBytes: bytes.readUInt32LE(META_LENGTH_AT) };
 }

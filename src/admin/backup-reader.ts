@@ -113,7 +113,7 @@ class BackupScan {
   #damaged(offset: number, what: string): void {
     if (this.#damages.length < MOST_DAMAGES) this.#damages.push({ offset, what });
     else if (this.#damages.length === MOST_DAMAGES) {
-      this.#damages.push({ offset, what: 'and so on: more is damaged than is worth listing' });
+      this.#damages.push({ offset, what: 'further errors omitted' });
     }
   }
 
@@ -127,7 +127,7 @@ class BackupScan {
     }
     const { nodeId, metaBytes } = header;
     if (HEADER_BYTES + metaBytes > size) {
-      this.#damaged(size, 'the file ends here, in the head of the snapshot: it was cut off');
+      this.#damaged(size, 'the file is truncated in the snapshot metadata');
       return null;
     }
     try {
@@ -184,8 +184,8 @@ class BackupScan {
   #stopped(): void {
     const { size } = this.#reader;
     const isShort = size - this.#at < MARK_BYTES || this.#mark() <= MAX_VALUE_BYTES;
-    if (isShort) this.#damaged(size, 'the file ends here, before its end mark: it was cut off');
-    else this.#damaged(this.#at, 'no record begins here: nothing can be read from here on');
+    if (isShort) this.#damaged(size, 'the file is truncated before its end mark');
+    else this.#damaged(this.#at, 'invalid record header: the rest of the file is unreadable');
   }
 
   #remember(entry: SnapshotEntry): void {
@@ -201,12 +201,12 @@ class BackupScan {
   #trailer(): void {
     const { size } = this.#reader;
     if (this.#at + TRAILER_BYTES > size) {
-      this.#damaged(size, 'the file ends here, in its end mark: it was cut off');
+      this.#damaged(size, 'the file is truncated in its end mark');
       return;
     }
     const { entries, sum } = decodeTrailer(this.#bytes(this.#at, TRAILER_BYTES));
     if (entries !== this.#entries) {
-      const found = `the end mark speaks of ${entries} entries, there are ${this.#entries}`;
+      const found = `the end mark counts ${entries} entries, found ${this.#entries}`;
       this.#damaged(this.#at + MARK_BYTES, found);
     }
     this.#take(TRAILER_BYTES - MARK_BYTES);

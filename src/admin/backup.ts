@@ -24,21 +24,20 @@ export const PASSWORD_VARIABLE = 'BALSA_PASSWORD';
 
 const HELP = `balsa-admin backup --from HOST:PORT [options] FILE
 
-Writes the dataset of a running node to FILE, as it is when the command begins. The node makes a
-checkpoint and goes on serving; what is written meanwhile is not in the backup.
+Saves a snapshot of a running node to FILE. The node keeps serving; later writes are not included.
 
-  --from HOST:PORT   the node. The leader's backup has everything that was acknowledged before; a
-                     follower's has what it knew to be committed, which may be a moment less
-  --user NAME        the name to log in with; default: default
-  --password WORD    the password; better in ${PASSWORD_VARIABLE} in the environment
-  --tls              encrypt the connection, as with redis-cli
-  --cacert FILE      who must have signed the node's certificate
-  --cert FILE        a certificate of your own, with
-  --key FILE         its private key
-  --force            FILE may be there already, and is overwritten
+  --from HOST:PORT   the node. A backup from the leader has every write acknowledged so far;
+                     one from a follower may lack the most recent writes
+  --user NAME        ACL user; default: default
+  --password WORD    password; prefer the environment variable ${PASSWORD_VARIABLE}
+  --tls              connect with TLS
+  --cacert FILE      CA certificate to verify the node with
+  --cert FILE        client certificate
+  --key FILE         private key of the client certificate
+  --force            overwrite FILE if it exists
 
-While it is being written the file is called FILE.partial. It gets its name when all of it is checked
-and on disk; if anything fails before, it is removed.
+The backup is written to FILE.partial and renamed once it is verified and synced.
+On failure the partial file is removed.
 `;
 
 const CONNECT_MS = 10_000;
@@ -60,7 +59,7 @@ export const backup: AdminCommand = {
     const address = parseAddress(from);
     if (address === null) throw new UsageError(`--from takes HOST:PORT, not '${from}'`);
     if (tools.world.files.exists(path) && !options.values.has('force')) {
-      throw new AdminError(`${path} is there already; --force overwrites it`);
+      throw new AdminError(`${path} already exists; --force overwrites it`);
     }
     const user = options.values.get('user') ?? 'default';
     const password = options.values.get('password') ?? tools.environment(PASSWORD_VARIABLE) ?? '';
@@ -113,7 +112,7 @@ class BackupRun {
   ): Promise<void> {
     const reply = await this.#call(client, ['AUTH', user, password], ANSWER_MS);
     if (isError(reply)) {
-      throw new AdminError(`${this.#from} does not take this user and password: ${reply.text}`);
+      throw new AdminError(`${this.#from} rejected the login: ${reply.text}`);
     }
   }
 
@@ -130,7 +129,7 @@ class BackupRun {
   }
 
   async #take(client: AdminClient): Promise<number> {
-    this.#tools.progress(`waiting for ${this.#from} to make a checkpoint`);
+    this.#tools.progress(`waiting for ${this.#from} to take a snapshot`);
     // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
     const facts = factsOf(await this.#call(client, ['RAFT.BACKUP', 'BEGIN'], null), this.#from);
     const writer = this.#open(facts.head);
@@ -172,7 +171,7 @@ class BackupRun {
       const portion = typeof reply === 'string' ? Buffer.from(reply, 'latin1') : null;
       const entries = portion === null ? null : splitEntries(portion);
       if (portion === null || entries === null || entries.length === 0) {
-        throw new AdminError(`${this.#from} sent something that is no part of a backup`);
+        throw new AdminError(`${this.#from} sent an invalid backup chunk`);
       }
       for (const entry of entries) this.#believe(check.add(entry));
       writer.add(entries.length, portion);
@@ -183,7 +182,7 @@ class BackupRun {
 
   #believe(problem: unknown): void {
     if (typeof problem !== 'string') return;
-    throw new AdminError(`what ${this.#from} sent cannot be relied on: ${problem}`);
+    throw new AdminError(`invalid backup data from ${this.#from}: ${problem}`);
   }
 
   #tell(bytes: number, total: number): void {
@@ -212,8 +211,8 @@ class BackupRun {
       );
     } else if (!isComplete) {
       this.#tools.error(
-        `balsa-admin: note: ${this.#from} was asked as a ${role} and could not make sure that it knew ` +
-          'of every acknowledged write; the last of them may be missing',
+        `balsa-admin: note: ${this.#from} (${role}) could not confirm that it is up to date; the ` +
+          'latest writes may be missing',
       );
     }
   }
@@ -241,7 +240,7 @@ function factsOf(reply: Reply, from: string): Facts {
   const meta = facts.get('meta');
   const nodeId = facts.get('node_id');
   if (typeof meta !== 'string' || typeof nodeId !== 'number') {
-    throw new AdminError(`${from} answers RAFT.BACKUP in a way that this program does not know`);
+    throw new AdminError(`${from} sent an unexpected reply to RAFT.BACKUP`);
   }
   try {
     const stored = decodeMeta(Buffer.from(meta, 'latin1'));
@@ -254,19 +253,19 @@ function factsOf(reply: Reply, from: string): Facts {
       left: Number(facts.get('entries_left') ?? 0),
     };
   } catch (error) {
-    throw new AdminError(`what ${from} sent cannot be relied on: ${messageOf(error)}`);
+    throw new AdminError(`invalid backup data from ${from}: ${messageOf(error)}`);
   }
 }
 
 function refusalText(text: string, from: string): string {
   if (text.startsWith('NOAUTH')) {
-    return `${from} wants a password: --password, or ${PASSWORD_VARIABLE} in the environment`;
+    return `${from} requires a password: set ${PASSWORD_VARIABLE} or use --password`;
   }
   if (text.startsWith('NOCLUSTER')) {
     return `${from} belongs to no cluster, so there is nothing to back up (${text})`;
   }
   if (text.startsWith('ERR unknown command')) {
-    return `${from} does not know RAFT.BACKUP: it is no balsa, or an older one`;
+    return `${from} does not support RAFT.BACKUP: check that it is a balsa node`;
   }
   return `${from}: ${text}`;
 }

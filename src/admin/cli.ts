@@ -18,21 +18,20 @@ import { verify } from './verify.ts';
 
 const COMMANDS: readonly AdminCommand[] = [backup, recover, restore, verify];
 
-const HELP = `balsa-admin ${VERSION}: backups of balsa, and its data on disk
+const HELP = `balsa-admin ${VERSION}: back up, restore and verify balsa data
 
-  balsa-admin backup --from HOST:PORT FILE   writes the data of a running node to a file
-  balsa-admin restore --dir DIR FILE         makes a new cluster of one node from such a file
-  balsa-admin recover --from DIR --dir NEW   makes one of a stopped node, when most others are lost
-  balsa-admin verify --dir DIR               checks the data of a node that is stopped
-  balsa-admin verify FILE                    checks a backup
-  balsa-admin COMMAND --help                 tells all about one of them
+  balsa-admin backup --from HOST:PORT FILE   save the dataset of a running node
+  balsa-admin restore --dir DIR FILE         create a one-node cluster from a backup
+  balsa-admin recover --from DIR --dir NEW   create one from a stopped node, after losing the majority
+  balsa-admin verify --dir DIR               check the files of a stopped node
+  balsa-admin verify FILE                    check a backup
+  balsa-admin COMMAND --help                 show the options of a command
   balsa-admin --help | --version
 
-raftlog, which is installed beside it, shows what is in a log.
+To inspect a Raft log, use raftlog. backup reads its password from ${PASSWORD_VARIABLE}.
 
-Exit status: 0 done, or sound; 1 it failed, or something is damaged; 2 wrong usage, or there is nothing
-to look at; 3 a backup was made, and the node knew that it may lack something. Errors go to standard
-error. ${PASSWORD_VARIABLE} in the environment is the password for backup.
+Exit status: 0 success; 1 failure or damaged data; 2 wrong usage or missing files;
+  3 backup written, but possibly incomplete. Errors go to standard error.
 `;
 
 /** Runs the tool with `args`, without its name. Resolves to the exit status. */

@@ -76,7 +76,7 @@ export class AdminClient {
     this.#parser.push(chunk);
     for (let next = this.#parser.next(); next.kind !== 'more'; next = this.#parser.next()) {
       if (next.kind === 'error') {
-        this.#fail(new Error(`an answer that makes no sense: ${next.text}`));
+        this.#fail(new Error(`invalid reply: ${next.text}`));
         this.#socket.destroy();
         return;
       }

@@ -13,8 +13,8 @@ export interface NodePaths {
 
 /** `logFilename`: the node's `raft.log-filename`, if it is not the default. */
 export function nodePaths(dir: string, logFilename: string = DEFAULT_LOG): NodePaths {
-  if (dir === '') throw new UsageError('--dir needs a folder');
-  if (logFilename === '') throw new UsageError('with an empty --log-filename nothing is on disk');
+  if (dir === '') throw new UsageError('--dir needs a directory');
+  if (logFilename === '') throw new UsageError('--log-filename must not be empty');
   const log = logFilename.startsWith('/')
     ? logFilename
     : `${dir.replace(/(.)\/+$/, '$1')}/${logFilename}`;

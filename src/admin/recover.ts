@@ -38,18 +38,18 @@ import { finished, given } from './waiting.ts';
 
 const HELP = `balsa-admin recover --from DIR --dir NEWDIR [options]
 
-Makes a new cluster of one node from the folder DIR of a node that is stopped, when most nodes of its
-cluster are lost for good. It takes over the snapshot and the whole log; if there is no log that can be read, the
-snapshot alone. DIR stays as it is.
+Creates a new one-node cluster from a stopped node, after the permanent loss of the majority.
+Copies the snapshot and the whole log, or only the snapshot if the log is unreadable.
+DIR is not changed.
 
-  --from DIR            the folder of the node that is left
-  --dir NEWDIR          the folder of the new node, which is made if need be
+  --from DIR            data directory of the surviving node
+  --dir NEWDIR          data directory of the new node; created if missing
   --log-filename NAME   raft.log-filename of both; default: redisraft.db
   --addr HOST:PORT      the new node's raft.addr; default: ${DEFAULT_ADDRESS}
-  --yes                 does not ask
+  --yes                 do not ask for confirmation
 
-If several nodes are left, take the one whose log ends last: \`balsa-admin verify --dir DIR\` shows the last
-entry. While a majority of the cluster can be started again, do that instead: it loses nothing.
+If several nodes survive, use the one with the newest log: see \`balsa-admin verify --dir DIR\`.
+If a majority can be restarted, do that instead: it loses nothing.
 `;
 
 /** Log bytes read and written at a time. */
@@ -107,7 +107,7 @@ class Recovery {
     const { to } = this.#plan;
     const { world, out, ask } = this.#tools;
     for (const path of [to.log, to.snapshot]) {
-      if (world.files.exists(path)) throw new AdminError(`${path} is there already`);
+      if (world.files.exists(path)) throw new AdminError(`${path} already exists`);
     }
     const tooNew = needsNewerRelease(this.#tools.look, this.#plan.from.log);
     if (tooNew !== null) throw new AdminError(tooNew);
@@ -120,7 +120,7 @@ class Recovery {
       world.files.makeDirectory(dir);
       const found = { log: this.#copyLog(source, stored), view, stored };
       this.#explain(found);
-      if (!isSure && (await ask("Type 'yes' to go on: ")).trim() !== 'yes') {
+      if (!isSure && (await ask("Type 'yes' to continue: ")).trim() !== 'yes') {
         throw new AdminError('nothing was done');
       }
       const id = await this.#build(found);
@@ -156,7 +156,7 @@ class Recovery {
     const { look, out } = this.#tools;
     const { log } = this.#plan.from;
     if (!look.exists(log)) {
-      out(`${log} is not there: only the snapshot can be taken over.`);
+      out(`${log} is missing: only the snapshot can be recovered.`);
       return null;
     }
     try {
@@ -165,7 +165,7 @@ class Recovery {
       const why = messageOf(error).replaceAll(path, log);
       if (stored === null) throw new AdminError(why);
       out(`The log cannot be read: ${why}`);
-      out('Only the snapshot can be taken over.');
+      out('Only the snapshot can be recovered.');
       return null;
     }
   }
@@ -202,7 +202,7 @@ class Recovery {
       out(
         `The snapshot is of entry ${index} of cluster ${plainText(clusterId)}, made ${timeText(time)}.`,
       );
-      out('All that was written after that is lost.');
+      out('All later writes are lost.');
       return;
     }
     const found = {
@@ -220,12 +220,12 @@ class Recovery {
     if (last > known) {
       const time = timeText(timeOf(log, log.lastIndex));
       out(
-        `Of these, ${countText(last - known, 'entry', 'entries')} behind ${known} are in its log only, the last`,
+        `Of these, ${countText(last - known, 'entry', 'entries')} after ${known} are in its log only, the last`,
       );
       out(`of ${time}. Writes at the very end may never have been acknowledged.`);
     }
-    out('What other nodes have acknowledged after that is lost, if there was any.');
-    out('No node of the old cluster must be started again as one of the new one.');
+    out('Any later writes that other nodes acknowledged are lost.');
+    out('Do not reuse the files of old nodes in the new cluster.');
   }
 
   async #build({ log, view, stored }: Found): Promise<NodeId> {

@@ -70,7 +70,9 @@ export function reportLines(report: Report): string[] {
   if (report.start !== null) lines.push(`start: ${report.start.what} (${report.start.row})`);
   for (const note of report.notes) lines.push(`note: ${note}`);
   for (const damage of report.damages) lines.push(`DAMAGED ${damageText(damage)}`);
-  lines.push(report.sound ? 'sound' : `${countText(report.damages.length, 'damage')} found`);
+  lines.push(
+    report.sound ? 'no errors found' : `${countText(report.damages.length, 'error')} found`,
+  );
   return lines;
 }
 
@@ -85,7 +87,7 @@ export function damageText({ file, offset, index, what }: Damage): string {
 
 function logLines(log: LogReport): string[] {
   const { last, base } = log;
-  const entries = last > base ? `entries ${base + 1} to ${last}` : `no entries behind ${base}`;
+  const entries = last > base ? `entries ${base + 1} to ${last}` : `no entries after ${base}`;
   return [
     `log ${log.file}`,
     `      node ${log.nodeId} of cluster ${plainText(log.clusterId)}`,

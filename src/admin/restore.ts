@@ -33,21 +33,18 @@ export const DEFAULT_ADDRESS = '127.0.0.1:6379';
 
 const HELP = `balsa-admin restore --dir DIR [options] FILE
 
-Makes a new cluster of one node with the data of the backup FILE. A server started on DIR leads it at
-once; other nodes join it. It has nothing to do with the cluster that the backup is of: nodes of that
-one must not be started again as members of the new one, and need not be stopped.
+Creates a new one-node cluster from the backup FILE. Start a server on DIR, then join empty nodes
+to it. The original cluster may keep running; its files cannot be used in the new one.
 
-  --dir DIR             the folder of the node, which is made if need be
-  --log-filename NAME   its raft.log-filename; default: redisraft.db
-  --addr HOST:PORT      its raft.addr, where clients and other nodes will find it;
-                        default: ${DEFAULT_ADDRESS}
-  --force               a log and a snapshot that are there already are put aside as NAME.<time>.bak
+  --dir DIR             data directory; created if missing
+  --log-filename NAME   the node's raft.log-filename; default: redisraft.db
+  --addr HOST:PORT      the node's raft.addr; default: ${DEFAULT_ADDRESS}
+  --force               rename an existing log and snapshot to NAME.<time>.bak
 
-First the whole file is checked. The snapshot is built beside its name, gets it when all of it is on disk,
-and the log comes last: until then a server started on DIR belongs to no cluster. Restoring again after
-a crash begins anew.
+The whole file is verified first. The log is written last, so after an interrupted restore
+DIR belongs to no cluster: run the command again.
 
-Keys whose time to live has run out since the backup expire as soon as the new node leads.
+Keys whose TTL has run out since the backup expire as soon as the new node leads.
 `;
 
 export const restore: AdminCommand = {
@@ -111,7 +108,7 @@ class Restoring {
       await this.#makeLog(made);
     } catch (error) {
       await finished((done) => world.snapshots.destroy(building, done)).catch(() => {});
-      throw new AdminError(`${dir} cannot be filled: ${messageOf(error)}`);
+      throw new AdminError(`cannot restore into ${dir}: ${messageOf(error)}`);
     } finally {
       this.#tools.progress('');
     }
@@ -124,8 +121,8 @@ class Restoring {
     const { paths, force } = this.#wanted;
     const there = [paths.log, paths.snapshot].filter((path) => files.exists(path));
     if (there.length > 0 && !force) {
-      const what = `${there.join(' and ')} ${there.length > 1 ? 'are' : 'is'} there already`;
-      throw new AdminError(`${what}; --force puts that aside`);
+      const what = `${there.join(' and ')} ${there.length > 1 ? 'are' : 'is'} already present`;
+      throw new AdminError(`${what}; --force renames existing files`);
     }
     if (!this.#tools.world.snapshots.exists(paths.snapshot)) return;
     const view = await given<StoreView | null>((done) =>
@@ -147,7 +144,7 @@ class Restoring {
     if (first !== undefined || stored === null) {
       const more = damages.length > 1 ? ` (and ${damages.length - 1} more)` : '';
       const what = first === undefined ? file : damageText(first);
-      throw new AdminError(`the backup cannot be relied on: ${what}${more}`);
+      throw new AdminError(`the backup is damaged: ${what}${more}`);
     }
     this.#report = report;
     return { stored, places };
@@ -185,7 +182,7 @@ class Restoring {
     for (const path of [log, snapshot]) {
       if (!files.exists(path)) continue;
       files.rename(path, `${path}${suffix}`);
-      this.#tools.out(`${path} was put aside as ${path}${suffix}`);
+      this.#tools.out(`${path} was renamed to ${path}${suffix}`);
       if (path === log && files.exists(index)) files.remove(index);
     }
     files.syncDirectory(folderOf(log));
@@ -227,7 +224,9 @@ class Restoring {
 export function readAddress(text: string): Address {
   const address = parseReachable(text);
   if (address === null) {
-    throw new UsageError(`--addr takes HOST:PORT, not '${text}': others must find the node there`);
+    throw new UsageError(
+      `--addr takes HOST:PORT, not '${text}': give an address that other nodes can reach`,
+    );
   }
   return address;
 }
@@ -261,7 +260,7 @@ export function sayHowToStart({ out }: AdminTools, { dir, address, logFilename }
   out('');
   out(`  ${startLine(dir, address, logFilename)}`);
   out('');
-  out('Then start other nodes, each with an empty folder of its own, and join them one by one:');
+  out('Then start other nodes, each with an empty directory, and join them one by one:');
   out('');
   out(`  redis-cli -h <host> -p <port> RAFT.CLUSTER JOIN ${address.host}:${address.port}`);
 }

@@ -44,7 +44,7 @@ function verified(inspection: Inspection): VerifiedLog {
   const torn = tornTail(inspection);
   const notes = torn === null ? [] : [`${torn}. It was never acknowledged`];
   const isUnborn = table.last === 0 && hardState.term === 1 && hardState.vote === nodeId;
-  if (isUnborn) notes.push('RAFT.CLUSTER INIT was interrupted: the next start forgets this log');
+  if (isUnborn) notes.push('RAFT.CLUSTER INIT was interrupted: the next start discards this log');
   return {
     report: {
       file,

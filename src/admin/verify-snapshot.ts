@@ -73,7 +73,7 @@ class SnapshotVerifier {
   #damaged(what: string): void {
     if (this.#damages.length <= MOST_DAMAGES) {
       const isLast = this.#damages.length === MOST_DAMAGES;
-      const text = isLast ? 'and so on: more is damaged than is worth listing' : what;
+      const text = isLast ? 'further errors omitted' : what;
       this.#damages.push({ file: this.#path, what: this.#view.spell(text) });
     }
   }
@@ -106,7 +106,7 @@ class SnapshotVerifier {
         return null;
       },
     );
-    if (value !== null) this.#notes.push('the snapshot of another node was coming in');
+    if (value !== null) this.#notes.push('a snapshot transfer was interrupted');
   }
 
   /** Reads every record. */

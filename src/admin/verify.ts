@@ -18,20 +18,19 @@ import { type VerifiedSnapshot, verifyBackup, verifySnapshot } from './verify-sn
 const HELP = `balsa-admin verify --dir DIR [--log-filename NAME] [--json]
 balsa-admin verify [--json] FILE
 
-Checks the data of a node that is stopped, or a backup FILE: every byte of the log and every record of
-the snapshot against its checksum. Then the snapshot is loaded into memory, as a server would, and the
-keys of each database and the digest are printed, to be compared with RAFT.DEBUG DIGEST at the same entry.
-Last comes what a server started on these files would do.
+Verifies all checksums of a stopped node's files, or of the backup FILE. Then loads the snapshot
+into memory and prints key counts and a digest, which equals RAFT.DEBUG DIGEST at the same entry.
+For a node, also reports what a server would do at startup.
 
-  --dir DIR             the folder of the node
-  --log-filename NAME   its raft.log-filename; default: redisraft.db
-  --json                prints one JSON object
+  --dir DIR             data directory
+  --log-filename NAME   the node's raft.log-filename; default: redisraft.db
+  --json                print one JSON object
 
-Nothing in the folder changes. LevelDB, which keeps the snapshot, cannot be opened without being written
-to, so it is given a view of the folder: links to the large files and copies of the small ones, in a
-folder of its own below TMPDIR, which goes when all is done. While it is checked no server can start.
+DIR is not changed. Opening LevelDB writes to it, so the check uses temporary links and copies
+under TMPDIR. No server can start on DIR during the check.
 
-Exit status: 0 sound, 1 damaged, 2 wrong usage, nothing there, files of a newer release, or a server is running.
+Exit status: 0 intact; 1 damaged; 2 wrong usage, missing files, files of a newer release,
+or a running server.
 `;
 
 export const verify: AdminCommand = {
@@ -43,8 +42,7 @@ export const verify: AdminCommand = {
     const dir = options.values.get('dir');
     let report: Report;
     if (dir === undefined) {
-      if (options.values.has('log-filename'))
-        throw new UsageError('--log-filename goes with --dir');
+      if (options.values.has('log-filename')) throw new UsageError('--log-filename requires --dir');
       if (options.words.length === 0)
         throw new UsageError('--dir DIR, or a backup FILE, is missing');
       report = await verifyFile(tools, onlyWord(options, 'file'));
@@ -82,7 +80,7 @@ async function verifyFolder(
   }
   const damages = [...(log?.damages ?? []), ...(snapshot?.damages ?? [])];
   const notes = [...(log?.notes ?? []), ...(snapshot?.notes ?? [])];
-  if (!hasSnapshot) notes.push(`${paths.snapshot} is not there`);
+  if (!hasSnapshot) notes.push(`${paths.snapshot} is missing`);
   if (damages.length > 0) {
     const start = { row: 'damaged', what: 'does not start on damaged files' };
     return {
@@ -116,7 +114,7 @@ function fit({
   if (verdict.kind === 'fatal') damages.push({ file: path, what: verdict.text });
   const overlaps = found !== null && meta !== null && verdict.kind === 'run';
   if (overlaps && found.chain(meta.index) !== meta.chain) {
-    const what = `the snapshot of entry ${meta.index} was made of another log than the one beside it`;
+    const what = `the snapshot of entry ${meta.index} belongs to a different log`;
     damages.push({ file: path, index: meta.index, what });
   }
   return {
@@ -138,7 +136,7 @@ function startText(verdict: StartVerdict, snapshot: SnapshotMeta | null, last: n
     case 'fatal':
       return 'does not start';
     case 'reset-log':
-      return `loads the snapshot of entry ${snapshot?.index}; the log begins anew behind it`;
+      return `loads the snapshot of entry ${snapshot?.index}; starts a new log after it`;
     case 'run': {
       if (snapshot === null) return `applies entries 1 to ${last}`;
       const rest =

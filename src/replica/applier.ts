@@ -51,7 +51,7 @@ import type { Waiter, Waiters } from './waiters.ts';
 const UNBLOCKED = new ErrorReply(
   'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
 );
-const SKIPPED = new ErrorReply('ERR this entry of the log is passed over, see raft.skip-entry');
+const SKIPPED = new ErrorReply('ERR log entry skipped by raft.skip-entry');
 const UNBLOCKED_BY_CLIENT = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
 /** Entries applied between two looks at the clock. */
@@ -223,7 +223,7 @@ export class Applier {
       const waiter = this.#waiters.get(id);
       if (waiter !== undefined) this.#end(waiter, how === 'error' ? UNBLOCKED_BY_CLIENT : null);
     } else if (kind !== ENTRY_TIME) {
-      fail(`entry ${index} is of a kind (${kind}) that this version does not know`);
+      fail(`entry ${index} has unknown kind ${kind}: upgrade this node`);
     }
   }
 

@@ -59,8 +59,8 @@ export class ClockTalk {
       this.#isSkewed = !this.#isSkewed;
       this.#warn(
         this.#isSkewed
-          ? `this machine's clock is ${seconds(skew)} that of most nodes: see to its time service`
-          : "this machine's clock agrees with those of the other nodes again",
+          ? `Clock skew: this machine is ${seconds(skew)} the other nodes. Check its time service (NTP)`
+          : 'Clock skew resolved',
       );
     }
     const isAway = isLeader && Math.abs(lead) > MAX_SKEW;
@@ -68,8 +68,8 @@ export class ClockTalk {
     this.#isAway = isAway;
     if (!isAway) return;
     this.#warn(
-      `the log's time is ${seconds(lead)} the nodes' clocks, and comes to them by 1 % at most: ` +
-        'times to live last as long as asked, but moments (EXPIREAT) come that much off',
+      `Log time is ${seconds(lead)} the node clocks and converges at up to 1 %. EXPIREAT times ` +
+        'are off by that much; TTLs are unaffected',
     );
   }
 }

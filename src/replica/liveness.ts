@@ -82,7 +82,7 @@ export class Liveness {
     if (now < this.#lookedAt + LOOK_FRACTION * settings.raftElectionTimeout) return;
     this.#lookedAt = now;
     for (const link of peers.all()) {
-      if (link.isOutdated) link.renew('encryption is switched on or off');
+      if (link.isOutdated) link.renew('TLS setting changed');
       if (!this.isSilent(link)) continue;
       this.#renewedAt.set(link.id, now);
       link.renew('no answer');

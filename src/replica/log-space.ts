@@ -99,7 +99,7 @@ export class LogSpace {
     if (hangs && this.#hangsSince === null) {
       this.#hangsSince = now;
       warning(
-        `The disk of the Raft log ${path} does not answer: nothing is stored here until it does`,
+        `The disk of the Raft log ${path} does not answer: this node cannot store entries. Check the volume`,
       );
     } else if (!hangs && this.#hangsSince !== null) {
       this.#hangsSince = null;
@@ -116,15 +116,15 @@ export class LogSpace {
     const { cause } = full ?? {};
     const reason = messageOf(cause);
     warning(
-      `The Raft log ${path} cannot be written, ${waitingBytes} bytes wait: ${reason}. ` +
-        'Nothing more is stored here until there is space again',
+      `The Raft log ${path} cannot be written, ${waitingBytes} bytes pending: ${reason}. Free ` +
+        'disk space to resume',
     );
   }
 
   #end(): void {
     const { store, events } = this.#setup;
     this.#fullSince = null;
-    events.notice(`There is space for the Raft log ${store.log.path} again: it is written`);
+    events.notice(`The Raft log ${store.log.path} is writable again`);
   }
 
   /**
@@ -136,7 +136,7 @@ export class LogSpace {
     if (fullFor <= settings.raftElectionTimeout || raft.commit < raft.last) return;
     const target = raft.bestSuccessor;
     for (const { id, match } of raft.progress()) if (id === target && match < raft.last) return;
-    this.#handOver(now, target, 'there is no space for the Raft log here');
+    this.#handOver(now, target, 'the disk of the Raft log is full');
   }
 
   #handOver(now: number, target: NodeId, why: string): void {
@@ -144,7 +144,7 @@ export class LogSpace {
     if (raft.role !== 'leader' || raft.transferTarget !== NO_NODE) return;
     if (now < this.#nextHandover || target === NO_NODE) return;
     this.#nextHandover = now + HANDOVER_ELECTIONS * settings.raftElectionTimeout;
-    events.notice(`handing leadership over to node ${target}: ${why}`);
+    events.notice(`Transferring leadership to node ${target}: ${why}`);
     raft.transfer(target);
   }
 }

@@ -58,7 +58,7 @@ export class Performer {
     }
     for (const id of effects.removed) if (id !== raft.self) peers.sendRemoved(id);
     for (const { id, match } of effects.forgotten) {
-      events.notice(`node ${id} had stored everything up to entry ${match}, and lacks some of it`);
+      events.notice(`node ${id} has lost entries that it acknowledged (up to ${match})`);
       peers.sendForgotten(id, match);
     }
   }

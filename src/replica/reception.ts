@@ -111,7 +111,7 @@ export class Reception {
     const { raft, store, roster, events, space, wake, turns } = this.#setup;
     const received = readMessage(store, frame, { from, self: raft.self, term: raft.term });
     if (received.kind === 'nonsense') {
-      events.notice(`${received.why}: the link is closed`);
+      events.notice(`${received.why}: closing the link`);
       return false;
     }
     const { message } = received;
@@ -158,10 +158,10 @@ export class Reception {
     const { last, self } = this.#setup.raft;
     if (last >= match) return;
     this.#setup.events.unfit(
-      `This node's log ends at entry ${last}, but it had stored everything up to entry ${match}: its files ` +
-        'were put back to an older state, or its disk has lost what it had confirmed. Others rely on what ' +
-        `is gone, so this node must not go on. Remove it (RAFT.NODE REMOVE ${self}), move its files away, ` +
-        'and join it again',
+      `This node's log ends at entry ${last}, but it acknowledged entry ${match}: its files were ` +
+        'put back to an older state, or its disk has lost synced writes. Stopping to protect ' +
+        `committed data. Remove it (RAFT.NODE REMOVE ${self}), move its files away, and join it ` +
+        'again',
     );
   }
 }

@@ -18,7 +18,7 @@ export function useCertificates(
     return 'tls-cluster needs tls-ca-cert-file or tls-ca-cert-dir, to check the certificates of other nodes';
   }
   if (links && tlsCertFile === '') {
-    return 'tls-cluster needs tls-cert-file and tls-key-file: other nodes must be able to call this one';
+    return 'tls-cluster needs tls-cert-file and tls-key-file: other nodes connect to this one with TLS';
   }
   try {
     world.network.useTls(settings, (text) => logger.warning(text));

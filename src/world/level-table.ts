@@ -31,7 +31,7 @@ export function checkTable(reader: FileReader): readonly TableDamage[] {
   const damages: TableDamage[] = [];
   const footer = footerHandles(reader);
   if (footer === null)
-    return [{ offset: Math.max(0, reader.size - FOOTER), what: 'its end is damaged' }];
+    return [{ offset: Math.max(0, reader.size - FOOTER), what: 'its footer is damaged' }];
   for (const [at, handle] of footer.entries()) {
     const block = readBlock(reader, handle);
     const handles = typeof block === 'string' ? block : handlesIn(block);
@@ -85,7 +85,7 @@ function readBlock(reader: FileReader, handle: Handle): Buffer | string {
   const content = reader.buffer.subarray(at, at + size);
   if (type === PLAIN) return Buffer.from(content);
   const plain = type === SNAPPY ? unsnap(content) : null;
-  return plain ?? 'its index is compressed in a way that is not known';
+  return plain ?? 'its index uses an unknown compression';
 }
 
 /** The values of an index block: handles of other blocks. */
@@ -93,7 +93,7 @@ function handlesIn(block: Buffer): readonly Handle[] | string {
   if (block.length < 4) return 'its index is empty';
   const restarts = block.readUInt32LE(block.length - 4);
   const end = block.length - 4 * (restarts + 1);
-  if (end < 0) return 'its index makes no sense';
+  if (end < 0) return 'its index is invalid';
   const cursor = new Cursor(block.subarray(0, end));
   const handles: Handle[] = [];
   while (!cursor.isAtEnd) {
@@ -104,7 +104,7 @@ function handlesIn(block: Buffer): readonly Handle[] | string {
     const behind = cursor.at + valueBytes;
     handles.push(cursor.handle());
     cursor.skip(behind - cursor.at);
-    if (cursor.isBeyond) return 'its index makes no sense';
+    if (cursor.isBeyond) return 'its index is invalid';
   }
   return handles;
 }

@@ -5,7 +5,7 @@ import { messageOf } from '../base/message-of.ts';
  * source around the reason.
  */
 export function withReason(error: Error & { readonly reason?: string }): Error {
-  if (error.reason === 'wrong version number') return new Error('the other side does not encrypt');
+  if (error.reason === 'wrong version number') return new Error('the peer does not use TLS');
   if (error.reason !== undefined) return new Error(error.reason);
   if (error.message !== '' || !(error instanceof AggregateError)) return error;
   const reasons = error.errors.map((each: unknown) => messageOf(each));

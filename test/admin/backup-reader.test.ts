@@ -45,17 +45,17 @@ t.test('a change of any byte is noticed, and named with its place', async (t) =>
   const first = starts[0] ?? 0;
   const inFirst = starts[1] ?? 0;
   const cases: readonly [at: number, offset: number, what: RegExp][] = [
-    [0, 0, /this is no backup/],
+    [0, 0, /not a balsa backup/],
     [8, 0, /the header at offset 0 is damaged/],
     [13, 0, /the header at offset 0 is damaged/],
-    [HEADER_BYTES + 20, HEADER_BYTES, /the head of the snapshot is damaged/],
-    [first + 3, first, /no record begins here/],
-    [first + 4, first, /a key that is none of ours/],
+    [HEADER_BYTES + 20, HEADER_BYTES, /the snapshot metadata is damaged/],
+    [first + 3, first, /invalid record header/],
+    [first + 4, first, /invalid record key/],
     [first + 5, first, /a record of another generation/],
     [first + 10, first, /record \d+\/\d+ of snapshot \d+ is damaged: its checksum does not match/],
     [inFirst - 1, first, /record \d+\/\d+ of snapshot \d+ is damaged: its checksum does not match/],
-    [trailer, trailer, /no record begins here/],
-    [trailer + 4, trailer + 4, /the end mark speaks of \d+ entries, there are \d+/],
+    [trailer, trailer, /invalid record header/],
+    [trailer + 4, trailer + 4, /the end mark counts \d+ entries, found \d+/],
     [trailer + 12, trailer + 12, /the checksum of the whole file does not match/],
   ];
   for (const [at, offset, what] of cases) {
@@ -77,11 +77,11 @@ t.test('every byte counts', async (t) => {
 t.test('a file that ends too early is noticed wherever it ends', async (t) => {
   for (let at = 0; at < whole.length; at += at < 400 ? 1 : 4999) {
     const { damages } = check(whole.subarray(0, at));
-    t.match(damages.at(-1)?.what, /ends|no backup|empty/, `after ${at} bytes`);
+    t.match(damages.at(-1)?.what, /ends|truncated|not a balsa backup|empty/, `after ${at} bytes`);
   }
   for (let less = 1; less <= TRAILER_BYTES + 10; less++) {
     const [damage] = check(whole.subarray(0, whole.length - less)).damages;
-    t.match(damage, { offset: whole.length - less, what: 'the file ends here' });
+    t.match(damage, { offset: whole.length - less, what: 'the file is truncated' });
   }
 });
 
@@ -104,15 +104,15 @@ t.test('a file that was made longer, or of which a part is missing, is no backup
   const shorter = Buffer.concat([whole.subarray(0, from), whole.subarray(to)]);
   const found = check(shorter).damages.map(({ what }) => what);
   t.ok(
-    found.some((what) => /only \d+ of \d+ records came|a piece is missing/.test(what)),
+    found.some((what) => /found only \d+ of \d+ records|a piece is missing/.test(what)),
     `${found}`,
   );
   t.ok(
-    found.some((what) => what.startsWith('the end mark speaks of')),
+    found.some((what) => what.startsWith('the end mark counts')),
     `${found}`,
   );
   const twice = Buffer.concat([whole.subarray(0, to), whole.subarray(from)]);
-  t.match(check(twice).damages[0]?.what, 'records are not in order, or come twice');
+  t.match(check(twice).damages[0]?.what, 'records are out of order or duplicated');
 });
 
 t.test('a later format is not guessed at', async (t) => {
@@ -120,5 +120,5 @@ t.test('a later format is not guessed at', async (t) => {
   writer.writeUInt32LE(2, 8);
   const { crc32c } = await import('../../raftlog/index.ts');
   writer.writeUInt32LE(crc32c(writer, 0, 20, 0) >>> 0, 20);
-  t.match(check(writer).damages[0]?.what, 'format version 2 is not known, this program knows 1');
+  t.match(check(writer).damages[0]?.what, 'format version 2 is not supported (newest: 1)');
 });

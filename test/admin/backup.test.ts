@@ -63,7 +63,7 @@ t.test('a backup is written, and what is there is left alone without --force', a
   t.match(out, new RegExp(`^${file}: entry 500, 306 keys, \\d+ KB, \\d+\\.\\d\\d s\n$`));
   t.equal(words[0], 'RAFT.BACKUP BEGIN');
   t.equal(words.at(-1), 'RAFT.BACKUP END');
-  t.match(told, [`waiting for ${from} to make a checkpoint`]);
+  t.match(told, [`waiting for ${from} to take a snapshot`]);
   t.equal(told.at(-1), '', 'nothing of it stays');
   const { head, damages } = checkBackup(readOnlyNodeFiles, file, () => {});
   t.same(head, { nodeId: NODE_ID, stored: made.stored });
@@ -71,7 +71,7 @@ t.test('a backup is written, and what is there is left alone without --force', a
   const bytes = readFileSync(file);
   const again = await admin(['backup', '--from', from, file]);
   t.same([again.status, again.out], [1, '']);
-  t.match(again.error, `balsa-admin: backup: ${file} is there already; --force overwrites it\n`);
+  t.match(again.error, `balsa-admin: backup: ${file} already exists; --force overwrites it\n`);
   const forced = await node(t, wellNode());
   writeFileSync(`${file}.partial`, 'of an earlier attempt '.repeat(100_000));
   t.equal((await admin(['backup', '--force', '--from', forced, file])).status, 0);
@@ -92,7 +92,7 @@ t.test('a password comes from the command line or from the environment', async (
     name === 'BALSA_PASSWORD' ? 'secret' : undefined;
   const first = await admin(args, { environment });
   t.equal(first.status, 1);
-  t.match(first.error, `${from} does not take this user and password: WRONGPASS`);
+  t.match(first.error, `${from} rejected the login: WRONGPASS`);
   await admin([...args, '--user', 'me', '--password', 'word'], { environment });
   t.same(heard, ['AUTH default secret', 'AUTH me word']);
   t.same(readdirSync(folder), []);
@@ -103,10 +103,10 @@ t.test('a node that refuses is understood', async (t) => {
   for (const [reply, text] of [
     [
       'NOAUTH Authentication required.',
-      'wants a password: --password, or BALSA_PASSWORD in the env',
+      'requires a password: set BALSA_PASSWORD or use --password',
     ],
     ['NOCLUSTER No Raft Cluster', 'belongs to no cluster, so there is nothing to back up'],
-    ["ERR unknown command 'RAFT.BACKUP', with args", 'it is no balsa, or an older one'],
+    ["ERR unknown command 'RAFT.BACKUP', with args", 'does not support RAFT.BACKUP'],
     ['LOADING Raft module is loading data', ': LOADING Raft module is loading data\n'],
   ] as const) {
     const from = await node(t, () => new ErrorReply(reply));
@@ -135,11 +135,11 @@ t.test('whatever goes wrong on the way, no file is left', async (t) => {
   const cases: readonly [name: string, next: (count: number) => Scripted, text: RegExp][] = [
     ['hangs up', (count) => (count < 3 ? portionOf(count) : 'hang up'), /connection to .* broke/],
     ['fails', () => new ErrorReply('ERR the backup was ended'), /: ERR the backup was ended\n/],
-    ['damaged', damaged, /cannot be relied on: record \d+\/\d+ of snapshot \d+ is damaged/],
-    ['too few', (count) => (count < 3 ? portionOf(count) : null), /only \d+ of \d+ records came/],
+    ['damaged', damaged, /invalid backup data from \S+ record \d+\/\d+ of snapshot \d+ is damaged/],
+    ['too few', (count) => (count < 3 ? portionOf(count) : null), /found only \d+ of \d+ records/],
     ['twice', (count) => portionOf(count === 1 ? 0 : count), /not in order|a piece is missing/],
-    ['nonsense', () => 'nonsense', /something that is no part of a backup/],
-    ['number', () => 1, /something that is no part of a backup/],
+    ['nonsense', () => 'nonsense', /an invalid backup chunk/],
+    ['number', () => 1, /an invalid backup chunk/],
   ];
   for (const [name, next, text] of cases) {
     const folder = folderOf(t);
@@ -167,7 +167,7 @@ t.test('an answer to BEGIN that is not understood is refused', async (t) => {
     const from = await node(t, () => reply);
     const { status, error } = await admin(['backup', '--from', from, file]);
     t.equal(status, 1);
-    t.match(error, /in a way that this program does not know|cannot be relied on/);
+    t.match(error, /unexpected reply|invalid backup data/);
   }
 });
 
@@ -184,7 +184,7 @@ t.test('a node that could not make sure of everything is told of', async (t) => 
   );
   const { status, error } = await admin(['backup', '--from', from, file]);
   t.equal(status, 0);
-  t.match(error, `note: ${from} was asked as a follower and could not make sure`);
+  t.match(error, `note: ${from} (follower) could not confirm`);
 });
 
 t.test('a disk that cannot take the file is an error', async (t) => {

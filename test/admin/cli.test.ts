@@ -44,12 +44,9 @@ t.test('wrong usage is explained, with exit status 2', async (t) => {
       'balsa-admin: restore: /no/such/file: no such file\n',
     ],
     [['verify'], '--dir DIR, or a backup FILE, is missing'],
-    [['verify', '--log-filename', 'x', 'f'], '--log-filename goes with --dir'],
+    [['verify', '--log-filename', 'x', 'f'], '--log-filename requires --dir'],
     [['verify', '--dir', 'd', 'f'], "unexpected argument 'f'"],
-    [
-      ['verify', '--dir', 'd', '--log-filename', ''],
-      'with an empty --log-filename nothing is on disk',
-    ],
+    [['verify', '--dir', 'd', '--log-filename', ''], '--log-filename must not be empty'],
     [['verify', '/no/such/file'], 'balsa-admin: verify: /no/such/file: no such file\n'],
     [
       ['verify', '--dir', '/no/such'],

@@ -51,7 +51,7 @@ t.test('the last node of three becomes a cluster with all that it had', async (t
   t.equal(status, 0);
   t.match(
     out,
-    /has all entries up to \d+\.\nOf these, 9\d\d entries behind \d+ are in its log only/,
+    /has all entries up to \d+\.\nOf these, 9\d\d entries after \d+ are in its log only/,
   );
   t.match(out, `RAFT.CLUSTER JOIN ${addr}`);
   t.same(contentsOf(copy), before, 'the old folder is as it was');
@@ -79,7 +79,7 @@ t.test('a snapshot without a log is enough', async (t) => {
   const made = path.join(folder, 'new');
   const { status, out } = await admin(['recover', '--from', dir, '--dir', made, '--yes']);
   t.equal(status, 0);
-  t.match(out, /redisraft.db is not there: only the snapshot can be taken over/);
+  t.match(out, /redisraft.db is missing: only the snapshot can be recovered/);
   const next = new RealNode(await freePort(), made);
   t.teardown(() => next.stop('SIGKILL'));
   await next.start();

@@ -18,7 +18,7 @@ t.test('a damage is told with all that is known of its place', async (t) => {
 });
 
 t.test('a report ends with what it comes to', async (t) => {
-  t.same(reportLines(NOTHING), ['sound']);
+  t.same(reportLines(NOTHING), ['no errors found']);
   const damages = [
     { file: 'f', what: 'bad' },
     { file: 'g', what: 'bad' },
@@ -27,7 +27,7 @@ t.test('a report ends with what it comes to', async (t) => {
     'note: well',
     'DAMAGED f: bad',
     'DAMAGED g: bad',
-    '2 damages found',
+    '2 errors found',
   ]);
 });
 
@@ -48,7 +48,7 @@ t.test('a snapshot without keys, and one that was not loaded, are told apart', a
     '      entry 3, term 1, 1 record, 20 bytes',
     '      no keys',
     '      digest 00',
-    'sound',
+    'no errors found',
   ]);
   t.match(reportLines({ ...NOTHING, snapshot: { ...snapshot, dataset: null } }), /not loaded/);
 });

@@ -133,12 +133,12 @@ t.test('a folder that is somebody’s is left alone, or put aside', async (t) =>
   const names = readdirSync(dir).sort();
   const { status, out, error } = await admin(['restore', '--dir', dir, backup]);
   t.same([status, out], [1, '']);
-  const both = `${dir}/redisraft.db and ${dir}/redisraft.db.image are there already`;
-  t.match(error, `${both}; --force puts that aside\n`);
+  const both = `${dir}/redisraft.db and ${dir}/redisraft.db.image are already present`;
+  t.match(error, `${both}; --force renames existing files\n`);
   t.same(readdirSync(dir).sort(), names);
   const forced = await admin(['restore', '--force', '--dir', dir, backup]);
   t.equal(forced.status, 0);
-  t.match(forced.out, /redisraft\.db was put aside as .*redisraft\.db\.\d+\.bak\n/);
+  t.match(forced.out, /redisraft\.db was renamed to .*redisraft\.db\.\d+\.bak\n/);
   const bak = readdirSync(dir).filter((name) => name.endsWith('.bak'));
   t.equal(bak.length, 2);
   const found = await look(dir);
@@ -146,7 +146,7 @@ t.test('a folder that is somebody’s is left alone, or put aside', async (t) =>
   if (found !== null) await close(found);
   rmSync(path.join(dir, 'redisraft.db.image'), { recursive: true });
   const alone = await admin(['restore', '--dir', dir, backup]);
-  t.match(alone.error, `${dir}/redisraft.db is there already`);
+  t.match(alone.error, `${dir}/redisraft.db is already present`);
 });
 
 t.test('a damaged backup is refused before anything is made', async (t) => {
@@ -154,8 +154,8 @@ t.test('a damaged backup is refused before anything is made', async (t) => {
   const damaged = path.join(folder, 'damaged');
   const dir = path.join(folder, 'untouched');
   for (const [at, text] of [
-    [3, /this is no backup/],
-    [60, /the head of the snapshot is damaged/],
+    [3, /not a balsa backup/],
+    [60, /the snapshot metadata is damaged/],
     [(starts[4] ?? 0) + 50, new RegExp(`offset ${starts[4]}: record .* is damaged`)],
     [bytes.length - 1, /the checksum of the whole file does not match/],
   ] as const) {
@@ -164,12 +164,12 @@ t.test('a damaged backup is refused before anything is made', async (t) => {
     writeFileSync(damaged, other);
     const { status, out, error } = await admin(['restore', '--dir', dir, damaged]);
     t.same([status, out], [1, '']);
-    t.match(error, 'the backup cannot be relied on: ');
+    t.match(error, 'the backup is damaged: ');
     t.match(error, text);
     t.notOk(existsSync(dir));
   }
   writeFileSync(damaged, bytes.subarray(0, 5000));
-  t.match((await admin(['restore', '--dir', dir, damaged])).error, 'it was cut off');
+  t.match((await admin(['restore', '--dir', dir, damaged])).error, 'is truncated');
 });
 
 /** The real files; every change after the first `left` fails. */

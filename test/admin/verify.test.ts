@@ -73,11 +73,11 @@ t.test('a folder that is sound is described', async (t) => {
   const { status, out, error } = await admin(['verify', '--dir', `${good}/`]);
   t.same([status, error], [0, '']);
   t.match(out, `node ${NODE_ID} of cluster ${CLUSTER_ID}`);
-  t.match(out, `no entries behind ${INDEX}, term 3`);
+  t.match(out, `no entries after ${INDEX}, term 3`);
   t.match(out, 'the log ends cleanly (R7)');
   t.match(out, /^ {6}db0: 305 keys\n {6}db3: 1 key\n/m);
   t.match(out, `digest ${made.digest}`);
-  t.match(out, `start: loads the snapshot of entry ${INDEX} (S9)\nsound\n`);
+  t.match(out, `start: loads the snapshot of entry ${INDEX} (S9)\nno errors found\n`);
 });
 
 t.test('--json has the same facts', async (t) => {
@@ -141,7 +141,7 @@ t.test('damage in a table is named with its file and offset', async (t) => {
   t.equal(status, 1);
   t.match(out, new RegExp(`^DAMAGED ${table}, offset \\d+: a block fails its checksum$`, 'm'));
   t.match(out, /start: does not start on damaged files \(damaged\)\n/);
-  t.match(out, /\d+ damages? found\n$/);
+  t.match(out, /\d+ errors? found\n$/);
   const { damages } = JSON.parse((await admin(['verify', '--json', '--dir', dir])).out);
   t.ok(damages[0].offset <= 9000 && damages[0].offset > 0);
 });
@@ -185,15 +185,15 @@ t.test('a torn end of the log is no damage', async (t) => {
   t.equal(status, 0);
   t.match(
     out,
-    /^note: .*4 bytes from offset \d+ will be cut at the next start. It was never ackn/m,
+    /^note: .*4 bytes from offset \d+ will be truncated at the next start. It was never ackn/m,
   );
 });
 
 t.test('files that do not belong together are found out', async (t) => {
   const cases: readonly [name: string, of: Partial<Parameters<typeof createLog>[0]>, RegExp][] = [
-    ['other cluster', { clusterId: 'x'.repeat(32) }, /different dbids.*\n1 damage found/],
+    ['other cluster', { clusterId: 'x'.repeat(32) }, /different dbids.*\n1 error found/],
     ['later log', { base: { index: INDEX + 1, term: 3, chain: 1 } }, /entries are missing/],
-    ['other chain', { base: { index: INDEX, term: 3, chain: 1 } }, /made of another log/],
+    ['other chain', { base: { index: INDEX, term: 3, chain: 1 } }, /belongs to a different log/],
   ];
   for (const [name, of, text] of cases) {
     const { dir, log } = copy(name);
@@ -234,7 +234,7 @@ t.test('a backup is checked like a snapshot', async (t) => {
   const { status, out } = await admin(['verify', file]);
   t.equal(status, 0);
   t.match(out, `of node ${NODE_ID} of cluster ${CLUSTER_ID}, made 2025-06-15`);
-  t.match(out, `digest ${made.digest}\nsound\n`);
+  t.match(out, `digest ${made.digest}\nno errors found\n`);
   const damaged = path.join(folder, 'damaged');
   copyFileSync(file, damaged);
   const at = (starts[3] ?? 0) + 60;

@@ -112,7 +112,7 @@ t.test('a torn tail is reported and is no damage', async (t) => {
   files.put(PATH, Buffer.concat([files.bytes(PATH), Buffer.from('torn')]));
   const { status, out, error } = run(['verify', PATH], files);
   t.equal(status, 0);
-  t.match(error, /4 bytes from offset \d+ will be cut at the next start/);
+  t.match(error, /4 bytes from offset \d+ will be truncated at the next start/);
   t.match(out, /: ok, 3 entries/);
 });
 
@@ -126,8 +126,8 @@ t.test('wrong usage is explained, with exit status 2', async (t) => {
   const cases: readonly [readonly string[], RegExp][] = [
     [[], /no command; try 'raftlog --help'/],
     [['burn', PATH], /unknown command 'burn'/],
-    [['dump'], /no file named/],
-    [['dump', '--from', '3'], /no file named/],
+    [['dump'], /missing FILE/],
+    [['dump', '--from', '3'], /missing FILE/],
     [['dump', PATH, '--form', '3'], /unexpected argument '--form'/],
     [['dump', PATH, '--from', 'x'], /--from takes a whole number, not 'x'/],
     [['dump', PATH, '--from'], /--from takes a whole number/],

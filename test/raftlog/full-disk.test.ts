@@ -34,7 +34,7 @@ t.test('appends behind the one without space keep their order', async (t) => {
   giveSpace({ files, log });
   t.strictSame(seen, ['a', 'b', 'c', 'd']);
   t.equal(files.writes - writes, 2, 'the first alone, then all others');
-  t.equal(files.bytes(PATH).length, log.bytes, 'nothing stands there twice');
+  t.equal(files.bytes(PATH).length, log.bytes, 'nothing is given twice');
   t.equal(textsOf(reopen(files)), 'a b c d');
 });
 

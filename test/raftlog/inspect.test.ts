@@ -47,7 +47,7 @@ t.test('a torn end is told of, and an index that is of no use', async (t) => {
   files.put(`${PATH}.idx`, Buffer.from('torn'));
   inspectLog(files, PATH, (inspection) => {
     t.equal(inspection.error, null);
-    t.match(tornTail(inspection), /4 bytes from offset \d+ will be cut at the next start/);
+    t.match(tornTail(inspection), /4 bytes from offset \d+ will be truncated at the next start/);
     t.equal(inspection.log?.index, 'damaged or of another log');
   });
   files.remove(`${PATH}.idx`);

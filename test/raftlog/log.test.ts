@@ -245,7 +245,7 @@ t.test('an unfinished new file is removed at opening', async (t) => {
   files.put(`${PATH}.new`, Buffer.from('half'));
   const log = reopen(files);
   t.equal(files.exists(`${PATH}.new`), false);
-  t.match(log.recovered.notes, [/never finished/]);
+  t.match(log.recovered.notes, [/incomplete log/]);
 });
 
 t.test('what was read at opening is synced before it counts as durable', async (t) => {

@@ -148,7 +148,7 @@ t.test('clients and nodes may have different passwords', async (t) => {
   t.teardown(() => cluster.stop());
   const leader = await cluster.leader();
   const add = ['RAFT.NODE', 'ADD', '0', '127.0.0.1:1', 'SECRET'];
-  t.match(await leader.say(...add), /^WRONGPASS the secret of the cluster is for nodes alone/);
+  t.match(await leader.say(...add), /^WRONGPASS only nodes may request the cluster secret/);
 });
 
 /** An address of this machine other than loopback. */

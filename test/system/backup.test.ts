@@ -92,7 +92,7 @@ t.test('what was backed up comes back, and goes on', async (t) => {
   t.match(first, { code: 0, error: '' });
   t.match(first.out, /busy\.backup: entry \d+, 20\d\d keys, [\d.]+ MB, \d+\.\d\d s\n$/);
   t.ok((await stop()) > 0, 'writes went on');
-  t.match(await admin('verify', busy), { code: 0, out: /\nsound\n$/ });
+  t.match(await admin('verify', busy), { code: 0, out: /\nno errors found\n$/ });
 
   const digest = await digestOf(node);
   const file = path.join(cluster.folder, 'quiet.backup');
@@ -120,7 +120,7 @@ t.test('what was backed up comes back, and goes on', async (t) => {
 
   const after = await digestOf(other);
   await other.stop();
-  t.match(await admin('verify', '--dir', dir), { code: 0, out: /\nsound\n$/ });
+  t.match(await admin('verify', '--dir', dir), { code: 0, out: /\nno errors found\n$/ });
   await other.start();
   await eventually('the same data', async () =>
     (await digestOf(other)) === after ? true : undefined,
@@ -170,7 +170,7 @@ t.test('leader and followers can be backed up', async (t) => {
     const { code, error } = await admin('backup', '--from', `127.0.0.1:${node.port}`, file);
     t.equal(code, 0);
     if (node === leader) t.equal(error, '');
-    else t.match(error, 'was asked as a follower');
+    else t.match(error, '(follower) could not confirm');
     t.match((await admin('verify', file)).out, `digest ${digest}`);
   }
 });
@@ -181,7 +181,7 @@ t.test('a node with a password, or without a cluster, is no riddle', async (t) =
   const [node] = cluster.nodes as [RealNode];
   const file = path.join(cluster.folder, 'backup');
   const args = ['backup', '--from', `127.0.0.1:${node.port}`, file];
-  t.match(await admin(...args), { code: 1, out: '', error: 'wants a password' });
+  t.match(await admin(...args), { code: 1, out: '', error: 'requires a password' });
   t.match(await admin(...args, '--password', 'wrong'), { code: 1, error: 'WRONGPASS' });
   await node.call('SET', 'k', 'v');
   t.match(await admin(...args, '--password', 'secret'), { code: 0, error: '' });

@@ -46,7 +46,7 @@ t.test('a node that nobody found where it said may join again from elsewhere', a
   await lost.stop('SIGTERM');
   lost.words = lost.words.slice(0, -2);
   await lost.start();
-  t.match(lost.log, /has joined, and nobody has spoken to it yet/);
+  t.match(lost.log, /Joined, but not contacted by the leader yet/);
   await lost.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${leader.port}`);
   await eventually('it votes', async () =>
     (await lost.info('raft_general'))['raft_is_voting'] === 'yes' ? true : undefined,

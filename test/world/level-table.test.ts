@@ -86,7 +86,7 @@ t.test('what is no table, or a part of one, is damaged', async (t) => {
   for (const end of [0, 10, 48, 1000, bytes.length - 1]) {
     t.not(check(bytes.subarray(0, end)).length, 0, `${end} bytes`);
   }
-  t.same(check(Buffer.alloc(100)), [{ offset: 52, what: 'its end is damaged' }]);
+  t.same(check(Buffer.alloc(100)), [{ offset: 52, what: 'its footer is damaged' }]);
 });
 
 t.test('an index that leads nowhere ends the check of its table', async (t) => {

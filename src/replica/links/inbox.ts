@@ -25,22 +25,22 @@ export function readMessage(
   const head = decodeHead(frame.header);
   const message = head === null ? null : buildMessage(head, null);
   if (head === null || message?.from !== from || message.to !== self) {
-    return { kind: 'nonsense', why: `a message from node ${from} makes no sense` };
+    return { kind: 'nonsense', why: `invalid message from node ${from}` };
   }
   if (message.term > at.term + MAX_TERM_JUMP) {
-    return { kind: 'nonsense', why: `node ${from} is in a term that nobody can have reached` };
+    return { kind: 'nonsense', why: `node ${from} sent an impossible term` };
   }
   if (message.kind !== 'append') {
     // No other node has more of this node's log than it has itself.
     const acknowledges = message.kind === 'append-response' && message.success;
     if (acknowledges && message.term === at.term && message.match > store.last) {
-      return { kind: 'nonsense', why: `node ${from} acknowledges what was never sent` };
+      return { kind: 'nonsense', why: `node ${from} acknowledged entries that were never sent` };
     }
     return { kind: 'message', message };
   }
   const { first, last } = message;
   if (first !== message.previousIndex + 1) {
-    return { kind: 'nonsense', why: `entries from node ${from} do not follow the one before` };
+    return { kind: 'nonsense', why: `entries from node ${from} do not match the previous entry` };
   }
   const batch = receiveEntries(frame.body, first, last, previousChainOf(head));
   if (batch === null) return { kind: 'nonsense', why: `entries from node ${from} are damaged` };

@@ -180,7 +180,8 @@ export class PeerLink {
     while (this.state === 'connecting') {
       const end = this.#handshake.indexOf('\r\n');
       if (end < 0) {
-        if (this.#handshake.length > MAX_HANDSHAKE_BYTES) this.#drop(new Error('no reply of ours'));
+        if (this.#handshake.length > MAX_HANDSHAKE_BYTES)
+          this.#drop(new Error('invalid handshake reply'));
         return;
       }
       const line = this.#handshake.slice(0, end);
@@ -210,7 +211,7 @@ export class PeerLink {
     const keys = this.#keys();
     const reason = isProofOfCalled(keys.secret, greeting, proof)
       ? levelRefusal(this.id, challenge, this.#requiredLevel())
-      : 'who answers there does not know the secret of this cluster';
+      : 'the peer failed to prove the cluster secret';
     if (reason === null) {
       this.level = levelOfChallenge(challenge);
       this.#greeting = greeting;
@@ -309,7 +310,7 @@ export class PeerLink {
       this.connectErrors++;
     }
     if (this.#closed) return;
-    const reason = error === null ? 'closed by the other side' : error.message;
+    const reason = error === null ? 'connection closed by peer' : error.message;
     if (wasUp || this.connectErrors === 1) {
       this.#events.log(
         `link to node ${this.id} (${this.address.host}:${this.address.port}): ${reason}`,

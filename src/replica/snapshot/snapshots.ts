@@ -167,7 +167,7 @@ export class Snapshots {
     this.donor = null;
     this.#suspend();
     if (settings.raftSnapshotDisableLoad) {
-      log('the snapshot is not loaded, as raft.snapshot-disable-load asks for');
+      log('Snapshot not loaded: raft.snapshot-disable-load is set');
       return;
     }
     this.#loader?.stop();
@@ -207,7 +207,7 @@ export class Snapshots {
     // If this were found out later, the snapshot would already have replaced the state.
     const stranger = meta.waiters.find((waiter) => !isBlocking(table.get(waiter.command)));
     if (stranger === undefined) return this.offer(meta, term);
-    log(`a snapshot in which '${stranger.command}' waits is not taken: no such command waits here`);
+    log(`Snapshot rejected: unknown blocking command '${stranger.command}'. Upgrade this node`);
     return 'outdated';
   }
 
@@ -236,7 +236,7 @@ export class Snapshots {
     const isNeeded = this.offer(stored.meta, raft.term) === 'needed';
     this.checkpoints.isBlocked = isNeeded || this.#isLoading;
     if (!isNeeded) {
-      done(new Error('the snapshot cannot be taken over now'));
+      done(new Error('the snapshot cannot be installed now'));
       return;
     }
     // A running checkpoint ends first, and no other begins. The term in which the snapshot was
@@ -257,7 +257,7 @@ export class Snapshots {
   /** It is unknown whether the snapshot counts now: reopening the store tells, once that works. */
   #findOut(stored: StoredMeta, done: Done, error: Error): void {
     const { world, warn } = this.#setup;
-    warn(`the snapshot store gave an error while a snapshot was put in place: ${error.message}`);
+    warn(`Snapshot store failed during an install: ${error.message}`);
     this.disk.reopen((failed) => {
       if (this.#stopped) return;
       if (failed !== null) {
@@ -297,7 +297,7 @@ export class Snapshots {
     adopted(meta);
     this.received++;
     this.#isInstalling = false;
-    log(`the snapshot of entry ${index} is in place of ${keepsLog ? 'the' : 'log and'} state`);
+    log(`Installed the snapshot of entry ${index} (log ${keepsLog ? 'kept' : 'reset'})`);
     this.#load(stored);
     this.#setup.touch();
   }

@@ -59,7 +59,7 @@ export function decideStart(log: LogFound | null, snapshot: SnapshotMeta | null)
 
 function fatal(row: string, what: string): StartVerdict {
   const help =
-    'This node cannot go on with these files. Remove it from the cluster (RAFT.NODE REMOVE), move its ' +
-    'files away and join it again as a new node.';
+    'This node cannot start from these files. Remove it from the cluster (RAFT.NODE REMOVE), ' +
+    'move its files away and join it again as a new node.';
   return { kind: 'fatal', row, text: `${what}. ${help}` };
 }

@@ -51,7 +51,9 @@ export class Returns {
     const words = command.blocking?.putBack?.(args, taken) ?? null;
     if (words === null) return;
     if (this.#queue.length >= MAX_RETURNS) {
-      this.#host.logger.warning(`lost, because its client was gone: ${words.join(' ')}`);
+      this.#host.logger.warning(
+        `Dropped elements popped for a disconnected client: ${MAX_RETURNS} already await requeueing`,
+      );
       return;
     }
     this.#queue.push({ db, args: argsOf(encodeCommand(words)) });

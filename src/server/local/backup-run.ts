@@ -17,12 +17,12 @@ export const IDLE_MS = 60_000;
 const CONFIRM_MS = 5000;
 
 const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
-const TOO_EAGER = new ErrorReply('ERR too many portions asked for at once');
+const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');
 const ENDED = new ErrorReply('ERR the backup was ended');
 const REPLACED = new ErrorReply(
-  "ERR this node is taking over the leader's data: begin again later, or on another node",
+  'ERR this node is installing a snapshot: retry later, or on another node',
 );
-const STORE_GONE = new ErrorReply('ERR the snapshot store had to be opened anew: begin again');
+const STORE_GONE = new ErrorReply('ERR the snapshot store was reopened: restart the backup');
 
 const NOTHING_COMMITTED = new ErrorReply(
   'ERR there is no leader, and nothing is known to be committed here: all that this node has is in its log. ' +
@@ -107,7 +107,7 @@ export class BackupRun {
   #lookAtSnapshot(snapshot: OutgoingSnapshot): void {
     if (this.#replica.snapshots.disk.store !== snapshot.store) this.end(STORE_GONE);
     else if (this.#asked.length === 0 && this.#clock.monotonic() - this.#lastUse >= IDLE_MS) {
-      this.#log('nobody asked for the rest');
+      this.#log(`aborted: client idle for ${IDLE_MS / 1000} s`);
       this.end(ENDED);
     }
   }
@@ -138,7 +138,7 @@ export class BackupRun {
     this.#snapshot.seek(null, MAX_PORTION_BYTES);
     this.#lastUse = this.#clock.monotonic();
     const { meta } = stored;
-    this.#log(`of entry ${meta.index} begins, ${meta.facts.totals.bytes} bytes`);
+    this.#log(`started at entry ${meta.index}, ${meta.facts.totals.bytes} bytes`);
     this.#begun?.(
       new MapReply([
         ['cluster_id', meta.clusterId],

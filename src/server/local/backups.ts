@@ -9,11 +9,9 @@ import { BackupRun } from './backup-run.ts';
 export const MAX_BACKUPS = 4;
 const LOOK_MS = 25;
 
-const TOO_MANY = new ErrorReply(
-  `ERR ${MAX_BACKUPS} backups of this node are under way, which is the most`,
-);
-const TWICE = new ErrorReply('ERR a backup is under way on this connection');
-const NONE = new ErrorReply('ERR no backup is under way on this connection');
+const TOO_MANY = new ErrorReply(`ERR too many backups in progress (limit: ${MAX_BACKUPS})`);
+const TWICE = new ErrorReply('ERR a backup is already in progress on this connection');
+const NONE = new ErrorReply('ERR no backup is in progress on this connection');
 
 /** The backups that this node's clients are taking. */
 export class Backups implements LocalBackups {

@@ -10,7 +10,7 @@ export function closeFiles(
   done: (isClean: boolean) => void,
 ): void {
   const timeout = world.timers.after(CLOSE_TIMEOUT, () => {
-    logger.warning('The disk does not answer: not waiting for it any more');
+    logger.warning('Timed out waiting for the disk: exiting without closing the files');
     done(false);
   });
   node.stop((error) => {

@@ -73,11 +73,14 @@ export class Shutdown {
       return;
     }
     const target = replica.raft.bestSuccessor;
-    const refusal = target === NO_NODE ? 'nobody to hand over to' : replica.transfer(target);
+    const refusal =
+      target === NO_NODE
+        ? 'Leadership transfer skipped: no eligible follower'
+        : replica.transfer(target);
     if (refusal === null) {
-      logger.notice(`handing leadership over to node ${target}`);
+      logger.notice(`Transferring leadership to node ${target}`);
     } else {
-      logger.notice(`leadership is not handed over: ${refusal}`);
+      logger.notice(`Leadership transfer failed: ${refusal}`);
       this.#drain();
     }
   }

@@ -92,8 +92,8 @@ export class NodeFiles {
   look(done: (error: Error | null, found: MemberFiles | null) => void): void {
     if (this.isInMemory) {
       this.#logger.warning(
-        'raft.log-filename is empty: nothing is kept on disk. After a restart this node must join as a ' +
-          'new one, and its old id be removed from the cluster',
+        "raft.log-filename is empty: nothing is kept on disk. After a restart, remove this node's " +
+          'old id and join it again',
       );
       done(null, null);
       return;
@@ -176,7 +176,7 @@ export class NodeFiles {
         if (log === null || snapshot === null) return null;
         const { index, term, chain } = snapshot;
         this.#logger.warning(
-          `the snapshot reaches to entry ${index}, the log only to ${log.lastIndex}: it begins anew behind it`,
+          `The snapshot ends at entry ${index}, the log at ${log.lastIndex}: starting a new log after the snapshot`,
         );
         const { clusterId, nodeId, secret, hardState } = log;
         log.abandon();
@@ -194,7 +194,7 @@ export class NodeFiles {
     for (const note of log.recovered.notes) this.#logger.warning(note);
     if (log.lastIndex === 0 && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
       this.#logger.warning(
-        'RAFT.CLUSTER INIT was interrupted before it was answered: it has not happened',
+        'RAFT.CLUSTER INIT was interrupted: no cluster was created. Run it again',
       );
       log.abandon();
       files.remove(this.path);
@@ -230,7 +230,7 @@ export class NodeFiles {
   /** Throws if a new member's files cannot be created. */
   probe(): void {
     const { files } = this.#doors;
-    if (files.exists(this.path)) throw new Error(`${this.path} is there already`);
+    if (files.exists(this.path)) throw new Error(`${this.path} already exists`);
     const trial = `${this.path}.trial`;
     files.open(trial, { create: true }).close();
     files.remove(trial);
@@ -246,7 +246,7 @@ export class NodeFiles {
       files.rename(disk.path, aside);
       // Must be durable before the log exists, or it would be taken for the snapshot of that log.
       files.syncDirectory(this.#folder);
-      this.#logger.warning(`a snapshot without a log was put aside as ${aside}`);
+      this.#logger.warning(`Moved a snapshot without a log to ${aside}`);
     }
     const log = createLog({ ...this.#logOptions, ...identity, hardState });
     return this.#member(log, disk);

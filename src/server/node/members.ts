@@ -19,10 +19,10 @@ const NO_SUCH_NODE = new ErrorReply('ERR node id does not exist');
 const NOT_COMMITTED = new ErrorReply('TIMEOUT not committed yet');
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
 export const NODES_ONLY: ErrorReply = new ErrorReply(
-  'WRONGPASS the secret of the cluster is for nodes alone: log in with raft.cluster-password',
+  'WRONGPASS only nodes may request the cluster secret: authenticate with raft.cluster-password',
 );
 const WAS_REMOVED = new ErrorReply(
-  'ERR this node was removed before it had begun: its files are put aside, start it again and join',
+  'ERR this node was removed while joining: its files are archived. Restart it and join again',
 );
 const TRY_AGAIN = new ErrorReply('ERR try again');
 /** Election timeouts that a joining node waits for a cluster that cannot take it in yet. */
@@ -255,16 +255,16 @@ function stillAnswers({ id, host, port }: Member): ErrorReply {
 /** The others do not vote yet, and without `id` they never will. */
 function onlyVoter(id: NodeId): ErrorReply {
   return new ErrorReply(
-    `ERR node ${id} is the only one that votes: wait until another one does (INFO raft), or nothing could be ` +
-      `written any more. RAFT.NODE REMOVE ${id} FORCE removes it all the same`,
+    `ERR node ${id} is the only voter: removing it would stop writes. Wait for another voter ` +
+      `(INFO raft), or use RAFT.NODE REMOVE ${id} FORCE`,
   );
 }
 
 /** Without `id` too few voters would answer to form a majority. */
 function dangerOfRemoving(id: NodeId, answering: number, others: number): ErrorReply {
   return new ErrorReply(
-    `ERR without node ${id} only ${answering} of ${others} voting nodes would answer, and nothing ` +
-      `could be written any more. RAFT.NODE REMOVE ${id} FORCE removes it all the same`,
+    `ERR removing node ${id} would lose the quorum: only ${answering} of ${others} remaining ` +
+      `voters are reachable. To override, use RAFT.NODE REMOVE ${id} FORCE`,
   );
 }
 

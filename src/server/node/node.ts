@@ -90,8 +90,8 @@ export class Node {
         if (this.#replica?.isUnheard === true) {
           const { host, port } = this.#setup.address();
           logger.warning(
-            `This node has joined, and nobody has spoken to it yet. If that lasts, the others do not find it at ` +
-              `${host}:${port}: put raft.addr right, and send RAFT.CLUSTER JOIN again`,
+            `Joined, but not contacted by the leader yet. If this persists, ${host}:${port} is ` +
+              'unreachable: correct raft.addr and repeat RAFT.CLUSTER JOIN',
           );
         }
       } else if (error === null) {

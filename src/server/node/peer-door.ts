@@ -24,13 +24,10 @@ import type { Shared } from '../shared.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
 import { LifeInbound, PeerInbound } from './peer-inbound.ts';
 
-const NO_GREETING = new ErrorReply('ERR a proof without a greeting before it');
+const NO_GREETING = new ErrorReply('ERR peer authentication before hello');
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
-const OTHER_NODE = new ErrorReply('ERR this is another node');
 const UNPROVEN = new ErrorReply('ERR you do not know the secret of this cluster');
-const WRONG_PASSWORD = new ErrorReply(
-  'WRONGPASS the password for other nodes (raft.cluster-password) is not the one of this node',
-);
+const WRONG_PASSWORD = new ErrorReply('WRONGPASS raft.cluster-password differs between the nodes');
 const REMOVED = new ErrorReply('REMOVED not a member any more');
 const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own');
 
@@ -108,7 +105,9 @@ export class PeerDoor {
     if (hello.clusterId !== replica?.clusterId) this.#server.admin.bootstrap.guard.called(hello);
     if (replica === null) return state === 'joining' ? JOINING : NO_CLUSTER;
     if (hello.clusterId !== replica.clusterId) return OTHER_CLUSTER;
-    if (hello.to !== replica.self) return OTHER_NODE;
+    if (hello.to !== replica.self) {
+      return new ErrorReply(`ERR node id mismatch: expected ${hello.to}, this is ${replica.self}`);
+    }
     const challenge = newChallenge(this.#server.world.random);
     const security = this.#server.connectionOf(session)?.socket.security ?? null;
     // Behind a proxy that decrypts, a plain greeting may arrive on an encrypted connection.

@@ -131,7 +131,7 @@ export class ProxyClient {
     if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
     // With unanswered commands it stays: their clients would not learn what became of them.
     else if (link.isOutdated && this.#outstanding.size === 0) {
-      link.renew('encryption is switched on or off');
+      link.renew('TLS setting changed');
     }
   }
 

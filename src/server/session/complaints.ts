@@ -30,7 +30,7 @@ export class Complaints {
       this.#leftOut++;
       return;
     }
-    if (this.#leftOut > 0) this.#log(`${this.#leftOut} lines about clients were left out`);
+    if (this.#leftOut > 0) this.#log(`${this.#leftOut} log lines about clients suppressed`);
     this.#leftOut = 0;
     const more = text.length > MAX_LENGTH ? '...' : '';
     this.#log(text.slice(0, MAX_LENGTH).replace(UNPRINTABLE, '?') + more);

@@ -15,7 +15,7 @@ import { NodeConsole, oneNode } from '../../support/node-console.ts';
 import { formed } from '../../support/sent.ts';
 import { wait } from '../../support/snapshot-transfer.ts';
 
-const NONE = 'ERR no backup is under way on this connection';
+const NONE = 'ERR no backup is in progress on this connection';
 
 /** The value of a fact in the reply to BEGIN; the packed head comes last, and may contain commas. */
 function fact(reply: string, name: string): string {
@@ -156,11 +156,8 @@ t.test('a backup ends with its connection, or when nobody goes on with it', asyn
   for (const each of [first, second, ...others.slice(1)]) {
     t.match(each.ask('RAFT.BACKUP BEGIN'), 'cluster_id');
   }
-  t.equal(first.ask('RAFT.BACKUP BEGIN'), 'ERR a backup is under way on this connection');
-  t.equal(
-    others[0]?.ask('RAFT.BACKUP BEGIN'),
-    'ERR 4 backups of this node are under way, which is the most',
-  );
+  t.equal(first.ask('RAFT.BACKUP BEGIN'), 'ERR a backup is already in progress on this connection');
+  t.equal(others[0]?.ask('RAFT.BACKUP BEGIN'), 'ERR too many backups in progress (limit: 4)');
   second.close();
   simulation.run(simulation.now + 100);
   t.match(others[0]?.ask('RAFT.BACKUP BEGIN'), 'cluster_id');
@@ -214,7 +211,7 @@ t.test('a store that is opened anew ends a backup', async (t) => {
   node.ask('RAFT.BACKUP BEGIN');
   const disk = leader.server?.node.replica?.snapshots.disk;
   leader.machine.call(() => disk?.reopen(() => {}));
-  t.match(node.ask('RAFT.BACKUP NEXT'), /^ERR the snapshot store had to be opened anew/);
+  t.match(node.ask('RAFT.BACKUP NEXT'), /^ERR the snapshot store was reopened/);
   simulation.run(simulation.now + 1000);
   t.equal(node.ask('RAFT.BACKUP NEXT'), NONE);
   t.match(node.ask('RAFT.BACKUP BEGIN'), 'cluster_id');

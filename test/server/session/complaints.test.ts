@@ -14,7 +14,7 @@ t.test('strangers cannot fill the log: what is left out is counted', async (t) =
   t.equal(lines[9], 'first 9');
   now = 10_000;
   complaints.add('later');
-  t.same(lines.slice(10), ['990 lines about clients were left out', 'later']);
+  t.same(lines.slice(10), ['990 log lines about clients suppressed', 'later']);
   complaints.add('once more');
   t.equal(lines.at(-1), 'once more');
 });

@@ -33,7 +33,7 @@ for (const [fsync, outcome] of [
         const log = simulation
           .lastEvents(2000)
           .find((line) => line.includes('put back to an older state'));
-        t.match(log, /ends at entry \d+, but it had stored everything up to entry \d+/);
+        t.match(log, /ends at entry \d+, but it acknowledged entry \d+/);
       }
       t.ok(leader.leads);
     },

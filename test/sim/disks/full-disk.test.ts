@@ -38,12 +38,10 @@ t.test('one node: writes are refused, reads go on, what waited is written', asyn
   t.equal(large, 'OK');
   t.match(askNode(cluster, node, ['INFO', 'raft_log']), /raft_log_status:ok\r\n/);
   t.equal(askNode(cluster, node, ['SET', 'd', '5']), 'OK');
-  const said = lines
-    .map(({ line }) => line)
-    .filter((line) => /The Raft log|for the Raft log/.test(line));
+  const said = lines.map(({ line }) => line).filter((line) => /The Raft log/.test(line));
   t.match(said, [
-    new RegExp(`# The Raft log ${LOG_NAME} cannot be written, 300\\d\\d\\d bytes wait: ENOSPC`),
-    /\* There is space for the Raft log/,
+    new RegExp(`# The Raft log ${LOG_NAME} cannot be written, 300\\d\\d\\d bytes pending: ENOSPC`),
+    /\* The Raft log .* is writable again/,
   ]);
   t.equal(said.length, 2);
   const digest = askNode(cluster, node, ['RAFT.DEBUG', 'DIGEST']);
@@ -121,7 +119,7 @@ t.test('a leader without space hands over, and writes go on', async (t) => {
   t.equal(askNode(cluster, second, ['STRLEN', 'b']), '300000');
   simulation.run(simulation.now + 20_000);
   t.equal(cluster.leader(), second, 'leadership stays there');
-  t.equal(lines.filter(({ line }) => line.includes('handing leadership over')).length, 1);
+  t.equal(lines.filter(({ line }) => line.includes('Transferring leadership')).length, 1);
   t.ok(isFull(first));
   empty(first);
   t.equal(new Set(cluster.converge()).size, 1);

@@ -8,7 +8,7 @@ import { Trial } from './trial.ts';
 
 const INDEX = `${LOG_NAME}.idx`;
 const HELP =
-  '. This node cannot go on with these files. Remove it from the cluster (RAFT.NODE REMOVE), move its ' +
+  '. This node cannot start from these files. Remove it from the cluster (RAFT.NODE REMOVE), move its ' +
   'files away and join it again as a new node.';
 
 type Files = ReadonlyMap<string, Buffer | null>;
@@ -156,10 +156,7 @@ t.test('S7: an older log begins anew behind the snapshot', async (t) => {
   stop(trial);
   const { index } = metaOf(trial.subject.machine.disk);
   put(trial, older, LOG);
-  t.match(
-    start(trial),
-    new RegExp(`^up; .*the snapshot reaches to entry ${index}, the log only to \\d+`),
-  );
+  t.match(start(trial), new RegExp(`^up; .*The snapshot ends at entry ${index}, the log at \\d+`));
   t.equal(trial.contents(), contents);
   trial.beginAnew();
   t.match(trial.ask(trial.subject, ['SET', 'and', 'on']), 'OK');
@@ -181,7 +178,7 @@ t.test(
     stop(trial);
     changeMeta(trial.subject.machine.disk, { term: asTerm(1) });
     trial.watch.forget();
-    t.match(start(trial), /^up; .*it begins anew behind it/);
+    t.match(start(trial), /^up; .*starting a new log after the snapshot/);
     t.equal(trial.contents(), contents);
   },
 );

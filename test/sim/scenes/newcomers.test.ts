@@ -112,7 +112,7 @@ t.test('the only node that votes stays until another one does', async (t) => {
   const console = new NodeConsole(cluster, leader);
   t.match(console.ask('RAFT.NODE ADD 77 10.9.9.9:1'), /^77,/);
   const own = `RAFT.NODE REMOVE ${idOf(leader)}`;
-  t.match(console.ask(own), /^ERR node \d+ is the only one that votes: .* FORCE removes/);
+  t.match(console.ask(own), /^ERR node \d+ is the only voter: .* FORCE$/);
   t.equal(console.ask('RAFT.NODE REMOVE 77'), 'OK');
 });
 
@@ -124,7 +124,7 @@ t.test('a removal that would leave too few that answer must be forced', async (t
   const console = new NodeConsole(cluster, leader);
   t.match(
     console.ask(`RAFT.NODE REMOVE ${idOf(alive)}`),
-    /^ERR without node \d+ only 1 of 2 .* FORCE removes/,
+    /^ERR removing node \d+ would lose the quorum: only 1 of 2 .* FORCE$/,
   );
   const deadId = leader.server?.node.replica?.raft.configuration.members.find(
     ({ id }) => id !== idOf(alive) && id !== idOf(leader),

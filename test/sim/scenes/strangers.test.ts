@@ -36,8 +36,8 @@ t.test('a greeting alone opens nothing, and tells nothing', async (t) => {
     ask(greetingTo(leader, { clusterId: 'x'.repeat(32) })),
     'ERR this node belongs to another cluster',
   );
-  t.equal(ask(greetingTo(leader, { to: 1 })), 'ERR this is another node');
-  t.equal(ask('a'.repeat(64), 'b'.repeat(64)), 'ERR a proof without a greeting before it');
+  t.match(ask(greetingTo(leader, { to: 1 })), /^ERR node id mismatch: expected 1, this is \d+$/);
+  t.equal(ask('a'.repeat(64), 'b'.repeat(64)), 'ERR peer authentication before hello');
   const text = greetingTo(leader);
   const [word, challenge = ''] = ask(text).split(' ');
   t.equal(word, 'CHALLENGE');
@@ -48,7 +48,7 @@ t.test('a greeting alone opens nothing, and tells nothing', async (t) => {
   );
   t.match(
     ask(...proofsOfCaller(keys, { text, challenge, binding: '' })),
-    /^ERR a proof without/,
+    /^ERR peer authentication before hello/,
     'one try each',
   );
   t.equal(send(client, 'PING').text, null);

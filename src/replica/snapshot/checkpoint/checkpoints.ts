@@ -11,7 +11,7 @@ import { CheckpointWriter } from './writer.ts';
 
 /** Milliseconds between checks that the files are still there. */
 const LOOK_MS = 5000;
-const FOLDER_GONE = 'the folder of the snapshot is gone';
+const FOLDER_GONE = 'the snapshot directory is missing';
 const FAILED_ON_PURPOSE = 'debug rdbSave() failed';
 
 interface Running {
@@ -173,11 +173,11 @@ export class Checkpoints {
     if (now < this.#lookedAt + interval || this.isBlocked || this.isBusy) return;
     this.#lookedAt = now;
     if (!store.log.isInPlace) {
-      warn(`${store.log.path} was deleted or replaced while it was in use: it is written anew`);
+      warn(`${store.log.path} was deleted or replaced while in use: rewriting it`);
       this.#cut.restore();
     }
     if (!disk.isInPlace) {
-      warn(`${disk.path} was deleted or replaced while it was in use: it is written anew`);
+      warn(`${disk.path} was deleted or replaced while in use: rewriting it`);
       if (this.#running !== null) this.#failed(this.#running, FOLDER_GONE, true);
       disk.isLost = disk.stored !== null;
       this.#keeper.lost();
@@ -223,7 +223,7 @@ export class Checkpoints {
       isWritten: false,
       isCommitting: false,
     };
-    this.#setup.log(`checkpoint at entry ${index} begins (${reason})`);
+    this.#setup.log(`Snapshot at entry ${index} started (${reason})`);
     writer.start(writing, settings.raftSnapshotDelay * 1000);
     return true;
   }
@@ -279,7 +279,7 @@ export class Checkpoints {
     const { index } = running.meta;
     const { written } = running.writing;
     log(
-      `checkpoint at entry ${index}: ${written} records, ${running.writer.bytes} bytes, ` +
+      `Snapshot at entry ${index} saved: ${written} records, ${running.writer.bytes} bytes, ` +
         `${seconds.toFixed(2)} s`,
     );
     if (!this.#setup.disk.isInPlace) {
@@ -324,7 +324,7 @@ export class Checkpoints {
     if (isStoreBroken) this.#keeper.failed();
     this.history.lastFailure = why;
     this.#retryAt = world.clock.monotonic() + RETRY_MS;
-    warn(`checkpoint at entry ${running.meta.index} failed: ${why}`);
+    warn(`Snapshot at entry ${running.meta.index} failed: ${why}`);
     this.#requests.answer(why);
     this.#retry?.cancel();
     this.#retry = world.timers.after(RETRY_MS, () => this.#setup.touch());

@@ -71,7 +71,7 @@ export class LogCut {
   }
 
   #failed(why: string): void {
-    const failure = `the log cannot be cut: ${why}`;
+    const failure = `Log compaction failed: ${why}`;
     this.#compaction = null;
     this.#setup.warn(failure);
     this.#done(failure);
@@ -141,7 +141,7 @@ export class LogCut {
         const base = asLogIndex(compaction.base.index);
         raft.compacted(base);
         store.forget(base);
-        log(`the log begins behind entry ${base} now`);
+        log(`Log compacted through entry ${base}`);
         this.#done(null);
       }),
     );

@@ -171,7 +171,7 @@ export class StoreKeeper {
     const aside = `${disk.path}.${world.clock.wall()}.bak`;
     if (!world.files.exists(disk.path)) return;
     world.files.rename(disk.path, aside);
-    warn(`what was found there is put aside as ${aside}`);
+    warn(`Moved the existing snapshot store to ${aside}`);
   }
 
   /** Step by step: the store may have received another node's snapshot meanwhile. */

@@ -191,7 +191,7 @@ export class SnapshotLoader {
     if (piece !== candidate.payloads.length || pieces !== candidate.pieces) {
       throw new SnapshotError(
         'SNAPSHOT_DAMAGED',
-        `record ${place.id}/${place.part} of snapshot ${place.snapshot} lacks a piece`,
+        `record ${place.id}/${place.part} of snapshot ${place.snapshot} is incomplete`,
       );
     }
     candidate.payloads.push(bytes);
@@ -211,7 +211,7 @@ export class SnapshotLoader {
     if (payloads.length !== pieces) {
       throw new SnapshotError(
         'SNAPSHOT_DAMAGED',
-        `record ${place.id}/${place.part} of snapshot ${place.snapshot} lacks a piece`,
+        `record ${place.id}/${place.part} of snapshot ${place.snapshot} is incomplete`,
       );
     }
     const payload = pieces === 1 ? (payloads[0] as Buffer) : Buffer.concat(payloads);

@@ -84,10 +84,7 @@ export function unpackMeta(bytes: Buffer): StoredMeta {
   const stored = unpackStored(bytes);
   const wrong = nonsenseIn(stored.meta);
   if (wrong !== null)
-    throw new SnapshotError(
-      'SNAPSHOT_DAMAGED',
-      `the head of the snapshot makes no sense: ${wrong}`,
-    );
+    throw new SnapshotError('SNAPSHOT_DAMAGED', `invalid snapshot metadata: ${wrong}`);
   return stored;
 }
 
@@ -95,7 +92,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
   if (bytes.length < 4 || bytes.readUInt32LE(0) !== crc32c(bytes, 4, bytes.length, 0) >>> 0) {
     throw new SnapshotError(
       'SNAPSHOT_DAMAGED',
-      'the head of the snapshot is damaged: its checksum does not match',
+      'the snapshot metadata is damaged: its checksum does not match',
     );
   }
   const [
@@ -199,7 +196,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
   }
   if (configuration.index > index) return 'its configuration is of a later entry';
   if (typeof meta.clusterId !== 'string' || meta.clusterId.length > 32) return 'its cluster id';
-  if (!usedIds.every((id) => Number.isInteger(id) && id > 0)) return 'an id of a node';
+  if (!usedIds.every((id) => Number.isInteger(id) && id > 0)) return 'a node id';
   if (databases.length > MOST_DATABASES) return `${databases.length} databases`;
   const keysAreRight = databases.every(({ keys }) => Number.isInteger(keys) && keys >= 0);
   if (!keysAreRight) return 'its number of keys';
@@ -207,7 +204,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
     ({ id, db, command }) =>
       Number.isInteger(id) && Number.isInteger(db) && typeof command === 'string',
   );
-  return waitersAreRight ? null : 'a command that waits';
+  return waitersAreRight ? null : 'a blocked command';
 }
 
 type PackedDatabase = [number, number, number, number];

@@ -45,7 +45,7 @@ export class RecordTally {
     if (place.snapshot > this.#facts.snapshot)
       return `a record of snapshot ${place.snapshot} is not expected`;
     if (before !== null) {
-      if (compare(before.place, place) >= 0) return 'records are not in order, or come twice';
+      if (compare(before.place, place) >= 0) return 'records are out of order or duplicated';
       const isReplaced = before.place.id === place.id && before.place.part === place.part;
       if (isReplaced && before.pieces > 0) {
         this.#records--;
@@ -71,11 +71,11 @@ export class RecordTally {
   finish(): string | null {
     const current = this.#current;
     const { records, sum } = this.#facts.totals;
-    if (current !== null && current.taken < current.pieces) return 'the last record is cut off';
-    if (this.#records < records) return `only ${this.#records} of ${records} records came`;
+    if (current !== null && current.taken < current.pieces) return 'the last record is truncated';
+    if (this.#records < records) return `found only ${this.#records} of ${records} records`;
     // If the number is right, no record is superfluous, so the sum must match.
     if (this.#records === records && this.#sum !== sum)
-      return 'other records came than were written';
+      return 'the records do not match the snapshot checksum';
     return null;
   }
 }

@@ -91,13 +91,13 @@ function sumOf(key: Buffer, value: Buffer): number {
 
 /** Decodes an entry of the store, or says why it is invalid. */
 export function readPiece({ key, value }: SnapshotEntry): Piece | string {
-  if (key.length !== RECORD_KEY_BYTES || key[0] !== RECORD_TAG) return 'a key that is none of ours';
+  if (key.length !== RECORD_KEY_BYTES || key[0] !== RECORD_TAG) return 'invalid record key';
   const id = key.readUIntBE(PLACE_AT, 6);
   const part = key.readUInt32BE(PART_AT);
   const snapshot = key.readUInt32BE(SNAPSHOT_AT);
   const piece = key.readUInt16BE(PIECE_AT);
   if (value.length < VALUE_HEAD_BYTES)
-    return `record ${id}/${part} of snapshot ${snapshot} is cut off`;
+    return `record ${id}/${part} of snapshot ${snapshot} is truncated`;
   const sum = value.readUInt32LE(0);
   if (sum !== sumOf(key, value)) {
     return `record ${id}/${part} of snapshot ${snapshot} is damaged: its checksum does not match`;

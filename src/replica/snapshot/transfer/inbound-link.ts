@@ -55,7 +55,7 @@ export class InboundLink {
       const message = frame === 'malformed' ? null : decodeTransfer(frame);
       const problem = message === null ? 'a malformed frame' : this.#owner.handle(this, message);
       if (problem === null) continue;
-      this.#owner.note(`snapshot from node ${this.from}: ${problem}; the link is closed`);
+      this.#owner.note(`snapshot from node ${this.from}: ${problem}; closing the link`);
       this.close();
     }
   }

@@ -285,7 +285,7 @@ export class IncomingSnapshot {
 
   /** After everything has arrived and is durable: what is wrong with it nevertheless, or null. */
   check(): string | null {
-    if (this.#snapshot === null) return 'no snapshot came in';
+    if (this.#snapshot === null) return 'no snapshot was received';
     return this.#snapshot.finish();
   }
 }

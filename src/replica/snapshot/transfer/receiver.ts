@@ -92,7 +92,7 @@ export class SnapshotReceiver implements LinkOwner {
         return this.#offered(link, message.term, message.stored);
       case 'chunk':
         if (link.phase !== 'receiving' || message.number !== link.received + 1) {
-          return 'a chunk that is not the next one';
+          return 'chunk out of order';
         }
         return this.#take(link, message);
       case 'end':
@@ -107,7 +107,7 @@ export class SnapshotReceiver implements LinkOwner {
   }
 
   #offered(link: InboundLink, term: Term, offered: StoredMeta): string | null {
-    if (link.phase !== 'idle') return 'an offer while another one stands';
+    if (link.phase !== 'idle') return 'a second offer during a transfer';
     if (offered.meta.clusterId !== link.clusterId) return 'a snapshot of another cluster';
     link.term = term;
     link.offered = offered;
@@ -174,8 +174,8 @@ export class SnapshotReceiver implements LinkOwner {
       if (link !== this.#active || link.phase !== 'preparing') return;
       link.phase = 'receiving';
       const { bytes } = this.#incoming;
-      const what = after === null ? 'begins to come' : `goes on after ${bytes} bytes`;
-      this.note(`the snapshot of entry ${meta.index} ${what} from node ${link.from}`);
+      const what = after === null ? 'started' : `resumed after ${bytes} bytes`;
+      this.note(`Receiving the snapshot of entry ${meta.index} from node ${link.from}: ${what}`);
       const key = after === null ? null : withGeneration(after, generation);
       link.send({ kind: 'want', after: key, bytes });
     });
@@ -207,7 +207,7 @@ export class SnapshotReceiver implements LinkOwner {
     const problem = this.#incoming.check();
     const { stored } = this.#incoming;
     if (problem !== null || stored === null) {
-      this.note(`the snapshot from node ${link.from} is of no use: ${problem}`);
+      this.note(`Rejected the snapshot from node ${link.from}: ${problem}`);
       this.#incoming.discard();
       this.#refuse(link, 'incomplete');
     } else if (this.#isWanted(link, stored)) {
@@ -222,7 +222,7 @@ export class SnapshotReceiver implements LinkOwner {
       this.#isInstalling = false;
       const { index } = stored.meta;
       if (error !== null) {
-        this.note(`the snapshot of entry ${index} cannot be put in place yet: ${error.message}`);
+        this.note(`the snapshot of entry ${index} cannot be installed yet: ${error.message}`);
         this.#refuse(link, 'busy');
         return;
       }

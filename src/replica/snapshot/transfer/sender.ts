@@ -111,14 +111,14 @@ export class SnapshotSender {
     const now = this.#now;
     const isOwed = this.#phase === 'offered' || this.#phase === 'ending' || !this.#window.isEmpty;
     if (now - this.#lastProgress >= GIVE_UP_MS) {
-      this.#setup.log(`the snapshot for node ${this.member.id} is given up: no progress`);
+      this.#setup.log(`Snapshot transfer to node ${this.member.id} aborted: no progress`);
       this.#finish(0);
     } else if (this.#link.connected && isOwed && now - this.#lastSign >= SILENCE_MS) {
       this.#link.renew('no answer');
     } else if (this.#phase === 'busy' && now - this.#lastSign >= BUSY_RETRY_MS) {
       this.#offer();
     } else if (this.#phase === 'sending' && this.#isSnapshotGone()) {
-      this.#link.renew('the snapshot was opened anew');
+      this.#link.renew('the snapshot store was reopened');
     }
   }
 
@@ -168,7 +168,7 @@ export class SnapshotSender {
   #receive(frame: Frame): void {
     const message = decodeTransfer(frame);
     this.#lastSign = this.#now;
-    if (message === null || !this.#answer(message)) this.#link.renew('a senseless answer');
+    if (message === null || !this.#answer(message)) this.#link.renew('invalid reply');
   }
 
   /** False if the message does not answer anything that was sent. */
@@ -231,7 +231,7 @@ export class SnapshotSender {
       if (this.#acknowledgedBytes === 0) this.#dropSnapshot();
       return;
     }
-    this.#setup.log(`node ${this.member.id} does not take the snapshot: it is ${reason}`);
+    this.#setup.log(`node ${this.member.id} declined the snapshot: ${reason}`);
     this.#finish(0);
   }
 

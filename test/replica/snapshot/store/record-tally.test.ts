@@ -50,7 +50,7 @@ t.test('entries in another order are noticed', (t) => {
 });
 
 t.test('a record that ends after its first piece is noticed', (t) => {
-  t.match(problemWith(SNAPSHOT, ENTRIES.slice(0, MIDDLE)), /cut off/);
+  t.match(problemWith(SNAPSHOT, ENTRIES.slice(0, MIDDLE)), /truncated/);
   t.match(problemWith(SNAPSHOT, ENTRIES.toSpliced(MIDDLE, 1)), /piece is missing/);
   t.end();
 });
@@ -60,7 +60,7 @@ t.test('of several records of one part the newest counts', (t) => {
   const both = [...older.entries, ...ENTRIES].sort((a, b) => a.key.compare(b.key));
   t.equal(problemWith(SNAPSHOT, both), null);
   const lost = both.filter((entry) => entry !== ENTRIES[3]);
-  t.match(problemWith(SNAPSHOT, lost), /other records/);
+  t.match(problemWith(SNAPSHOT, lost), /do not match/);
   t.end();
 });
 
@@ -78,6 +78,6 @@ t.test('a record of a later snapshot is a mistake', (t) => {
 
 t.test('as many records as there must be, but other ones, are a mistake', (t) => {
   const other = sampleSnapshot({ index: 7, snapshot: 5, records: 20 });
-  t.match(problemWith(SNAPSHOT, other.entries), /other records/);
+  t.match(problemWith(SNAPSHOT, other.entries), /do not match/);
   t.end();
 });

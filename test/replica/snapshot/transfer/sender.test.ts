@@ -208,7 +208,7 @@ t.test('a node that says nothing at all is given up', (t) => {
   const b = bench(SNAPSHOT);
   pass(b, GIVE_UP_MS + 1000);
   t.equal(b.leader.senders.count, 0);
-  t.match(b.leader.log.at(-1), /given up: no progress/);
+  t.match(b.leader.log.at(-1), /aborted: no progress/);
   t.same(b.leader.ended, [], 'which is told a little later');
   pass(b, 6000);
   t.same(b.leader.ended, ['2:0']);
