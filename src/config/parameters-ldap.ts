@@ -14,7 +14,7 @@ export const LDAP_PARAMETERS: {
     format: 'ldap-servers',
     words: true,
     change: 'any-time',
-    text: 'Servers of the directory (LDAP) whose people may log in, as URLs separated by blanks; empty: there is none.',
+    text: 'URLs of LDAP servers, separated by spaces and tried in order. Empty: no LDAP logins.',
   },
   ldapUseStarttls: {
     name: 'ldap.use_starttls',
@@ -29,7 +29,7 @@ export const LDAP_PARAMETERS: {
     default: '',
     format: 'path',
     change: 'any-time',
-    text: 'Certificates that those of the servers must be signed by (PEM); empty: the usual authorities.',
+    text: 'CA certificates for the LDAP servers (PEM). Empty: those of Node.js.',
   },
   ldapSearchBindDn: {
     name: 'ldap.search_bind_dn',
@@ -37,7 +37,7 @@ export const LDAP_PARAMETERS: {
     default: '',
     words: true,
     change: 'any-time',
-    text: 'Account that searches the directory, by its distinguished name; empty: nobody needs one.',
+    text: 'DN of the search account; needs `ldap.search_bind_passwd`. Empty: search anonymously.',
   },
   ldapSearchBindPasswd: {
     name: 'ldap.search_bind_passwd',
@@ -53,7 +53,7 @@ export const LDAP_PARAMETERS: {
     default: '',
     words: true,
     change: 'any-time',
-    text: 'Where in the directory people are searched: there and below.',
+    text: 'DN of the subtree that holds the accounts.',
   },
   ldapSearchFilter: {
     name: 'ldap.search_filter',
@@ -62,7 +62,7 @@ export const LDAP_PARAMETERS: {
     format: 'ldap-filter',
     words: true,
     change: 'any-time',
-    text: 'What else must be true of somebody who logs in.',
+    text: 'Filter that an account must also match.',
   },
   ldapSearchAttribute: {
     name: 'ldap.search_attribute',
@@ -89,7 +89,7 @@ export const LDAP_PARAMETERS: {
     max: MAX_SECONDS,
     unit: 's',
     change: 'any-time',
-    text: 'How long to wait for a connection to a server of the directory.',
+    text: 'Timeout for connecting to an LDAP server.',
   },
   ldapTimeoutLdapOperation: {
     name: 'ldap.timeout_ldap_operation',
@@ -99,6 +99,13 @@ export const LDAP_PARAMETERS: {
     max: MAX_SECONDS,
     unit: 's',
     change: 'any-time',
-    text: 'How long to wait for its answers.',
+    text: 'Timeout for the LDAP operations of one login.',
   },
 };
+
+/** Why these settings cannot be used together, or null. */
+export function ldapProblem(settings: LdapSettings): string | null {
+  const { ldapServers, ldapSearchBindDn, ldapSearchBindPasswd } = settings;
+  if (ldapServers === '' || ldapSearchBindDn === '' || ldapSearchBindPasswd !== '') return null;
+  return 'ldap.search_bind_dn needs ldap.search_bind_passwd, or the bind would be anonymous. Set both or neither';
+}

@@ -12,11 +12,12 @@ export interface DirectoryQuestion {
  * `member`: the password is right, and these of the groups have the person.
  * `stranger`: there is nobody of this name, or in none of the groups.
  * `refused`: this login is wrong, which says nothing about the person.
+ * `incomplete`: a server answers, but refers to another one for this name.
  * `failed`: nobody could tell.
  */
 export type DirectoryAnswer =
   | { readonly kind: 'member'; readonly groups: readonly string[] }
-  | { readonly kind: 'stranger' | 'refused' | 'failed'; readonly reason: string };
+  | { readonly kind: 'stranger' | 'refused' | 'incomplete' | 'failed'; readonly reason: string };
 
 /** A directory of people (LDAP). */
 export interface Directory {

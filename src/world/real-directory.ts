@@ -9,6 +9,14 @@ import type { Directory, DirectoryAnswer, DirectoryQuestion } from './directory.
 type Library = typeof import('ldapts');
 
 const MS_PER_SECOND = 1000;
+/**
+ * Results of a bind that are about the account: constraintViolation (locked), noSuchObject,
+ * inappropriateAuthentication, invalidCredentials, insufficientAccessRights. Others are about the server.
+ */
+const LOGIN_REFUSALS: readonly number[] = [19, 32, 48, 49, 50];
+const AMBIGUOUS: DirectoryAnswer = { kind: 'refused', reason: 'several entries match this name' };
+
+class IncompleteSearch extends Error {}
 
 function textOf(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
@@ -38,14 +46,16 @@ async function askServers(
   if (question.password === '') return { kind: 'refused', reason: 'the password is empty' };
   const library = await import('ldapts');
   const reasons: string[] = [];
+  let kind: 'failed' | 'incomplete' = 'failed';
   for (const url of settings.ldapServers.split(' ').filter((word) => word !== '')) {
     try {
       return await askServer(library, { url, settings, question });
     } catch (error) {
+      if (error instanceof IncompleteSearch) kind = 'incomplete';
       reasons.push(`${url}: ${reasonOf(error)}`);
     }
   }
-  return { kind: 'failed', reason: reasons.join('; ') };
+  return { kind, reason: reasons.join('; ') };
 }
 
 /** Servers often answer with a number alone. The library has named its errors after what these mean. */
@@ -77,7 +87,7 @@ async function askServer(library: Library, visit: Visit): Promise<DirectoryAnswe
   let timer: NodeJS.Timeout | undefined;
   // The library has no limit for a handshake, nor for all steps together.
   const tooLate = new Promise<never>((_, reject) => {
-    const give = (): void => reject(new Error('it does not answer in time'));
+    const give = (): void => reject(new Error('timed out'));
     timer = setTimeout(give, connectTimeout + timeout);
   });
   try {
@@ -133,12 +143,15 @@ class Conversation {
       await this.#bind(dn, textOf(this.#question.password));
     } catch (error) {
       if (!(error instanceof this.#library.ResultCodeError)) throw error;
+      if (!LOGIN_REFUSALS.includes(error.code)) throw error;
       return { kind: 'refused', reason: `${dn}: ${reasonOf(error)}` };
     }
     return { kind: 'member', groups };
   }
 
   async #bindSearcher(account: string, password: string): Promise<void> {
+    // RFC 4513, 5.1.2: such a bind succeeds, as anonymous.
+    if (password === '') throw new Error('ldap.search_bind_passwd is empty');
     try {
       await this.#bind(account, password);
     } catch (error) {
@@ -155,12 +168,12 @@ class Conversation {
   /** After STARTTLS the library would connect again without encryption. */
   #check(): void {
     if (this.#mustStayConnected && !this.#client.isConnected) {
-      throw new Error('the connection broke');
+      throw new Error('connection lost');
     }
   }
 
   async #findPerson(): Promise<{ readonly dn: string } | DirectoryAnswer> {
-    const { AndFilter, EqualityFilter, FilterParser } = this.#library;
+    const { AndFilter, EqualityFilter, FilterParser, SizeLimitExceededError } = this.#library;
     const { ldapSearchAttribute: attribute, ldapSearchBase, ldapSearchFilter } = this.#settings;
     const { name } = this.#question;
     // The name is a value of its own and never part of a text: no character in it has a meaning.
@@ -168,16 +181,27 @@ class Conversation {
     const filter = new AndFilter({
       filters: [FilterParser.parseString(textOf(ldapSearchFilter)), isNamed],
     });
-    const entries = await this.#search(textOf(ldapSearchBase), 'sub', filter, attribute);
+    let entries: readonly Entry[];
+    try {
+      entries = await this.#search(textOf(ldapSearchBase), 'sub', filter, attribute);
+    } catch (error) {
+      if (error instanceof SizeLimitExceededError) return AMBIGUOUS;
+      throw error;
+    }
     const [entry] = entries;
     if (entry === undefined || entry.dn === '') {
-      return { kind: 'stranger', reason: 'the directory has nobody of this name' };
+      return { kind: 'stranger', reason: 'no entry matches this name' };
     }
-    if (entries.length > 1) return { kind: 'refused', reason: 'several people have this name' };
+    if (entries.length > 1) return AMBIGUOUS;
     // To the directory `Ann` is `ann`. Here each spelling would be a user of its own.
-    const names = valuesOf(entry, attribute);
+    const names = valuesOf(entry);
     if (names.includes(textOf(name))) return { dn: entry.dn };
-    return { kind: 'refused', reason: `the directory spells it ${names.join(' or ')}` };
+    if (names.length === 0)
+      throw new Error(`the search account cannot read ${attribute} of ${entry.dn}`);
+    return {
+      kind: 'refused',
+      reason: `names are case-sensitive, and the entry has ${names.join(', ')}`,
+    };
   }
 
   /** The server compares the names, which can be written in several ways. */
@@ -203,12 +227,23 @@ class Conversation {
     attribute: string,
   ): Promise<readonly Entry[]> {
     this.#check();
-    const options = { scope, filter, attributes: [attribute], sizeLimit: 2 };
-    return (await this.#client.search(base, options)).searchEntries;
+    // Given a size limit, the library would hide that the server has cut the result short.
+    const options = { scope, filter, attributes: [attribute] };
+    const { searchEntries, searchReferences } = await this.#client.search(base, options);
+    // Active Directory adds references to most results, so they matter only if nothing was found.
+    if (searchEntries.length === 0 && searchReferences.length > 0) {
+      throw new IncompleteSearch(
+        `the search is incomplete: referrals are not followed (${searchReferences.join(' ')}). ` +
+          'Check ldap.search_base and ldap.servers',
+      );
+    }
+    return searchEntries;
   }
 }
 
-function valuesOf(entry: Entry, attribute: string): readonly string[] {
-  const key = Object.keys(entry).find((name) => name.toLowerCase() === attribute.toLowerCase());
-  return [key === undefined ? [] : (entry[key] ?? [])].flat().map(String);
+/** One attribute was asked for, which the server may return under another of its names. */
+function valuesOf(entry: Entry): readonly string[] {
+  return Object.entries(entry).flatMap(([name, values]) =>
+    name === 'dn' ? [] : [values].flat().map(String),
+  );
 }

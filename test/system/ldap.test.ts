@@ -69,7 +69,7 @@ t.test('people of a directory', { skip: NO_SLAPD }, async (t) => {
     ] as const;
     for (const [name, password] of pairs) t.match(await answer(t, name, password), WRONG, name);
     t.same(await admin.ok('ACL', 'USERS'), ['ann', 'default', 'reader']);
-    t.match(leader.log, /does not let 'ann' in: uid=ann,\S+: invalid credentials/);
+    t.match(leader.log, /LDAP login of 'ann' failed: uid=ann,\S+: invalid credentials/);
   });
 
   await t.test('do not touch users that were made here', async (t) => {
@@ -90,7 +90,11 @@ t.test('people of a directory', { skip: NO_SLAPD }, async (t) => {
     ] as const;
     for (const way of ways) {
       await set(...way, 'ldap.tls_ca_cert_path', '');
-      t.match(await answer(t, 'ann', 'ann-secret'), /^ERR the directory /, 'an unknown authority');
+      t.match(
+        await answer(t, 'ann', 'ann-secret'),
+        /^ERR LDAP lookup failed/,
+        'an unknown authority',
+      );
       await set('ldap.tls_ca_cert_path', ca);
       t.equal(await answer(t, 'ann', 'ann-secret'), 'OK', way[0]);
     }
@@ -99,9 +103,9 @@ t.test('people of a directory', { skip: NO_SLAPD }, async (t) => {
 
   await t.test('are told if the directory does not answer', async (t) => {
     slapd.signal('SIGSTOP');
-    t.match(await answer(t, 'ann', 'ann-secret'), /^ERR the directory /);
+    t.match(await answer(t, 'ann', 'ann-secret'), /^ERR LDAP lookup failed/);
     slapd.signal('SIGCONT');
-    t.match(leader.log, /does not let 'ann' in: .*ldap:/);
+    t.match(leader.log, /LDAP login of 'ann' failed: .*ldap:/);
   });
 
   await t.test('lose their rights when they have left the group', async (t) => {

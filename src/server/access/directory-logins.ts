@@ -20,11 +20,9 @@ const PAUSE_AFTER_REFUSAL = 100;
 /** Milliseconds for the cluster to take over what the directory says. */
 const WRITE_PATIENCE = 10_000;
 
-const TOO_MANY = new ErrorReply('ERR too many users are logging in at once: try again');
-const NO_ANSWER = new ErrorReply(
-  'ERR the directory of users cannot be asked now, see the log of this node',
-);
-const NOT_WRITTEN = new ErrorReply('TIMEOUT the user could not be written in time: try again');
+const TOO_MANY = new ErrorReply('ERR too many concurrent LDAP logins, try again');
+const NO_ANSWER = new ErrorReply('ERR LDAP lookup failed, see the log of this node');
+const NOT_WRITTEN = new ErrorReply('TIMEOUT the LDAP user was not replicated in time, try again');
 
 export interface DirectoryHost extends OwnSessionHost {
   readonly world: Pick<World, 'directory' | 'timers'>;
@@ -124,9 +122,9 @@ export class DirectoryLogins {
       this.#enter(login, [...new Set(answer.groups.flatMap(rolesOf))]);
       return;
     }
-    this.#host.complain(`the directory does not let '${name}' in: ${answer.reason}`);
+    this.#host.complain(`LDAP login of '${name}' failed: ${answer.reason}`);
     if (answer.kind === 'stranger') this.#forget(name);
-    done(answer.kind === 'failed' ? NO_ANSWER : 'refused');
+    done(answer.kind === 'failed' || answer.kind === 'incomplete' ? NO_ANSWER : 'refused');
     if (answer.kind !== 'failed') return;
     // The others would wait as long, one after the other.
     const others = this.#waiting;
