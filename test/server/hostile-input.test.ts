@@ -120,6 +120,7 @@ t.test('questions to Sentinels', (t) => {
     sentinelTable({
       names,
       note: () => {},
+      knows: () => true,
       lastLeader: NO_NODE,
       patienceMs: 1000,
       whenLed: (done) => done(),

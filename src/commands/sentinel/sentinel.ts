@@ -1,4 +1,4 @@
-import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
+import { ErrorReply, NULL_ARRAY, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { localBudget } from '../budget.ts';
 import { isAlive } from '../cluster/layout.ts';
 import type { ContainerCommand, LocalCommand, LocalContext } from '../command.ts';
@@ -16,31 +16,26 @@ type Answer = (found: Watched, context: LocalContext, name: string) => Reply;
 
 const FORMS = {
   ckquorum: [3, '2.8.4', 'name', 'Tells whether a leader can be elected.'],
-  config: [-2, '6.2.0', '', 'Not supported: use CONFIG on the port for data.'],
-  failover: [3, '2.8.4', 'name', 'Lets another node lead.'],
+  config: [-2, '6.2.0', '', 'Not supported: use CONFIG on the data port.'],
+  failover: [3, '2.8.4', 'name', 'Transfers leadership to another node.'],
   flushconfig: [2, '2.8.4', '', 'Does nothing: there is nothing to keep.'],
-  'get-master-addr-by-name': [3, '2.8.4', 'name', 'Tells address and port of the leader.'],
+  'get-master-addr-by-name': [3, '2.8.4', 'name', 'Returns the address of the leader.'],
   'is-master-down-by-addr': [
     6,
     '2.8.4',
     'ip port current-epoch runid',
     'Tells whether there is no leader.',
   ],
-  master: [3, '2.8.4', 'name', 'Tells all about the leader.'],
-  masters: [2, '2.8.4', '', 'The same, for every name that it is known by.'],
-  monitor: [-2, '2.8.4', '', 'Not supported: RAFT.CLUSTER JOIN lets a node into the cluster.'],
+  master: [3, '2.8.4', 'name', 'Describes the leader.'],
+  masters: [2, '2.8.4', '', 'Describes the leader under each of its names.'],
+  monitor: [-2, '2.8.4', '', 'Not supported: RAFT.CLUSTER JOIN adds a node.'],
   myid: [2, '6.2.0', '', 'Tells the name of this node.'],
   'pending-scripts': [2, '2.8.4', '', 'There are none.'],
   remove: [-2, '2.8.4', '', 'Not supported: RAFT.NODE REMOVE removes a node.'],
-  replicas: [3, '5.0.0', 'name', 'Tells all about the followers.'],
+  replicas: [3, '5.0.0', 'name', 'Describes the followers.'],
   reset: [3, '2.8.4', 'pattern', 'Counts the names that match.'],
-  sentinels: [3, '2.8.4', 'name', 'Tells which other nodes can be asked.'],
-  set: [
-    -2,
-    '2.8.4',
-    '',
-    'Not supported: use CONFIG SET raft.election-timeout on the port for data.',
-  ],
+  sentinels: [3, '2.8.4', 'name', 'Lists the other nodes that have a Sentinel port.'],
+  set: [-2, '2.8.4', '', 'Not supported: use CONFIG SET raft.election-timeout on the data port.'],
   slaves: [3, '2.8.0', 'name', 'The same as REPLICAS.'],
 } as const;
 
@@ -50,8 +45,7 @@ type Word = keyof typeof FORMS;
 const FOR_ADMINISTRATORS: readonly string[] = ['config', 'failover', 'monitor', 'remove', 'set'];
 
 /**
- * SENTINEL, for programs that find their Redis by it. Every node answers for its cluster, under any
- * name: there is only one to ask for.
+ * SENTINEL, for programs that find their Redis by it. Every node answers for its cluster.
  */
 export function sentinelCommand(sentinel: LocalSentinel): ContainerCommand {
   return commandWith(answers(sentinel));
@@ -95,8 +89,8 @@ function commandWith(runs: { readonly [K in Word]?: Run }): ContainerCommand {
 }
 
 /** Others would look like lines of INFO, or like several words of a message. */
-function isName(name: string): boolean {
-  return name.length <= MAX_NAME_CHARS && /^[!-~]+$/.test(name);
+function isName(sentinel: LocalSentinel, name: string): boolean {
+  return name.length <= MAX_NAME_CHARS && /^[!-~]+$/.test(name) && sentinel.knows(name);
 }
 
 function notSupported(word: string, summary: string): Run {
@@ -112,7 +106,7 @@ function answers(sentinel: LocalSentinel): { readonly [K in Word]?: Run } {
     (context, args) => {
       const found = watched(context, sentinel);
       const name = args.string(2);
-      if (found === null || !isName(name)) return NO_MASTER;
+      if (found === null || !isName(sentinel, name)) return NO_MASTER;
       sentinel.note(name);
       return answer(found, context, name);
     };
@@ -124,14 +118,16 @@ function answers(sentinel: LocalSentinel): { readonly [K in Word]?: Run } {
   const replicas = about((found) => found.replicas.map((each) => describeReplica(each, found)));
   return {
     ckquorum: about(quorumReply),
-    failover: (context) => {
-      if (watched(context, sentinel) === null) return NO_MASTER;
+    failover: (context, args) => {
+      if (watched(context, sentinel) === null || !isName(sentinel, args.string(2)))
+        return NO_MASTER;
       sentinel.failover(context.defer());
       return DEFERRED;
     },
     flushconfig: () => OK,
     'get-master-addr-by-name': (context, args) => {
-      if (watched(context, sentinel) === null || !isName(args.string(2))) return null;
+      if (watched(context, sentinel) === null || !isName(sentinel, args.string(2)))
+        return NULL_ARRAY;
       return about(({ master }) => [master.host, String(master.port)])(context, args);
     },
     'is-master-down-by-addr': (context) => [

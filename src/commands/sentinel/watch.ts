@@ -7,6 +7,8 @@ import type { ClusterNode } from '../local.ts';
 export interface LocalSentinel {
   /** The names that lists have: see `raft.sentinel-names`. */
   readonly names: readonly string[];
+  /** Any name stands for this cluster, unless `raft.sentinel-names` is set. */
+  knows(name: string): boolean;
   /** A program asks for this name: from now on subscribers hear of the leader under it, too. */
   note(name: string): void;
   /** The last leader that is known here. */

@@ -111,9 +111,13 @@ export class Exchange implements PubSubEvents {
 
   /** With `raft.pubsub leader`, where subscribers must go; null: they can stay. */
   get elsewhere(): ErrorReply | null {
+    return this.elsewhereFor(false);
+  }
+
+  elsewhereFor(isSecure: boolean): ErrorReply | null {
     const { config, node } = this.#server;
     if (config.settings.raftPubsub === 'all' || node.replica === null) return null;
-    return node.replica.isLeader ? null : redirect(node.replica, false);
+    return node.replica.isLeader ? null : redirect(node.replica, isSecure);
   }
 
   /** Disconnects them: only from that do clients learn that they must subscribe anew. */

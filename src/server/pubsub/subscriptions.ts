@@ -212,13 +212,13 @@ export class Subscriptions implements LocalSubscriptions {
   }
 
   /** Sends a message to this node's subscribers. */
-  deliver({ kind, channel, text }: Message): void {
+  deliver({ kind, channel, text }: Message, hears?: (session: Session) => boolean): void {
     const word = kind === 'shard' ? 'smessage' : 'message';
-    send(this.#subscribers[kind].get(channel), [word, channel, text]);
+    send(this.#subscribers[kind].get(channel), [word, channel, text], hears);
     if (kind === 'shard') return;
     for (const [pattern, subscribers] of this.#subscribers.pattern) {
       if (!this.#matches(pattern, channel)) continue;
-      send(subscribers, ['pmessage', pattern, channel, text]);
+      send(subscribers, ['pmessage', pattern, channel, text], hears);
     }
   }
 }
@@ -236,10 +236,15 @@ function refuse(session: Session, error: ErrorReply): void {
 }
 
 /** Encodes the message once for all who get it. */
-function send(sessions: ReadonlySet<Session> | undefined, items: readonly Reply[]): void {
+function send(
+  sessions: ReadonlySet<Session> | undefined,
+  items: readonly Reply[],
+  hears?: (session: Session) => boolean,
+): void {
   if (sessions === undefined) return;
   const encoded: (EncodedReply | undefined)[] = [];
   for (const session of sessions) {
+    if (hears?.(session) === false) continue;
     const { protocol } = session;
     let reply = encoded[protocol];
     if (reply === undefined) {

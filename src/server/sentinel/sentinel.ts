@@ -30,6 +30,9 @@ interface Place {
   readonly port: number;
 }
 
+/** Where a node is for clients without and with TLS. */
+type Places = Readonly<Record<'plain' | 'tls', Place>>;
+
 /**
  * Plays Redis Sentinel on a port of its own, for programs that look for their leader there. What it
  * tells is what this node knows of its cluster; it decides nothing.
@@ -48,7 +51,7 @@ export class Sentinel implements LocalSentinel {
   readonly #waiting: Set<{ readonly done: () => void; readonly timer: Timer }> = new Set();
   /** The last leader that subscribers were told, and where it was. */
   lastLeader: NodeId = NO_NODE;
-  #lastPlace: Place | null = null;
+  #lastPlace: Places | null = null;
   #hasLed = false;
   #isLed = true;
   #reachable: ReadonlySet<NodeId> = new Set();
@@ -65,6 +68,10 @@ export class Sentinel implements LocalSentinel {
 
   get names(): readonly string[] {
     return this.#host.settings.raftSentinelNames;
+  }
+
+  knows(name: string): boolean {
+    return !this.#host.config.isChosen('raft.sentinel-names') || this.names.includes(name);
   }
 
   note(name: string): void {
@@ -115,10 +122,10 @@ export class Sentinel implements LocalSentinel {
   #led(replica: Replica): void {
     const before = this.#lastPlace;
     this.lastLeader = replica.leader;
-    this.#lastPlace = replica.member(replica.leader) ?? null;
+    this.#lastPlace = placesOf(replica, replica.leader);
     const to = this.#lastPlace;
     if (before !== null && to !== null) {
-      this.#tell((name) => switched({ name, from: before, to }));
+      this.#tell((name, via) => switched({ name, from: before[via], to: to[via] }));
     }
   }
 
@@ -159,27 +166,44 @@ export class Sentinel implements LocalSentinel {
     // A new one is told as such.
     const isOther = isLed && replica.leader !== this.lastLeader;
     if (isLed !== this.#isLed && !isOther) {
-      this.#tell((name) => masterChanged(name, isLed, master));
+      this.#tell((name, via) => masterChanged(name, isLed, master[via]));
     }
     this.#isLed = isLed;
     const before = this.#reachable;
     const now = new Set<NodeId>();
     for (const { id, connected } of replica.peers.all()) if (connected) now.add(id);
     this.#reachable = now;
-    for (const { id, host, port } of replica.raft.configuration.members) {
+    for (const { id } of replica.raft.configuration.members) {
       if (id === replica.leader || before.has(id) === now.has(id)) continue;
-      const places = { replica: { host, port }, master };
-      this.#tell((name) => [replicaChanged(name, now.has(id), places)]);
+      const places = placesOf(replica, id);
+      if (places === null) continue;
+      this.#tell((name, via) => [
+        replicaChanged(name, now.has(id), { replica: places[via], master: master[via] }),
+      ]);
     }
   }
 
-  #tell(events: (name: string) => readonly SentinelEvent[]): void {
-    for (const name of [...this.names, ...this.asked]) {
-      for (const [channel, text] of events(name)) {
-        this.subscriptions.deliver({ kind: 'channel', channel, text });
+  #tell(events: (name: string, via: keyof Places) => readonly SentinelEvent[]): void {
+    for (const name of new Set([...this.names, ...this.asked])) {
+      if (!this.knows(name)) continue;
+      for (const via of ['plain', 'tls'] as const) {
+        const hears = ({ isSecure }: Session): boolean => isSecure === (via === 'tls');
+        for (const [channel, text] of events(name, via)) {
+          this.subscriptions.deliver({ kind: 'channel', channel, text }, hears);
+        }
       }
     }
   }
+}
+
+function placesOf(replica: Replica, id: NodeId): Places | null {
+  const member = replica.member(id);
+  if (member === undefined) return null;
+  const place = (isSecure: boolean): Place => ({
+    host: member.host,
+    port: replica.roster.portOf(member, isSecure),
+  });
+  return { plain: place(false), tls: place(true) };
 }
 
 /** Whether the leader has committed an entry of its term, before which it answers nothing. */

@@ -13,6 +13,10 @@ class FakeSentinel implements LocalSentinel {
   readonly patienceMs = 1000;
   readonly waiting: (() => void)[] = [];
 
+  knows(): boolean {
+    return true;
+  }
+
   note(name: string): void {
     this.asked.push(name);
   }
@@ -76,7 +80,7 @@ t.test('a name that could pass for something else is refused', async (t) => {
   const { context, sentinel } = made();
   const forged = 'a\r\nmaster9:name=b';
   const ask = (word: string): string => context.encode(context.call('SENTINEL', word, forged));
-  t.equal(ask('GET-MASTER-ADDR-BY-NAME'), '$-1\r\n');
+  t.equal(ask('GET-MASTER-ADDR-BY-NAME'), '*-1\r\n');
   t.equal(ask('MASTER'), '-ERR No such master with that name\r\n');
   t.same(sentinel.asked, []);
 });
@@ -84,7 +88,7 @@ t.test('a name that could pass for something else is refused', async (t) => {
 t.test('a node without a cluster has no master', async (t) => {
   const { context } = made();
   context.node.facts = fakeCluster({ nodes: [], unavailable: new ErrorReply('NOCLUSTER') });
-  t.equal(context.wire('SENTINEL GET-MASTER-ADDR-BY-NAME main'), '$-1\r\n');
+  t.equal(context.wire('SENTINEL GET-MASTER-ADDR-BY-NAME main'), '*-1\r\n');
   t.equal(context.wire('SENTINEL MASTERS'), '*0\r\n');
   t.equal(context.wire('SENTINEL MASTER main'), '-ERR No such master with that name\r\n');
   t.equal(context.wire('SENTINEL FAILOVER main'), '-ERR No such master with that name\r\n');

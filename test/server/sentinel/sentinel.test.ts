@@ -1,4 +1,5 @@
 import t from 'tap';
+import { NULL_ARRAY } from '../../../src/resp/reply.ts';
 import { Simulation } from '../../sim/machine/sim-world.ts';
 import type { SimClient } from '../../sim/sim-client.ts';
 import { SimCluster } from '../../sim/sim-cluster.ts';
@@ -107,4 +108,14 @@ t.test('a read that is dropped with its client does not get the reply behind it'
   simulation.network.healAll();
   simulation.run(simulation.now + 3000);
   for (const { text } of sent) t.match(text, /connection/);
+});
+
+t.test('with raft.sentinel-names set, other names are unknown', async (t) => {
+  const { cluster, client } = start('--raft.sentinel-names', 'mymaster');
+  const ask = (...words: string[]): unknown => cluster.ask(client(), ['SENTINEL', ...words]);
+  t.same(ask('GET-MASTER-ADDR-BY-NAME', 'mymaster'), [cluster.node(0).address.host, '6379']);
+  t.same(ask('GET-MASTER-ADDR-BY-NAME', 'other'), NULL_ARRAY);
+  for (const word of ['MASTER', 'REPLICAS', 'SENTINELS', 'CKQUORUM', 'FAILOVER']) {
+    t.throws(() => ask(word, 'other'), /ERR No such master with that name/);
+  }
 });
