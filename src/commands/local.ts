@@ -109,6 +109,9 @@ export type LoginOutcome = 'accepted' | 'refused' | ErrorReply;
 export interface LocalUsers {
   /** A client may do something without a password. */
   readonly isOpen: boolean;
+  /** Holds the users that this node enforces, also before it is in a cluster. */
+  readonly keyspace: Keyspace;
+  readonly requirepass: string;
   has(user: string): boolean;
   accepts(user: string, password: string): boolean;
   /** Whether somebody who is refused now may be known in a moment: `LocalContext.logInLater`. */
@@ -127,8 +130,8 @@ export interface LocalUsers {
   forgetDenials(): void;
   /** Whether `aclfile` names one. */
   readonly hasFile: boolean;
-  /** Null: there is none. */
-  readFile(): string | ErrorReply | null;
+  /** The internal command that installs the file's users. Null: there is no file. */
+  readFile(): Args | ErrorReply | null;
   writeFile(text: string): ErrorReply | null;
 }
 
@@ -247,7 +250,7 @@ export interface RaftAdmin {
   /** Why commands cannot be served in this state (NOCLUSTER, LOADING); null if they can. */
   stateError(): ErrorReply | null;
   /** MOVED or CLUSTERDOWN unless this node leads. */
-  leaderError(): ErrorReply | null;
+  leaderError(isSecure: boolean): ErrorReply | null;
   /**
    * For RAFT.CLUSTER: `ERR Already cluster member` unless uninitialized, or about to join and never
    * contacted by another node.

@@ -1,40 +1,51 @@
-import { changedUser, missingRole, NO_SUCH_USER } from '../commands/acl/internal-users.ts';
+import { isUserName, parseAclFile } from '../commands/acl/acl-file.ts';
 import { SPACE } from '../commands/acl/selector.ts';
-import { DEFAULT_USER } from '../commands/acl/stored-users.ts';
-import { splitRules } from '../commands/acl/user.ts';
 import { wholeTable } from '../commands/whole-table.ts';
-import { isError } from '../resp/reply.ts';
 import { configError, type Directive } from './directives.ts';
 
-/** A quoted rule that is about no command, key or channel. */
-const PERHAPS_PASSWORD = / '[^-+~%&].*':/;
+/** Checking needs no real hashes. */
+const ANY_HASH = '0'.repeat(64);
 
-/** Checks the `user` directives, and returns them as lines of a file of users. Throws `LaunchError`. */
-export function userLines(directives: readonly Directive[], aclfile: string): string[] {
+function refuse(directive: Directive, reason: string): never {
+  throw configError(directive, reason);
+}
+
+/**
+ * Checks the `user` directives, and returns them as lines of an ACL file. `report` gets each bad
+ * line; without it the first one throws `LaunchError`.
+ */
+export function userLines(
+  directives: readonly Directive[],
+  aclfile: string,
+  report: (directive: Directive, reason: string) => void = refuse,
+): string[] {
   if (directives.length === 0) return [];
-  const table = wholeTable();
-  const names = directives.map(({ words }) => words[1]);
-  return directives.map((directive, i) => {
-    const refusal = (reason: string): Error => configError(directive, reason);
-    const [, name = '', ...words] = directive.words;
-    if (aclfile !== '') throw refusal('users stand either here or in the file that aclfile names');
-    if (!/^[^(]/.test(name) || SPACE.test(name)) throw refusal('a name without spaces must follow');
-    if (names.indexOf(name) < i) throw refusal(`the user ${name} has an earlier line`);
-    if (words.some((word) => /[\r\n]/.test(word) || (word[0] === '>' && SPACE.test(word)))) {
-      throw refusal('a password with spaces must be given as its hash, behind #');
-    }
-    const rules = splitRules(words.join(' '));
-    if (rules.some((rule) => rule[0] === '<'))
-      throw refusal('a new user has no password to take away');
-    // Any password is valid, and none may show in a message.
-    const user = changedUser(
-      undefined,
-      rules.filter((rule) => rule[0] !== '>'),
-      table,
-    );
-    if (isError(user)) throw refusal(user.text.slice('ERR '.length).replace(PERHAPS_PASSWORD, ':'));
-    const missing = missingRole(user, (role) => role === DEFAULT_USER || names.includes(role));
-    if (missing !== undefined) throw refusal(`role:${missing}: ${NO_SUCH_USER}`);
-    return ['user', name, ...rules].join(' ');
-  });
+  const reasons = directives.map((directive) => directiveProblem(directive, aclfile));
+  const lines = directives.map(({ words }, i) =>
+    reasons[i] === null ? ['user', ...words.slice(1)].join(' ') : '',
+  );
+  const context = { table: wholeTable(), hash: () => ANY_HASH, openChannels: false };
+  const { problems } = parseAclFile(lines.join('\n'), context);
+  for (const { line, reason } of problems) reasons[line - 1] = reason;
+  for (const [i, directive] of directives.entries()) {
+    const reason = reasons[i] ?? null;
+    if (reason !== null) report(directive, reason);
+  }
+  return lines;
+}
+
+/** Quotes allow words that would fall apart in a line of an ACL file. */
+function directiveProblem({ words }: Directive, aclfile: string): string | null {
+  const [, name = '', ...rules] = words;
+  if (aclfile !== '')
+    return 'user lines and aclfile cannot be combined. Move the users to the file';
+  if (!isUserName(name)) return "A name without spaces must follow 'user'";
+  if (rules.some((rule) => /^[<!]/.test(rule))) return 'A new user has no password to remove';
+  const spaced = rules.find((rule) => (/^\([^()]*\)$/.test(rule) ? /[\r\n]/ : SPACE).test(rule));
+  if (spaced === undefined) return null;
+  if (spaced[0] === '>') return 'Give a password with spaces as # and its SHA-256 hash';
+  const isRuleList = /^[a-z]+ [^\r\n]*$/i.test(spaced);
+  return isRuleList
+    ? null
+    : `Rule ${rules.indexOf(spaced) + 1} contains white space. Remove its quotes`;
 }

@@ -161,8 +161,13 @@ export class Server
     this.config.onChange((name) => this.#configured(name));
   }
 
-  /** Listens first, then opens what is on disk. `ready` gets why it cannot run, or null. */
+  /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
   start(ready: (error: Error | null) => void): void {
+    const unusable = this.access.load();
+    if (unusable !== null) {
+      ready(unusable);
+      return;
+    }
     this.#listeners.open((error) => {
       if (error !== null) {
         ready(error);
@@ -398,7 +403,6 @@ export class Server
     const { replica } = this.node;
     if (replica === null) return;
     this.housekeeper.noteLeader();
-    this.access.leadershipChanged(replica.isLeader);
     this.pubsub.tracking.forgetAll();
     if (!replica.isLeader) this.reads.park(this.settings.raftElectionHold);
     this.proxy.follow(replica);

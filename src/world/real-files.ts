@@ -5,8 +5,9 @@ import type { File, Files } from './world.ts';
 /** The files of this machine. Failing calls throw Node's own error, which has a `code`. */
 export const realFiles: Files = {
   ...nodeFiles,
-  open(path: string, options: { readonly create: boolean; readonly like?: string }): File {
-    const flags = fs.constants.O_RDWR | (options.create ? fs.constants.O_CREAT : 0);
+  open(path: string, options: Parameters<Files['open']>[1]): File {
+    const access = options.readOnly === true ? fs.constants.O_RDONLY : fs.constants.O_RDWR;
+    const flags = access | (options.create ? fs.constants.O_CREAT : 0);
     const descriptor = fs.openSync(path, flags, 0o644);
     if (options.like !== undefined) copyAccess(options.like, descriptor);
     return new RealFile(descriptor);

@@ -26,6 +26,7 @@ import {
 } from '../../src/commands/local.ts';
 import { localCommands } from '../../src/commands/local-commands.ts';
 import type { LocalObserver } from '../../src/commands/observer.ts';
+import { Keyspace } from '../../src/keyspace/keyspace.ts';
 import { Args } from '../../src/resp/args.ts';
 import { ReplyWriter } from '../../src/resp/encoder.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../src/resp/reply.ts';
@@ -157,6 +158,8 @@ function fakeUsers(password: () => string | null): LocalUsers {
       return password() === null;
     },
     accepts: (user, given) => user === 'default' && (password() === null || given === password()),
+    keyspace: new Keyspace(1),
+    requirepass: '',
     has: (user) => user === 'default',
     mayKnowLater: () => false,
     refusedLogin: () => {},

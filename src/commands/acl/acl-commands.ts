@@ -1,3 +1,5 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import {
   ErrorReply,
@@ -9,28 +11,18 @@ import {
   SimpleString,
 } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
-import type {
-  CommandFlag,
-  CommandLookup,
-  ContainerCommand,
-  LocalCommand,
-  LocalContext,
-} from '../command.ts';
+import type { CommandFlag, CommandLookup, ContainerCommand, LocalCommand } from '../command.ts';
 import { arityError } from '../command-table.ts';
 import { helpCommand, tooManyArguments } from '../help.ts';
-import type { Deferred, LocalUsers } from '../local.ts';
+import { level1Rules } from '../level-1/acl-rules.ts';
+import type { Deferred } from '../local.ts';
 import { aclCat } from './acl-cat.ts';
-import {
-  changedUser,
-  DELETE_USERS,
-  missingRole,
-  NO_SUCH_USER,
-  REPLACE_USERS,
-  SET_USER,
-} from './internal-users.ts';
-import { type Denial, type Selector, SPACE, SYNTAX } from './selector.ts';
+import { isUserName } from './acl-file.ts';
+import { DELETE_USERS, SET_USER } from './internal-users.ts';
+import type { Denial, Selector } from './selector.ts';
 import { DEFAULT_USER, findUser, rulesOf, userNames } from './stored-users.ts';
-import { joinSelectors, splitRules, type User } from './user.ts';
+import { applyTypedRules } from './typed-rules.ts';
+import { joinSelectors, splitRules, User } from './user.ts';
 
 const FREE: readonly CommandFlag[] = ['noscript', 'loading', 'stale'];
 const ADMIN: readonly CommandFlag[] = ['admin', ...FREE];
@@ -39,25 +31,16 @@ const COMMON = { kind: 'local', group: 'server', since: '6.0.0', complexity: 'O(
 const BAD_NAME = new ErrorReply("ERR Usernames can't contain spaces or null characters");
 const NOT_DEFAULT = new ErrorReply("ERR The 'default' user cannot be removed");
 const NO_FILE = new ErrorReply(
-  'ERR This node has no file for users: name one with aclfile. Users that ACL SETUSER makes need none, ' +
-    'they are on every node and stay',
+  'ERR This Redis instance is not configured to use an ACL file. Set aclfile to use one; users made ' +
+    'with ACL SETUSER are replicated and persisted without it',
 );
 const BAD_BITS = new ErrorReply(
   'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number ' +
     'up to 4096',
 );
-const SPACED_RULE = /^[+-].*[ \t-\r]|^\(.*[\t-\r]/s;
 const MAX_BITS = 4096;
 const DEFAULT_BITS = 256;
 const DEFAULT_LOG = 10;
-
-type Hashes = Pick<LocalUsers, 'hash'>;
-
-/** `>secret` as its hash, so that no password gets into the log. */
-function withoutPassword(users: Hashes, rule: string): string {
-  if (rule.startsWith('>')) return `#${users.hash(rule.slice(1))}`;
-  return rule.startsWith('<') ? `!${users.hash(rule.slice(1))}` : rule;
-}
 
 const setUser: LocalCommand = {
   ...COMMON,
@@ -69,36 +52,33 @@ const setUser: LocalCommand = {
   run(context, args): Reply | Deferred {
     const { keyspace, users } = context.node;
     const name = args.string(2);
-    if (name === '' || name.startsWith('(') || SPACE.test(name)) return BAD_NAME;
+    if (!isUserName(name)) return BAD_NAME;
     const rules = joinSelectors(readStrings(args, 3));
     if ('open' in rules) {
       return new ErrorReply(
         `ERR Unmatched parenthesis in acl selector starting at '${rules.open}'.`,
       );
     }
-    // Users are stored as text, where white space would begin another rule.
-    const spaced = rules.find((rule) => SPACED_RULE.test(rule));
-    if (spaced !== undefined) return brokenRule(spaced);
-    const before = keyspace === null ? undefined : rulesOf(keyspace, name);
+    const { table } = context;
+    const before = rulesOf(users.keyspace, name);
+    const user = User.of(splitRules(before ?? ''), table);
     const first = before === undefined && users.openChannels ? ['allchannels'] : [];
-    const changes = [...first, ...rules.map((rule) => withoutPassword(users, rule))];
-    const problem = changedUser(before, changes, context.table);
-    // Wrong rules are told of as they were typed.
-    if (isError(problem)) return asTyped(problem, rules, changes.slice(first.length));
-    return context.internal(argsOf(SET_USER, name, ...changes));
+    // As in Redis, `requirepass` is the password that these rules add to or remove.
+    const editsPasswords = name === DEFAULT_USER && rules.some((rule) => /^[<>#!]/.test(rule));
+    if (editsPasswords && user.needsNoPassword && users.requirepass !== '') {
+      first.push(`>${users.requirepass}`);
+    }
+    const typed = [...first, ...rules];
+    const changes = applyTypedRules(user, typed, { table, hash: (text) => users.hash(text) });
+    if ('reason' in changes) {
+      return new ErrorReply(
+        `ERR Error in ACL SETUSER modifier '${typed[changes.at]}': ${changes.reason}`,
+      );
+    }
+    const sent = keyspace?.level === FIRST_LEVEL ? level1Rules(changes) : changes;
+    return context.internal(argsOf(SET_USER, name, ...sent));
   },
 };
-
-function brokenRule(rule: string): ErrorReply {
-  return new ErrorReply(`ERR Error in ACL SETUSER modifier '${rule}': ${SYNTAX}`);
-}
-
-function asTyped(error: ErrorReply, typed: readonly string[], sent: readonly string[]): ErrorReply {
-  const at = sent.findIndex((rule) => error.text.includes(`'${rule}'`));
-  const [rule, word] = [sent[at], typed[at]];
-  if (rule === undefined || word === undefined) return error;
-  return new ErrorReply(error.text.replace(`'${rule}'`, () => `'${word}'`));
-}
 
 const deleteUser: LocalCommand = {
   ...COMMON,
@@ -135,7 +115,7 @@ const getUser: LocalCommand = {
   summary: 'Tells what a user may do.',
   syntax: 'username',
   run({ node, table }, args) {
-    const user = node.keyspace && findUser(node.keyspace, args.string(2), table);
+    const user = findUser(node.users.keyspace, args.string(2), table);
     if (!user) return null;
     return new MapReply([
       ['flags', new SetReply(user.flags.map((flag) => new SimpleString(flag)))],
@@ -154,11 +134,14 @@ const list: LocalCommand = {
   flags: ADMIN,
   summary: 'Lists the users with their rules, as a file has them.',
   syntax: '',
-  run: ({ node }) => (node.keyspace === null ? [] : linesOf(node.keyspace)),
+  run: ({ node, table }) => linesOf(node.users.keyspace, table),
 };
 
-function linesOf(keyspace: NonNullable<LocalContext['node']['keyspace']>): readonly string[] {
-  return userNames(keyspace).map((name) => `user ${name} ${rulesOf(keyspace, name)}`);
+/** Not the stored text, which may hold line breaks if balsa 0.1 wrote it. */
+function linesOf(keyspace: Keyspace, table: CommandLookup): readonly string[] {
+  return userNames(keyspace).map((name) =>
+    `user ${name} ${findUser(keyspace, name, table)?.describe()}`.replace(/[\r\n]/g, '?'),
+  );
 }
 
 const users: LocalCommand = {
@@ -168,7 +151,7 @@ const users: LocalCommand = {
   flags: ADMIN,
   summary: 'Lists the names of the users.',
   syntax: '',
-  run: ({ node }) => (node.keyspace === null ? [DEFAULT_USER] : userNames(node.keyspace)),
+  run: ({ node }) => userNames(node.users.keyspace),
 };
 
 const whoAmI: LocalCommand = {
@@ -214,7 +197,7 @@ const dryRun: LocalCommand = {
   syntax: 'username command [arg [arg ...]]',
   run({ node, table }, args) {
     const name = args.string(2);
-    const user = node.keyspace && findUser(node.keyspace, name, table);
+    const user = findUser(node.users.keyspace, name, table);
     if (!user) return new ErrorReply(`ERR User '${name}' not found`);
     const inner = args.rest(3);
     const command = table.resolve(inner);
@@ -251,43 +234,11 @@ const save: LocalCommand = {
   flags: ADMIN,
   summary: 'Writes the users into the file that aclfile names.',
   syntax: '',
-  run({ node }) {
-    if (node.keyspace === null || !node.users.hasFile) return NO_FILE;
-    return node.users.writeFile(`${linesOf(node.keyspace).join('\n')}\n`) ?? OK;
+  run({ node: { users }, table }) {
+    if (!users.hasFile) return NO_FILE;
+    return users.writeFile(`${linesOf(users.keyspace, table).join('\n')}\n`) ?? OK;
   },
 };
-
-/** Names and rules from the lines of a file, or the first mistake. */
-export function readUsers(
-  text: string,
-  users: Pick<LocalUsers, 'hash' | 'openChannels'>,
-  table: CommandLookup,
-): readonly string[] | ErrorReply {
-  const words: string[] = [];
-  const names = new Set([DEFAULT_USER]);
-  const found: { readonly user: User; readonly where: string }[] = [];
-  for (const [i, line] of text.split(/\r?\n/).entries()) {
-    const [kind, name, ...rules] = splitRules(line);
-    if (kind === undefined || kind.startsWith('#')) continue;
-    const where = `ERR line ${i + 1} of the file of users:`;
-    if (kind.toLowerCase() !== 'user' || name === undefined) {
-      return new ErrorReply(`${where} it does not begin with 'user' and a name`);
-    }
-    const hashed = rules.map((rule) => withoutPassword(users, rule));
-    if (users.openChannels && !rules.some((rule) => rule[0] === '&')) hashed.unshift('allchannels');
-    const user = changedUser(undefined, hashed, table);
-    if (isError(user)) return new ErrorReply(`${where} ${user.text.slice('ERR '.length)}`);
-    words.push(name, user.describe());
-    names.add(name);
-    found.push({ user, where });
-  }
-  // Roles may stand behind those who have them.
-  for (const { user, where } of found) {
-    const missing = missingRole(user, (role) => names.has(role));
-    if (missing !== undefined) return new ErrorReply(`${where} role:${missing}: ${NO_SUCH_USER}`);
-  }
-  return words;
-}
 
 const load: LocalCommand = {
   ...COMMON,
@@ -297,11 +248,8 @@ const load: LocalCommand = {
   summary: 'Replaces all users by those of the file that aclfile names, on every node.',
   syntax: '',
   run(context) {
-    const text = context.node.users.readFile();
-    if (text === null) return NO_FILE;
-    if (isError(text)) return text;
-    const words = readUsers(text, context.node.users, context.table);
-    return isError(words) ? words : context.internal(argsOf(REPLACE_USERS, ...words));
+    const command = context.node.users.readFile() ?? NO_FILE;
+    return isError(command) ? command : context.internal(command);
   },
 };
 

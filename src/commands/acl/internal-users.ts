@@ -1,3 +1,4 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -6,6 +7,7 @@ import { type CommandLookup, type DataCommand, dataCommand } from '../command.ts
 import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
 import { StepContext } from '../step.ts';
+import { SYNTAX } from './selector.ts';
 import {
   DEFAULT_USER,
   dropRoles,
@@ -16,7 +18,9 @@ import {
   rulesOf,
   userNames,
 } from './stored-users.ts';
+import { SPACED_RULE } from './typed-rules.ts';
 import { splitRules, User } from './user.ts';
+import { applySource, noteFirstUser, OCCASIONS, type UserSource } from './user-sources.ts';
 
 export const SET_USER = 'raft.user-set';
 export const SET_PASSWORD = 'raft.user-password';
@@ -24,6 +28,8 @@ export const DELETE_USERS = 'raft.user-delete';
 export const REPLACE_USERS = 'raft.user-replace';
 /** The same if there are no users yet. */
 export const FIRST_USERS = 'raft.user-first';
+/** From level 2 on, in place of those two. */
+export const SOURCE_USERS = 'raft.user-source';
 /** Runs a script or transaction with a user's rights; the second one for those that only read. */
 export const AS_USER = 'raft.as';
 export const AS_READER = 'raft.as-reader';
@@ -82,10 +88,13 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
       syntax: 'username [rule ...]',
       parse: (args) => ({ name: args.string(1), changes: readStrings(args, 2) }),
       run({ keyspace }, { name, changes }): Reply {
+        const spaced = changes.find((rule) => SPACED_RULE.test(rule));
+        if (spaced !== undefined && keyspace.level > FIRST_LEVEL) return brokenRule(spaced, SYNTAX);
         const user = changedUser(rulesOf(keyspace, name), changes, table);
         if (isError(user)) return user;
         const missing = missingRole(user, (role) => rulesOf(keyspace, role) !== undefined);
         if (missing !== undefined) return brokenRule(`role:${missing}`, NO_SUCH_USER);
+        noteFirstUser(keyspace);
         keepUser(keyspace, name, user);
         return OK;
       },
@@ -109,6 +118,7 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
     }),
     replaceUsers(table, REPLACE_USERS),
     replaceUsers(table, FIRST_USERS),
+    sourceUsers(table),
     asUser(table, AS_USER, 'write'),
     asUser(table, AS_READER, 'read'),
   ];
@@ -163,7 +173,7 @@ function replaceUsers(table: CommandTable, name: string): DataCommand {
 }
 
 /** Replaces all users. `words`: names and rules, in turns. */
-export function putUsers(keyspace: Keyspace, words: readonly string[], table: CommandLookup): void {
+function putUsers(keyspace: Keyspace, words: readonly string[], table: CommandLookup): void {
   const users = new Map<string, User>();
   for (let i = 0; i + 1 < words.length; i += 2) {
     const user = changedUser(undefined, splitRules(words[i + 1] ?? ''), table);
@@ -214,6 +224,30 @@ function asUser(table: CommandTable, name: string, kind: 'read' | 'write'): Data
       const inner = new StepContext(context);
       inner.rights = { userName: name, check: (called, args) => user.check(called, args) };
       return command.run(inner, request);
+    },
+  });
+}
+
+function sourceUsers(table: CommandTable): DataCommand {
+  return dataCommand<UserSource>({
+    ...COMMON,
+    name: SOURCE_USERS,
+    changesUsersFor: 'acl|load',
+    kind: 'write',
+    arity: -3,
+    flags: ['write'],
+    summary: "Records a node's ACL file or user lines, and applies what was edited.",
+    syntax: 'occasion node-id [username rules ...]',
+    parse(args) {
+      const occasion = OCCASIONS.find((known) => known === args.string(1));
+      if (occasion === undefined || args.count % 2 === 0) return MALFORMED;
+      const users = new Map<string, string>();
+      for (let i = 3; i < args.count; i += 2) users.set(args.string(i), args.string(i + 1));
+      return { occasion, node: Number(args.string(2)), users };
+    },
+    run({ keyspace }, source): Reply {
+      applySource(keyspace, source, table);
+      return OK;
     },
   });
 }

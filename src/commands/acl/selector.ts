@@ -7,6 +7,7 @@ import { keyUses } from '../key-positions.ts';
 import { SENTINEL_IN_RULES } from '../sentinel/sentinel.ts';
 import { accessOf } from '../server/variable-keys.ts';
 import { channelsOf } from './channels.ts';
+import { isForeignName } from './foreign-names.ts';
 
 /** Why a command is refused, and the command, key or channel that it is about. */
 export interface Denial {
@@ -157,6 +158,10 @@ export class Selector {
 
   #change(what: string, isAllowed: boolean, table: CommandLookup): string | null {
     const name = what.toLowerCase();
+    if (isForeignName(name) && table.get(name) === undefined) {
+      this.#note(name, isAllowed);
+      return null;
+    }
     if (name.startsWith('@')) {
       const found = everyCommand(table).filter((one) => aclCategories(one).includes(name.slice(1)));
       if (found.length === 0) return UNKNOWN_COMMAND;
@@ -164,8 +169,8 @@ export class Selector {
       this.#note(name, isAllowed);
       return null;
     }
-    const command =
-      table.get(name) ?? withSubcommands(SENTINEL_IN_RULES).find((one) => one.name === name);
+    // Parsed users are cached, so a rule must mean the same at every feature level.
+    const command = table.get(name) ?? everyCommand(table).find((one) => one.name === name);
     if (command !== undefined) {
       this.#set(command, isAllowed);
       this.#note(name, isAllowed);

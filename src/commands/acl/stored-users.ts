@@ -1,8 +1,10 @@
-import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { CommandLookup } from '../command.ts';
+import { level1Stored } from '../level-1/acl-rules.ts';
 import { splitRules, User } from './user.ts';
 
 export const DEFAULT_USER = 'default';
@@ -10,15 +12,37 @@ export const DEFAULT_USER = 'default';
 const DEFAULT_RULES = 'on nopass ~* &* +@all';
 /** What keys of `keyspace.programs` begin with. */
 const PREFIX = 'user:';
+/** The same for what `user-sources.ts` remembers. */
+export const SOURCE_PREFIX = 'user-source:';
 
 /** Users by their rules, because each script of a user asks for its rights. */
 const known: Map<string, User> = new Map();
 const MAX_KNOWN = 100_000;
 
+export function storedText({ programs }: Keyspace, key: string): string | undefined {
+  const value = programs.peek(key);
+  return value !== undefined && isString(value) ? textOf(value) : undefined;
+}
+
+export function keepText({ programs }: Keyspace, key: string, text: string): void {
+  programs.set(key, text.length > LARGE_STRING_BYTES ? RawString.ofText(text) : text);
+}
+
+/** A keyspace with the same users and no data. */
+export function copyUsers(keyspace: Keyspace): Keyspace {
+  const copy = new Keyspace(1);
+  copy.level = keyspace.level;
+  keyspace.programs.forEachName((key) => {
+    if (!key.startsWith(PREFIX) && !key.startsWith(SOURCE_PREFIX)) return;
+    keepText(copy, key, storedText(keyspace, key) ?? '');
+  });
+  return copy;
+}
+
 /** The rules of a user; undefined: there is none. */
-export function rulesOf({ programs }: Keyspace, name: string): string | undefined {
-  const value = programs.peek(PREFIX + name);
-  if (value !== undefined && isString(value)) return textOf(value);
+export function rulesOf(keyspace: Keyspace, name: string): string | undefined {
+  const text = storedText(keyspace, PREFIX + name);
+  if (text !== undefined) return keyspace.level === FIRST_LEVEL ? level1Stored(text) : text;
   return name === DEFAULT_USER ? DEFAULT_RULES : undefined;
 }
 
@@ -69,9 +93,7 @@ export function hasUsers({ programs }: Keyspace): boolean {
 }
 
 export function keepUser(keyspace: Keyspace, name: string, user: User): void {
-  const rules = user.describe();
-  const value = rules.length > LARGE_STRING_BYTES ? RawString.ofText(rules) : rules;
-  keyspace.programs.set(PREFIX + name, value);
+  keepText(keyspace, PREFIX + name, user.describe());
   keyspace.usersVersion++;
 }
 

@@ -206,3 +206,15 @@ export function joinSelectors(
   }
   return open === null ? joined : { open: open.join(' ') };
 }
+
+/** Keeps the rules that pass, also inside selectors. */
+export function filterRules(
+  rules: readonly string[],
+  passes: (rule: string) => boolean,
+): readonly string[] {
+  return rules
+    .filter(passes)
+    .map((rule) =>
+      /^\(.*\)$/s.test(rule) ? `(${rule.slice(1, -1).split(' ').filter(passes).join(' ')})` : rule,
+    );
+}

@@ -22,7 +22,7 @@ export const raftNode: LocalCommand = raftCommand({
     if (args.count === 1) return WRONG_ARITY;
     if (args.is(1, 'PROBE')) return probe(context, args);
     const { admin } = context.node;
-    const refused = admin.stateError() ?? admin.leaderError();
+    const refused = admin.stateError() ?? admin.leaderError(context.session.isSecure);
     if (refused !== null) return refused;
     switch (matchSubcommand(args, 1, ['ADD', 'REMOVE'])) {
       case 'ADD':

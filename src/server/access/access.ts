@@ -1,9 +1,8 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
-import { readUsers } from '../../commands/acl/acl-commands.ts';
-import { AS_READER, AS_USER, FIRST_USERS, GONE } from '../../commands/acl/internal-users.ts';
+import { AS_READER, AS_USER, GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
-import { DEFAULT_USER, findUser, hasUsers, userNames } from '../../commands/acl/stored-users.ts';
+import { DEFAULT_USER, findUser, rulesOf, userNames } from '../../commands/acl/stored-users.ts';
 import { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -11,34 +10,32 @@ import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.
 import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
 import type { Config } from '../../config/config.ts';
+import { ldapProblem } from '../../config/parameters-ldap.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { findMember } from '../../raft/configuration.ts';
-import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { hashOfPassword, isSameProof } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
-import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
+import type { OwnSessionHost } from '../dispatch/own-session.ts';
 import { LOADING } from '../errors.ts';
 import type { Node } from '../node/node.ts';
 import type { Clients } from '../session/clients.ts';
 import type { PendingReply, Session } from '../session/session.ts';
-import { ConfiguredUsers } from './configured-users.ts';
 import { Denials } from './denials.ts';
 import { DirectoryLogins } from './directory-logins.ts';
 import { Door } from './door.ts';
+import { EffectiveUsers } from './effective-users.ts';
 import { whenAllKnow } from './news.ts';
-import { readUserFile, writeUserFile } from './user-file.ts';
 
 const REFUSALS = {
   key: new ErrorReply('NOPERM No permissions to access a key'),
   channel: new ErrorReply('NOPERM No permissions to access a channel'),
 } as const;
 const LIMITED_MEANWHILE = new ErrorReply(
-  'NOPERM the rights of this user have changed while the command waited',
+  'NOPERM User permissions changed while the command was waiting',
 );
 /** For clients whose user has just been deleted. */
 const NOBODY = new User();
@@ -47,6 +44,8 @@ const DIGITS_PER_WORD = 8;
 const NEWS_DELAY = 100;
 /** How long a login waits, in ms, for a node to learn who its users are. */
 const USERS_PATIENCE = 10_000;
+/** In ms: between two checks of a waiting login. */
+const LOGIN_INTERVAL = 10;
 const LISTENING = ['channel', 'pattern', 'shard'] as const;
 
 interface AccessHost extends OwnSessionHost {
@@ -57,6 +56,7 @@ interface AccessHost extends OwnSessionHost {
   readonly table: CommandTable;
   readonly clients: Clients;
   readonly node: Node;
+  readonly startedAt: number;
   /** Clients of other nodes. */
   readonly relayed: ReadonlySet<Session>;
   complain(text: string): void;
@@ -70,13 +70,12 @@ export class Access implements LocalUsers {
   readonly #host: AccessHost;
   readonly #denials: Denials;
   readonly #door: Door;
-  readonly #own: OwnSession;
   readonly #directory: DirectoryLogins;
-  readonly #configured: ConfiguredUsers | null;
+  readonly #effective: EffectiveUsers;
   #keyspace: Keyspace | null = null;
   #version = -1;
-  /** It has known all its users before. */
-  #informed: Replica | null = null;
+  /** The users were taken over before this node had applied a log. */
+  #isProvisional = true;
   readonly #users: Map<string, User> = new Map();
   /** Whether any user may not do everything: without that, a command costs only a few comparisons. */
   #isLimited = false;
@@ -85,9 +84,7 @@ export class Access implements LocalUsers {
     this.#host = host;
     this.#denials = new Denials(host.world, host.settings);
     this.#door = new Door(host.world.files, () => host.settings.dir);
-    this.#own = new OwnSession(host, () => {});
-    const { userLines } = host.config;
-    this.#configured = userLines.length === 0 ? null : new ConfiguredUsers(host, this, userLines);
+    this.#effective = new EffectiveUsers(host, this.#door);
     this.#directory = new DirectoryLogins({
       world: host.world,
       settings: host.settings,
@@ -99,6 +96,18 @@ export class Access implements LocalUsers {
       newSession: (transport) => host.newSession(transport),
       dispatchOwn: (session, args, receive) => host.dispatchOwn(session, args, receive),
     });
+  }
+
+  /** Reads the configured users, before any port opens. Returns why the node must not start, or null. */
+  load(): Error | null {
+    const { logger, settings } = this.#host;
+    const problems = this.#effective.readConfigured();
+    for (const problem of problems) logger.warning(Buffer.from(problem, 'latin1').toString());
+    if (problems.length > 0) {
+      return new Error(`aclfile ${settings.aclfile} cannot be used. Fix the errors above`);
+    }
+    const problem = ldapProblem(settings);
+    return problem === null ? null : new Error(problem);
   }
 
   /**
@@ -120,6 +129,7 @@ export class Access implements LocalUsers {
 
   refuse(session: Session, command: Command, args: Args): ErrorReply | null {
     const rights = this.rights(session);
+    this.#effective.propose();
     return rights === null ? null : this.#refuse(rights, session, command, args);
   }
 
@@ -201,28 +211,34 @@ export class Access implements LocalUsers {
 
   /** Called periodically, so that {@link Door} knows it before the node stops. */
   settle(): boolean {
-    if (this.knowsUsers) this.#configured?.offer();
+    this.#effective.turn();
     return this.isOpen;
   }
 
   /** Takes over changes, and ends the connections of users that are gone. */
   refresh(): void {
+    const keyspace = this.#effective.current();
+    if (keyspace === this.#keyspace && keyspace.usersVersion === this.#version) return;
     const { replica } = this.#host.node;
     // A snapshot that is being loaded has only some of the users.
-    if (replica?.snapshots.isLoading === true) return;
-    const stored = replica?.keyspace ?? null;
-    const keyspace = this.#configured?.inForce(stored, this.knowsUsers) ?? stored;
-    if (keyspace === this.#keyspace && (keyspace?.usersVersion ?? -1) === this.#version) return;
-    this.#takeOver(keyspace);
+    if (keyspace !== replica?.keyspace || !replica.snapshots.isLoading) this.#takeOver(keyspace);
   }
 
-  #takeOver(keyspace: Keyspace | null): void {
-    const before = this.#keyspace;
+  get keyspace(): Keyspace {
+    return this.#effective.current();
+  }
+
+  #takeOver(keyspace: Keyspace): void {
+    const stored = this.#host.node.replica?.keyspace;
+    // A login against provisional users proves nothing if its user turns out to be different.
+    const assumed = this.#isProvisional ? this.#keyspace : null;
+    // Replaying the log deletes users of the past, not those who have logged in since the start.
+    const gone = assumed === null ? stored?.goneUsers : undefined;
+    this.#isProvisional = stored === undefined || !this.knowsUsers;
     this.#keyspace = keyspace;
-    this.#version = keyspace?.usersVersion ?? -1;
+    this.#version = keyspace.usersVersion;
     this.#users.clear();
     this.#isLimited = false;
-    if (keyspace === null) return;
     for (const name of userNames(keyspace)) {
       const user = findUser(keyspace, name, this.#host.table) ?? NOBODY;
       this.#users.set(name, user);
@@ -231,9 +247,9 @@ export class Access implements LocalUsers {
     for (const { session } of [...this.#host.clients.all()]) {
       const user = this.#users.get(session.user);
       // A new user of the same name is somebody else. The default user is always there.
-      const isGone = session.user !== DEFAULT_USER && keyspace.goneUsers.has(session.user);
+      const isGone = session.user !== DEFAULT_USER && gone?.has(session.user) === true;
       const isOther =
-        !session.isNode && this.#configured?.isReplaced(session.user, before, keyspace) === true;
+        stored !== undefined && assumed !== null && isRedefined(session, assumed, keyspace);
       const mayStay = user !== undefined && !isGone && !isOther && mayWait(user, session);
       if (!mayStay || !this.#mayListen(user, session)) this.#end(session);
     }
@@ -242,7 +258,7 @@ export class Access implements LocalUsers {
       if (mayWait(this.#users.get(session.user) ?? NOBODY, session)) continue;
       this.#host.node.replica?.blocked.end(session.blockedOn.index, 'error');
     }
-    keyspace.goneUsers.clear();
+    stored?.goneUsers.clear();
     this.#directory.usersChanged();
   }
 
@@ -260,46 +276,28 @@ export class Access implements LocalUsers {
     );
   }
 
-  /** The first leader of a cluster that has no users takes them from its file. */
-  leadershipChanged(leads: boolean): void {
-    if (leads) this.#configured?.offer();
-    const keyspace = this.#host.node.replica?.keyspace;
-    const mayBeFirst = leads && keyspace !== undefined && !hasUsers(keyspace);
-    const text = mayBeFirst ? this.readFile() : null;
-    if (text === null || text === '') return;
-    const words = isError(text) ? text : readUsers(text, this, this.#host.table);
-    if (isError(words))
-      this.#host.logger.warning(`The users of aclfile are not there: ${words.text}`);
-    else this.#own.run(Args.of([FIRST_USERS, ...words]));
-  }
-
   /** A new connection may do something without a password. */
   get isOpen(): boolean {
+    const isKnown = this.#effective.learn() === 'known';
     this.refresh();
-    const { knowsUsers } = this;
-    const user = this.#users.get(DEFAULT_USER);
-    const isOpen = user === undefined || (user.isOn && user.needsNoPassword);
-    // A node that starts cannot limit anybody before it knows its users.
-    if (knowsUsers) this.#door.set(isOpen && user?.isUnlimited !== false);
-    // Until a starting node has applied its log, it holds to what it knew before.
-    return (knowsUsers ? isOpen : this.#wasOpen) && this.#host.settings.requirepass === '';
+    if (this.knowsUsers) this.#door.set(this.isForAll);
+    const user = this.#users.get(DEFAULT_USER) ?? NOBODY;
+    const isOpen = isKnown ? user.isOn && user.needsNoPassword : this.#wasOpen;
+    return isOpen && this.requirepass === '';
   }
 
+  /** Until a starting node has read its log, it holds to what it knew before. */
   get #wasOpen(): boolean {
-    return this.#door.isOpen && this.#configured?.limitsDefault !== true;
+    return this.#door.isOpen && this.isForAll;
   }
 
-  /** Not yet, if it has not read its log, or has joined and not received that of the others. */
+  get requirepass(): string {
+    return this.#host.settings.requirepass;
+  }
+
+  /** Not yet, if it has not applied its log, or has joined and not received that of the others. */
   get knowsUsers(): boolean {
-    const { replica, state } = this.#host.node;
-    if (replica === null) return state !== 'loading';
-    if (this.#informed === replica) return true;
-    const { raft, applied, self, snapshots, store } = replica;
-    const isMember = findMember(raft.configuration, self) !== undefined;
-    const last = Math.max(raft.configurationIndex, store.log.recovered.lastIndex);
-    if (snapshots.isLoading || !isMember || applied < last) return false;
-    this.#informed = replica;
-    return true;
+    return this.#effective.isComplete;
   }
 
   /** Whether strangers may do everything: a node that joins must know it before it knows the users. */
@@ -321,22 +319,21 @@ export class Access implements LocalUsers {
 
   /** Whether this is the password of a user who may log in. */
   accepts(name: string, password: string): boolean {
+    const state = this.#effective.learn();
     this.refresh();
     // It lets in only who can do everything without a password, too.
-    const isSure = this.knowsUsers || (name === DEFAULT_USER && this.#wasOpen);
+    const isSure = state === 'unknown' ? name === DEFAULT_USER && this.#wasOpen : state === 'known';
     return isSure && this.#isRight(name, password);
   }
 
   #isRight(name: string, password: string): boolean {
-    const { requirepass } = this.#host.settings;
+    const { requirepass } = this;
     const user = this.#users.get(name);
-    const isDefault = name === DEFAULT_USER;
-    if (user === undefined ? !isDefault : !user.isOn) return false;
+    if (user?.isOn !== true) return false;
     const hash = hashOfPassword(password);
-    if (isDefault && requirepass !== '' && isSameProof(hash, hashOfPassword(requirepass)))
-      return true;
-    if (user === undefined || user.needsNoPassword) return !isDefault || this.isOpen;
-    return user.passwords.has(hash);
+    if (!user.needsNoPassword) return user.passwords.has(hash);
+    if (name !== DEFAULT_USER || requirepass === '') return true;
+    return isSameProof(hash, hashOfPassword(requirepass));
   }
 
   mayKnowLater(name: string): boolean {
@@ -354,21 +351,27 @@ export class Access implements LocalUsers {
     const end = clock.monotonic() + USERS_PATIENCE;
     const judge = (): void => {
       const address = this.#host.clients.get(session.id)?.socket.remote.host ?? '';
-      if (!this.knowsUsers && clock.monotonic() < end) timers.after(NEWS_DELAY, judge);
-      else if (!this.knowsUsers) done(this.#isKnownAlone(login) ? 'accepted' : LOADING);
-      else if (this.accepts(name, password)) done('accepted');
+      if (this.accepts(name, password)) done('accepted');
+      else if (!this.knowsUsers) wait();
       else if (this.#directory.decides(name)) this.#directory.logIn({ ...login, address, done });
       else done('refused');
     };
-    if (this.#isFollower || !this.knowsUsers) timers.after(NEWS_DELAY, judge);
+    const wait = (): void => {
+      if (session.gone || clock.monotonic() >= end) done(LOADING);
+      else if (this.#decidesAlone(name)) done('refused');
+      else timers.after(LOGIN_INTERVAL, judge);
+    };
+    if (!this.knowsUsers) timers.after(LOGIN_INTERVAL, judge);
+    else if (this.#isFollower) timers.after(NEWS_DELAY, judge);
     else judge();
   }
 
-  /** Without the others a node never learns what the end of its log is worth: what it knows must do. */
-  #isKnownAlone({ name, password }: NamedLogin): boolean {
-    const { replica } = this.#host.node;
-    const isAlone = replica?.leader === NO_NODE && !replica.snapshots.isLoading;
-    return isAlone && name !== DEFAULT_USER && this.#isRight(name, password);
+  /** No leader has turned up that could tell of newer passwords, so this node's log decides. */
+  #decidesAlone(name: string): boolean {
+    const { node, world, settings, startedAt } = this.#host;
+    const hasWaited = world.clock.monotonic() >= startedAt + settings.raftElectionTimeout;
+    const isLocal = settings.ldapServers === '' || this.#users.get(name)?.isOfDirectory === false;
+    return hasWaited && isLocal && node.replica?.leader === NO_NODE && this.#effective.isKnown;
   }
 
   /** The client has a valid certificate. One for `raft.cluster-user` is as good as its password. */
@@ -377,9 +380,9 @@ export class Access implements LocalUsers {
     if (tlsAuthClientsUser === 'off') return;
     this.refresh();
     const isNode = name === raftClusterUser && name !== DEFAULT_USER;
-    if (!isNode && !this.knowsUsers) {
+    if (!isNode && !this.#effective.isKnown) {
       // It would stay somebody else for as long as it is connected.
-      this.#host.complain(`client ${session.id} closed: this node does not know its users yet`);
+      this.#host.complain(`client ${session.id} closed: ACL users are still loading`);
       this.#host.clients.kill(session.id);
       return;
     }
@@ -427,13 +430,21 @@ export class Access implements LocalUsers {
     return this.#host.settings.aclfile !== '';
   }
 
-  readFile(): string | ErrorReply | null {
-    return this.hasFile ? readUserFile(this.#host.world.files, this.#host.settings.aclfile) : null;
+  readFile(): Args | ErrorReply | null {
+    return this.hasFile ? this.#effective.loadFile() : null;
   }
 
   writeFile(text: string): ErrorReply | null {
-    return writeUserFile(this.#host.world.files, this.#host.settings.aclfile, text);
+    return this.#effective.saveFile(text);
   }
+}
+
+function isRedefined(
+  { authenticated, isNode, user }: Session,
+  before: Keyspace,
+  now: Keyspace,
+): boolean {
+  return authenticated && !isNode && rulesOf(before, user) !== rulesOf(now, user);
 }
 
 function carriesUser({ name }: Command): boolean {

@@ -1,92 +1,170 @@
 import { assert } from '../../base/assert.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
-import type { Logger } from '../../base/logger.ts';
-import { readUsers } from '../../commands/acl/acl-commands.ts';
-import { FIRST_USERS, putUsers } from '../../commands/acl/internal-users.ts';
+import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
+import { FIRST_USERS, REPLACE_USERS, SOURCE_USERS } from '../../commands/acl/internal-users.ts';
+import { hasUsers, rulesOf } from '../../commands/acl/stored-users.ts';
+import { splitRules } from '../../commands/acl/user.ts';
 import {
-  DEFAULT_USER,
-  findUser,
-  hasUsers,
-  rulesOf,
-  userNames,
-} from '../../commands/acl/stored-users.ts';
+  applySource,
+  hasReported,
+  isReported,
+  type UserSource,
+} from '../../commands/acl/user-sources.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import type { LocalUsers } from '../../commands/local.ts';
-import { Keyspace } from '../../keyspace/keyspace.ts';
+import { level1Rules } from '../../commands/level-1/acl-rules.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
-import { isError } from '../../resp/reply.ts';
-import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
-import type { Node } from '../node/node.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+import { hashOfPassword } from '../../world/proof.ts';
+import type { Shared } from '../shared.ts';
+import { aclFilePath, readUserFile, writeUserFile } from './user-file.ts';
 
-interface Host extends OwnSessionHost {
-  readonly logger: Logger;
+export interface UsersHost
+  extends Pick<Shared, 'config' | 'settings' | 'logger' | 'world' | 'node'> {
   readonly table: CommandTable;
-  readonly node: Node;
 }
 
-/**
- * The `user` lines of the configuration. They guard this node from its start, and become the users of
- * a cluster that has none. From then on those in the log count.
- */
+type Users = UserSource['users'];
+
+/** This node's ACL file or `user` lines, until the cluster has recorded them. */
 export class ConfiguredUsers {
-  readonly #host: Host;
-  /** Names and rules, in turns. */
-  readonly #words: readonly string[];
-  readonly #keyspace = new Keyspace(1);
-  readonly #own: OwnSession;
-  #state: 'unused' | 'in force' | 'replaced' = 'unused';
-  #isOffered = false;
+  readonly #host: UsersHost;
+  /** Null: there is nothing to report. */
+  #users: Users | null = null;
   #isCompared = false;
-  /** Whether strangers may not do everything. */
-  readonly limitsDefault: boolean;
+  /** ACL SAVE wrote the users that are to be reported. */
+  isSaved = false;
+  /** This process found no log. */
+  isNewNode = false;
 
-  constructor(host: Host, users: LocalUsers, lines: readonly string[]) {
-    const words = readUsers(lines.join('\n'), users, host.table);
-    assert(!isError(words), 'the users of the configuration were checked at launch');
+  constructor(host: UsersHost) {
     this.#host = host;
-    this.#words = words;
-    this.#own = new OwnSession(host, () => {
-      this.#isOffered = false;
-    });
-    putUsers(this.#keyspace, words, host.table);
-    const user = findUser(this.#keyspace, DEFAULT_USER, host.table);
-    this.limitsDefault = !(user?.isOn && user.needsNoPassword && user.isUnlimited);
   }
 
-  /**
-   * A keyspace with these users, while `stored` has none; otherwise null. `isComplete`: no part of the
-   * log, which may have deleted them, is still to be read.
-   */
-  inForce(stored: Keyspace | null, isComplete: boolean): Keyspace | null {
-    if (this.#state === 'replaced') return null;
-    if (stored !== null && hasUsers(stored)) this.#state = 'replaced';
-    else if (isComplete) this.#state = 'in force';
-    return this.#state === 'in force' ? this.#keyspace : null;
+  get #context(): FileContext {
+    const { table, settings } = this.#host;
+    return {
+      table,
+      hash: hashOfPassword,
+      openChannels: settings.aclPubsubDefault === 'allchannels',
+    };
   }
 
-  /** Whether a login that `before` has allowed proves nothing in `now`: its user is another there. */
-  isReplaced(name: string, before: Keyspace | null, now: Keyspace): boolean {
-    return before === this.#keyspace && rulesOf(before, name) !== rulesOf(now, name);
+  /** Reads the users at the start. Returns what is wrong with them. */
+  read(): readonly string[] {
+    const { config, settings } = this.#host;
+    if (settings.aclfile !== '') {
+      const found = this.#readFile();
+      if (Array.isArray(found)) return found;
+      // A file that a failed deployment has left empty must not open the whole cluster.
+      this.#users = found.size > 0 ? found : null;
+    } else if (config.userLines.length > 0) {
+      const { users, problems } = parseAclFile(config.userLines.join('\n'), this.#context);
+      assert(problems.length === 0, 'the user lines were checked at launch');
+      this.#users = users;
+    }
+    return [];
   }
 
-  /** Called periodically once the log is read: gives them to the cluster, or tells that it has others. */
-  offer(): void {
-    const { replica } = this.#host.node;
-    if (replica === null || replica.leader === NO_NODE || this.#isOffered || this.#isCompared)
-      return;
-    if (this.inForce(replica.keyspace, true) !== null) {
-      this.#isOffered = true;
-      this.#host.logger.notice(
-        'If the cluster has no users yet, it gets those of this configuration',
+  #readFile(): Users | string[] {
+    const { world, settings } = this.#host;
+    return readUserFile(world.files, aclFilePath(settings), this.#context);
+  }
+
+  /** ACL LOAD: the command that replaces the cluster's users. */
+  load(): Args | ErrorReply {
+    const users = this.#readFile();
+    if (Array.isArray(users)) {
+      return new ErrorReply(
+        `ERR ${users.join('. ')}. WARNING: ACL errors detected, no change to the previously active ` +
+          'ACL rules was performed',
       );
-      this.#own.run(Args.of([FIRST_USERS, ...this.#words]));
+    }
+    // What the file held before must not be reported after this.
+    if (this.#users !== null) this.#users = users;
+    this.isSaved = false;
+    return this.#command({ ...this.#source(users), occasion: 'load' });
+  }
+
+  /** ACL SAVE. It is reported, or the next start would take the new lines for edits. */
+  save(text: string): ErrorReply | null {
+    const { world, settings } = this.#host;
+    const error = writeUserFile(world.files, aclFilePath(settings), text);
+    if (error !== null) return error;
+    this.#users = parseAclFile(text, this.#context).users;
+    this.isSaved = true;
+    return null;
+  }
+
+  #source(users: Users): UserSource {
+    const start = this.isNewNode ? 'join' : 'restart';
+    const node = this.#host.node.replica?.self ?? NO_NODE;
+    return { occasion: this.isSaved ? 'save' : start, node, users };
+  }
+
+  get #isLevel1(): boolean {
+    return this.#host.node.replica?.levels.required === FIRST_LEVEL;
+  }
+
+  #forLevel(users: Users): Users {
+    if (!this.#isLevel1) return users;
+    return new Map(
+      [...users].map(([name, text]) => [name, level1Rules(splitRules(text)).join(' ')]),
+    );
+  }
+
+  #command({ occasion, node, users }: UserSource): Args {
+    const words = [...this.#forLevel(users)].flat();
+    if (!this.#isLevel1) return Args.of([SOURCE_USERS, occasion, String(node), ...words]);
+    return Args.of([occasion === 'load' ? REPLACE_USERS : FIRST_USERS, ...words]);
+  }
+
+  /** The command that `stored` still lacks. Level 1 has one only for a cluster without users. */
+  pending(stored: Keyspace): Args | null {
+    if (this.#users === null) return null;
+    const source = this.#source(this.#users);
+    const isDone = this.#isLevel1
+      ? this.#users.size === 0 || hasUsers(stored)
+      : isReported(stored, source);
+    return isDone ? null : this.#command(source);
+  }
+
+  /** Does to a copy of the users what the pending command will do. */
+  preview(copy: Keyspace): void {
+    if (this.#users === null) return;
+    applySource(copy, this.#source(this.#forLevel(this.#users)), this.#host.table);
+  }
+
+  /** Nothing is pending for the cluster's users, `stored`. */
+  recorded(stored: Keyspace): void {
+    if (!this.#isCompared) this.#compare(stored);
+    this.#isCompared = true;
+    if (!this.#isLevel1) this.#users = null;
+  }
+
+  #compare(stored: Keyspace): void {
+    const { logger, settings, node } = this.#host;
+    if (this.#users === null) {
+      if (!hasReported(stored, node.replica?.self ?? NO_NODE)) return;
+      logger.warning(
+        'This node no longer has users in an aclfile or in user lines, but they stay valid. ' +
+          'Remove them with ACL DELUSER',
+      );
       return;
     }
-    this.#isCompared = true;
-    for (const name of userNames(this.#keyspace)) {
-      if (rulesOf(this.#keyspace, name) === rulesOf(replica.keyspace, name)) continue;
-      this.#host.logger.warning(
-        `The user ${name} is not as the configuration says: the users of the cluster count. Change them with ACL SETUSER`,
+    const names = [...this.#forLevel(this.#users)]
+      .filter(([name, rules]) => rulesOf(stored, name) !== rules)
+      .map(([name]) => name);
+    const [source, remedy] =
+      settings.aclfile === ''
+        ? ['the user lines', 'Update the lines, or run ACL SETUSER']
+        : [aclFilePath(settings), 'Run ACL LOAD to apply the file, or ACL SAVE to update it'];
+    if (names.length === 0) logger.notice(`The ACL users of ${source} are in effect`);
+    else {
+      logger.warning(
+        `ACL users differ from ${source}: ${names.join(', ')}. The cluster's rules and passwords ` +
+          `stay in effect. ${remedy}`,
       );
     }
   }

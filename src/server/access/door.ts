@@ -1,4 +1,5 @@
 import type { Files } from '../../world/world.ts';
+import { readBytes } from './user-file.ts';
 
 /** In the folder of a node whose clients must log in. */
 const CLOSED = 'users-must-log-in';
@@ -11,6 +12,7 @@ export class Door {
   readonly #files: Files;
   readonly #folder: () => string;
   #isOpen: boolean | null = null;
+  #closedUntil: number | null = null;
 
   constructor(files: Files, folder: () => string) {
     this.#files = files;
@@ -26,7 +28,27 @@ export class Door {
     return this.#isOpen;
   }
 
+  /** The entry that a late founding member must reach before its log tells who the users are; or 0. */
+  get closedUntil(): number {
+    this.#closedUntil ??= this.isOpen ? 0 : Number(readBytes(this.#files, this.#path)) || 0;
+    return this.#closedUntil;
+  }
+
+  keepClosedUntil(index: number): void {
+    if (this.isOpen || index === this.closedUntil) return;
+    const file = this.#files.open(this.#path, { create: true });
+    try {
+      if (index === 0) file.truncate(0);
+      else file.write([Buffer.from(String(index))], 0);
+      file.sync();
+    } finally {
+      file.close();
+    }
+    this.#closedUntil = index;
+  }
+
   set(isOpen: boolean): void {
+    this.keepClosedUntil(0);
     if (isOpen === this.isOpen) return;
     this.#isOpen = isOpen;
     if (isOpen) this.#files.remove(this.#path);

@@ -1,18 +1,43 @@
+import { messageOf } from '../../base/message-of.ts';
+import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
+import type { Settings } from '../../config/settings.ts';
+import { toByteString } from '../../config/words.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Files } from '../../world/world.ts';
 import { rewriteFile } from '../local/rewrite-file.ts';
 
-/** The text of the file that `aclfile` names, or why it cannot be read. */
-export function readUserFile(files: Files, path: string): string | ErrorReply {
+export function aclFilePath({ aclfile, dir }: Settings): string {
+  return aclfile.startsWith('/') ? aclfile : `${dir}/${aclfile}`;
+}
+
+/** The bytes of a file. Reads to its end, because a pipe or a device must not pass for an empty file. */
+export function readBytes(files: Files, path: string): string {
+  const file = files.open(path, { create: false, readOnly: true });
   try {
-    const file = files.open(path, { create: false });
-    const bytes = Buffer.alloc(file.size());
-    file.read(bytes, 0, bytes.length, 0);
+    const size = file.size();
+    const bytes = Buffer.alloc(size + 1);
+    if (file.read(bytes, 0, bytes.length, 0) !== size) throw new Error('its size has changed');
+    return bytes.latin1Slice(0, size);
+  } finally {
     file.close();
-    return bytes.latin1Slice();
-  } catch (error) {
-    return new ErrorReply(`ERR the file of users cannot be read: ${String(error)}`);
   }
+}
+
+/** Rules by user name, or all that is wrong with the file, as byte strings. */
+export function readUserFile(
+  files: Files,
+  path: string,
+  context: FileContext,
+): ReadonlyMap<string, string> | string[] {
+  let text: string;
+  try {
+    text = readBytes(files, path);
+  } catch (error) {
+    return [toByteString(`Error loading ACLs, opening file '${path}': ${messageOf(error)}`)];
+  }
+  const { users, problems } = parseAclFile(text, context);
+  if (problems.length === 0) return users;
+  return problems.map(({ line, reason }) => `${toByteString(path)}:${line}: ${reason}`);
 }
 
 /** Null, or why it cannot be written; the old text is then still there. */
@@ -22,6 +47,7 @@ export function writeUserFile(files: Files, path: string, text: string): ErrorRe
     rewriteFile(files, path, () => text);
     return null;
   } catch (error) {
-    return new ErrorReply(`ERR the file of users cannot be written: ${String(error)}`);
+    const reason = toByteString(messageOf(error));
+    return new ErrorReply(`ERR There was an error trying to save the ACLs: ${reason}`);
   }
 }

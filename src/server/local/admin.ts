@@ -71,10 +71,10 @@ export class Admin implements RaftAdmin {
     return state === 'loading' ? LOADING : null;
   }
 
-  leaderError(): ErrorReply | null {
+  leaderError(isSecure: boolean): ErrorReply | null {
     const { replica } = this.#server.node;
     if (replica === null) return this.stateError();
-    return replica.isLeader ? null : redirect(replica, false);
+    return replica.isLeader ? null : redirect(replica, isSecure);
   }
 
   uninitializedError(joins: boolean): ErrorReply | null {

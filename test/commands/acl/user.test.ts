@@ -1,5 +1,5 @@
 import t from 'tap';
-import { readUsers } from '../../../src/commands/acl/acl-commands.ts';
+import { parseAclFile } from '../../../src/commands/acl/acl-file.ts';
 import { joinSelectors, splitRules, User } from '../../../src/commands/acl/user.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { Args } from '../../../src/resp/args.ts';
@@ -66,7 +66,7 @@ t.test('letters whose last byte looks like a blank stay whole', async (t) => {
   };
   const hash = 'a'.repeat(64);
   const lines = [`user ${other}`, ` user ann ${rules}`, '  # a comment', ' ', `user x #${hash}  `];
-  t.same(readUsers(lines.join('\r\n'), users, table), [
+  t.same([...parseAclFile(lines.join('\r\n'), { ...users, table }).users].flat(), [
     ...[other, 'off resetchannels -@all', 'ann', rules],
     ...['x', `off #${hash} resetchannels -@all`],
   ]);

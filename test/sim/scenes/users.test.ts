@@ -179,7 +179,7 @@ t.test('a node that starts lets nobody in without a password while it reads its 
   t.equal(stranger.reply, 'NOAUTH');
   const guess = new Pending(cluster.client([leader.address]), 'AUTH', 'default', 'anything');
   pass(cluster, 11_000);
-  t.equal(guess.reply, 'LOADING');
+  t.equal(guess.reply, 'WRONGPASS');
 });
 
 t.test('EXEC asks again what a user may do', async (t) => {

@@ -22,7 +22,7 @@ export function emptyReport(server: MembersHost, id: NodeId, objection: string):
 
 export function memberReport({ access }: MembersHost, replica: Replica, to: NodeId): MemberReport {
   const { raft, self: id, clusterId, store, levels } = replica;
-  const { configuration, configurationIndex: index, commit } = raft;
+  const { configuration, configurationIndex: index } = raft;
   const members = configuration.members.map((member) => replica.member(member.id) ?? member);
   const report: MemberReport = { state: 'member', id, clusterId, members, index };
   // A node that joins later is a learner until it has a log.
@@ -30,6 +30,8 @@ export function memberReport({ access }: MembersHost, replica: Replica, to: Node
   const pieces = raft.firstIndex === 1 ? store.pieces(1, FOUNDING_ENTRIES) : [];
   const records = Buffer.concat(pieces).toString('base64');
   const isOpen = raft.last === FOUNDING_ENTRIES || (access.knowsUsers && access.isForAll);
+  // A restarted node does not know yet how much of its log is committed.
+  const commit = access.knowsUsers || isOpen ? raft.commit : raft.last;
   const { secret } = replica.keys();
   return { ...report, invitation: { secret, level: levels.required, records, commit, isOpen } };
 }
