@@ -1,4 +1,7 @@
-import { spawn } from 'node:child_process';
+import { isDaemon, startDaemon } from './world/service/daemon.ts';
+import { forceExit } from './world/service/forced-exit.ts';
+import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
+import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { rmSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
@@ -8,7 +11,7 @@ import { type LifeOrders, ProofOfLife } from './replica/proof-of-life.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { holdFolder } from './world/folder-lock.ts';
 import { LogOutput } from './world/log-output.ts';
-import { availableMemory, heapMegabytes, uncollectedMegabytes } from './world/memory-limits.ts';
+import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES, uncollectedMegabytes } from './world/memory-limits.ts';
 import { RealNetwork } from './world/network/real-network.ts';
 import { RealRandom } from './world/real.ts';
 import { RealClock, RealTimers } from './world/real-clock.ts';
@@ -22,7 +25,8 @@ const END_PATIENCE = 1000;
  */
 class MainThread {
   readonly #server: Worker;
-  #logger = loggerTo('');
+  #service: Service | null = null;
+#logger = loggerTo('', null);
   #pidFile = '';
   readonly #pulse = new Pulse();
   #proofOfLife: ProofOfLife | null = null;
@@ -31,18 +35,18 @@ class MainThread {
   /** Signals that the server has not acknowledged yet. */
   #unheard = 0;
 
-  constructor() {
+  constructor(input: LaunchInput) {
     const memory = availableMemory();
-    const start: ServerStart = { memory, pulse: this.#pulse.count };
+    const start: ServerStart & ServiceStart = { input, isDaemon: isDaemon(), memory, pulse: this.#pulse.count };
     // For heaps made from now on; `resourceLimits` has no word for it.
     setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
+    setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
     this.#server = new Worker(new URL('./server-thread.js', import.meta.url), {
-      argv: process.argv.slice(2),
       workerData: start,
       // Node's own heap options take precedence.
       resourceLimits: { maxOldGenerationSizeMb: heapMegabytes(memory) },
     });
-    this.#server.on('message', (message: FromServer) => this.#receive(message));
+    this.#server.on('message', (message: FromServer | ServiceMessage) => this.#receive(message));
     this.#server.on('error', (error) => this.#logger.warning(lastWords(error)));
     this.#server.on('exit', (code) => {
       if (this.#pidFile !== '') rmSync(this.#pidFile, { force: true });
@@ -55,19 +59,31 @@ class MainThread {
     process.on('SIGUSR1', () => {});
   }
 
-  #receive(message: FromServer): void {
+  #receive(message: FromServer | ServiceMessage): void {
     switch (message.kind) {
+      case 'daemonize':
+        this.#server.removeAllListeners('exit');
+        startDaemon(message.input);
+        return;
+      case 'service':
+        this.#service = new Service(message.options, (text) => this.#logger.warning(text));
+        return;
+      case 'log':
+        this.#service?.log(message.level, message.text);
+        return;
       case 'begun':
-        this.#logger = loggerTo(message.logFile);
+        this.#logger = loggerTo(message.logFile, this.#service);
         return;
       case 'hold':
         this.#hold(message.folder);
         return;
       case 'ends':
-        setTimeout(() => endSurely(message.code), END_PATIENCE);
+        this.#service?.stopping();
+setTimeout(() => forceExit(message.code, END_PATIENCE), END_PATIENCE);
         return;
       case 'ready':
         this.#pidFile = message.pidFile;
+this.#service?.ready();
         return;
       case 'heard':
         this.#unheard--;
@@ -111,22 +127,13 @@ class MainThread {
     if (this.#unheard > 0) {
       // The server is busy, and the sender is in a hurry.
       this.#logger.warning(`Received ${signal} again, exiting now`);
-      endSurely(0);
+      forceExit(0, END_PATIENCE);
     }
+this.#service?.stopping();
     this.#unheard++;
     const message: ToServer = { kind: 'signal', signal };
     this.#server.postMessage(message);
   }
-}
-
-/**
- * A disk that does not answer keeps a process from ending: Node.js waits for its threads. So
- * another process kills this one.
- */
-function endSurely(code: number): void {
-  const killer = `sleep ${END_PATIENCE / 1000}; kill -9 ${process.pid}`;
-  spawn('/bin/sh', ['-c', killer], { detached: true, stdio: 'ignore' }).unref();
-  process.exit(code);
 }
 
 /** A counter that the server's thread increments from a timer. */
@@ -145,12 +152,13 @@ class Pulse {
   }
 }
 
-function loggerTo(file: string): Logger {
+function loggerTo(file: string, service: Service | null): Logger {
   const output = new LogOutput(file);
   return new Logger({
     pid: process.pid,
     wall: () => Date.now(),
     write: (line) => output.write(`${line}\n`),
+forward: (level, text) => service?.log(level, text),
     level: 'notice',
     role: () => 'X',
   });
@@ -159,11 +167,12 @@ function loggerTo(file: string): Logger {
 /** Why the server's thread died, if it could not say so itself. */
 function lastWords(error: Error & { readonly code?: string }): string {
   return error.code === 'ERR_WORKER_OUT_OF_MEMORY'
-    ? 'Out of memory: the heap is full. Nothing that was acknowledged is lost. Start again with more ' +
+    ? 'Out of memory: the heap is full. No acknowledged write is lost. Restart with more ' +
         'memory, or with a larger --max-old-space-size in NODE_OPTIONS'
-    : `A bug: ${error.stack ?? error.message}`;
+    : `Internal error: ${error.stack ?? error.message}`;
 }
 
 // Files a node writes are for its owner alone: data, log and backups.
 process.umask(0o077);
-new MainThread();
+if (isDaemon()) process.once('message', (input: LaunchInput) => new MainThread(input));
+else new MainThread(ownLaunchInput());

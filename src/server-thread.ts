@@ -1,3 +1,7 @@
+import { redisDataWarning } from './config/redis/data-files.ts';
+import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
+import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
+import { isUnderSystemd } from './world/service/systemd.ts';
 import {
   accessSync,
   appendFileSync,
@@ -5,7 +9,6 @@ import {
   constants,
   existsSync,
   mkdirSync,
-  readFileSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
@@ -14,8 +17,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import { VERSION } from './base/version.ts';
 import type { Config } from './config/config.ts';
-import { launch } from './config/launch.ts';
-import { toByteString } from './config/words.ts';
+import { type Launch, launch } from './config/launch.ts';
+import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { Server } from './server/server.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
@@ -28,10 +31,9 @@ import { openRealWorld } from './world/real.ts';
  * Does what the command line asks for. `process.exit` ends this thread at once, and the process
  * after it; output here must not go through `process.stdout`, which would need the main thread.
  */
-async function main(start: ServerStart): Promise<void> {
-  const asked = launch(process.argv.slice(2), (file) =>
-    readFileSync(file === '-' ? 0 : file, 'utf8'),
-  );
+async function main(start: ServerStart & ServiceStart): Promise<void> {
+  const { input } = start;
+  const asked = launch(input.args, (file) => readConfigFile(input, file), listDirectory);
   switch (asked.kind) {
     case 'help':
     case 'version':
@@ -42,10 +44,21 @@ async function main(start: ServerStart): Promise<void> {
       writeText(STANDARD_ERROR, `${asked.lines.join('\n')}\n`);
       process.exit(1);
   }
-  const { config, notices } = asked;
-  const { settings } = config;
+  const { settings } = asked.config;
   checkLogFile(settings.logfile);
   checkLuaProgram();
+  const isSupervised = isUnderSystemd(settings.supervised);
+  if (settings.daemonize && !isSupervised && !start.isDaemon) {
+    tell({ kind: 'daemonize', input });
+    return;
+  }
+  const syslog = settings.syslogEnabled ? { ident: fromByteString(settings.syslogIdent), facility: settings.syslogFacility } : null;
+  tell({ kind: 'service', options: { syslog, isSupervised } });
+  await serve(start, asked);
+}
+
+async function serve(start: ServerStart & ServiceStart, { config, notices, warnings }: Extract<Launch, { kind: 'run' }>): Promise<void> {
+  const { settings } = config;
   tell({ kind: 'begun', logFile: settings.logfile });
   const world = openRealWorld({ ...start, logFile: settings.logfile });
   let roleLetter = (): string => 'S';
@@ -53,11 +66,21 @@ async function main(start: ServerStart): Promise<void> {
     pid: process.pid,
     wall: () => Date.now(),
     write: (line) => world.process.log(line),
+forward: (level, text) => {
+if (settings.syslogEnabled || (start.isDaemon && level === 'warning')) tell({ kind: 'log', level, text });
+},
     level: settings.loglevel,
     role: () => roleLetter(),
   });
   for (const notice of notices) logger.notice(notice);
+  for (const warning of warnings) logger.warning(warning);
+  if (settings.supervised === 'systemd' && !isUnderSystemd(settings.supervised)) {
+    logger.warning('supervised systemd has no effect: NOTIFY_SOCKET is not set. Use Type=notify in the unit');
+  }
   await takeFolder(config, logger);
+  findTlsFiles(config);
+  const redisData = redisDataWarning(config, (name) => existsSync(path.resolve(settings.dir, name)));
+  if (redisData !== null) logger.warning(redisData);
   const exited = (code: number): void => {
     tell({ kind: 'ends', code });
     // Data that sockets have accepted leaves first.
@@ -69,7 +92,7 @@ async function main(start: ServerStart): Promise<void> {
   watch(server, logger);
   logger.notice(`balsa ${VERSION}, pid ${process.pid}, ${world.process.runtime}, starting`);
   const { machine, heap } = world.process.limits;
-  logger.notice(`Memory: ${megabytes(machine)}, of which the heap may have ${megabytes(heap)}`);
+  logger.notice(`Memory: ${megabytes(machine)} available, heap limit ${megabytes(heap)}`);
   if (heap < SMALLEST_HEAP) {
     logger.warning(
       `Cannot start: a node needs a heap of ${megabytes(SMALLEST_HEAP)} at least. Give it a larger ` +
@@ -82,8 +105,18 @@ async function main(start: ServerStart): Promise<void> {
       logger.warning(`Cannot start: ${error.message}`);
       process.exit(1);
     }
-    if (settings.pidfile !== '') writePidFile(settings.pidfile, logger);
+const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
+tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
   });
+}
+
+/** Redis resolves these paths in `dir`. A file in the working directory has priority here. */
+function findTlsFiles(config: Config): void {
+  for (const [name, bytes] of config.get(['tls-*-file', 'tls-*-dir'])) {
+    const given = fromByteString(bytes);
+    const inDir = path.resolve(config.settings.dir, given);
+    if (given !== '' && !existsSync(given) && existsSync(inDir)) config.supply(name, toByteString(inDir));
+  }
 }
 
 /** Better to learn now than later that the log file cannot be written. */
@@ -108,14 +141,15 @@ function checkLuaProgram(): void {
 }
 
 /** Not before the port is taken: a second server, started by mistake, must not overwrite it. */
-function writePidFile(file: string, logger: Logger): void {
+function writePidFile(file: string, logger: Logger): boolean {
   try {
     writeFileSync(file, `${process.pid}\n`, { mode: 0o644 });
     // Other users may need to know the process id.
     chmodSync(file, 0o644);
-    tell({ kind: 'ready', pidFile: file });
+    return true;
   } catch (error) {
     logger.warning(`Cannot write the pidfile: ${String(error)}`);
+return false;
   }
 }
 
@@ -130,13 +164,13 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
     if (!existsSync(dir)) {
       mkdirSync(dir);
       logger.notice(
-        `The folder ${dir} was not there and is made: if it should hold data, look for that`,
+        `Created data directory ${dir}. If you expected existing data, check 'dir' and its mount`,
       );
     }
     if (!statSync(dir).isDirectory()) throw new Error('it is a file');
     accessSync(dir, constants.R_OK | constants.X_OK);
   } catch (error) {
-    logger.warning(`Cannot start: the folder ${dir} (dir) cannot be used: ${String(error)}`);
+    logger.warning(`Cannot start: data directory ${dir} (dir) cannot be used: ${String(error)}`);
     process.exit(1);
   }
   const { raftLogFilename } = config.settings;
@@ -189,8 +223,8 @@ function megabytes(bytes: number): string {
   return `${Math.round(bytes / 2 ** 20)} MB`;
 }
 
-function tell(message: FromServer): void {
+function tell(message: FromServer | ServiceMessage): void {
   parentPort?.postMessage(message);
 }
 
-main(workerData as ServerStart);
+main(workerData as ServerStart & ServiceStart);

@@ -18,6 +18,8 @@ export interface LoggerOptions {
   offset?(time: number): number;
   /** Writes one line, passed without its newline. */
   write(line: string): void;
+  /** Also gets each message, without process id and time. */
+  forward?(level: LogLevel, text: string): void;
   readonly level: LogLevel;
   /** One letter: M leader, S follower, C candidate, X anything else. */
   role(): string;
@@ -43,26 +45,27 @@ export class Logger {
   }
 
   debug(text: string): void {
-    if (this.enabled('debug')) this.#write('.', text);
+    if (this.enabled('debug')) this.#write('debug', '.', text);
   }
 
   verbose(text: string): void {
-    if (this.enabled('verbose')) this.#write('-', text);
+    if (this.enabled('verbose')) this.#write('verbose', '-', text);
   }
 
   notice(text: string): void {
-    if (this.enabled('notice')) this.#write('*', text);
+    if (this.enabled('notice')) this.#write('notice', '*', text);
   }
 
   warning(text: string): void {
-    if (this.enabled('warning')) this.#write('#', text);
+    if (this.enabled('warning')) this.#write('warning', '#', text);
   }
 
-  #write(mark: string, text: string): void {
+  #write(level: LogLevel, mark: string, text: string): void {
     const { pid, role, wall, offset } = this.#options;
     const time = wall();
     const local = time + (offset?.(time) ?? 0) * MINUTE;
     this.#options.write(`${pid}:${role()} ${formatTime(local)} ${mark} ${oneLine(text)}`);
+ this.#options.forward?.(level, oneLine(text));
   }
 }
 

@@ -1,3 +1,5 @@
+import { Renames } from '../commands/renames/renames.ts';
+import { quoteWord } from './words.ts';
 import { assert } from '../base/assert.ts';
 import { localBudget } from '../commands/budget.ts';
 import { Glob, globMatches } from '../commands/glob.ts';
@@ -48,6 +50,8 @@ export class Config {
   readonly file: string | null;
   /** The `user` directives, as a file of users would have them. */
   readonly userLines: string[] = [];
+  /** The `rename-command` directives. */
+  readonly renames: Renames = new Renames();
   /** Made in one go: V8 turns an object that grows field by field into a slow dictionary. */
   readonly #settings: MutableSettings = Object.fromEntries(
     Object.entries(PARAMETERS_BY_SETTING).map(([setting, parameter]) => [
@@ -107,6 +111,18 @@ export class Config {
   /** Whether a value was explicitly chosen for `name`. */
   isChosen(name: string): boolean {
     return this.#chosen.has(name.toLowerCase());
+  }
+
+  /** Whether the parameter has a value other than its default. */
+  differs(parameter: Parameter): boolean {
+    return this.#text(parameter.name) !== defaultReading(parameter).text;
+  }
+
+  /** A warning if the current value of `name` asks for something that balsa lacks. */
+  warningAbout(name: string): string | null {
+    const parameter = findParameter(name);
+    if (parameter?.unsupported === undefined || !this.differs(parameter)) return null;
+    return `${name} ${quoteWord(this.#text(parameter.name))} has no effect: ${parameter.unsupported}`;
   }
 
   /** CONFIG GET: each matching parameter once; hidden ones only by their exact name. */

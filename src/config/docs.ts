@@ -1,5 +1,5 @@
 import { type Parameter, showLimit } from './parameter.ts';
-import { PARAMETERS } from './parameters.ts';
+import { namesOf, PARAMETERS } from './parameters.ts';
 import { defaultReading } from './values.ts';
 
 const INTRODUCTION = `# Configuration
@@ -14,13 +14,52 @@ Set parameters on the command line, in a file in the form of \`redis.conf\`, or 
 \`CONFIG GET\` and \`CONFIG SET\` read and change parameters of a running node. They act on the node they are sent to.
 \`CONFIG SET\` takes several pairs, and sets all of them or none. \`CONFIG REWRITE\` saves the changes to the file.
 
-A path that is not absolute counts from the folder in which the server was started, whatever \`dir\` says.
+\`aclfile\`, \`unixsocket\` and \`raft.log-filename\` are relative to \`dir\`. Other paths are relative to the working directory;
+at launch, included files and TLS files that are not there are looked up in \`dir\`. Paths must be valid UTF-8.
 
 Sizes are in bytes, or have a unit: \`k\`, \`m\` and \`g\` are powers of 1000, \`kb\`, \`mb\` and \`gb\` powers of 1024. Names, units
 and words are case-insensitive.
 
 The column "Changed" says when you can set a parameter: at **any time**, **before** the node joins or creates **a cluster**,
 or **at launch**.
+`;
+
+const TOPICS = `## Using a redis.conf
+
+The stock and rewritten files of Redis 5 to 8 and Valkey start balsa. Add \`raft.peers\`, or \`raft.init yes\` for a single node.
+One start reports every bad line. Directives that balsa does not implement are [refused](#refused),
+[accepted with a warning](#accepted-with-a-warning) or [without effect](#without-effect).
+
+balsa does not load RDB or AOF files. A new node that finds them in \`dir\` logs a warning and leaves them untouched.
+
+| Directive | Meaning |
+|---|---|
+| \`include PATH\` | Reads another file. With \`*\`, \`?\` or \`[...]\`, reads all matching files in sorted order; there may be none. |
+| \`user NAME RULES\` | Defines an [ACL user](users.md). |
+| \`rename-command NAME NEW\` | Renames a command for this node's clients; \`""\` disables it. |
+| \`sentinel ...\` | Refused. Nodes answer Sentinel clients themselves, on \`raft.sentinel-port\`. |
+
+### Renamed commands
+
+Give all nodes the same \`rename-command\` lines. They also apply in transactions, in scripts and after \`RAFT\`. ACL rules,
+\`MONITOR\` and \`SLOWLOG\` use the original names.
+
+- Every node runs a script, so scripts use the leader's names, which the Raft log records. A node that renames a command
+  which scripts can call refuses scripts while the leader's names differ from its own, and at feature level 1.
+- Renaming \`CONFIG\` disables \`RAFT.CONFIG\`, unless that has its own line.
+- \`AUTH\`, \`RAFT.NODE\` and \`RAFT.PEER\` cannot be renamed, because nodes send them to each other.
+
+## Lease reads
+
+By default the leader confirms its leadership with a majority before it answers a read, which needs no clock. With
+\`raft.quorum-reads lease\` it skips that round trip for a short time after a majority has answered, because those nodes
+will not vote for another leader within their election timeout. Reads stay linearizable only if all of these hold:
+
+1. The monotonic clocks of all nodes run at about the same rate. The time of day does not matter.
+2. The leader's monotonic clock never stops, as it can when a virtual machine is suspended or migrated.
+3. No node restarts immediately with a shorter \`raft.election-timeout\`. Keep it down for the old timeout first.
+
+Otherwise a deposed leader can return stale data until its lease expires. Writes are safe in either case.
 `;
 
 const LAUNCH_FORMS = `## Launch lines of RedisRaft
@@ -49,13 +88,14 @@ const LAUNCH_NAMES: readonly (readonly [string, string])[] = [
 /** The text of docs/configuration.md. */
 export function configurationPage(): string {
   const visible = PARAMETERS.filter(
-    (p) => p.hidden !== true && !p.only && !p.ignored && !isNobody(p),
+    (p) => p.hidden !== true && !p.only && !p.ignored && !p.unsupported && !isNobody(p),
   );
   const raft = visible.filter((p) => p.name.startsWith('raft.'));
   const server = visible.filter((p) => !p.name.startsWith('raft.'));
-  const tests = PARAMETERS.filter((p) => p.hidden === true && !p.only);
+  const tests = PARAMETERS.filter((p) => p.hidden === true && !p.only && !p.ignored && !p.unsupported);
   return [
     INTRODUCTION,
+TOPICS,
     section('Raft and the cluster', '', raft),
     section('The server', 'These work as in Redis, unless the table says otherwise.\n\n', server),
     section(
@@ -64,20 +104,21 @@ export function configurationPage(): string {
       tests,
     ),
     refusedSection(),
-    ignoredSection(),
+    warnedSection(),
+ignoredSection(),
     LAUNCH_FORMS + renamed(),
   ].join('\n');
 }
 
 function section(title: string, text: string, parameters: readonly Parameter[]): string {
-  const head = '| Name | Default | Values | Changed | |\n|---|---|---|---|---|\n';
+  const head = '| Name | Default | Values | Changed | Description |\n|---|---|---|---|---|\n';
   return `## ${title}\n\n${text}${head}${parameters.map(row).join('')}`;
 }
 
 function row(parameter: Parameter): string {
   const shown = defaultReading(parameter).text;
   const cells = [
-    `\`${parameter.name}\``,
+names(parameter),
     shown === '' ? 'empty' : `\`${shown}\``,
     values(parameter),
     changed(parameter),
@@ -99,11 +140,11 @@ function values(parameter: Parameter): string {
     case 'flags':
       return ['off', ...parameter.values, 'all'].join(', ');
     case 'list':
-      return parameter.separator === ',' ? 'list with commas' : 'list with blanks';
+      return parameter.separator === ',' ? 'comma-separated list' : 'space-separated list';
     case 'buffer-limits':
       return 'class hard soft seconds, …';
     case 'string':
-      return 'text';
+      return 'string';
   }
 }
 
@@ -126,27 +167,33 @@ function isNobody(parameter: Parameter): boolean {
 function refusedSection(): string {
   const refused = PARAMETERS.filter((p) => p.only !== undefined || isNobody(p));
   const lines = refused.map((p) => {
-    const reason = p.only?.reason ?? 'use RAFT.CLUSTER JOIN';
+    const reason = p.only?.reason ?? 'use raft.peers or RAFT.CLUSTER JOIN';
     const allowed = defaultReading(p).text || (isNobody(p) ? 'no one' : '""');
-    return `| \`${p.name}\` | \`${allowed}\` | ${reason} |\n`;
+    return `| ${names(p)} | \`${allowed}\` | ${reason} |\n`;
   });
   const text =
     'balsa does not start with any other value for these, and `CONFIG SET` refuses it.\n\n';
   return `## Refused\n\n${text}| Name | Only value | Why |\n|---|---|---|\n${lines.join('')}`;
 }
 
+function names(parameter: Parameter): string {
+  return namesOf(parameter).map((name) => `\`${name}\``).join(', ');
+}
+
+function warnedSection(): string {
+  const rows = PARAMETERS.filter((p) => p.unsupported !== undefined).map((p) => `| ${names(p)} | ${p.unsupported} |\n`);
+  const text = 'balsa lacks these features. A value other than the default logs a warning, at launch and at `CONFIG SET`.\n\n';
+  return `## Accepted with a warning\n\n${text}| Name | Alternative |\n|---|---|\n${rows.join('')}`;
+}
+
 function ignoredSection(): string {
-  const names = new Map<string, string[]>();
-  for (const { name, ignored } of PARAMETERS) {
-    if (ignored === undefined) continue;
-    const group = names.get(ignored) ?? [];
-    group.push(`\`${name}\``);
-    names.set(ignored, group);
-  }
-  const items = [...names].map(([reason, group]) => `- **${reason}**: ${group.join(', ')}\n`);
-  const text =
-    'balsa accepts these, so that configuration files for Redis work, and shows them in `CONFIG GET`. They do\nnothing, and the log says so at launch.\n\n';
-  return `## Without effect\n\n${text}${items.join('')}`;
+  const reasons = new Set(PARAMETERS.flatMap((p) => p.ignored ?? []));
+  const rows = [...reasons].map((reason) => {
+    const group = PARAMETERS.filter((p) => p.ignored === reason);
+    return `| ${reason} | ${group.map(names).join(', ')} |\n`;
+  });
+  const text = 'These only tune the internals of Redis or Valkey. balsa validates them and shows them in `CONFIG GET`.\n\n';
+  return `## Without effect\n\n${text}| Why | Names |\n|---|---|\n${rows.join('')}`;
 }
 
 function renamed(): string {

@@ -98,7 +98,7 @@ export function parseGroupRoles(text: string): readonly GroupRole[] | null {
   return found;
 }
 
-/** `ldap://host`, with a port if it is not the usual one; several are separated by blanks. */
+/** `ldap://host`, with a port if it is not the usual one; several are separated by spaces. */
 function areLdapServers(text: string): boolean {
   const words = text.split(' ').filter((word) => word !== '');
   return words.every((word) => {
@@ -115,6 +115,22 @@ function isLdapFilter(text: string): boolean {
     else if (char === ')' && --depth < 0) return false;
   }
   return depth === 0 && text.includes('=');
+}
+
+export interface SaveRule {
+  readonly seconds: number;
+  readonly changes: number;
+}
+
+/** Reads `seconds changes [seconds changes ...]`. Null if the form is wrong. */
+export function parseSaveRules(text: string): SaveRule[] | null {
+  const words = text.match(/[^ ]+/g) ?? [];
+  if (words.length % 2 !== 0 || !words.every((word) => /^\d{1,18}$/.test(word))) return null;
+  const rules: SaveRule[] = [];
+  for (let at = 0; at < words.length; at += 2) {
+    rules.push({ seconds: Number(words[at]), changes: Number(words[at + 1]) });
+  }
+  return rules.every(({ seconds }) => seconds > 0) ? rules : null;
 }
 
 interface Format {
@@ -158,7 +174,7 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
   },
   'ldap-servers': {
     accepts: areLdapServers,
-    reason: 'argument must be URLs like ldap://host:389 or ldaps://host, separated by blanks',
+    reason: 'argument must be URLs like ldap://host:389 or ldaps://host, separated by spaces',
   },
   'ldap-filter': {
     accepts: isLdapFilter,
@@ -174,8 +190,28 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
       'argument must be a group and a role, like cn=staff,dc=example,dc=org reader; several are separated by ' +
       'semicolons',
   },
+  host: {
+    accepts: (text) => /^[\w.:%-]*$/.test(text) && text.length <= MAX_HOST,
+    reason: 'argument must be an IP address or a host name',
+  },
+  permissions: {
+    accepts: (text) => /^0*[0-7]{1,3}$/.test(text),
+    reason: 'argument must be an octal number between 0 and 777 inclusive',
+  },
+  'save-rules': {
+    accepts: (text) => parseSaveRules(text) !== null,
+    reason: 'Invalid save parameters',
+  },
+  'oom-scores': {
+    accepts: (text) => /^-?\d+ -?\d+ -?\d+$/.test(text) && text.split(' ').every((word) => Math.abs(Number(word)) <= 2000),
+    reason: 'argument must be three numbers between -2000 and 2000',
+  },
+  'shutdown-flags': {
+    accepts: (text) => /^((default|save|nosave|now|force|safe|failover)( |$))+$/i.test(text),
+    reason: 'argument(s) must be one of the following: default, save, nosave, now, force',
+  },
   nobody: {
     accepts: (text) => text === '',
-    reason: 'balsa does not follow a Redis master: use RAFT.CLUSTER JOIN',
+    reason: 'balsa does not follow a Redis master: use raft.peers or RAFT.CLUSTER JOIN',
   },
 };

@@ -9,15 +9,15 @@ Usage: balsa-server [FILE | -] [--NAME VALUE ...] [-]
        balsa-server -v | --version
        balsa-server -h | --help
 
-FILE is a configuration file in the form of redis.conf; - reads one from standard input.
-Options override it. The older forms of RedisRaft's options, behind --loadmodule, are taken too.
+FILE is a configuration file in redis.conf format; - reads one from standard input.
+Options override it. RedisRaft's module arguments after --loadmodule are accepted too.
 
 Examples:
-  balsa-server
+  balsa-server --raft.init yes
   balsa-server /etc/balsa.conf --port 7000
-  balsa-server --port 5001 --dir /var/lib/balsa --raft.log-filename log1 --raft.addr 10.0.0.1:5001
+  balsa-server /etc/balsa.conf --raft.peers 10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379
 
-Parameters, and their defaults:
+Parameters and their defaults:
 `;
 
 const WIDTH = 100;
@@ -25,7 +25,7 @@ const INDENT = '      ';
 
 /** The output of --help, without the final line end. */
 export function helpText(): string {
-  const shown = PARAMETERS.filter((p) => p.hidden !== true && p.ignored === undefined && !p.only);
+  const shown = PARAMETERS.filter((p) => p.hidden !== true && p.ignored === undefined && !p.only && !p.unsupported);
   return `${USAGE}\n${shown.map(helpEntry).join('\n')}`;
 }
 

@@ -1,15 +1,10 @@
 import { REDIS_VERSION, VERSION } from '../base/version.ts';
 import { Config } from './config.ts';
-import {
-  configError,
-  type Directive,
-  include,
-  isInclude,
-  LaunchError,
-  type ReadFile,
-  readCommandLine,
-  readDirectives,
-} from './directives.ts';
+import { type Directive, LaunchError, Problems, readCommandLine } from './directives.ts';
+import { type ConfigFiles, FileReader } from './file-reader.ts';
+import { launchNotices, launchWarnings } from './launch-messages.ts';
+import { applyRenames } from './rename-lines.ts';
+import { fromByteString, toByteString } from './words.ts';
 import { helpText } from './help.ts';
 import { isLegacyName, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
@@ -18,24 +13,22 @@ import { suggestName } from './suggest.ts';
 import { userLines } from './user-lines.ts';
 
 export type Launch =
-  /** `notices` are for the log: settings that have no effect or look unwise. */
-  | { readonly kind: 'run'; readonly config: Config; readonly notices: readonly string[] }
+  /** `notices` and `warnings` are for the log: settings that have no effect or look unwise. */
+  | { readonly kind: 'run'; readonly config: Config; readonly notices: readonly string[]; readonly warnings: readonly string[] }
   | { readonly kind: 'help' | 'version'; readonly text: string }
   /** The lines are for standard error; the process exits with 1. */
   | { readonly kind: 'fatal'; readonly lines: readonly string[] };
 
-/**
- * Interprets the command line. `argv` is without the program's name; `readFile` returns a whole
- * text or throws, and reads standard input for `-`.
- */
-export function launch(argv: readonly string[], readFile: ReadFile): Launch {
+/** Interprets the command line. `args` lack the program's name; those that are not UTF-8 come as bytes. */
+export function launch(args: readonly (string | Uint8Array)[], read: ConfigFiles['read'], list: ConfigFiles['list'] = () => []): Launch {
+  const argv = args.map((arg) => typeof arg === 'string' ? toByteString(arg) : Buffer.from(arg).latin1Slice());
   const first = argv[0];
   if (first === '--help' || first === '-h') return { kind: 'help', text: helpText() };
   if (first === '--version' || first === '-v') {
     return { kind: 'version', text: `balsa-server v=${VERSION} redis=${REDIS_VERSION}` };
   }
   try {
-    return run(argv, readFile);
+    return run(argv, { read, list });
   } catch (error) {
     if (error instanceof LaunchError) return { kind: 'fatal', lines: error.lines };
     throw error;
@@ -46,51 +39,76 @@ export function launch(argv: readonly string[], readFile: ReadFile): Launch {
 interface Launching {
   readonly config: Config;
   readonly notices: Set<string>;
+  readonly warnings: Set<string>;
+  readonly problems: Problems;
   readonly users: Directive[];
+  readonly renames: Directive[];
 }
 
-function run(argv: readonly string[], readFile: ReadFile): Launch {
+const SENTINEL_LINE =
+  'balsa needs no Sentinel processes, because its nodes elect a leader themselves. For Sentinel ' +
+  'clients, set raft.sentinel-port and raft.sentinel-names on each node';
+
+function run(argv: readonly string[], files: ConfigFiles): Launch {
   const { file, standardInput, options } = readCommandLine(argv);
   const config = new Config(file);
-  const launching: Launching = { config, notices: new Set(), users: [] };
-  if (file !== null) applyAll(launching, readDirectives(file, readFile));
-  if (standardInput) applyAll(launching, readDirectives('-', readFile));
-  for (const option of options) {
-    applyAll(launching, isInclude(option) ? include(option, readFile, ['']) : [option]);
-  }
-  config.userLines.push(...userLines(launching.users, config.settings.aclfile));
-  const notices = [...launching.notices, ...unwise(config)];
-  return { kind: 'run', config, notices };
+  const problems = new Problems();
+  const reader = new FileReader(files, problems, () => config.settings.dir);
+  const launching: Launching = { config, problems, notices: new Set(), warnings: new Set(), users: [], renames: [] };
+  if (file !== null) applyAll(launching, reader.read(file));
+  if (standardInput) applyAll(launching, reader.read('-'));
+  for (const option of options) applyAll(launching, reader.expand(option, ['']));
+  applyRenames(launching.renames, config.renames, problems);
+  config.userLines.push(...userLines(launching.users, config.settings.aclfile, (directive, reason) => problems.add(directive, reason)));
+  problems.throwIfAny();
+  const notices = [...launching.notices, ...launchNotices(config)];
+  const warnings = [...launching.warnings, ...launchWarnings(config)];
+  return { kind: 'run', config, notices, warnings };
 }
 
 function applyAll(launching: Launching, directives: Iterable<Directive>): void {
-  for (const directive of directives) apply(launching, directive);
+  for (const directive of directives) {
+    const reasons = apply(launching, directive);
+    if (reasons.length > 0) launching.problems.add(directive, ...reasons);
+  }
 }
 
-function apply(launching: Launching, directive: Directive): void {
+/** Returns what is wrong with the directive, as do the other `apply` functions. */
+function apply(launching: Launching, directive: Directive): readonly string[] {
   const [name = '', ...words] = directive.words;
-  if (name.toLowerCase() === 'loadmodule') {
-    applyModule(launching, directive, words);
-    return;
+  switch (name.toLowerCase()) {
+    case 'loadmodule':
+      return applyModule(launching, words);
+    case 'user':
+      launching.users.push(directive);
+      return [];
+    case 'rename-command':
+      // balsa 0.1 accepts the directive without a name.
+      if (words.join('') !== '') launching.renames.push(directive);
+      return [];
+    case 'sentinel':
+      return [SENTINEL_LINE];
+    case 'save':
+      return applySave(launching.config, words);
+    default:
+      return applyParameter(launching.config, name, words);
   }
-  if (name.toLowerCase() === 'user') {
-    launching.users.push(directive);
-    return;
-  }
+}
+
+function applyParameter(config: Config, name: string, words: readonly string[]): readonly string[] {
   const parameter = findParameter(name);
-  if (parameter === undefined) {
-    throw configError(directive, 'Bad directive or wrong number of arguments', ...hint(name));
-  }
-  if (words.length !== 1 && !takesWords(parameter)) {
-    throw configError(directive, 'wrong number of arguments');
-  }
-  const { config } = launching;
+  if (parameter === undefined) return ['Bad directive or wrong number of arguments', ...hint(name)];
+  if (words.length !== 1 && !takesWords(parameter)) return ['wrong number of arguments'];
   const reason = config.assign(parameter.name, words.join(' '));
-  if (reason !== null) throw configError(directive, reason);
-  const [shown] = config.get([parameter.name]);
-  if (parameter.ignored !== undefined && shown?.[1] !== parameter.default) {
-    launching.notices.add(`${parameter.name} has no effect: ${parameter.ignored}`);
-  }
+  return reason === null ? [] : [reason];
+}
+
+/** `save` lines add up, and an empty one removes the earlier rules. */
+function applySave(config: Config, words: readonly string[]): readonly string[] {
+  // Container launch lines often pass the quotes of `--save ""` on.
+  const text = words.join(' ').replace(/^(""|'')$/, '');
+  const all = text === '' ? '' : `${config.settings.save} ${text}`;
+  return applyParameter(config, 'save', [...new Set(all.match(/[^ ]+( +[^ ]+)?/g))]);
 }
 
 function takesWords(parameter: Parameter): boolean {
@@ -110,46 +128,42 @@ function takesWords(parameter: Parameter): boolean {
  * `loadmodule PATH`, followed by what RedisRaft took as arguments: `name=value` in its first
  * generation, `name value` in its second.
  */
-function applyModule(launching: Launching, directive: Directive, words: readonly string[]): void {
+function applyModule(launching: Launching, words: readonly string[]): readonly string[] {
   const [path, ...args] = words;
-  if (path === undefined) throw configError(directive, 'wrong number of arguments');
-  launching.notices.add(
-    `loadmodule ${Buffer.from(path, 'latin1').toString('utf8')} has no effect: Raft is built in, and no module is loaded`,
-  );
+  if (path === undefined) return ['wrong number of arguments'];
+  const shown = `loadmodule ${fromByteString(path)} has no effect`;
+  if (/raft[^/]*$/i.test(path)) launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
+  else launching.warnings.add(`${shown}: balsa loads no modules. Keep data that needs this one in Redis`);
+  const reasons: string[] = [];
   for (let at = 0; at < args.length; at++) {
     const word = args[at] ?? '';
     const equals = word.indexOf('=');
     const name = equals < 0 ? word : word.slice(0, equals);
-    if (!isLegacyName(name)) {
-      throw configError(directive, `RedisRaft has no parameter '${name}'`, ...hint(name));
-    }
+    if (!isLegacyName(name)) return [...reasons, `RedisRaft has no parameter '${name}'`, ...hint(name)];
     const text = equals < 0 ? args[++at] : word.slice(equals + 1);
-    if (text === undefined) throw configError(directive, `'${name}' requires a value`);
-    applyLegacy(launching, directive, [name, text]);
+    if (text === undefined) reasons.push(`'${name}' requires a value`);
+    else reasons.push(...applyLegacy(launching, name, text));
   }
+  return reasons;
 }
 
-function applyLegacy(
-  { config, notices }: Launching,
-  directive: Directive,
-  [name, text]: readonly [name: string, text: string],
-): void {
+function applyLegacy({ config, notices }: Launching, name: string, text: string): readonly string[] {
   const translation = translateLegacy(name, text, config.settings.raftSlotConfig);
   switch (translation.kind) {
     case 'dropped':
       notices.add(`${name} has no effect: every command goes through the Raft log`);
-      return;
+      return [];
     case 'set': {
       const reason = config.assign(translation.parameter.name, translation.text);
-      if (reason !== null) throw configError(directive, `invalid '${name}' value: ${reason}`);
-      return;
+      return reason === null ? [] : [`invalid '${name}' value: ${reason}`];
     }
     default:
-      throw configError(directive, `invalid '${name}' value`);
+      return [`invalid '${name}' value`];
   }
 }
 
 function hint(name: string): string[] {
+  if (/^(search|ts|bf|cf|json)[-.]/i.test(name)) return ['balsa loads no modules: remove their parameters'];
   const equals = name.indexOf('=');
   if (equals > 0 && findParameter(name.slice(0, equals)) !== undefined) {
     return [`Did you mean '${name.slice(0, equals)} ${name.slice(equals + 1)}'?`];
@@ -158,16 +172,3 @@ function hint(name: string): string[] {
   return suggestion === null ? [] : [`Did you mean '${suggestion}'?`];
 }
 
-/** Notices about values that are allowed but hardly what the user wants. */
-function unwise({ settings }: Config): string[] {
-  const notices: string[] = [];
-  if (settings.raftElectionTimeout < 2 * settings.raftRequestTimeout) {
-    notices.push(
-      'raft.election-timeout is less than twice raft.request-timeout: one late heartbeat starts an election',
-    );
-  }
-  if (!settings.raftLogFsync) {
-    notices.push('raft.log-fsync is off: a power cut can lose acknowledged writes');
-  }
-  return notices;
-}

@@ -23,7 +23,7 @@ export type StringFormat =
   | 'ldap-filter'
   | 'ldap-attribute'
   | 'ldap-group-roles'
-  | 'nobody';
+  | 'host' | 'permissions' | 'save-rules' | 'oom-scores' | 'shutdown-flags' | 'nobody';
 
 interface ParameterFacts {
   /** As in redis.conf: lower case, with the prefix `raft.` for those of Raft. */
@@ -43,6 +43,8 @@ interface ParameterFacts {
   readonly only?: { readonly value: SettingValue; readonly reason: string };
   /** Why it has no effect: the value is kept only to be shown. */
   readonly ignored?: string;
+  /** balsa lacks what it promises: a value other than the default logs a warning with this alternative. */
+  readonly unsupported?: string;
 }
 
 export interface IntParameter extends ParameterFacts {

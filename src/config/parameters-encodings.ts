@@ -9,7 +9,7 @@ export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<n
     name: 'hash-max-listpack-entries',
     alias: 'hash-max-ziplist-entries',
     type: 'int',
-    text: 'Most fields of a hash in the `listpack` encoding',
+    text: 'Maximum number of fields of a hash in the `listpack` encoding',
   }),
   hashMaxListpackValue: threshold('hashMaxListpackValue', {
     name: 'hash-max-listpack-value',
@@ -20,12 +20,12 @@ export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<n
   setMaxIntsetEntries: threshold('setMaxIntsetEntries', {
     name: 'set-max-intset-entries',
     type: 'int',
-    text: 'Most members of a set in the `intset` encoding',
+    text: 'Maximum number of members of a set in the `intset` encoding',
   }),
   setMaxListpackEntries: threshold('setMaxListpackEntries', {
     name: 'set-max-listpack-entries',
     type: 'int',
-    text: 'Most members of a set in the `listpack` encoding',
+    text: 'Maximum number of members of a set in the `listpack` encoding',
   }),
   setMaxListpackValue: threshold('setMaxListpackValue', {
     name: 'set-max-listpack-value',
@@ -36,7 +36,7 @@ export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<n
     name: 'zset-max-listpack-entries',
     alias: 'zset-max-ziplist-entries',
     type: 'int',
-    text: 'Most members of a sorted set in the `listpack` encoding',
+    text: 'Maximum number of members of a sorted set in the `listpack` encoding',
   }),
   zsetMaxListpackValue: threshold('zsetMaxListpackValue', {
     name: 'zset-max-listpack-value',
@@ -55,13 +55,12 @@ function threshold(
   setting: EncodingSetting,
   facts: Pick<ParameterOf<number>, 'name' | 'alias' | 'type' | 'text'>,
 ): ParameterOf<number> {
-  const also = facts.alias === undefined ? '' : ` Also named \`${facts.alias}\`.`;
   return {
     ...facts,
     default: DEFAULT_LIMITS[setting],
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: `${facts.text}. The value of the leader applies, up to ${HIGHEST_LIMITS[setting]}.${also}`,
+    text: `${facts.text}. The value of the leader applies, up to ${HIGHEST_LIMITS[setting]}.`,
   };
 }

@@ -3,9 +3,9 @@ import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.
 import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TlsSetting } from './parameters-tls.ts';
-import type { Settings } from './settings.ts';
+import type { ServiceSettings, Settings } from './settings.ts';
 
-export type ServerSetting = Exclude<keyof Settings, RaftSetting | TlsSetting | keyof LdapSettings>;
+export type ServerSetting = Exclude<keyof Settings, RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings>;
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */
 export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Settings[K]> } = {
@@ -34,7 +34,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT32_MAX,
     change: 'launch',
-    text: 'Connections that the operating system queues before they are accepted. No effect yet.',
+    text: 'Connections that the operating system queues before they are accepted.',
   },
   tcpKeepalive: {
     name: 'tcp-keepalive',
@@ -81,11 +81,11 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Password for clients, and for nodes without `raft.cluster-password`; empty is none.',
   },
   aclfile: {
-    name: 'aclfile',
+    name: 'aclfile', format: 'path',
     type: 'string',
     default: '',
     change: 'launch',
-    text: 'File that `ACL SAVE` writes the users to, and `ACL LOAD` reads them from. Users stay without it.',
+    text: "ACL file, relative to `dir`. Read at every start and by `ACL LOAD`; written by `ACL SAVE`.",
   },
   aclPubsubDefault: {
     name: 'acl-pubsub-default',
@@ -93,17 +93,17 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: 'resetchannels',
     values: ['resetchannels', 'allchannels'],
     change: 'any-time',
-    text: 'Channels of new users: none or all.',
+    text: "Default channel permissions of new users.",
   },
   masteruser: {
-    name: 'masteruser',
+    name: 'masteruser', alias: 'primaryuser',
     type: 'string',
     default: '',
     change: 'any-time',
     text: 'User name for `masterauth`. Empty: `raft.cluster-user`.',
   },
   masterauth: {
-    name: 'masterauth',
+    name: 'masterauth', alias: 'primaryauth',
     type: 'string',
     default: '',
     change: 'any-time',
@@ -140,7 +140,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: 65535,
     change: 'launch',
-    text: 'Port that encrypted clients are told for this node; 0 is `tls-port`.',
+    text: "Port announced to TLS clients; 0 is `tls-port`.",
   },
   protoMaxBulkLen: {
     name: 'proto-max-bulk-len',
@@ -214,7 +214,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
       'noeviction',
     ],
     change: 'any-time',
-    text: 'Which keys are evicted when `maxmemory` is reached. The settings of the leader count.',
+    text: "Which keys are evicted at `maxmemory`. The leader's value applies.",
   },
   maxmemorySamples: {
     name: 'maxmemory-samples',
@@ -223,7 +223,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 1,
     max: INT32_MAX,
     change: 'any-time',
-    text: 'Random keys that are looked at for each one evicted; more than 64 count as 64.',
+    text: "Keys sampled for each eviction, capped at 64.",
   },
   lfuLogFactor: {
     name: 'lfu-log-factor',
@@ -232,7 +232,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT32_MAX,
     change: 'any-time',
-    text: 'How slowly the counter of uses grows with an LFU policy.',
+    text: "How slowly the LFU access counter grows.",
   },
   lfuDecayTime: {
     name: 'lfu-decay-time',
@@ -241,10 +241,10 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT32_MAX,
     change: 'any-time',
-    text: 'Minutes after which the counter of uses falls by one with an LFU policy; 0: never.',
+    text: "Minutes after which the LFU access counter drops by one; 0 is never.",
   },
   replicaServeStaleData: {
-    name: 'replica-serve-stale-data',
+    name: 'replica-serve-stale-data', alias: 'slave-serve-stale-data',
     type: 'bool',
     default: true,
     change: 'any-time',
@@ -256,7 +256,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '.',
     format: 'some-path',
     change: 'protected',
-    text: 'Folder for all data files. Only its last part is created if it is missing.',
+    text: "Data directory. It is created if missing, but its parent must exist.",
   },
   dbfilename: {
     name: 'dbfilename',
@@ -264,7 +264,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: 'dump.rdb',
     format: 'file-name',
     change: 'protected',
-    text: 'Name that `INFO` shows for the snapshot. It names no file.',
+    text: "Name of a Redis RDB file. balsa neither reads nor writes it, and warns if a new node finds it in `dir`.",
   },
   logfile: {
     name: 'logfile',
@@ -298,7 +298,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     max: INT32_MAX,
     unit: 's',
     change: 'any-time',
-    text: 'How long a stopping node waits to hand over leadership and to send replies.',
+    text: "How long a stopping node waits to transfer leadership and send pending replies.",
   },
   enableDebugCommand: {
     name: 'enable-debug-command',
@@ -309,7 +309,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Allow DEBUG: to no client, to all, or to clients on this machine (`local`).',
   },
   slowlogLogSlowerThan: {
-    name: 'slowlog-log-slower-than',
+    name: 'slowlog-log-slower-than', alias: 'commandlog-execution-slower-than',
     type: 'int',
     default: 10000,
     min: -1,
@@ -319,7 +319,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Run time above which a command enters the slow log; 0 is every command, -1 none.',
   },
   slowlogMaxLen: {
-    name: 'slowlog-max-len',
+    name: 'slowlog-max-len', alias: 'commandlog-slow-execution-max-len',
     type: 'int',
     default: 128,
     min: 0,
@@ -335,14 +335,14 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     max: INT64_MAX,
     unit: 'ms',
     change: 'any-time',
-    text: 'Delays that LATENCY remembers are at least as long as this; 0: it remembers none.',
+    text: "Minimum duration of the events that LATENCY records; 0 disables the monitor.",
   },
   latencyTracking: {
     name: 'latency-tracking',
     type: 'bool',
     default: true,
     change: 'any-time',
-    text: 'Count how long the calls of each command take, for LATENCY HISTOGRAM and INFO latencystats.',
+    text: "Record per-command latency for LATENCY HISTOGRAM and INFO latencystats.",
   },
   latencyTrackingInfoPercentiles: {
     name: 'latency-tracking-info-percentiles',
@@ -359,7 +359,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Most keys tracked for client side caches; beyond it the oldest are invalidated. 0: no limit.',
+    text: "Maximum number of keys tracked for client-side caching; beyond it the oldest are invalidated. 0 is no limit.",
   },
   acllogMaxLen: {
     name: 'acllog-max-len',
@@ -395,6 +395,6 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '',
     format: 'event-classes',
     change: 'any-time',
-    text: 'What subscribers of this node are told of changed keys, as in Redis: `K` and `E` choose the channels, `A` or other letters the events; empty is nothing. Set it on all nodes.',
+    text: "Keyspace notifications for this node's subscribers: `K` and `E` choose the channels, `A` or other letters the events; empty disables them. Set it on all nodes.",
   },
 };

@@ -12,7 +12,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     min: 0,
     max: 65535,
     change: 'launch',
-    text: 'TCP port for encrypted connections only; 0 is none. With a certificate `port` takes both kinds.',
+    text: "TLS-only port; 0 is none. With a certificate, `port` accepts both TLS and plaintext.",
   },
   tlsCertFile: {
     name: 'tls-cert-file',
@@ -76,7 +76,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: '',
     format: 'path',
     change: 'any-time',
-    text: 'Certificates that those of clients and other nodes must be signed by (PEM).',
+    text: "CA certificates that verify clients and other nodes (PEM).",
   },
   tlsCaCertDir: {
     name: 'tls-ca-cert-dir',
@@ -84,7 +84,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: '',
     format: 'path',
     change: 'any-time',
-    text: 'Folder with such certificates.',
+    text: "Directory of CA certificates.",
   },
   tlsAuthClients: {
     name: 'tls-auth-clients',
@@ -92,7 +92,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: 'yes',
     values: ['yes', 'no', 'optional'],
     change: 'any-time',
-    text: 'Whether clients and other nodes must have a valid certificate. `optional`: if they have one.',
+    text: "Require a valid certificate from clients and other nodes. `optional`: verify it if one is sent.",
   },
   tlsAuthClientsUser: {
     name: 'tls-auth-clients-user',
@@ -100,7 +100,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: 'off',
     values: ['off', 'cn'],
     change: 'any-time',
-    text: '`cn`: a client is logged in as the user that the common name of its certificate names, if there is one.',
+    text: "`cn`: authenticate a client as the user named by its certificate's common name, if that user exists.",
   },
   tlsProtocols: {
     name: 'tls-protocols',
@@ -108,7 +108,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: '',
     words: true,
     change: 'any-time',
-    text: 'Allowed versions, of TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3, separated by blanks; empty is the last two.',
+    text: 'Allowed versions, of TLSv1, TLSv1.1, TLSv1.2 and TLSv1.3, separated by spaces; empty is the last two.',
   },
   tlsCiphers: {
     name: 'tls-ciphers',

@@ -3,13 +3,16 @@ import { LDAP_PARAMETERS } from './parameters-ldap.ts';
 import { RAFT_PARAMETERS } from './parameters-raft.ts';
 import { SERVER_PARAMETERS } from './parameters-server.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
-import { IGNORED_PARAMETERS, REFUSED_PARAMETERS } from './parameters-without-effect.ts';
+import { SERVICE_PARAMETERS } from './parameters-service.ts';
+import { TUNING_PARAMETERS } from './redis/tuning.ts';
+import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
 import type { Settings } from './settings.ts';
 
 /** The parameters that have an effect, by their field of {@link Settings}. */
 export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> = {
   ...RAFT_PARAMETERS,
   ...SERVER_PARAMETERS,
+  ...SERVICE_PARAMETERS,
   ...TLS_PARAMETERS,
   ...LDAP_PARAMETERS,
 };
@@ -17,8 +20,8 @@ export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> 
 /** All parameters, in the order in which CONFIG GET, --help and the docs show them. */
 export const PARAMETERS: readonly Parameter[] = [
   ...Object.values(PARAMETERS_BY_SETTING),
-  ...REFUSED_PARAMETERS,
-  ...IGNORED_PARAMETERS,
+  ...UNSUPPORTED_PARAMETERS,
+  ...TUNING_PARAMETERS,
 ];
 
 const byName: ReadonlyMap<string, Parameter> = new Map(

@@ -1,3 +1,4 @@
+import { normalizeTextFile } from '../base/text-file.ts';
 import { findParameter } from './parameters.ts';
 import { quoteWord, splitLine } from './words.ts';
 
@@ -14,7 +15,7 @@ export function rewriteFile(
 ): string {
   const left = new Map(values);
   const lines: string[] = [];
-  for (const line of old === '' ? [] : old.replace(/\n$/, '').split('\n')) {
+  for (const line of old === '' ? [] : normalizeTextFile(old).replace(/\n$/, '').split('\n')) {
     const words = line.trim().startsWith('#') ? [] : (splitLine(line) ?? []);
     const first = (words[0] ?? '').toLowerCase();
     const parameter = findParameter(first);
@@ -25,9 +26,7 @@ export function rewriteFile(
     } else {
       const value = left.get(parameter.name);
       left.delete(parameter.name);
-      // Directives like `save` may take several lines and have no effect, so they stay.
-      if (parameter.ignored !== undefined) lines.push(line);
-      else if (value !== undefined) lines.push(directive(parameter.name, value));
+      if (value !== undefined) lines.push(directive(parameter.name, value));
     }
   }
   if (left.size > 0 && !lines.includes(HEADER)) lines.push(HEADER);
@@ -39,7 +38,7 @@ export function rewriteFile(
 function directive(name: string, value: string): string {
   const parameter = findParameter(name);
   const several =
-    parameter?.type === 'flags' ||
+ name === 'save' ||    parameter?.type === 'flags' ||
     parameter?.type === 'buffer-limits' ||
     (parameter?.type === 'list' && parameter.separator === ' ');
   const words = several && value !== '' ? value.split(' ') : [value];

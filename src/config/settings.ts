@@ -31,13 +31,28 @@ export type EvictionPolicy =
   | 'allkeys-random'
   | 'noeviction';
 
+export interface ServiceSettings {
+readonly daemonize: boolean;
+readonly supervised: 'upstart' | 'systemd' | 'auto' | 'no';
+readonly syslogEnabled: boolean;
+readonly syslogIdent: string;
+readonly syslogFacility: 'user' | 'daemon' | `local${number}`;
+readonly unixsocket: string;
+readonly unixsocketperm: string;
+readonly save: string;
+readonly minReplicasToWrite: number;
+readonly minReplicasMaxLag: number;
+readonly replicaAnnounceIp: string;
+readonly replicaAnnouncePort: number;
+}
+
 /**
  * Every parameter that changes what balsa does, as the code reads it. A field is its parameter's
  * name in camel case (`raft.log-fsync` is `raftLogFsync`); the table of parameters explains each.
  * Sizes are in bytes, times in the unit given there. Limits beyond 2^53 are rounded. Strings hold
  * one byte per char, as on the wire, except for file names, which are text.
  */
-export interface Settings extends TlsSettings, LdapSettings, DataLimits {
+export interface Settings extends ServiceSettings, TlsSettings, LdapSettings, DataLimits {
   readonly raftId: number;
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;

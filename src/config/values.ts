@@ -1,3 +1,4 @@
+import { fromByteString, toByteString, trimSpace } from './words.ts';
 import { parseIntegerText } from '../resp/numbers.ts';
 import { parseEventClasses } from './formats.ts';
 import type { FlagsParameter, ListParameter, Parameter } from './parameter.ts';
@@ -30,7 +31,7 @@ export function readValue(
     }
     case 'memory': {
       if (parameter.percent === true && /^\d+%$/.test(text)) return readPercent(text);
-      const bytes = parseMemory(text);
+      const bytes = text === '-1' && parameter.min < 0 ? -1n : parseMemory(text);
       return bytes === null ? { value: text, text } : { value: Number(bytes), text: `${bytes}` };
     }
     case 'bool':
@@ -96,14 +97,16 @@ function readBool(text: string): Reading {
   return { value: word === 'yes' ? true : word === 'no' ? false : text, text: word };
 }
 
-function readString(format: string | undefined, text: string): Reading {
+function readString(format: string | undefined, text: string): Reading | Unreadable {
   switch (format) {
     case 'nobody':
       return text.toLowerCase() === 'no one' ? { value: '', text: '' } : { value: text, text };
     case 'path':
     case 'some-path':
     case 'file-name':
-      return { value: Buffer.from(text, 'latin1').toString('utf8'), text };
+      return readPath(text);
+    case 'permissions':
+      return { value: text, text: text.replace(/^0+(?=.)/, '') };
     case 'event-classes': {
       const classes = parseEventClasses(text) ?? text;
       return { value: classes, text: classes };
@@ -113,10 +116,17 @@ function readString(format: string | undefined, text: string): Reading {
   }
 }
 
+/** Decoding other bytes as UTF-8 would name a different file. */
+function readPath(text: string): Reading | Unreadable {
+  const value = fromByteString(text);
+  if (toByteString(value) === text) return { value, text };
+  return { reason: 'path is not valid UTF-8: rename it, or use a symbolic link' };
+}
+
 function readList(parameter: ListParameter, text: string): Reading {
   const value = text
     .split(parameter.separator)
-    .map((item) => item.trim().toLowerCase())
+    .map((item) => trimSpace(item).replace(/[A-Z]/g, (letter) => letter.toLowerCase()))
     .filter((item) => item !== '');
   return { value, text: printValue(parameter, value) };
 }

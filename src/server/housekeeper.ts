@@ -1,3 +1,4 @@
+import { SaveRules } from './policy/save-rules.ts';
 import { type MonotonicMs, NO_NODE } from '../base/ids.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { Timer } from '../world/world.ts';
@@ -36,6 +37,7 @@ export class Housekeeper {
   #leaderSeenAt: MonotonicMs;
   readonly memory: MemoryGuard;
   readonly evictor: Evictor;
+readonly #saveRules: SaveRules;
   /** What was logged last, and when. */
   #isFull = false;
   #toldAt = Number.NEGATIVE_INFINITY;
@@ -45,7 +47,12 @@ export class Housekeeper {
     this.#server = server;
     this.#leaderSeenAt = server.now();
     this.evictor = new Evictor(server);
-    server.config.onChange(() => this.evictor.configure());
+this.#saveRules = new SaveRules(server);
+server.config.onChange((name) => {
+this.evictor.configure();
+const warning = server.config.warningAbout(name);
+if (warning !== null) server.logger.warning(warning);
+});
     this.memory = new MemoryGuard({
       evictor: this.evictor,
       memory: server.world.process,
@@ -79,6 +86,7 @@ export class Housekeeper {
     this.#server.admin.bootstrap.turn();
     if (node.replica === null) return;
     this.noteLeader();
+this.#saveRules.check();
     node.replica.blocked.endGone();
     this.#server.pubsub.sendElsewhere();
     this.#server.sentinel.look();
@@ -102,7 +110,7 @@ export class Housekeeper {
     this.#isFull = refusal !== null;
     this.#toldAt = now;
     const { logger } = this.#server;
-    if (refusal === null) logger.notice('There is memory again: all commands are taken');
+    if (refusal === null) logger.notice('Memory is available again: accepting all commands');
     else logger.warning(`Commands that need memory are refused: ${refusal.text}`);
   }
 

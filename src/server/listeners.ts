@@ -10,7 +10,7 @@ import type { Shared } from './shared.ts';
 
 const PROTECTED = new ErrorReply(
   'DENIED balsa is running in protected mode: no password is set, so only connections over the loopback ' +
-    "interface are taken. Set a password (requirepass), or allow others with 'protected-mode no'.",
+    "interface are accepted. Set a password (requirepass), or allow others with 'protected-mode no'.",
 );
 
 interface ListenersHost extends Shared, ConnectionHost {
@@ -45,8 +45,8 @@ export class Listeners {
     const { world, settings, logger, clients } = this.#server;
     if (clients.possible < settings.maxclients) {
       logger.warning(
-        `this process may open ${world.process.maxOpenFiles} files: no more than ${clients.possible} clients ` +
-          `come in, though maxclients is ${settings.maxclients} (see ulimit -n)`,
+        `The open file limit of ${world.process.maxOpenFiles} allows only ${clients.possible} clients, ` +
+          `but maxclients is ${settings.maxclients}. Raise ulimit -n`,
       );
     }
     const addresses = settings.bind.length === 0 ? ['*'] : settings.bind;
@@ -58,8 +58,8 @@ export class Listeners {
       return;
     }
     const { port, tlsPort, raftSentinelPort } = settings;
-    if (port === 0 && tlsPort === 0) {
-      ready(new Error('port and tls-port are both 0: nobody could connect'));
+    if (port === 0 && tlsPort === 0 && settings.unixsocket === '') {
+      ready(new Error('port and tls-port are both 0: set one of them, or unixsocket'));
       return;
     }
     const doors: readonly Omit<Door, 'address'>[] = [
@@ -69,7 +69,38 @@ export class Listeners {
     ];
     const open = doors.filter((door) => door.port > 0);
     const places = open.flatMap((door) => addresses.map((address) => ({ ...door, address })));
-    this.#listen(places, ready);
+    // The ports come first: a second server, started by mistake, must not take the socket over.
+    if (places.length === 0) this.#listenOnUnixSocket(ready);
+    else this.#listen(places, (error) => (error === null ? this.#listenOnUnixSocket(ready) : ready(error)));
+  }
+
+  #listenOnUnixSocket(ready: (error: Error | null) => void): void {
+    const { world, settings, logger } = this.#server;
+    const { unixsocket, unixsocketperm, dir, tcpBacklog } = settings;
+    if (unixsocket === '') {
+      ready(null);
+      return;
+    }
+    const path = unixsocket.startsWith('/') ? unixsocket : `${dir}/${unixsocket}`;
+    const listener = world.network.listen(
+      { host: path, port: 0, unixMode: Number.parseInt(unixsocketperm, 8), backlog: tcpBacklog },
+      {
+        ready: (error) => {
+          if (error === null) {
+            logger.notice(`Listening on Unix socket ${path}`);
+            ready(null);
+            return;
+          }
+          const text = `Cannot listen on unixsocket ${path}: ${error.message}. Check its directory`;
+          // With a port the node is still useful, and balsa 0.1 starts with such a line.
+          const hasPort = settings.port > 0 || settings.tlsPort > 0;
+          if (hasPort) logger.warning(text);
+          ready(hasPort ? null : new Error(text));
+        },
+        accepted: (socket) => this.#accept(socket, { tls: false, isForSentinel: false }),
+      },
+    );
+    this.#open.push(listener);
   }
 
   #warnIfOpen(): void {
@@ -77,7 +108,7 @@ export class Listeners {
     const needsCertificate = settings.port === 0 && settings.tlsAuthClients === 'yes';
     if (!isOpen || this.#isProtected || needsCertificate) return;
     logger.warning(
-      `no password is set (requirepass): whoever reaches port ${settings.port || settings.tlsPort} from another ` +
+      `no password is set (requirepass): anyone who reaches port ${settings.port || settings.tlsPort} from another ` +
         'machine can read and write everything',
     );
   }
@@ -91,7 +122,7 @@ export class Listeners {
       const optional = address.startsWith('-');
       const host = hostToListen(bare(address));
       const listener = world.network.listen(
-        { host, port, tls },
+        { host, port, tls, backlog: this.#server.settings.tcpBacklog },
         {
           ready: (error) => {
             waiting--;
@@ -134,7 +165,7 @@ export class Listeners {
 
   #isProtectedFrom(socket: Socket): boolean {
     const lets = !this.#server.isOpen || !this.#isProtected;
-    return !lets && !isLoopback(socket.remote.host);
+    return !lets && !isLoopback(socket.remote.host) && !socket.remote.host.startsWith('/');
   }
 
   /** An operator who names interfaces has thought of strangers, unless protection is asked for. */
@@ -157,7 +188,7 @@ export class Listeners {
   get ports(): string {
     const { port, tlsPort } = this.#server.settings;
     const secure = tlsPort > 0 ? `${tlsPort} (TLS)` : '';
-    return port === 0 ? secure : [port, ...(secure === '' ? [] : [secure])].join(' and ');
+    return port === 0 ? secure || '0 (Unix socket only)' : [port, ...(secure === '' ? [] : [secure])].join(' and ');
   }
 
   close(): void {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
 const MEGABYTE = 1024 * 1024;
@@ -8,12 +9,43 @@ const DATA_PART = 0.9;
 const PROGRAM = 128 * MEGABYTE;
 const UNCOLLECTED_PART = 1 / 32;
 const MOST_UNCOLLECTED = 64 * MEGABYTE;
+/** The memory guard counts on this young generation. V8's default depends on version and machine. */
+export const SEMI_SPACE_MEGABYTES = 16;
 /** With less, a node cannot see in time that its memory is nearly full. */
 export const SMALLEST_HEAP: number = 128 * MEGABYTE;
 
 /** Memory of this machine, or of the container if that has less, in bytes. */
 export function availableMemory(): number {
-  return smallerOf(totalmem(), process.constrainedMemory());
+  return Math.min(smallerOf(totalmem(), process.constrainedMemory()), cgroupLimit(readOrEmpty));
+}
+
+/**
+ * The lowest memory limit of this process's cgroup and its ancestors; Node.js reads only the former.
+ * `read` returns an empty string for a missing file.
+ */
+export function cgroupLimit(read: (file: string) => string): number {
+  let lowest = Number.POSITIVE_INFINITY;
+  for (const [, controllers = '', group = ''] of read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)) {
+    const isVersion1 = controllers.split(',').includes('memory');
+    if (!isVersion1 && controllers !== '') continue;
+    let directory = isVersion1 ? '/sys/fs/cgroup/memory' : '/sys/fs/cgroup';
+    for (const part of group.split('/')) {
+      if (part !== '') directory += `/${part}`;
+      for (const name of isVersion1 ? ['memory.limit_in_bytes'] : ['memory.max', 'memory.high']) {
+        const limit = Number(read(`${directory}/${name}`));
+        if (limit > 0) lowest = Math.min(lowest, limit);
+      }
+    }
+  }
+  return lowest;
+}
+
+function readOrEmpty(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 /** `constrained` is 0, or larger than any machine, if the process is not limited. */

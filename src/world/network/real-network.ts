@@ -1,3 +1,4 @@
+import { listenOnPath } from './unix-socket.ts';
 import * as net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { TlsSettings } from '../../base/tls-settings.ts';
@@ -82,7 +83,7 @@ class RealListener implements Listener {
 
   constructor({ at, events, sendBuffer, readBuffer, tls, log }: RealListenerOptions) {
     this.#server = net.createServer({ noDelay: true, allowHalfOpen: true }, (raw) => {
-      const socket = new RealSocket(sendBuffer, readBuffer);
+      const socket = new RealSocket(sendBuffer, readBuffer, at.unixMode === undefined ? null : at.host);
       const isNeeded = at.tls === true;
       if (isNeeded || tls.accepts) socket.accept(raw, events, { tls, isNeeded });
       else socket.accept(raw, events);
@@ -99,10 +100,15 @@ class RealListener implements Listener {
       if (this.#ready) log(`accepting a connection failed: ${error.message}`);
       else if (!this.#closed) events.ready(error);
     });
+    const backlog = at.backlog ?? BACKLOG;
+ if (at.unixMode !== undefined) {
+listenOnPath(this.#server, at.host, at.unixMode, backlog);
+return;
+}
     const anyHost = at.host === '' || at.host === '*';
     this.#server.listen({
       port: at.port,
-      backlog: BACKLOG,
+      backlog,
       exclusive: true,
       // Like Redis, so that both families can be listened on.
       ipv6Only: at.host.includes(':'),

@@ -55,6 +55,8 @@ export interface Encryption {
 export class RealSocket implements Socket {
   readonly #sendBuffer: SendBuffer;
   readonly #readBuffer: ReadBuffer;
+  /** The path of the Unix socket that accepted it, as a byte string; null for TCP. */
+readonly #unixPath: string | null;
   /** Null before the connection, and while the two sides agree on encryption: nothing can be sent. */
   #raw: net.Socket | null = null;
   /** The connection below an encrypted one. */
@@ -74,7 +76,8 @@ export class RealSocket implements Socket {
   #isPaused = false;
 
   /** Both buffers are shared with other sockets. */
-  constructor(sendBuffer: SendBuffer, readBuffer: ReadBuffer) {
+  constructor(sendBuffer: SendBuffer, readBuffer: ReadBuffer, unixPath: string | null = null) {
+this.#unixPath = unixPath === null ? null : Buffer.from(unixPath).latin1Slice();
     this.#sendBuffer = sendBuffer;
     this.#readBuffer = readBuffer;
   }
@@ -275,7 +278,7 @@ export class RealSocket implements Socket {
     this.#ending = true;
     const raw = this.#below ?? this.#raw;
     // Node.js would wait for the connection, perhaps for minutes, only to reset it.
-    if (raw?.connecting === true) raw.destroy();
+    if (raw?.connecting === true || this.#unixPath !== null) raw?.destroy();
     else raw?.resetAndDestroy();
   }
 
@@ -308,8 +311,8 @@ export class RealSocket implements Socket {
   }
 
   #takeAddresses(raw: net.Socket): void {
-    this.#remote = { host: plain(raw.remoteAddress), port: raw.remotePort ?? 0 };
-    this.#local = { host: plain(raw.localAddress), port: raw.localPort ?? 0 };
+    this.#remote = { host: this.#unixPath ?? plain(raw.remoteAddress), port: raw.remotePort ?? 0 };
+    this.#local = { host: this.#unixPath ?? plain(raw.localAddress), port: raw.localPort ?? 0 };
   }
 
   /** One function for all writes: Node then combines the calls of a turn. */

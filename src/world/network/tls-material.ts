@@ -1,3 +1,4 @@
+import { normalizeTextFile } from '../../base/text-file.ts';
 import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -75,8 +76,7 @@ function readIdentity(
   const certificate = parseCertificate(`${certName} ${tlsCertFile}`, cert);
   if (tlsKeyFile === '') throw new Error(`${certName} needs ${keyName}`);
   const key = readSource(keyName, tlsKeyFile, sources);
-  const text = Buffer.from(tlsKeyFilePass, 'latin1').toString('utf8');
-  const passphrase = text === '' ? {} : { passphrase: text };
+  const passphrase = tlsKeyFilePass === '' ? {} : { passphrase: Buffer.from(tlsKeyFilePass, 'latin1') };
   let privateKey: KeyObject;
   try {
     privateKey = createPrivateKey({ key, ...passphrase });
@@ -93,7 +93,8 @@ function readIdentity(
   if (ends < Date.now()) {
     warnings.push(`${certName} ${tlsCertFile} has expired: it was valid to ${certificate.validTo}`);
   }
-  return { cert, key, ...passphrase };
+  // A TLS context takes a passphrase only as text, and this one may be any bytes.
+  return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }) };
 }
 
 function parseCertificate(what: string, text: string): X509Certificate {
@@ -107,7 +108,7 @@ function parseCertificate(what: string, text: string): X509Certificate {
 function readSource(name: string, file: string, sources: string[]): string {
   sources.push(file);
   try {
-    return readFileSync(file, 'latin1');
+    return normalizeTextFile(readFileSync(file, 'latin1'));
   } catch (error) {
     throw new Error(`${name} cannot be read: ${messageOf(error)}`);
   }

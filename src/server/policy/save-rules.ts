@@ -1,0 +1,34 @@
+import { parseSaveRules } from '../../config/formats.ts';
+import type { Saving } from '../local/saving.ts';
+import type { Shared } from '../shared.ts';
+
+/** Milliseconds before a failed snapshot is tried again. */
+const RETRY_DELAY = 5000;
+
+interface SaveRulesHost extends Shared {
+  readonly saving: Saving;
+}
+
+/** Takes the snapshots that the `save` parameter asks for. */
+export class SaveRules {
+  readonly #host: SaveRulesHost;
+  #retryAt: number = Number.NEGATIVE_INFINITY;
+
+  constructor(host: SaveRulesHost) {
+    this.#host = host;
+  }
+
+  check(): void {
+    const { settings, saving, node, world, logger } = this.#host;
+    if (settings.save === '' || settings.raftSnapshotDisable) return;
+    const changes = node.replica?.snapshots.checkpoints.changes ?? 0;
+    if (changes === 0 || saving.isRunning || this.#host.now() < this.#retryAt) return;
+    const seconds = Math.floor(world.clock.wall() / 1000) - saving.lastSave;
+    const rule = parseSaveRules(settings.save)?.find((one) => changes >= one.changes && seconds > one.seconds);
+    if (rule === undefined) return;
+    const outcome = saving.save((failure) => {
+      if (failure !== null) this.#retryAt = this.#host.now() + RETRY_DELAY;
+    });
+    if (outcome === 'begun') logger.notice(`${rule.changes} changes in ${rule.seconds} seconds. Saving...`);
+  }
+}
