@@ -1,7 +1,3 @@
-import { isDaemon, startDaemon } from './world/service/daemon.ts';
-import { forceExit } from './world/service/forced-exit.ts';
-import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
-import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { rmSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
@@ -11,10 +7,19 @@ import { type LifeOrders, ProofOfLife } from './replica/proof-of-life.ts';
 import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { holdFolder } from './world/folder-lock.ts';
 import { LogOutput } from './world/log-output.ts';
-import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES, uncollectedMegabytes } from './world/memory-limits.ts';
+import {
+  availableMemory,
+  heapMegabytes,
+  SEMI_SPACE_MEGABYTES,
+  uncollectedMegabytes,
+} from './world/memory-limits.ts';
 import { RealNetwork } from './world/network/real-network.ts';
 import { RealRandom } from './world/real.ts';
 import { RealClock, RealTimers } from './world/real-clock.ts';
+import { isDaemon, startDaemon } from './world/service/daemon.ts';
+import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
+import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
+import { startWatchdog } from './world/service/watchdog.ts';
 
 /** Milliseconds a thread may take to end. */
 const END_PATIENCE = 1000;
@@ -26,7 +31,7 @@ const END_PATIENCE = 1000;
 class MainThread {
   readonly #server: Worker;
   #service: Service | null = null;
-#logger = loggerTo('', null);
+  #logger = loggerTo('', null);
   #pidFile = '';
   readonly #pulse = new Pulse();
   #proofOfLife: ProofOfLife | null = null;
@@ -37,7 +42,12 @@ class MainThread {
 
   constructor(input: LaunchInput) {
     const memory = availableMemory();
-    const start: ServerStart & ServiceStart = { input, isDaemon: isDaemon(), memory, pulse: this.#pulse.count };
+    const start: ServerStart & ServiceStart = {
+      input,
+      isDaemon: isDaemon(),
+      memory,
+      pulse: this.#pulse.count,
+    };
     // For heaps made from now on; `resourceLimits` has no word for it.
     setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
     setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
@@ -63,7 +73,7 @@ class MainThread {
     switch (message.kind) {
       case 'daemonize':
         this.#server.removeAllListeners('exit');
-        startDaemon(message.input);
+        startDaemon(message.input, (code) => process.exit(code));
         return;
       case 'service':
         this.#service = new Service(message.options, (text) => this.#logger.warning(text));
@@ -79,11 +89,11 @@ class MainThread {
         return;
       case 'ends':
         this.#service?.stopping();
-setTimeout(() => forceExit(message.code, END_PATIENCE), END_PATIENCE);
+        setTimeout(() => endSurely(message.code), END_PATIENCE);
         return;
       case 'ready':
         this.#pidFile = message.pidFile;
-this.#service?.ready();
+        this.#service?.ready();
         return;
       case 'heard':
         this.#unheard--;
@@ -127,13 +137,18 @@ this.#service?.ready();
     if (this.#unheard > 0) {
       // The server is busy, and the sender is in a hurry.
       this.#logger.warning(`Received ${signal} again, exiting now`);
-      forceExit(0, END_PATIENCE);
+      endSurely(0);
     }
-this.#service?.stopping();
+    this.#service?.stopping();
     this.#unheard++;
     const message: ToServer = { kind: 'signal', signal };
     this.#server.postMessage(message);
   }
+}
+
+function endSurely(code: number): void {
+  startWatchdog(END_PATIENCE);
+  process.exit(code);
 }
 
 /** A counter that the server's thread increments from a timer. */
@@ -158,7 +173,7 @@ function loggerTo(file: string, service: Service | null): Logger {
     pid: process.pid,
     wall: () => Date.now(),
     write: (line) => output.write(`${line}\n`),
-forward: (level, text) => service?.log(level, text),
+    forward: (level, text) => service?.log(level, text),
     level: 'notice',
     role: () => 'X',
   });

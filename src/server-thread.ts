@@ -1,7 +1,3 @@
-import { redisDataWarning } from './config/redis/data-files.ts';
-import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
-import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
-import { isUnderSystemd } from './world/service/systemd.ts';
 import {
   accessSync,
   appendFileSync,
@@ -18,6 +14,7 @@ import { Logger } from './base/logger.ts';
 import { VERSION } from './base/version.ts';
 import type { Config } from './config/config.ts';
 import { type Launch, launch } from './config/launch.ts';
+import { redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { Server } from './server/server.ts';
@@ -26,6 +23,9 @@ import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.t
 import { readLuaProgram } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { openRealWorld } from './world/real.ts';
+import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
+import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
+import { isUnderSystemd } from './world/service/systemd.ts';
 
 /**
  * Does what the command line asks for. `process.exit` ends this thread at once, and the process
@@ -52,12 +52,17 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
     tell({ kind: 'daemonize', input });
     return;
   }
-  const syslog = settings.syslogEnabled ? { ident: fromByteString(settings.syslogIdent), facility: settings.syslogFacility } : null;
+  const syslog = settings.syslogEnabled
+    ? { ident: fromByteString(settings.syslogIdent), facility: settings.syslogFacility }
+    : null;
   tell({ kind: 'service', options: { syslog, isSupervised } });
   await serve(start, asked);
 }
 
-async function serve(start: ServerStart & ServiceStart, { config, notices, warnings }: Extract<Launch, { kind: 'run' }>): Promise<void> {
+async function serve(
+  start: ServerStart & ServiceStart,
+  { config, notices, warnings }: Extract<Launch, { kind: 'run' }>,
+): Promise<void> {
   const { settings } = config;
   tell({ kind: 'begun', logFile: settings.logfile });
   const world = openRealWorld({ ...start, logFile: settings.logfile });
@@ -66,20 +71,25 @@ async function serve(start: ServerStart & ServiceStart, { config, notices, warni
     pid: process.pid,
     wall: () => Date.now(),
     write: (line) => world.process.log(line),
-forward: (level, text) => {
-if (settings.syslogEnabled || (start.isDaemon && level === 'warning')) tell({ kind: 'log', level, text });
-},
+    forward: (level, text) => {
+      if (settings.syslogEnabled || (start.isDaemon && level === 'warning'))
+        tell({ kind: 'log', level, text });
+    },
     level: settings.loglevel,
     role: () => roleLetter(),
   });
   for (const notice of notices) logger.notice(notice);
   for (const warning of warnings) logger.warning(warning);
   if (settings.supervised === 'systemd' && !isUnderSystemd(settings.supervised)) {
-    logger.warning('supervised systemd has no effect: NOTIFY_SOCKET is not set. Use Type=notify in the unit');
+    logger.warning(
+      'supervised systemd has no effect: NOTIFY_SOCKET is not set. Use Type=notify in the unit',
+    );
   }
   await takeFolder(config, logger);
   findTlsFiles(config);
-  const redisData = redisDataWarning(config, (name) => existsSync(path.resolve(settings.dir, name)));
+  const redisData = redisDataWarning(config, (name) =>
+    existsSync(path.resolve(settings.dir, name)),
+  );
   if (redisData !== null) logger.warning(redisData);
   const exited = (code: number): void => {
     tell({ kind: 'ends', code });
@@ -105,8 +115,8 @@ if (settings.syslogEnabled || (start.isDaemon && level === 'warning')) tell({ ki
       logger.warning(`Cannot start: ${error.message}`);
       process.exit(1);
     }
-const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
-tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
+    const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
+    tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
   });
 }
 
@@ -115,7 +125,8 @@ function findTlsFiles(config: Config): void {
   for (const [name, bytes] of config.get(['tls-*-file', 'tls-*-dir'])) {
     const given = fromByteString(bytes);
     const inDir = path.resolve(config.settings.dir, given);
-    if (given !== '' && !existsSync(given) && existsSync(inDir)) config.supply(name, toByteString(inDir));
+    if (given !== '' && !existsSync(given) && existsSync(inDir))
+      config.supply(name, toByteString(inDir));
   }
 }
 
@@ -149,7 +160,7 @@ function writePidFile(file: string, logger: Logger): boolean {
     return true;
   } catch (error) {
     logger.warning(`Cannot write the pidfile: ${String(error)}`);
-return false;
+    return false;
   }
 }
 

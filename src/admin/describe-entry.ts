@@ -1,13 +1,14 @@
 import { messageOf } from '../base/message-of.ts';
 import { quoteWord } from '../config/words.ts';
 import {
-  COMMAND_HEAD_BYTES,
+  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
+  readDatabase,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
@@ -78,7 +79,8 @@ function configurationText(body: Buffer): string {
 
 function commandText(payload: Buffer): string {
   const args = new Args();
-  const end = parseCommand(payload, COMMAND_HEAD_BYTES, payload.length, args);
+  const db = readDatabase(payload, 0);
+  const end = parseCommand(payload, commandHeadBytes(db), payload.length, args);
   if (end !== payload.length) throw new Error('no whole command');
   const words: string[] = [];
   for (let i = 0; i < Math.min(args.count, MOST_WORDS); i++) {
@@ -87,5 +89,5 @@ function commandText(payload: Buffer): string {
     words.push(word.length > MOST_BYTES ? `${quoted}...(${word.length} bytes)` : quoted);
   }
   if (args.count > MOST_WORDS) words.push(`...(${args.count} words)`);
-  return `db${payload[TIME_BYTES]} ${words.join(' ')}`;
+  return `db${db} ${words.join(' ')}`;
 }

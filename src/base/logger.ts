@@ -65,7 +65,7 @@ export class Logger {
     const time = wall();
     const local = time + (offset?.(time) ?? 0) * MINUTE;
     this.#options.write(`${pid}:${role()} ${formatTime(local)} ${mark} ${oneLine(text)}`);
- this.#options.forward?.(level, oneLine(text));
+    this.#options.forward?.(level, oneLine(text));
   }
 }
 

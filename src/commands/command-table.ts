@@ -12,6 +12,7 @@ const QUOTED_CHARS = 128;
 
 /** Finds commands by name. */
 export class CommandTable {
+  hidden: ReadonlySet<string> = new Set();
   readonly #commands: readonly Command[];
   readonly #level: () => FeatureLevel;
   readonly #names: NameIndex<Command>;
@@ -128,7 +129,7 @@ function needsLevel2({ name }: Command): ErrorReply {
   );
 }
 
-function unknownCommand(args: Args): ErrorReply {
+export function unknownCommand(args: Args): ErrorReply {
   const name = quote(args, 0, QUOTED_CHARS);
   const reason = missingReason(name);
   if (reason !== null) return new ErrorReply(`ERR unknown command '${name}'. ${reason}`);

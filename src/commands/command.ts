@@ -357,6 +357,8 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
 
 /** The commands, as `CommandTable` provides them. */
 export interface CommandLookup {
+  /** Renamed on this node, so COMMAND omits them. No log entry may depend on this. */
+  readonly hidden: ReadonlySet<string>;
   get(name: string): Command | undefined;
   list(): readonly Command[];
   lookup(args: Args, i?: number): Command | undefined;

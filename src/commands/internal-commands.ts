@@ -6,6 +6,7 @@ import { stored } from './connection/wait.ts';
 import { evict } from './keys/evict.ts';
 import { setDataLimits } from './limits/stored.ts';
 import { unmove } from './list/move.ts';
+import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { debugPopulate } from './server/debug-populate.ts';
@@ -25,6 +26,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     debugPopulate,
     nodeLimits,
     setDataLimits,
+    setPolicy,
     stored,
     evict,
     ...userCommands(table),

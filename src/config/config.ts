@@ -1,8 +1,8 @@
-import { Renames } from '../commands/renames/renames.ts';
-import { quoteWord } from './words.ts';
+import { maxDatabases } from '../keyspace/database-count.ts';
 import { assert } from '../base/assert.ts';
 import { localBudget } from '../commands/budget.ts';
 import { Glob, globMatches } from '../commands/glob.ts';
+import { Renames } from '../commands/policy/renames.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import { printLegacyMemory, retiredValue, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
@@ -17,6 +17,7 @@ import { rewriteFile } from './rewrite.ts';
 import { reasonAgainst } from './schema.ts';
 import type { Settings, SettingValue } from './settings.ts';
 import { defaultReading, type Reading, readValue } from './values.ts';
+import { quoteWord } from './words.ts';
 
 export type NameAndValue = readonly [name: string, value: string];
 
@@ -189,7 +190,8 @@ export class Config {
       if (setting !== undefined) next[setting] = reading.value;
     }
     const changed = new Set(changes.map(({ parameter }) => parameter.name));
-    return this.check(changed, next as unknown as Settings);
+    const settings = next as unknown as Settings;
+    return conflictIn(settings) ?? this.check(changed, settings);
   }
 
   /** RAFT.CONFIG GET of the first generations: Raft parameters, under the names they had then. */
@@ -287,6 +289,13 @@ const settingOf: ReadonlyMap<string, string> = new Map(
 );
 
 const RESTATABLE = /^(port$|bind$|cluster-announce-|tls-|raft\.|ldap\.)/;
+
+/** Why these settings cannot hold together; null if they can. */
+export function conflictIn({ databases, raftMaxFeatureLevel }: Settings): string | null {
+const limit = maxDatabases(raftMaxFeatureLevel);
+if (databases <= limit) return null;
+  return `databases ${databases} needs feature level 2: use at most ${limit}, or raise raft.max-feature-level`;
+}
 
 function isGlob(pattern: string): boolean {
   return /[*?[]/.test(pattern);

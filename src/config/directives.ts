@@ -12,7 +12,6 @@ export interface Directive {
   readonly place: string;
 }
 
-
 /** Why balsa does not start, as lines for the user. */
 export class LaunchError extends Error {
   override readonly name = 'LaunchError';
@@ -50,7 +49,11 @@ export function readCommandLine(argv: readonly string[]): CommandLine {
   const first = words[0];
   const file = argv[0] !== '-' && first !== undefined && !first.startsWith('-') ? first : null;
   if (file !== null) words = words.slice(1);
-  return { file: file === null ? null : fromByteString(file), standardInput, options: [...readOptions(words)] };
+  return {
+    file: file === null ? null : fromByteString(file),
+    standardInput,
+    options: [...readOptions(words)],
+  };
 }
 
 function* readOptions(argv: readonly string[]): Generator<Directive> {
@@ -81,11 +84,10 @@ function option(words: readonly string[], shown: readonly string[]): Directive {
 /** A directive as text for messages. */
 export function withoutSecrets(words: readonly string[], shown: string): string {
   const name = words[0]?.toLowerCase();
-  const endsInSecret = name === 'rename-command' || (name === 'sentinel' && /pass|rename/i.test(words[1] ?? ''));
+  const endsInSecret =
+    name === 'rename-command' || (name === 'sentinel' && /pass|rename/i.test(words[1] ?? ''));
   if (endsInSecret && words[2]) return `${words[0]} ${words[1]} (redacted)`;
-  const secret =
-name === 'user' ||
-    words.some((word) => isSensitive(word.split('=', 1)[0] ?? ''));
+  const secret = name === 'user' || words.some((word) => isSensitive(word.split('=', 1)[0] ?? ''));
   return secret ? `${words[0] ?? ''} (redacted)` : fromByteString(shown);
 }
 

@@ -46,7 +46,7 @@ Give all nodes the same \`rename-command\` lines. They also apply in transaction
 
 - Every node runs a script, so scripts use the leader's names, which the Raft log records. A node that renames a command
   which scripts can call refuses scripts while the leader's names differ from its own, and at feature level 1.
-- Renaming \`CONFIG\` disables \`RAFT.CONFIG\`, unless that has its own line.
+- Renaming \`CONFIG\` disables \`RAFT.CONFIG\`, unless that has its own line. Any rename disables \`RAFT.DEBUG EXEC\`.
 - \`AUTH\`, \`RAFT.NODE\` and \`RAFT.PEER\` cannot be renamed, because nodes send them to each other.
 
 ## Lease reads
@@ -92,10 +92,12 @@ export function configurationPage(): string {
   );
   const raft = visible.filter((p) => p.name.startsWith('raft.'));
   const server = visible.filter((p) => !p.name.startsWith('raft.'));
-  const tests = PARAMETERS.filter((p) => p.hidden === true && !p.only && !p.ignored && !p.unsupported);
+  const tests = PARAMETERS.filter(
+    (p) => p.hidden === true && !p.only && !p.ignored && !p.unsupported,
+  );
   return [
     INTRODUCTION,
-TOPICS,
+    TOPICS,
     section('Raft and the cluster', '', raft),
     section('The server', 'These work as in Redis, unless the table says otherwise.\n\n', server),
     section(
@@ -105,7 +107,7 @@ TOPICS,
     ),
     refusedSection(),
     warnedSection(),
-ignoredSection(),
+    ignoredSection(),
     LAUNCH_FORMS + renamed(),
   ].join('\n');
 }
@@ -118,7 +120,7 @@ function section(title: string, text: string, parameters: readonly Parameter[]):
 function row(parameter: Parameter): string {
   const shown = defaultReading(parameter).text;
   const cells = [
-names(parameter),
+    names(parameter),
     shown === '' ? 'empty' : `\`${shown}\``,
     values(parameter),
     changed(parameter),
@@ -177,12 +179,17 @@ function refusedSection(): string {
 }
 
 function names(parameter: Parameter): string {
-  return namesOf(parameter).map((name) => `\`${name}\``).join(', ');
+  return namesOf(parameter)
+    .map((name) => `\`${name}\``)
+    .join(', ');
 }
 
 function warnedSection(): string {
-  const rows = PARAMETERS.filter((p) => p.unsupported !== undefined).map((p) => `| ${names(p)} | ${p.unsupported} |\n`);
-  const text = 'balsa lacks these features. A value other than the default logs a warning, at launch and at `CONFIG SET`.\n\n';
+  const rows = PARAMETERS.filter((p) => p.unsupported !== undefined).map(
+    (p) => `| ${names(p)} | ${p.unsupported} |\n`,
+  );
+  const text =
+    'balsa lacks these features. A value other than the default logs a warning, at launch and at `CONFIG SET`.\n\n';
   return `## Accepted with a warning\n\n${text}| Name | Alternative |\n|---|---|\n${rows.join('')}`;
 }
 
@@ -192,7 +199,8 @@ function ignoredSection(): string {
     const group = PARAMETERS.filter((p) => p.ignored === reason);
     return `| ${reason} | ${group.map(names).join(', ')} |\n`;
   });
-  const text = 'These only tune the internals of Redis or Valkey. balsa validates them and shows them in `CONFIG GET`.\n\n';
+  const text =
+    'These only tune the internals of Redis or Valkey. balsa validates them and shows them in `CONFIG GET`.\n\n';
   return `## Without effect\n\n${text}| Why | Names |\n|---|---|\n${rows.join('')}`;
 }
 

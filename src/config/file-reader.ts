@@ -88,8 +88,13 @@ export class FileReader {
     const names =
       rest.length > 0 && !WILDCARD.test(part)
         ? [part]
-        : this.#files.list(base || '.').filter((name) => matches(part, name)).sort();
-    return names.flatMap((name) => rest.length === 0 ? [base + name] : this.#glob(`${base}${name}/`, rest));
+        : this.#files
+            .list(base || '.')
+            .filter((name) => matches(part, name))
+            .sort();
+    return names.flatMap((name) =>
+      rest.length === 0 ? [base + name] : this.#glob(`${base}${name}/`, rest),
+    );
   }
 }
 

@@ -203,7 +203,9 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
     reason: 'Invalid save parameters',
   },
   'oom-scores': {
-    accepts: (text) => /^-?\d+ -?\d+ -?\d+$/.test(text) && text.split(' ').every((word) => Math.abs(Number(word)) <= 2000),
+    accepts: (text) =>
+      /^-?\d+ -?\d+ -?\d+$/.test(text) &&
+      text.split(' ').every((word) => Math.abs(Number(word)) <= 2000),
     reason: 'argument must be three numbers between -2000 and 2000',
   },
   'shutdown-flags': {

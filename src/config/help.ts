@@ -25,7 +25,9 @@ const INDENT = '      ';
 
 /** The output of --help, without the final line end. */
 export function helpText(): string {
-  const shown = PARAMETERS.filter((p) => p.hidden !== true && p.ignored === undefined && !p.only && !p.unsupported);
+  const shown = PARAMETERS.filter(
+    (p) => p.hidden !== true && p.ignored === undefined && !p.only && !p.unsupported,
+  );
   return `${USAGE}\n${shown.map(helpEntry).join('\n')}`;
 }
 

@@ -3,8 +3,9 @@ import { PARAMETERS } from './parameters.ts';
 
 /** Log lines about settings that only tune Redis. */
 export function launchNotices(config: Config): string[] {
-  return PARAMETERS.filter((parameter) => parameter.ignored !== undefined && config.differs(parameter))
-    .map(({ name, ignored }) => `${name} has no effect: ${ignored}`);
+  return PARAMETERS.filter(
+    (parameter) => parameter.ignored !== undefined && config.differs(parameter),
+  ).map(({ name, ignored }) => `${name} has no effect: ${ignored}`);
 }
 
 /** Log lines about settings that are unsupported or risky. */
@@ -12,7 +13,9 @@ export function launchWarnings(config: Config): string[] {
   const { settings } = config;
   const warnings = PARAMETERS.flatMap(({ name }) => config.warningAbout(name) ?? []);
   if (settings.raftElectionTimeout < 2 * settings.raftRequestTimeout) {
-    warnings.push('raft.election-timeout is less than twice raft.request-timeout: one late heartbeat starts an election');
+    warnings.push(
+      'raft.election-timeout is less than twice raft.request-timeout: one late heartbeat starts an election',
+    );
   }
   if (!settings.raftLogFsync) {
     warnings.push('raft.log-fsync is off: a power cut can lose acknowledged writes');
@@ -22,7 +25,9 @@ export function launchWarnings(config: Config): string[] {
     warnings.push('save and appendonly have no effect: set raft.log-filename to persist data');
   }
   if (settings.supervised === 'upstart') {
-    warnings.push("supervised upstart has no effect: remove 'expect stop' from the job, or use systemd");
+    warnings.push(
+      "supervised upstart has no effect: remove 'expect stop' from the job, or use systemd",
+    );
   }
   return warnings;
 }

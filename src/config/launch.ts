@@ -1,27 +1,38 @@
 import { REDIS_VERSION, VERSION } from '../base/version.ts';
-import { Config } from './config.ts';
+import { Config, conflictIn } from './config.ts';
 import { type Directive, LaunchError, Problems, readCommandLine } from './directives.ts';
 import { type ConfigFiles, FileReader } from './file-reader.ts';
-import { launchNotices, launchWarnings } from './launch-messages.ts';
-import { applyRenames } from './rename-lines.ts';
-import { fromByteString, toByteString } from './words.ts';
 import { helpText } from './help.ts';
+import { launchNotices, launchWarnings } from './launch-messages.ts';
 import { isLegacyName, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
+import { applyRenames } from './rename-lines.ts';
 import { suggestName } from './suggest.ts';
 import { userLines } from './user-lines.ts';
+import { fromByteString, toByteString } from './words.ts';
 
 export type Launch =
   /** `notices` and `warnings` are for the log: settings that have no effect or look unwise. */
-  | { readonly kind: 'run'; readonly config: Config; readonly notices: readonly string[]; readonly warnings: readonly string[] }
+  | {
+      readonly kind: 'run';
+      readonly config: Config;
+      readonly notices: readonly string[];
+      readonly warnings: readonly string[];
+    }
   | { readonly kind: 'help' | 'version'; readonly text: string }
   /** The lines are for standard error; the process exits with 1. */
   | { readonly kind: 'fatal'; readonly lines: readonly string[] };
 
 /** Interprets the command line. `args` lack the program's name; those that are not UTF-8 come as bytes. */
-export function launch(args: readonly (string | Uint8Array)[], read: ConfigFiles['read'], list: ConfigFiles['list'] = () => []): Launch {
-  const argv = args.map((arg) => typeof arg === 'string' ? toByteString(arg) : Buffer.from(arg).latin1Slice());
+export function launch(
+  args: readonly (string | Uint8Array)[],
+  read: ConfigFiles['read'],
+  list: ConfigFiles['list'] = () => [],
+): Launch {
+  const argv = args.map((arg) =>
+    typeof arg === 'string' ? toByteString(arg) : Buffer.from(arg).latin1Slice(),
+  );
   const first = argv[0];
   if (first === '--help' || first === '-h') return { kind: 'help', text: helpText() };
   if (first === '--version' || first === '-v') {
@@ -54,12 +65,25 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   const config = new Config(file);
   const problems = new Problems();
   const reader = new FileReader(files, problems, () => config.settings.dir);
-  const launching: Launching = { config, problems, notices: new Set(), warnings: new Set(), users: [], renames: [] };
+  const launching: Launching = {
+    config,
+    problems,
+    notices: new Set(),
+    warnings: new Set(),
+    users: [],
+    renames: [],
+  };
   if (file !== null) applyAll(launching, reader.read(file));
   if (standardInput) applyAll(launching, reader.read('-'));
   for (const option of options) applyAll(launching, reader.expand(option, ['']));
   applyRenames(launching.renames, config.renames, problems);
-  config.userLines.push(...userLines(launching.users, config.settings.aclfile, (directive, reason) => problems.add(directive, reason)));
+  config.userLines.push(
+    ...userLines(launching.users, config.settings.aclfile, (directive, reason) =>
+      problems.add(directive, reason),
+    ),
+  );
+  const conflict = conflictIn(config.settings);
+  if (conflict !== null) problems.addText(conflict);
   problems.throwIfAny();
   const notices = [...launching.notices, ...launchNotices(config)];
   const warnings = [...launching.warnings, ...launchWarnings(config)];
@@ -132,14 +156,19 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
   const [path, ...args] = words;
   if (path === undefined) return ['wrong number of arguments'];
   const shown = `loadmodule ${fromByteString(path)} has no effect`;
-  if (/raft[^/]*$/i.test(path)) launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
-  else launching.warnings.add(`${shown}: balsa loads no modules. Keep data that needs this one in Redis`);
+  if (/raft[^/]*$/i.test(path))
+    launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
+  else
+    launching.warnings.add(
+      `${shown}: balsa loads no modules. Keep data that needs this one in Redis`,
+    );
   const reasons: string[] = [];
   for (let at = 0; at < args.length; at++) {
     const word = args[at] ?? '';
     const equals = word.indexOf('=');
     const name = equals < 0 ? word : word.slice(0, equals);
-    if (!isLegacyName(name)) return [...reasons, `RedisRaft has no parameter '${name}'`, ...hint(name)];
+    if (!isLegacyName(name))
+      return [...reasons, `RedisRaft has no parameter '${name}'`, ...hint(name)];
     const text = equals < 0 ? args[++at] : word.slice(equals + 1);
     if (text === undefined) reasons.push(`'${name}' requires a value`);
     else reasons.push(...applyLegacy(launching, name, text));
@@ -147,7 +176,11 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
   return reasons;
 }
 
-function applyLegacy({ config, notices }: Launching, name: string, text: string): readonly string[] {
+function applyLegacy(
+  { config, notices }: Launching,
+  name: string,
+  text: string,
+): readonly string[] {
   const translation = translateLegacy(name, text, config.settings.raftSlotConfig);
   switch (translation.kind) {
     case 'dropped':
@@ -163,7 +196,8 @@ function applyLegacy({ config, notices }: Launching, name: string, text: string)
 }
 
 function hint(name: string): string[] {
-  if (/^(search|ts|bf|cf|json)[-.]/i.test(name)) return ['balsa loads no modules: remove their parameters'];
+  if (/^(search|ts|bf|cf|json)[-.]/i.test(name))
+    return ['balsa loads no modules: remove their parameters'];
   const equals = name.indexOf('=');
   if (equals > 0 && findParameter(name.slice(0, equals)) !== undefined) {
     return [`Did you mean '${name.slice(0, equals)} ${name.slice(equals + 1)}'?`];
@@ -171,4 +205,3 @@ function hint(name: string): string[] {
   const suggestion = suggestName(name);
   return suggestion === null ? [] : [`Did you mean '${suggestion}'?`];
 }
-

@@ -23,7 +23,12 @@ export type StringFormat =
   | 'ldap-filter'
   | 'ldap-attribute'
   | 'ldap-group-roles'
-  | 'host' | 'permissions' | 'save-rules' | 'oom-scores' | 'shutdown-flags' | 'nobody';
+  | 'host'
+  | 'permissions'
+  | 'save-rules'
+  | 'oom-scores'
+  | 'shutdown-flags'
+  | 'nobody';
 
 interface ParameterFacts {
   /** As in redis.conf: lower case, with the prefix `raft.` for those of Raft. */

@@ -55,10 +55,11 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     format: 'path',
     change: 'before-cluster',
     legacy: ['raft-log-filename', 'log-filename'],
-    text: "File name of the Raft log in `dir`, and prefix of its index and snapshot. Empty: no persistence.",
+    text: 'File name of the Raft log in `dir`, and prefix of its index and snapshot. Empty: no persistence.',
   },
   raftSlotConfig: {
-    name: 'raft.slot-config', unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
+    name: 'raft.slot-config',
+    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'string',
     default: '0:16383',
     format: 'slot-config',
@@ -67,7 +68,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'Hash slots this cluster owns when it is created: `n` or `a:b`, or several of these with commas; empty is none.',
   },
   raftExternalSharding: {
-    name: 'raft.external-sharding', unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
+    name: 'raft.external-sharding',
+    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'bool',
     default: false,
     change: 'before-cluster',
@@ -147,10 +149,11 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     unit: 'ms',
     change: 'any-time',
     legacy: ['join-timeout'],
-    text: "Timeout for RAFT.CLUSTER JOIN.",
+    text: 'Timeout for RAFT.CLUSTER JOIN.',
   },
   raftResponseTimeout: {
-    name: 'raft.response-timeout', unsupported: 'use raft.election-timeout and raft.connection-timeout',
+    name: 'raft.response-timeout',
+    unsupported: 'use raft.election-timeout and raft.connection-timeout',
     type: 'int',
     default: 1000,
     min: 1,
@@ -183,7 +186,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'Pause before reconnecting to another node.',
   },
   raftShardgroupUpdateInterval: {
-    name: 'raft.shardgroup-update-interval', unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
+    name: 'raft.shardgroup-update-interval',
+    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'int',
     default: 5000,
     min: 1,
@@ -272,7 +276,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'Back-pressure: above this many bytes of entries that are proposed but not applied, further writes wait.',
   },
   raftScanSize: {
-    name: 'raft.scan-size', unsupported: 'use SCAN with COUNT',
+    name: 'raft.scan-size',
+    unsupported: 'use SCAN with COUNT',
     type: 'int',
     default: 1000,
     min: 1,
@@ -287,7 +292,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     default: true,
     change: 'any-time',
     legacy: ['raft-log-fsync', 'log-fsync'],
-    text: "Fsync entries before acknowledging them. `no` can lose acknowledged writes when several machines lose power.",
+    text: 'Fsync entries before acknowledging them. `no` can lose acknowledged writes when several machines lose power.',
   },
   raftFollowerProxy: {
     name: 'raft.follower-proxy',
@@ -295,7 +300,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     default: false,
     change: 'any-time',
     legacy: ['follower-proxy'],
-    text: "Followers proxy commands to the leader instead of answering MOVED.",
+    text: 'Followers proxy commands to the leader instead of answering MOVED.',
   },
   raftQuorumReads: {
     name: 'raft.quorum-reads',
@@ -304,7 +309,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     values: ['yes', 'lease', 'no'],
     change: 'any-time',
     legacy: ['quorum-reads'],
-    text: "How a leader confirms its leadership for a read. `yes`: it asks a majority. `lease`: faster, but safe only under the conditions in Lease reads (docs/configuration.md). `no`: reads may be stale.",
+    text: 'How a leader confirms its leadership for a read. `yes`: it asks a majority. `lease`: faster, but safe only under the conditions in Lease reads (docs/configuration.md). `no`: reads may be stale.',
   },
   raftPubsub: {
     name: 'raft.pubsub',
@@ -315,7 +320,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'Nodes that serve subscribers. `leader`: the others answer SUBSCRIBE with MOVED, and disconnect subscribers when they stop leading.',
   },
   raftSharding: {
-    name: 'raft.sharding', unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
+    name: 'raft.sharding',
+    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'bool',
     default: false,
     change: 'any-time',
@@ -331,7 +337,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'Encrypt connections to other nodes. `tls-cluster` and `tls-replication` do the same.',
   },
   raftIgnoredCommands: {
-    name: 'raft.ignored-commands', unsupported: 'every write goes through the Raft log. Use READONLY for local reads',
+    name: 'raft.ignored-commands',
+    unsupported: 'every write goes through the Raft log. Use READONLY for local reads',
     type: 'list',
     default: [],
     separator: ',',
@@ -346,7 +353,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     min: 0,
     max: 65535,
     change: 'launch',
-    text: "TCP port that speaks the Redis Sentinel protocol; 0 is none. With it, followers proxy the reads of non-cluster clients, and a leader that steps down disconnects those clients unless `raft.follower-proxy` is on.",
+    text: 'TCP port that speaks the Redis Sentinel protocol; 0 is none. With it, followers proxy the reads of non-cluster clients, and a leader that steps down disconnects those clients unless `raft.follower-proxy` is on.',
   },
   raftSentinelNames: {
     name: 'raft.sentinel-names',
@@ -355,14 +362,14 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     separator: ' ',
     needed: true,
     change: 'any-time',
-    text: "Master names for Sentinel clients. By default any name resolves; once this is set, other names are unknown.",
+    text: 'Master names for Sentinel clients. By default any name resolves; once this is set, other names are unknown.',
   },
   raftSentinelAuth: {
     name: 'raft.sentinel-auth',
     type: 'bool',
     default: true,
     change: 'any-time',
-    text: "Require the same authentication on the Sentinel port as on `port`. With `no`, only `SENTINEL FAILOVER` needs it.",
+    text: 'Require the same authentication on the Sentinel port as on `port`. With `no`, only `SENTINEL FAILOVER` needs it.',
   },
   raftClusterUser: {
     name: 'raft.cluster-user',
@@ -389,7 +396,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     values: ['debug', 'verbose', 'notice', 'warning'],
     change: 'any-time',
     legacy: ['loglevel'],
-    text: "Log level for Raft events.",
+    text: 'Log level for Raft events.',
   },
   raftTrace: {
     name: 'raft.trace',
@@ -398,7 +405,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     values: ['node', 'conn', 'raftlib', 'raftlog', 'generic', 'migration'],
     change: 'any-time',
     legacy: ['trace'],
-    text: "Components to trace: `off`, `all`, or names to toggle. Only `raftlog` has an effect: it logs each entry before applying it.",
+    text: 'Components to trace: `off`, `all`, or names to toggle. Only `raftlog` has an effect: it logs each entry before applying it.',
   },
   raftSkipEntry: {
     name: 'raft.skip-entry',
@@ -407,7 +414,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     format: 'entries',
     words: true,
     change: 'launch',
-    text: "Log entry to skip, as `index` or `index:term`, if it crashes every node. Set it on all nodes, or their data diverges. See docs/troubleshooting.md.",
+    text: 'Log entry to skip, as `index` or `index:term`, if it crashes every node. Set it on all nodes, or their data diverges. See docs/troubleshooting.md.',
   },
   raftLogDelayApply: {
     name: 'raft.log-delay-apply',
@@ -464,7 +471,8 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     text: 'For tests: received snapshots are not loaded.',
   },
   raftMigrationDebug: {
-    name: 'raft.migration-debug', unsupported: 'balsa has no MIGRATE. Use DUMP and RESTORE',
+    name: 'raft.migration-debug',
+    unsupported: 'balsa has no MIGRATE. Use DUMP and RESTORE',
     type: 'enum',
     default: 'none',
     values: ['none', 'fail-connect', 'fail-import', 'fail-unlock'],

@@ -1,3 +1,4 @@
+import { MAX_DATABASES } from '../keyspace/database-count.ts';
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
 import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
@@ -5,7 +6,10 @@ import type { RaftSetting } from './parameters-raft.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { ServiceSettings, Settings } from './settings.ts';
 
-export type ServerSetting = Exclude<keyof Settings, RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings>;
+export type ServerSetting = Exclude<
+  keyof Settings,
+  RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings
+>;
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */
 export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Settings[K]> } = {
@@ -81,11 +85,12 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Password for clients, and for nodes without `raft.cluster-password`; empty is none.',
   },
   aclfile: {
-    name: 'aclfile', format: 'path',
+    name: 'aclfile',
+    format: 'path',
     type: 'string',
     default: '',
     change: 'launch',
-    text: "ACL file, relative to `dir`. Read at every start and by `ACL LOAD`; written by `ACL SAVE`.",
+    text: 'ACL file, relative to `dir`. Read at every start and by `ACL LOAD`; written by `ACL SAVE`.',
   },
   aclPubsubDefault: {
     name: 'acl-pubsub-default',
@@ -93,17 +98,19 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: 'resetchannels',
     values: ['resetchannels', 'allchannels'],
     change: 'any-time',
-    text: "Default channel permissions of new users.",
+    text: 'Default channel permissions of new users.',
   },
   masteruser: {
-    name: 'masteruser', alias: 'primaryuser',
+    name: 'masteruser',
+    alias: 'primaryuser',
     type: 'string',
     default: '',
     change: 'any-time',
     text: 'User name for `masterauth`. Empty: `raft.cluster-user`.',
   },
   masterauth: {
-    name: 'masterauth', alias: 'primaryauth',
+    name: 'masterauth',
+    alias: 'primaryauth',
     type: 'string',
     default: '',
     change: 'any-time',
@@ -140,7 +147,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: 65535,
     change: 'launch',
-    text: "Port announced to TLS clients; 0 is `tls-port`.",
+    text: 'Port announced to TLS clients; 0 is `tls-port`.',
   },
   protoMaxBulkLen: {
     name: 'proto-max-bulk-len',
@@ -176,9 +183,9 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     type: 'int',
     default: 16,
     min: 1,
-    max: 256,
+    max: MAX_DATABASES,
     change: 'launch',
-    text: 'Number of databases for SELECT. The first node of a cluster decides for all.',
+    text: 'Number of databases for SELECT. Fixed when the cluster is created; more than 256 need feature level 2.',
   },
   maxmemory: {
     name: 'maxmemory',
@@ -223,7 +230,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 1,
     max: INT32_MAX,
     change: 'any-time',
-    text: "Keys sampled for each eviction, capped at 64.",
+    text: 'Keys sampled for each eviction, capped at 64.',
   },
   lfuLogFactor: {
     name: 'lfu-log-factor',
@@ -232,7 +239,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT32_MAX,
     change: 'any-time',
-    text: "How slowly the LFU access counter grows.",
+    text: 'How slowly the LFU access counter grows.',
   },
   lfuDecayTime: {
     name: 'lfu-decay-time',
@@ -241,10 +248,11 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT32_MAX,
     change: 'any-time',
-    text: "Minutes after which the LFU access counter drops by one; 0 is never.",
+    text: 'Minutes after which the LFU access counter drops by one; 0 is never.',
   },
   replicaServeStaleData: {
-    name: 'replica-serve-stale-data', alias: 'slave-serve-stale-data',
+    name: 'replica-serve-stale-data',
+    alias: 'slave-serve-stale-data',
     type: 'bool',
     default: true,
     change: 'any-time',
@@ -256,7 +264,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '.',
     format: 'some-path',
     change: 'protected',
-    text: "Data directory. It is created if missing, but its parent must exist.",
+    text: 'Data directory. It is created if missing, but its parent must exist.',
   },
   dbfilename: {
     name: 'dbfilename',
@@ -264,7 +272,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: 'dump.rdb',
     format: 'file-name',
     change: 'protected',
-    text: "Name of a Redis RDB file. balsa neither reads nor writes it, and warns if a new node finds it in `dir`.",
+    text: 'Name of a Redis RDB file. balsa neither reads nor writes it, and warns if a new node finds it in `dir`.',
   },
   logfile: {
     name: 'logfile',
@@ -298,7 +306,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     max: INT32_MAX,
     unit: 's',
     change: 'any-time',
-    text: "How long a stopping node waits to transfer leadership and send pending replies.",
+    text: 'How long a stopping node waits to transfer leadership and send pending replies.',
   },
   enableDebugCommand: {
     name: 'enable-debug-command',
@@ -309,7 +317,8 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Allow DEBUG: to no client, to all, or to clients on this machine (`local`).',
   },
   slowlogLogSlowerThan: {
-    name: 'slowlog-log-slower-than', alias: 'commandlog-execution-slower-than',
+    name: 'slowlog-log-slower-than',
+    alias: 'commandlog-execution-slower-than',
     type: 'int',
     default: 10000,
     min: -1,
@@ -319,7 +328,8 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Run time above which a command enters the slow log; 0 is every command, -1 none.',
   },
   slowlogMaxLen: {
-    name: 'slowlog-max-len', alias: 'commandlog-slow-execution-max-len',
+    name: 'slowlog-max-len',
+    alias: 'commandlog-slow-execution-max-len',
     type: 'int',
     default: 128,
     min: 0,
@@ -335,14 +345,14 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     max: INT64_MAX,
     unit: 'ms',
     change: 'any-time',
-    text: "Minimum duration of the events that LATENCY records; 0 disables the monitor.",
+    text: 'Minimum duration of the events that LATENCY records; 0 disables the monitor.',
   },
   latencyTracking: {
     name: 'latency-tracking',
     type: 'bool',
     default: true,
     change: 'any-time',
-    text: "Record per-command latency for LATENCY HISTOGRAM and INFO latencystats.",
+    text: 'Record per-command latency for LATENCY HISTOGRAM and INFO latencystats.',
   },
   latencyTrackingInfoPercentiles: {
     name: 'latency-tracking-info-percentiles',
@@ -359,7 +369,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: "Maximum number of keys tracked for client-side caching; beyond it the oldest are invalidated. 0 is no limit.",
+    text: 'Maximum number of keys tracked for client-side caching; beyond it the oldest are invalidated. 0 is no limit.',
   },
   acllogMaxLen: {
     name: 'acllog-max-len',

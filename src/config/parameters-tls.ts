@@ -12,7 +12,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     min: 0,
     max: 65535,
     change: 'launch',
-    text: "TLS-only port; 0 is none. With a certificate, `port` accepts both TLS and plaintext.",
+    text: 'TLS-only port; 0 is none. With a certificate, `port` accepts both TLS and plaintext.',
   },
   tlsCertFile: {
     name: 'tls-cert-file',
@@ -76,7 +76,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: '',
     format: 'path',
     change: 'any-time',
-    text: "CA certificates that verify clients and other nodes (PEM).",
+    text: 'CA certificates that verify clients and other nodes (PEM).',
   },
   tlsCaCertDir: {
     name: 'tls-ca-cert-dir',
@@ -84,7 +84,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: '',
     format: 'path',
     change: 'any-time',
-    text: "Directory of CA certificates.",
+    text: 'Directory of CA certificates.',
   },
   tlsAuthClients: {
     name: 'tls-auth-clients',
@@ -92,7 +92,7 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     default: 'yes',
     values: ['yes', 'no', 'optional'],
     change: 'any-time',
-    text: "Require a valid certificate from clients and other nodes. `optional`: verify it if one is sent.",
+    text: 'Require a valid certificate from clients and other nodes. `optional`: verify it if one is sent.',
   },
   tlsAuthClientsUser: {
     name: 'tls-auth-clients-user',

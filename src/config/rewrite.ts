@@ -38,7 +38,8 @@ export function rewriteFile(
 function directive(name: string, value: string): string {
   const parameter = findParameter(name);
   const several =
- name === 'save' ||    parameter?.type === 'flags' ||
+    name === 'save' ||
+    parameter?.type === 'flags' ||
     parameter?.type === 'buffer-limits' ||
     (parameter?.type === 'list' && parameter.separator === ' ');
   const words = several && value !== '' ? value.split(' ') : [value];

@@ -32,18 +32,18 @@ export type EvictionPolicy =
   | 'noeviction';
 
 export interface ServiceSettings {
-readonly daemonize: boolean;
-readonly supervised: 'upstart' | 'systemd' | 'auto' | 'no';
-readonly syslogEnabled: boolean;
-readonly syslogIdent: string;
-readonly syslogFacility: 'user' | 'daemon' | `local${number}`;
-readonly unixsocket: string;
-readonly unixsocketperm: string;
-readonly save: string;
-readonly minReplicasToWrite: number;
-readonly minReplicasMaxLag: number;
-readonly replicaAnnounceIp: string;
-readonly replicaAnnouncePort: number;
+  readonly daemonize: boolean;
+  readonly supervised: 'upstart' | 'systemd' | 'auto' | 'no';
+  readonly syslogEnabled: boolean;
+  readonly syslogIdent: string;
+  readonly syslogFacility: 'user' | 'daemon' | `local${number}`;
+  readonly unixsocket: string;
+  readonly unixsocketperm: string;
+  readonly save: string;
+  readonly minReplicasToWrite: number;
+  readonly minReplicasMaxLag: number;
+  readonly replicaAnnounceIp: string;
+  readonly replicaAnnouncePort: number;
 }
 
 /**

@@ -1,8 +1,8 @@
-import { fromByteString, toByteString, trimSpace } from './words.ts';
 import { parseIntegerText } from '../resp/numbers.ts';
 import { parseEventClasses } from './formats.ts';
 import type { FlagsParameter, ListParameter, Parameter } from './parameter.ts';
 import type { BufferLimit, BufferLimits, SettingValue } from './settings.ts';
+import { fromByteString, toByteString, trimSpace } from './words.ts';
 
 /** A text given for a parameter: its value, and what CONFIG GET shows. */
 export interface Reading {

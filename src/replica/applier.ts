@@ -29,13 +29,14 @@ import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
 import type { ApplyJournal } from './apply-journal.ts';
 import { roundOf } from './divergence/comparisons.ts';
 import {
-  COMMAND_HEAD_BYTES,
+  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
+  readDatabase,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
@@ -182,7 +183,7 @@ export class Applier {
     if (this.#isWatched && kind === ENTRY_COMMAND && this.#journal.begins(index, this.#term)) {
       proposal?.applied(SKIPPED);
     } else if (kind === ENTRY_COMMAND) {
-      const db = buffer[payload + TIME_BYTES] as number;
+      const db = readDatabase(buffer, payload);
       this.#isSmall = end - start < SMALL_BYTES;
       this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
       let reply: Reply = null;
@@ -319,7 +320,7 @@ export class Applier {
   /** A command from another node, or from before a restart. */
   #replay(buffer: Buffer, payload: number, end: number, db: number, index: LogIndex): void {
     const args = this.#args;
-    const parsed = parseCommand(buffer, payload + COMMAND_HEAD_BYTES, end, args);
+    const parsed = parseCommand(buffer, payload + commandHeadBytes(db), end, args);
     assert(parsed === end, 'an entry holds one whole command');
     const command = this.#table.resolveInternal(args);
     assert(!isError(command), 'a command in the log is in the table');
@@ -368,7 +369,7 @@ export class Applier {
   #explain(payload: Buffer, proposal: Proposal | undefined): void {
     this.#isSlow = false;
     const args = new Args();
-    parseCommand(payload, COMMAND_HEAD_BYTES, payload.length, args);
+    parseCommand(payload, commandHeadBytes(readDatabase(payload, 0)), payload.length, args);
     this.#stopwatch.explain(args, proposal ?? null);
   }
 

@@ -16,12 +16,13 @@ import { TermIndex } from '../raft/term-index.ts';
 import type { Args } from '../resp/args.ts';
 import { commandBytes, writeCommand } from '../resp/command-encoder.ts';
 import {
-  COMMAND_HEAD_BYTES,
+  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   TIME_BYTES,
   unpackLevel,
+  writeDatabase,
 } from './entry.ts';
 import { EntryCache } from './entry-cache.ts';
 import { configurationOf, type ReceivedBody } from './received.ts';
@@ -144,14 +145,14 @@ export class LogStore implements LogSizes {
   appendCommand(index: LogIndex, term: Term, time: number, db: number, args: Args): number {
     const raw = args.rawStart >= 0;
     const commandLength = raw ? args.rawEnd - args.rawStart : commandBytes(args, 0);
-    const payloadBytes = COMMAND_HEAD_BYTES + commandLength;
+    const payloadBytes = commandHeadBytes(db) + commandLength;
     const size = RECORD_HEADER_BYTES + payloadBytes;
     const chunk = this.cache.room(size);
     const at = this.cache.openEnd;
     const payload = at + RECORD_HEADER_BYTES;
     chunk.writeDoubleLE(time, payload);
-    chunk[payload + TIME_BYTES] = db;
-    const to = payload + COMMAND_HEAD_BYTES;
+    writeDatabase(chunk, payload, db);
+    const to = payload + commandHeadBytes(db);
     if (!raw) writeCommand(args, 0, chunk, to);
     // Copying a part would make a view first.
     else if (commandLength === args.buffer.length) chunk.set(args.buffer, to);

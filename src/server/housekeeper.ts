@@ -1,14 +1,20 @@
-import { SaveRules } from './policy/save-rules.ts';
 import { type MonotonicMs, NO_NODE } from '../base/ids.ts';
+import type { Command } from '../commands/command.ts';
+import type { CommandTable } from '../commands/command-table.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { Timer } from '../world/world.ts';
 import type { Access } from './access/access.ts';
 import type { GateFacts } from './dispatch/gates.ts';
+import type { OwnSessionHost } from './dispatch/own-session.ts';
 import type { Reads } from './dispatch/reads.ts';
 import { NO_LEADER } from './errors.ts';
 import { Evictor } from './eviction/evictor.ts';
 import type { Saving } from './local/saving.ts';
 import { MemoryGuard } from './memory-guard.ts';
+import { Announcer } from './policy/announcements.ts';
+import { lacksReplicas } from './policy/min-replicas.ts';
+import { SaveRules } from './policy/save-rules.ts';
+import { ScriptPolicy } from './policy/script-policy.ts';
 import type { ProxyClient } from './proxy/client.ts';
 import type { ProxyLinks } from './proxy/links.ts';
 import type { Shared } from './shared.ts';
@@ -17,7 +23,8 @@ const INTERVAL = 100;
 const VOUCH_INTERVAL = 1000;
 const TELL_INTERVAL = 10_000;
 
-export interface HousekeeperHost extends Shared {
+export interface HousekeeperHost extends Shared, OwnSessionHost {
+  readonly table: CommandTable;
   readonly reads: Reads;
   readonly saving: Saving;
   readonly proxy: ProxyClient;
@@ -37,7 +44,9 @@ export class Housekeeper {
   #leaderSeenAt: MonotonicMs;
   readonly memory: MemoryGuard;
   readonly evictor: Evictor;
-readonly #saveRules: SaveRules;
+  readonly scriptPolicy: ScriptPolicy;
+  readonly #announcer: Announcer;
+  readonly #saveRules: SaveRules;
   /** What was logged last, and when. */
   #isFull = false;
   #toldAt = Number.NEGATIVE_INFINITY;
@@ -47,12 +56,14 @@ readonly #saveRules: SaveRules;
     this.#server = server;
     this.#leaderSeenAt = server.now();
     this.evictor = new Evictor(server);
-this.#saveRules = new SaveRules(server);
-server.config.onChange((name) => {
-this.evictor.configure();
-const warning = server.config.warningAbout(name);
-if (warning !== null) server.logger.warning(warning);
-});
+    this.scriptPolicy = new ScriptPolicy(server);
+    this.#announcer = new Announcer(server);
+    this.#saveRules = new SaveRules(server);
+    server.config.onChange((name) => {
+      this.evictor.configure();
+      const warning = server.config.warningAbout(name);
+      if (warning !== null) server.logger.warning(warning);
+    });
     this.memory = new MemoryGuard({
       evictor: this.evictor,
       memory: server.world.process,
@@ -86,7 +97,9 @@ if (warning !== null) server.logger.warning(warning);
     this.#server.admin.bootstrap.turn();
     if (node.replica === null) return;
     this.noteLeader();
-this.#saveRules.check();
+    this.#saveRules.check();
+    this.#announcer.check();
+    this.scriptPolicy.publish(node.replica);
     node.replica.blocked.endGone();
     this.#server.pubsub.sendElsewhere();
     this.#server.sentinel.look();
@@ -121,6 +134,14 @@ this.#saveRules.check();
   /** New entries are refused: see {@link LogSpace}. */
   get logRefusal(): ErrorReply | null {
     return this.#server.node.replica?.space.refusal ?? null;
+  }
+
+  get lacksReplicas(): boolean {
+    return lacksReplicas(this.#server.settings, this.#server.node.replica);
+  }
+
+  isInternal(command: Command): boolean {
+    return this.#server.table.isInternal(command);
   }
 
   get access(): GateFacts['access'] {

@@ -14,6 +14,7 @@ const PROTECTED = new ErrorReply(
 );
 
 interface ListenersHost extends Shared, ConnectionHost {
+  readonly config: Shared['config'];
   readonly settings: Shared['settings'];
   readonly clients: Shared['clients'];
   readonly statistics: Shared['statistics'];
@@ -71,7 +72,10 @@ export class Listeners {
     const places = open.flatMap((door) => addresses.map((address) => ({ ...door, address })));
     // The ports come first: a second server, started by mistake, must not take the socket over.
     if (places.length === 0) this.#listenOnUnixSocket(ready);
-    else this.#listen(places, (error) => (error === null ? this.#listenOnUnixSocket(ready) : ready(error)));
+    else
+      this.#listen(places, (error) =>
+        error === null ? this.#listenOnUnixSocket(ready) : ready(error),
+      );
   }
 
   #listenOnUnixSocket(ready: (error: Error | null) => void): void {
@@ -188,7 +192,9 @@ export class Listeners {
   get ports(): string {
     const { port, tlsPort } = this.#server.settings;
     const secure = tlsPort > 0 ? `${tlsPort} (TLS)` : '';
-    return port === 0 ? secure || '0 (Unix socket only)' : [port, ...(secure === '' ? [] : [secure])].join(' and ');
+    return port === 0
+      ? secure || '0 (Unix socket only)'
+      : [port, ...(secure === '' ? [] : [secure])].join(' and ');
   }
 
   close(): void {

@@ -168,13 +168,14 @@ export class Server
       ready(unusable);
       return;
     }
+    this.table.hidden = new Set(this.config.renames.list().map(([canonical]) => canonical));
     this.#listeners.open((error) => {
       if (error !== null) {
         ready(error);
         return;
       }
       const { host, port } = this.address();
-      this.config.supply('raft.addr', `${host}:${port}`);
+      if (port > 0) this.config.supply('raft.addr', `${host}:${port}`);
       this.node.open((failed) => {
         if (failed !== null) {
           ready(failed);

@@ -25,7 +25,9 @@ export function availableMemory(): number {
  */
 export function cgroupLimit(read: (file: string) => string): number {
   let lowest = Number.POSITIVE_INFINITY;
-  for (const [, controllers = '', group = ''] of read('/proc/self/cgroup').matchAll(/^\d+:([^:]*):(.*)$/gm)) {
+  for (const [, controllers = '', group = ''] of read('/proc/self/cgroup').matchAll(
+    /^\d+:([^:]*):(.*)$/gm,
+  )) {
     const isVersion1 = controllers.split(',').includes('memory');
     if (!isVersion1 && controllers !== '') continue;
     let directory = isVersion1 ? '/sys/fs/cgroup/memory' : '/sys/fs/cgroup';

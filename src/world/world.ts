@@ -79,6 +79,10 @@ export interface Address {
 export interface Endpoint extends Address {
   /** Encrypted. */
   readonly tls?: boolean;
+  /** For listening: connections that the system queues. */
+  readonly backlog?: number;
+  /** For listening: `host` is the path of a Unix socket with these permissions; 0 keeps the default. */
+  readonly unixMode?: number;
 }
 
 /** What the two sides of an encrypted connection know of each other. */

@@ -23,7 +23,11 @@ function start(line: readonly string[] | string, files: Files = {}): Started {
   const argv = typeof line === 'string' ? line.split(' ').filter((word) => word !== '') : line;
   const started = launch(argv, reader(files));
   if (started.kind !== 'run') throw new Error(JSON.stringify(started));
-  return { config: started.config, settings: started.config.settings, notices: started.notices };
+  return {
+    config: started.config,
+    settings: started.config.settings,
+    notices: [...started.notices, ...started.warnings],
+  };
 }
 
 function fatal(line: readonly string[] | string, files: Files = {}): string[] {
@@ -162,10 +166,7 @@ t.test('text in another alphabet arrives as bytes, and as text where it names a 
 
 t.test('an option without effect is noted when it asks for something', (t) => {
   const { notices, config } = start('--save 900 1 --appendonly yes --hz 10');
-  t.same(notices, [
-    'save has no effect: the Raft log and its checkpoints keep the data',
-    'appendonly has no effect: the Raft log and its checkpoints keep the data',
-  ]);
+  t.same(notices, ['appendonly has no effect: the Raft log and its snapshots persist the data']);
   t.same(config.get(['save']), [['save', '900 1']]);
   t.end();
 });
@@ -306,11 +307,9 @@ t.test('a wrong number of words is fatal', (t) => {
 
 t.test('what would weaken the promise is refused with a reason', (t) => {
   const refused: Files = {
-    '--cluster-enabled yes': 'balsa forms clusters of its own',
-    '--daemonize yes': 'balsa stays in the foreground',
     '--replicaof 10.0.0.1 6379': 'balsa does not follow a Redis master',
     '--slaveof 10.0.0.1 6379': 'balsa does not follow a Redis master',
-    '--rename-command CONFIG x': 'balsa does not rename commands',
+    '--rename-command AUTH x': 'nodes need AUTH',
   };
   for (const [line, reason] of Object.entries(refused)) {
     t.ok(fatal(line)[2]?.startsWith(reason), line);

@@ -21,7 +21,7 @@ t.test('CONFIG REWRITE keeps comments and order, and adds what is new', (t) => {
   );
   t.equal(
     started.config.rewrite(file),
-    '# my node\nport 7000\n\ntimeout 9\nsave 900 1\nsave 300 10\n# end\n' +
+    '# my node\nport 7000\n\ntimeout 9\nsave 900 1 300 10\n# end\n' +
       '# Written by CONFIG REWRITE\nraft.id 3\nrequirepass "a \\"b\\" \\xe9"\n',
   );
   return t.end();
@@ -67,3 +67,15 @@ t.test('what CONFIG REWRITE writes is read back as it was', (t) => {
   if (again.kind === 'run') t.same(again.config.settings, config.settings);
   t.end();
 });
+
+t.test(
+  'CONFIG REWRITE replaces aliases and tuning lines, and keeps renames and foreign bytes',
+  async (t) => {
+    const config = Config.of({ hz: '20', 'replica-serve-stale-data': 'no', save: '' });
+    const kept = '# caf\xe9\nrename-command KEYS ""\n';
+    t.equal(
+      config.rewrite(`\xef\xbb\xbfhz 10\r\nslave-serve-stale-data yes\nsave 1 1\n${kept}`),
+      `hz 20\nreplica-serve-stale-data no\nsave ""\n${kept}`,
+    );
+  },
+);

@@ -1,6 +1,7 @@
 import t from 'tap';
 import {
   availableMemory,
+  cgroupLimit,
   heapMegabytes,
   smallerOf,
   usableMemory,
@@ -29,4 +30,25 @@ t.test('heap and buffers leave room for the program on every machine', (t) => {
     t.ok(usableMemory(memory) >= memory / 2 && usableMemory(memory) <= memory * 0.9);
   }
   t.end();
+});
+
+t.test('the limit of a parent cgroup applies', async (t) => {
+  const limit = (files: Readonly<Record<string, string>>): number =>
+    cgroupLimit((file) => files[file] ?? '');
+  t.equal(
+    limit({
+      '/proc/self/cgroup': '0::/a/b\n',
+      '/sys/fs/cgroup/a/memory.max': '500\n',
+      '/sys/fs/cgroup/a/b/memory.max': 'max\n',
+    }),
+    500,
+  );
+  t.equal(
+    limit({
+      '/proc/self/cgroup': '5:cpu:/\n4:memory:/a/b\n',
+      '/sys/fs/cgroup/memory/a/memory.limit_in_bytes': '700\n',
+    }),
+    700,
+  );
+  t.equal(limit({}), Number.POSITIVE_INFINITY);
 });

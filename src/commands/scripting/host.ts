@@ -11,6 +11,8 @@ import type {
 } from '../command.ts';
 import { arityError } from '../command-table.ts';
 import { OOM } from '../errors.ts';
+import type { Renames } from '../policy/renames.ts';
+import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { runStep, StepContext } from '../step.ts';
 import { correctionFor, replySteps, spendOnScript } from './costs.ts';
@@ -59,11 +61,15 @@ export class CommandHost implements ScriptHost, ScriptSession {
   /** Not counted yet, because it may become the script's reply, which counts too. */
   #lastError: ErrorReply | null = null;
   readonly #isAnswered: boolean;
+  readonly #renames: Renames | null;
+  readonly #lacksReplicas: boolean;
 
   constructor(table: CommandLookup, context: RunContext, isReadOnly: boolean, allowsOom: boolean) {
     this.context = new ScriptContext(context, true);
     this.db = context.db.index;
     this.#table = table;
+    this.#renames = scriptRenames(context.keyspace);
+    this.#lacksReplicas = storedPolicy(context.keyspace, 'no-replicas') !== '';
     this.#mode = context.scriptNode?.mode ?? 'entry';
     this.#isReadOnly = isReadOnly;
     this.#deniesOom = context.isShort === true && !allowsOom;
@@ -104,7 +110,13 @@ export class CommandHost implements ScriptHost, ScriptSession {
     return args.count === 1 ? WRONG_ARITY : UNKNOWN;
   }
 
-  #call(args: Args): Reply {
+  #canonical(args: Args): Args | null {
+    return this.#renames === null ? args : this.#renames.translate(args);
+  }
+
+  #call(given: Args): Reply {
+    const args = this.#canonical(given);
+    if (args === null) return UNKNOWN;
     const command = this.#resolve(args);
     if (isError(command)) return command;
     const { stopwatch } = this.context;
@@ -133,6 +145,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
     if (command.kind === 'local' || !hasEffect(command)) return null;
     if (this.#isReadOnly) return ONLY_READS;
     if (this.#mode === 'follower-read') throw new NeedsLeader();
+    if (this.#lacksReplicas && command.flags.includes('write')) return NO_REPLICAS;
     return this.#deniesOom && command.flags.includes('denyoom') ? OOM : null;
   }
 
@@ -187,8 +200,10 @@ export class CommandHost implements ScriptHost, ScriptSession {
     return keyspace.database(this.db).has(args.string(2)) ? (answer ?? 0) : null;
   }
 
-  allows(args: Args): boolean | ErrorReply | null {
-    this.#chargeCall(args);
+  allows(given: Args): boolean | ErrorReply | null {
+    this.#chargeCall(given);
+    const args = this.#canonical(given);
+    if (args === null) return null;
     const command = this.#resolve(args);
     if (isError(command)) return command === WRONG_ARITY ? WRONG_CHECK : null;
     if (arityError(command, args) !== null) return WRONG_CHECK;

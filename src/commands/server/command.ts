@@ -24,28 +24,35 @@ const INVALID_COUNT: ErrorReply = new ErrorReply(
 );
 const INVALID_ARGUMENTS: ErrorReply = new ErrorReply('ERR Invalid arguments specified for command');
 
+function listed({ table }: LocalContext): readonly Command[] {
+  return table.list().filter(({ name }) => !table.hidden.has(name));
+}
+
+function shown({ table }: LocalContext, name: string): Command | undefined {
+  return table.hidden.has(name.toLowerCase().split('|')[0] ?? '') ? undefined : table.get(name);
+}
+
 function runBare(context: LocalContext): Reply {
-  return context.table.list().map(infoReply);
+  return listed(context).map(infoReply);
 }
 
 function runCount(context: LocalContext): Reply {
-  return context.table.list().length;
+  return listed(context).length;
 }
 
 function runInfo(context: LocalContext, args: Args): Reply {
   if (args.count === 2) return runBare(context);
   return readStrings(args, 2).map((name) => {
-    const command = context.table.get(name);
+    const command = shown(context, name);
     return command === undefined ? null : infoReply(command);
   });
 }
 
 function runDocs(context: LocalContext, args: Args): Reply {
-  const { table } = context;
-  const names = args.count === 2 ? table.list().map(({ name }) => name) : readStrings(args, 2);
+  const names = args.count === 2 ? listed(context).map(({ name }) => name) : readStrings(args, 2);
   const pairs: [Reply, Reply][] = [];
   for (const name of names) {
-    const command = table.get(name);
+    const command = shown(context, name);
     if (command !== undefined) pairs.push([command.name, docsReply(command)]);
   }
   return new MapReply(pairs);
@@ -105,7 +112,7 @@ function runList(context: LocalContext, args: Args): Reply {
 /** Names of the commands and sub-commands that pass the filter. */
 function namesOf(context: LocalContext, passes: (command: Command) => boolean): Reply {
   const names: string[] = [];
-  for (const command of context.table.list()) {
+  for (const command of listed(context)) {
     if (passes(command)) names.push(command.name);
     if (command.kind !== 'container') continue;
     for (const sub of command.subcommands) if (passes(sub)) names.push(sub.name);

@@ -36,7 +36,13 @@ export function oneOf(names: string, words: string): Parameter {
 }
 
 export function text(names: string, value = '', format?: StringFormat): Parameter {
-  return { ...named(names), type: 'string', default: value, words: true, ...(format && { format }) };
+  return {
+    ...named(names),
+    type: 'string',
+    default: value,
+    words: true,
+    ...(format && { format }),
+  };
 }
 
 export function hidden(parameter: Parameter): Parameter {

@@ -1,5 +1,5 @@
-import type { SettingValue } from '../settings.ts';
 import type { Parameter } from '../parameter.ts';
+import type { SettingValue } from '../settings.ts';
 import { hidden, int, long, no, oneOf, text, yes } from './shapes.ts';
 
 /**
@@ -7,40 +7,95 @@ import { hidden, int, long, no, oneOf, text, yes } from './shapes.ts';
  * only warned of if balsa 0.1 accepted it or if it concerns diagnostics alone.
  */
 export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
-{...warned(no('cluster-enabled'), 'balsa always serves cluster clients, as one shard with all slots. Form the cluster with raft.peers, not with redis-cli --cluster'), change: 'launch'},
-warned(yes('replica-read-only|slave-read-only'), 'followers keep no writes of their own. Set raft.follower-proxy to forward writes to the leader'),
-warned(int('replica-priority|slave-priority', 100), 'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER'),
-warned(no('cluster-replica-no-failover|cluster-slave-no-failover'), 'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER'),
-warned(yes('replica-announced'), 'Sentinel replies list every member. Choose replicas in the client'),
-warned(no('cluster-allow-reads-when-down'), 'use READONLY and replica-serve-stale-data'),
-warned(int('cluster-databases', 1, 1), 'use databases'),
-warned(oneOf('oom-score-adj', 'no yes relative absolute'), 'use OOMScoreAdjust in the systemd unit, or choom'),
-warned(text('server-cpulist|server_cpulist'), 'use CPUAffinity in the systemd unit, or taskset'),
-warned(text('bind-source-addr'), 'set the source address in the routing table'),
-warned(long('socket-mark-id', 0), 'mark packets by port in the firewall'),
-warned(text('shutdown-on-sigint', 'default', 'shutdown-flags'), 'a signal always transfers leadership and syncs the log. Use SHUTDOWN for other options'),
-warned(text('shutdown-on-sigterm', 'default', 'shutdown-flags'), 'a signal always transfers leadership and syncs the log. Use SHUTDOWN for other options'),
-warned(oneOf('enable-protected-configs', 'no yes local'), 'set dir and dbfilename at launch'),
-warned(oneOf('enable-module-command', 'no yes local'), 'balsa loads no modules. Use Lua functions'),
-warned(text('locale-collate'), 'strings compare by their bytes. Sort by locale in the client'),
-warned(no('hide-user-data-from-log'), 'a few warnings quote keys or values. Restrict access to the log'),
-warned(int('slowlog-entry-max-argc', 32, 2), 'SLOWLOG keeps 32 arguments. MONITOR shows all'),
-warned(long('slowlog-entry-max-string-len', 128, 1), 'SLOWLOG keeps 128 bytes of an argument. MONITOR shows more'),
-warned(no('key-memory-histograms'), 'use MEMORY USAGE'),
-warned(text('cluster-slot-stats-enabled', 'no'), 'use INFO commandstats'),
-refused(oneOf('log-format', 'legacy logfmt json'), 'convert lines in your log collector'),
-refused(oneOf('log-timestamp-format', 'legacy iso8601 milliseconds'), 'convert timestamps in your log collector'),
-refused(text('availability-zone'), 'choose nodes by address in the client'),
-refused(no('import-mode'), 'keys always expire. Set their TTLs after the import'),
-refused(int('rdma-port', 0, 0, 65535), 'use port or tls-port'),
-refused(text('unixsocketgroup'), 'put the socket into a setgid directory of that group'),
-refused(text('cluster-announce-client-ipv4'), 'use replica-announce-ip and replica-announce-port'),
-refused(text('cluster-announce-client-ipv6'), 'use replica-announce-ip and replica-announce-port'),
-refused(int('cluster-announce-client-port', 0, 0, 65535), 'use replica-announce-ip and replica-announce-port'),
-refused(int('cluster-announce-client-tls-port', 0, 0, 65535), 'use cluster-announce-tls-port'),
-refused(hidden(no('gopher-enabled')), 'use a Redis client'),
-refused(hidden(no('lua-enable-insecure-api|lua-enable-deprecated-api')), 'rewrite the scripts that need it'),
-{...text('replicaof|slaveof', '', 'nobody'), change: 'launch', text: 'Redis replication; only `no one`.'},
+  {
+    ...warned(
+      no('cluster-enabled'),
+      'balsa always serves cluster clients, as one shard with all slots. Form the cluster with raft.peers, not with redis-cli --cluster',
+    ),
+    change: 'launch',
+  },
+  warned(
+    yes('replica-read-only|slave-read-only'),
+    'followers keep no writes of their own. Set raft.follower-proxy to forward writes to the leader',
+  ),
+  warned(
+    int('replica-priority|slave-priority', 100),
+    'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER',
+  ),
+  warned(
+    no('cluster-replica-no-failover|cluster-slave-no-failover'),
+    'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER',
+  ),
+  warned(
+    yes('replica-announced'),
+    'Sentinel replies list every member. Choose replicas in the client',
+  ),
+  warned(no('cluster-allow-reads-when-down'), 'use READONLY and replica-serve-stale-data'),
+  warned(int('cluster-databases', 1, 1), 'use databases'),
+  warned(
+    oneOf('oom-score-adj', 'no yes relative absolute'),
+    'use OOMScoreAdjust in the systemd unit, or choom',
+  ),
+  warned(text('server-cpulist|server_cpulist'), 'use CPUAffinity in the systemd unit, or taskset'),
+  warned(text('bind-source-addr'), 'set the source address in the routing table'),
+  warned(long('socket-mark-id', 0), 'mark packets by port in the firewall'),
+  warned(
+    text('shutdown-on-sigint', 'default', 'shutdown-flags'),
+    'a signal always transfers leadership and syncs the log. Use SHUTDOWN for other options',
+  ),
+  warned(
+    text('shutdown-on-sigterm', 'default', 'shutdown-flags'),
+    'a signal always transfers leadership and syncs the log. Use SHUTDOWN for other options',
+  ),
+  warned(oneOf('enable-protected-configs', 'no yes local'), 'set dir and dbfilename at launch'),
+  warned(
+    oneOf('enable-module-command', 'no yes local'),
+    'balsa loads no modules. Use Lua functions',
+  ),
+  warned(text('locale-collate'), 'strings compare by their bytes. Sort by locale in the client'),
+  warned(
+    no('hide-user-data-from-log'),
+    'a few warnings quote keys or values. Restrict access to the log',
+  ),
+  warned(int('slowlog-entry-max-argc', 32, 2), 'SLOWLOG keeps 32 arguments. MONITOR shows all'),
+  warned(
+    long('slowlog-entry-max-string-len', 128, 1),
+    'SLOWLOG keeps 128 bytes of an argument. MONITOR shows more',
+  ),
+  warned(no('key-memory-histograms'), 'use MEMORY USAGE'),
+  warned(text('cluster-slot-stats-enabled', 'no'), 'use INFO commandstats'),
+  refused(oneOf('log-format', 'legacy logfmt json'), 'convert lines in your log collector'),
+  refused(
+    oneOf('log-timestamp-format', 'legacy iso8601 milliseconds'),
+    'convert timestamps in your log collector',
+  ),
+  refused(text('availability-zone'), 'choose nodes by address in the client'),
+  refused(no('import-mode'), 'keys always expire. Set their TTLs after the import'),
+  refused(int('rdma-port', 0, 0, 65535), 'use port or tls-port'),
+  refused(text('unixsocketgroup'), 'put the socket into a setgid directory of that group'),
+  refused(
+    text('cluster-announce-client-ipv4'),
+    'use replica-announce-ip and replica-announce-port',
+  ),
+  refused(
+    text('cluster-announce-client-ipv6'),
+    'use replica-announce-ip and replica-announce-port',
+  ),
+  refused(
+    int('cluster-announce-client-port', 0, 0, 65535),
+    'use replica-announce-ip and replica-announce-port',
+  ),
+  refused(int('cluster-announce-client-tls-port', 0, 0, 65535), 'use cluster-announce-tls-port'),
+  refused(hidden(no('gopher-enabled')), 'use a Redis client'),
+  refused(
+    hidden(no('lua-enable-insecure-api|lua-enable-deprecated-api')),
+    'rewrite the scripts that need it',
+  ),
+  {
+    ...text('replicaof|slaveof', '', 'nobody'),
+    change: 'launch',
+    text: 'Redis replication; only `no one`.',
+  },
 ];
 
 function warned(parameter: Parameter, unsupported: string): Parameter {

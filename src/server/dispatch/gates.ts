@@ -1,4 +1,7 @@
+import type { LogIndex } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
+import { NO_REPLICAS } from '../../commands/policy/stored.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Session } from '../session/session.ts';
@@ -11,6 +14,13 @@ export interface GateFacts {
   readonly outOfMemory: ErrorReply | null;
   /** Why this node, as leader, accepts no new entries; null: it does. */
   readonly logRefusal: ErrorReply | null;
+  /** This node leads with fewer followers than `min-replicas-to-write`. */
+  readonly lacksReplicas: boolean;
+  readonly scriptPolicy: {
+    publish(replica: Replica): LogIndex;
+    refusal(canWait: boolean): ErrorReply | null;
+  };
+  isInternal(command: Command): boolean;
   /** Where clients must go to subscribe; null: they can do it here. */
   readonly subscribersElsewhere: ErrorReply | null;
   /** Who comes by `raft.sentinel-port` may ask without a password. */
@@ -65,7 +75,25 @@ function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
 
 /** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */
 function enoughDisk(command: Command, facts: GateFacts): ErrorReply | null {
-  return command.flags.includes('write') ? facts.logRefusal : null;
+  return command.flags.includes('write')
+    ? (facts.logRefusal ?? enoughReplicas(command, facts))
+    : null;
+}
+
+/** Transactions and scripts are checked at admission; other internal commands are no client's writes. */
+function enoughReplicas(command: Command, facts: GateFacts): ErrorReply | null {
+  return facts.lacksReplicas && !facts.isInternal(command) ? NO_REPLICAS : null;
+}
+
+function obeysRenames(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+  if (
+    command.group !== 'scripting' ||
+    command.kind === 'local' ||
+    command.kind === 'container' ||
+    command.runsOthers !== true
+  )
+    return null;
+  return facts.scriptPolicy.refusal(!session.readOnly && session.transaction === null);
 }
 
 /** The same command without an entry runs where the client is, so the dispatcher would not redirect it. */
@@ -114,6 +142,7 @@ function canBeServed(command: Command, session: Session, facts: GateFacts): Erro
   return (
     notListening(command, session) ??
     servesSubscribers(command, session, facts) ??
+    obeysRenames(command, session, facts) ??
     enoughMemory(command, facts) ??
     enoughDisk(command, facts)
   );

@@ -1,10 +1,12 @@
 import { NO_NODE } from '../../base/ids.ts';
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import { toByteString } from '../../config/words.ts';
 import type { Access } from '../access/access.ts';
 import type { ElectionHold } from '../dispatch/election-hold.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Reads } from '../dispatch/reads.ts';
 import type { Housekeeper } from '../housekeeper.ts';
+import { announced } from '../policy/announcements.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
@@ -46,7 +48,7 @@ export function server({ world, settings, runId, startedAt, config }: InfoSource
     ['uptime_in_seconds', uptime],
     ['uptime_in_days', Math.floor(uptime / 86400)],
     ['hz', Math.round(1000 / settings.raftPeriodicInterval)],
-    ['config_file', config.file ?? ''],
+    ['config_file', toByteString(config.file ?? '')],
   ];
 }
 
@@ -138,7 +140,7 @@ export function stats(source: InfoSource): Fields {
   ];
 }
 
-export function replication({ node }: InfoSource): Fields {
+export function replication({ node, settings }: InfoSource): Fields {
   const { replica } = node;
   if (replica === null) {
     return [
@@ -156,7 +158,8 @@ export function replication({ node }: InfoSource): Fields {
         followers.filter((p) => replica.peers.link(p.id)?.connected === true).length,
       ],
       ...followers.map((progress, i) => {
-        const member = replica.member(progress.id);
+        const listed = replica.member(progress.id);
+        const member = listed && announced({ node, settings }, listed);
         const lag = Math.max(0, Math.floor((replica.now - progress.lastContact) / 1000));
         return [
           `slave${i}`,

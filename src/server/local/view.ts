@@ -117,7 +117,12 @@ export class LocalView implements LocalNode {
     if (this.admin.isExecuting || allowed === 'yes') return true;
     if (allowed === 'no') return false;
     const host = this.#server.clients.get(session.id)?.socket.remote.host ?? '';
-    return host.startsWith('127.') || host === '::1' || host.startsWith('::ffff:127.');
+    return (
+      host.startsWith('/') ||
+      host.startsWith('127.') ||
+      host === '::1' ||
+      host.startsWith('::ffff:127.')
+    );
   }
 
   after(milliseconds: number, done: () => void): void {

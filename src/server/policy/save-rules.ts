@@ -24,11 +24,14 @@ export class SaveRules {
     const changes = node.replica?.snapshots.checkpoints.changes ?? 0;
     if (changes === 0 || saving.isRunning || this.#host.now() < this.#retryAt) return;
     const seconds = Math.floor(world.clock.wall() / 1000) - saving.lastSave;
-    const rule = parseSaveRules(settings.save)?.find((one) => changes >= one.changes && seconds > one.seconds);
+    const rule = parseSaveRules(settings.save)?.find(
+      (one) => changes >= one.changes && seconds > one.seconds,
+    );
     if (rule === undefined) return;
     const outcome = saving.save((failure) => {
       if (failure !== null) this.#retryAt = this.#host.now() + RETRY_DELAY;
     });
-    if (outcome === 'begun') logger.notice(`${rule.changes} changes in ${rule.seconds} seconds. Saving...`);
+    if (outcome === 'begun')
+      logger.notice(`${rule.changes} changes in ${rule.seconds} seconds. Saving...`);
   }
 }

@@ -1,5 +1,6 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import {
   deniesOom,
   type Invocation,
@@ -13,6 +14,7 @@ import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import { type GateFacts, MEMORY_FULL } from '../dispatch/gates.ts';
 import type { Node } from '../node/node.ts';
+import { needsReplicas } from '../policy/min-replicas.ts';
 
 /** Once the node itself is full, scripts may add this part of its heap to the dataset. */
 const GRACE_PART = 1 / 64;
@@ -23,7 +25,7 @@ interface AdmissionHost {
   readonly facts: GateFacts;
 }
 
-/** Decides which scripts and transactions are refused as a whole while memory is short. */
+/** Decides which scripts and transactions are refused as a whole while memory or replicas are short. */
 export class ScriptAdmission {
   readonly #host: AdmissionHost;
   /** The size of the dataset when the node became full; null while it is not. */
@@ -34,6 +36,9 @@ export class ScriptAdmission {
   }
 
   refusal(keyspace: Keyspace, whole: Invocation): ErrorReply | null {
+    if (this.#host.facts.lacksReplicas && needsReplicas(keyspace, whole)) {
+      return withoutUser(whole).command.refused?.(NO_REPLICAS) ?? NO_REPLICAS;
+    }
     const error = this.#host.facts.outOfMemory;
     this.#fullAt = error === MEMORY_FULL ? (this.#fullAt ?? keyspace.bytes) : null;
     if (error === null) return null;

@@ -71,6 +71,7 @@ export class ScriptPlanner {
   /** For a transaction or scripting command: appends what must come first, and returns its entry. */
   entry(replica: Replica, session: Session, db: number, given: Entry): Entry {
     const { table, facts } = this.#host;
+    facts.scriptPolicy.publish(replica);
     const plan: Plan = { replica, session, db, dryRun: null };
     if (replica.keyspace.level !== FIRST_LEVEL) {
       for (const part of partsOf(given))
@@ -98,6 +99,7 @@ export class ScriptPlanner {
     const { keyspace, raft } = replica;
     const mayAppend = raft.acceptsProposals && this.#host.facts.logRefusal === null;
     if (keyspace.level === FIRST_LEVEL || !mayAppend) return;
+    session.lastWrite = maxIndex(session.lastWrite, this.#host.facts.scriptPolicy.publish(replica));
     for (const part of partsOf(whole)) {
       const program = programOf(keyspace, part);
       if (program === undefined) continue;

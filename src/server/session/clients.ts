@@ -224,6 +224,7 @@ function flagsOf(connection: Connection): string {
   if (session.tracking?.isRedirectBroken === true) flags += 'R';
   if (session.tracking?.options.isBroadcast === true) flags += 'B';
   if (session.closing) flags += 'c';
+  if (connection.socket.local.host.startsWith('/')) flags += 'U';
   if (session.readOnly) flags += 'r';
   if (session.noEvict) flags += 'e';
   if (session.noTouch) flags += 'T';

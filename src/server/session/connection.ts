@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { MonotonicMs } from '../../base/ids.ts';
+import type { Renames } from '../../commands/policy/renames.ts';
 import type { BufferLimits } from '../../config/settings.ts';
 import { Args } from '../../resp/args.ts';
 import { CommandParser } from '../../resp/command-parser.ts';
@@ -11,6 +12,7 @@ import {
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
+import { canonicalCommand } from '../policy/client-names.ts';
 import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import type { Session, Transport } from './session.ts';
 
@@ -24,6 +26,7 @@ export interface ConnectionSettings {
 /** What a connection needs of its server. */
 export interface ConnectionHost {
   readonly settings: ConnectionSettings;
+  readonly config: { readonly renames: Renames };
   now(): MonotonicMs;
   newSession(transport: Transport): Session;
   /** A valid certificate with this common name belongs to the client. */
@@ -90,6 +93,8 @@ export class Connection implements Transport, SocketEvents {
   netInput = 0;
   netOutput = 0;
   readonly #host: ConnectionHost;
+  /** Null: no command is renamed on this port. */
+  readonly #renames: Renames | null;
   readonly #parser: CommandParser;
   readonly #args = new Args();
   /** Is not logged in though a password is required. */
@@ -113,6 +118,7 @@ export class Connection implements Transport, SocketEvents {
 
   constructor(host: ConnectionHost, socket: Socket, port: ClientPort = PLAIN_PORT) {
     this.#host = host;
+    this.#renames = host.config.renames.isEmpty || port.isForSentinel ? null : host.config.renames;
     this.isForSentinel = port.isForSentinel;
     this.#mustEncrypt = port.tls;
     this.socket = socket;
@@ -215,11 +221,21 @@ export class Connection implements Transport, SocketEvents {
       }
       session.commands++;
       this.#inDispatch = true;
-      this.#host.dispatch(session, this.#args);
+      if (this.#renames === null) this.#host.dispatch(session, this.#args);
+      else this.#dispatchRenamed(this.#renames);
       this.#inDispatch = false;
       this.#followLogin();
     }
     if (!this.#closed) this.#keep();
+  }
+
+  /** Translates once, on arrival: what is held, queued, proxied or logged has canonical names. */
+  #dispatchRenamed(renames: Renames): void {
+    const args = canonicalCommand(renames, this.#args);
+    if (args instanceof ErrorReply) {
+      this.session.transaction?.abort();
+      this.session.reply(args);
+    } else this.#host.dispatch(this.session, args);
   }
 
   /** The limits for strangers end with a login, and hold again after RESET. */

@@ -1,4 +1,3 @@
-import { listenOnPath } from './unix-socket.ts';
 import * as net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { TlsSettings } from '../../base/tls-settings.ts';
@@ -13,6 +12,7 @@ import type {
 import { ReadBuffer } from './read-buffer.ts';
 import { RealSocket, SendBuffer } from './real-socket.ts';
 import { RealTls } from './real-tls.ts';
+import { listenOnPath } from './unix-socket.ts';
 
 /** Connections that the system queues until they are accepted. */
 const BACKLOG = 511;
@@ -83,7 +83,11 @@ class RealListener implements Listener {
 
   constructor({ at, events, sendBuffer, readBuffer, tls, log }: RealListenerOptions) {
     this.#server = net.createServer({ noDelay: true, allowHalfOpen: true }, (raw) => {
-      const socket = new RealSocket(sendBuffer, readBuffer, at.unixMode === undefined ? null : at.host);
+      const socket = new RealSocket(
+        sendBuffer,
+        readBuffer,
+        at.unixMode === undefined ? null : at.host,
+      );
       const isNeeded = at.tls === true;
       if (isNeeded || tls.accepts) socket.accept(raw, events, { tls, isNeeded });
       else socket.accept(raw, events);
@@ -101,10 +105,10 @@ class RealListener implements Listener {
       else if (!this.#closed) events.ready(error);
     });
     const backlog = at.backlog ?? BACKLOG;
- if (at.unixMode !== undefined) {
-listenOnPath(this.#server, at.host, at.unixMode, backlog);
-return;
-}
+    if (at.unixMode !== undefined) {
+      listenOnPath(this.#server, at.host, at.unixMode, backlog);
+      return;
+    }
     const anyHost = at.host === '' || at.host === '*';
     this.#server.listen({
       port: at.port,

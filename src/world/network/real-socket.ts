@@ -56,7 +56,7 @@ export class RealSocket implements Socket {
   readonly #sendBuffer: SendBuffer;
   readonly #readBuffer: ReadBuffer;
   /** The path of the Unix socket that accepted it, as a byte string; null for TCP. */
-readonly #unixPath: string | null;
+  readonly #unixPath: string | null;
   /** Null before the connection, and while the two sides agree on encryption: nothing can be sent. */
   #raw: net.Socket | null = null;
   /** The connection below an encrypted one. */
@@ -77,7 +77,7 @@ readonly #unixPath: string | null;
 
   /** Both buffers are shared with other sockets. */
   constructor(sendBuffer: SendBuffer, readBuffer: ReadBuffer, unixPath: string | null = null) {
-this.#unixPath = unixPath === null ? null : Buffer.from(unixPath).latin1Slice();
+    this.#unixPath = unixPath === null ? null : Buffer.from(unixPath).latin1Slice();
     this.#sendBuffer = sendBuffer;
     this.#readBuffer = readBuffer;
   }

@@ -1,9 +1,9 @@
-import { normalizeTextFile } from '../../base/text-file.ts';
 import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { createSecureContext, DEFAULT_CIPHERS, type SecureContextOptions } from 'node:tls';
 import { messageOf } from '../../base/message-of.ts';
+import { normalizeTextFile } from '../../base/text-file.ts';
 import type { TlsSettings } from '../../base/tls-settings.ts';
 
 /** Certificates and rules, read and checked, as Node.js takes them. */
@@ -76,7 +76,8 @@ function readIdentity(
   const certificate = parseCertificate(`${certName} ${tlsCertFile}`, cert);
   if (tlsKeyFile === '') throw new Error(`${certName} needs ${keyName}`);
   const key = readSource(keyName, tlsKeyFile, sources);
-  const passphrase = tlsKeyFilePass === '' ? {} : { passphrase: Buffer.from(tlsKeyFilePass, 'latin1') };
+  const passphrase =
+    tlsKeyFilePass === '' ? {} : { passphrase: Buffer.from(tlsKeyFilePass, 'latin1') };
   let privateKey: KeyObject;
   try {
     privateKey = createPrivateKey({ key, ...passphrase });

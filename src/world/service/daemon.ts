@@ -5,13 +5,15 @@ import type { LaunchInput } from './launch-input.ts';
 /** Marks the background process in its environment. */
 const MARK = 'BALSA_DAEMON';
 
-type DaemonReport = { readonly kind: 'ready' } | { readonly kind: 'warning'; readonly text: string };
+type DaemonReport =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'warning'; readonly text: string };
 
 /**
  * Runs this program again in its own session, and shows its warnings until it is ready. Then exits with 0,
  * or with 1 if the start has failed.
  */
-export function startDaemon(input: LaunchInput): void {
+export function startDaemon(input: LaunchInput, exit: (code: number) => void): void {
   const [, program = '', ...args] = process.argv;
   const daemon = fork(program, args, {
     detached: true,
@@ -21,13 +23,13 @@ export function startDaemon(input: LaunchInput): void {
   });
   const failed = (reason: string): void => {
     writeText(STANDARD_ERROR, `The background process did not start: ${reason}\n`);
-    process.exit(1);
+    exit(1);
   };
   daemon.on('error', (error) => failed(error.message));
   daemon.on('close', (code, signal) => failed(`it exited with ${code ?? signal}`));
   daemon.on('message', (report: DaemonReport) => {
-    if (report.kind === 'ready') process.exit(0);
-    writeText(STANDARD_ERROR, `${report.text}\n`);
+    if (report.kind === 'ready') exit(0);
+    else writeText(STANDARD_ERROR, `${report.text}\n`);
   });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.removeAllListeners(signal).on(signal, () => daemon.kill(signal));

@@ -40,7 +40,8 @@ export class Service {
 
   ready(): void {
     reportToParent({ kind: 'ready' });
-    if (this.#notifies) notifySystemd(['READY=1', 'STATUS=Ready to accept connections'], this.#warn);
+    if (this.#notifies)
+      notifySystemd(['READY=1', 'STATUS=Ready to accept connections'], this.#warn);
   }
 
   stopping(): void {

@@ -27,17 +27,23 @@ export class Syslog {
 
   write(level: LogLevel, text: string): void {
     const { stdin } = this.#loggers.get(level) ?? this.#start(level);
-    if (stdin?.writable === true && stdin.writableLength < MAX_WAITING_BYTES) stdin.write(`${text}\n`);
+    if (stdin?.writable === true && stdin.writableLength < MAX_WAITING_BYTES)
+      stdin.write(`${text}\n`);
   }
 
   #start(level: LogLevel): ChildProcess {
     const { ident, facility } = this.#options;
     const priority = `${facility}.${level === 'verbose' ? 'info' : level}`;
     // Detached, so that Ctrl-C does not lose the last lines. It exits when its input closes.
-    const child = spawn('logger', ['-t', `${ident}[${process.pid}]`, '-p', priority], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
+    const child = spawn('logger', ['-t', `${ident}[${process.pid}]`, '-p', priority], {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
     this.#loggers.set(level, child);
     const failed = (reason: string): void => {
-      this.#warn(`Cannot write to syslog: ${reason}. syslog-enabled needs a working 'logger' program`);
+      this.#warn(
+        `Cannot write to syslog: ${reason}. syslog-enabled needs a working 'logger' program`,
+      );
       setTimeout(() => this.#loggers.delete(level), RETRY_DELAY).unref();
     };
     child.on('error', (error) => failed(error.message));

@@ -12,6 +12,8 @@ export function isUnderSystemd(supervised: string): boolean {
 export function notifySystemd(states: readonly string[], warn: (text: string) => void): void {
   execFile('systemd-notify', states, { timeout: TIMEOUT }, (error) => {
     if (error === null) return;
-    warn(`Cannot notify systemd: ${error.message.trim()}. supervised needs the 'systemd-notify' program; without it, use Type=simple`);
+    warn(
+      `Cannot notify systemd: ${error.message.trim()}. supervised needs the 'systemd-notify' program; without it, use Type=simple`,
+    );
   });
 }

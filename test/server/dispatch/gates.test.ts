@@ -1,4 +1,5 @@
 import t from 'tap';
+import { NO_INDEX } from '../../../src/base/ids.ts';
 import type { Command } from '../../../src/commands/command.ts';
 import { OOM } from '../../../src/commands/errors.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
@@ -13,6 +14,9 @@ const FINE: GateFacts = {
   clusterIsHealthy: true,
   outOfMemory: null,
   logRefusal: null,
+  lacksReplicas: false,
+  isInternal: () => false,
+  scriptPolicy: { publish: () => NO_INDEX, refusal: () => null },
   subscribersElsewhere: null,
   answersStrangers: false,
   access: { refuse: () => null, rights: () => null },

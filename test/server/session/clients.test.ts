@@ -1,5 +1,6 @@
 import t from 'tap';
 import { asMonotonicMs, asUnixMs } from '../../../src/base/ids.ts';
+import { Renames } from '../../../src/commands/policy/renames.ts';
 import { Clients } from '../../../src/server/session/clients.ts';
 import { Connection, type ConnectionHost } from '../../../src/server/session/connection.ts';
 import { Session, type Transport } from '../../../src/server/session/session.ts';
@@ -25,6 +26,7 @@ const NO_PROCESS = {
 };
 
 class Host implements ConnectionHost {
+  readonly config = { renames: new Renames() };
   readonly clients = { loggedOut: (): void => {} };
   readonly access = { acknowledge: (): void => {} };
   readonly settings = {

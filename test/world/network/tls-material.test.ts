@@ -1,4 +1,5 @@
-import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createPrivateKey } from 'node:crypto';
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { Config } from '../../../src/config/config.ts';
 import { readTls } from '../../../src/world/network/tls-material.ts';
@@ -56,4 +57,29 @@ t.test('what is right is taken', async (t) => {
   await certificates.issue('old', 'old', -0.5);
   const { warnings } = read(Object.fromEntries(certificates.pairs('old')));
   t.match(warnings, [/^tls-cert-file \S+old\.crt has expired: it was valid to /]);
+});
+
+t.test('PEM files may have a byte order mark, CRLF or UTF-16', async (t) => {
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const changed = ['tls-cert-file', 'tls-key-file', 'tls-ca-cert-file'].map((name) => {
+      const text = readFileSync(GOOD[name] ?? '', 'utf8').replaceAll('\n', '\r\n');
+      writeFileSync(certificates.file(name), `\ufeff${text}`, encoding);
+      return [name, certificates.file(name)];
+    });
+    t.strictSame(read(Object.fromEntries(changed)).accepting, read().accepting);
+  }
+});
+
+t.test('the password of a key may be any bytes', async (t) => {
+  const file = certificates.file('encrypted');
+  const key = createPrivateKey(readFileSync(certificates.file('node.key')));
+  const passphrase = Buffer.from('caf\xe9', 'latin1');
+  writeFileSync(
+    file,
+    key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase }),
+  );
+  t.strictSame(
+    read({ 'tls-key-file': file, 'tls-key-file-pass': 'caf\xe9' }).accepting,
+    read().accepting,
+  );
 });

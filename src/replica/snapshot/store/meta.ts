@@ -1,3 +1,4 @@
+import { MAX_DATABASES } from '../../../keyspace/database-count.ts';
 import { Packr, Unpackr } from 'msgpackr';
 import { crc32c } from '../../../../raftlog/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../../../base/feature-level.ts';
@@ -166,7 +167,6 @@ function unpackWaiter([id, db, command, request, deadline]: PackedWaiter): Saved
 
 /** No log is as long, and no date as late. */
 const MOST = 2 ** 50;
-const MOST_DATABASES = 256;
 
 /**
  * What is out of range, or null. The checksum proves that the bytes are intact, not that they make
@@ -197,7 +197,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
   if (configuration.index > index) return 'its configuration is of a later entry';
   if (typeof meta.clusterId !== 'string' || meta.clusterId.length > 32) return 'its cluster id';
   if (!usedIds.every((id) => Number.isInteger(id) && id > 0)) return 'a node id';
-  if (databases.length > MOST_DATABASES) return `${databases.length} databases`;
+  if (databases.length > MAX_DATABASES) return `${databases.length} databases`;
   const keysAreRight = databases.every(({ keys }) => Number.isInteger(keys) && keys >= 0);
   if (!keysAreRight) return 'its number of keys';
   const waitersAreRight = waiters.every(

@@ -1,3 +1,4 @@
+import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { requireSupported } from '../../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -176,7 +177,7 @@ export class Bootstrap {
           port,
           voting: true,
         })),
-        databases: settings.databases,
+        databases: Math.min(settings.databases, maxDatabases(level)),
       },
     }).toString('base64');
     const secret = newSecret(world.random);

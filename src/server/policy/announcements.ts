@@ -1,0 +1,62 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { NO_NODE } from '../../base/ids.ts';
+import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
+import type { Settings } from '../../config/settings.ts';
+import { Args } from '../../resp/args.ts';
+import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
+import type { Shared } from '../shared.ts';
+
+const RETRY_DELAY = 1000;
+
+interface Located {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A member at its `replica-announce-ip` and `replica-announce-port`, as far as it has set them. */
+export function announced<T extends Located>(
+  { node: { replica }, settings }: Pick<Shared, 'node' | 'settings'>,
+  member: T,
+): T {
+  if (replica === null) return member;
+  const text =
+    member.id === replica.self
+      ? announcement(settings)
+      : storedPolicy(replica.keyspace, `announce:${member.id}`);
+  const [host, port] = text.split(' ');
+  return { ...member, host: host || member.host, port: Number(port) || member.port };
+}
+
+function announcement({ replicaAnnounceIp: host, replicaAnnouncePort: port }: Settings): string {
+  return host === '' && port === 0 ? '' : `${host} ${port}`;
+}
+
+/** Replicates this node's announced address, so that the others know it even while this node is down. */
+export class Announcer {
+  readonly #host: Shared;
+  readonly #session: OwnSession;
+  #nextAt: number = Number.NEGATIVE_INFINITY;
+
+  constructor(host: Shared & OwnSessionHost) {
+    this.#host = host;
+    this.#session = new OwnSession(host, () => {
+      this.#nextAt = host.now() + RETRY_DELAY;
+    });
+  }
+
+  check(): void {
+    const {
+      node: { replica },
+      settings,
+    } = this.#host;
+    if (replica === null || replica.leader === NO_NODE || replica.snapshots.isLoading) return;
+    if (replica.keyspace.level === FIRST_LEVEL || this.#host.now() < this.#nextAt) return;
+    const name: PolicyName = `announce:${replica.self}`;
+    const wanted = announcement(settings);
+    if (wanted === storedPolicy(replica.keyspace, name)) return;
+    this.#nextAt = Number.POSITIVE_INFINITY;
+    this.#session.run(Args.of([setPolicy.name, name, wanted]));
+    this.#host.touch();
+  }
+}

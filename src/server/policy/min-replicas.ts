@@ -1,0 +1,33 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type Invocation, partsOf, programOf } from '../../commands/scripting/calls.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Replica } from '../../replica/replica.ts';
+
+/** Whether this node leads with fewer responsive followers than `min-replicas-to-write`. */
+export function lacksReplicas(settings: Settings, replica: Replica | null): boolean {
+  const { minReplicasToWrite, minReplicasMaxLag } = settings;
+  if (minReplicasToWrite === 0 || minReplicasMaxLag === 0 || replica?.isLeader !== true)
+    return false;
+  let good = 0;
+  for (const { id, lastContact } of replica.raft.progress()) {
+    const lag = Math.floor((replica.now - lastContact) / 1000);
+    if (lag <= minReplicasMaxLag && replica.peers.link(id)?.connected === true) good++;
+  }
+  return good < minReplicasToWrite;
+}
+
+/**
+ * Whether it is refused as a whole while replicas are missing. A script without declared flags runs until
+ * it tries to write, except at level 1, whose log cannot tell it to stop there.
+ */
+export function needsReplicas(keyspace: Keyspace, whole: Invocation): boolean {
+  return partsOf(whole).some((part) => {
+    const { command } = part;
+    if (command.kind !== 'write') return false;
+    if (command.runsOthers !== true)
+      return command.flags.includes('write') && command.changesUsersFor === undefined;
+    const flags = programOf(keyspace, part)?.flags;
+    return flags?.isDeclared === true ? !flags.isReadOnly : keyspace.level === FIRST_LEVEL;
+  });
+}
