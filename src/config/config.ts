@@ -1,8 +1,8 @@
-import { maxDatabases } from '../keyspace/database-count.ts';
 import { assert } from '../base/assert.ts';
 import { localBudget } from '../commands/budget.ts';
 import { Glob, globMatches } from '../commands/glob.ts';
 import { Renames } from '../commands/policy/renames.ts';
+import { maxDatabases } from '../keyspace/database-count.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import { printLegacyMemory, retiredValue, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
@@ -292,8 +292,8 @@ const RESTATABLE = /^(port$|bind$|cluster-announce-|tls-|raft\.|ldap\.)/;
 
 /** Why these settings cannot hold together; null if they can. */
 export function conflictIn({ databases, raftMaxFeatureLevel }: Settings): string | null {
-const limit = maxDatabases(raftMaxFeatureLevel);
-if (databases <= limit) return null;
+  const limit = maxDatabases(raftMaxFeatureLevel);
+  if (databases <= limit) return null;
   return `databases ${databases} needs feature level 2: use at most ${limit}, or raise raft.max-feature-level`;
 }
 

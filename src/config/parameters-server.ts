@@ -1,5 +1,5 @@
-import { MAX_DATABASES } from '../keyspace/database-count.ts';
 import type { LdapSettings } from '../base/ldap-settings.ts';
+import { MAX_DATABASES } from '../keyspace/database-count.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
 import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';

@@ -7,6 +7,7 @@ import { OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import { type ContextHost, LocalServices } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
+import { announced } from '../policy/announcements.ts';
 import { Subscriptions } from '../pubsub/subscriptions.ts';
 import type { Session } from '../session/session.ts';
 import { masterChanged, replicaChanged, type SentinelEvent, switched } from './events.ts';
@@ -122,7 +123,7 @@ export class Sentinel implements LocalSentinel {
   #led(replica: Replica): void {
     const before = this.#lastPlace;
     this.lastLeader = replica.leader;
-    this.#lastPlace = placesOf(replica, replica.leader);
+    this.#lastPlace = placesOf(this.#host, replica, replica.leader);
     const to = this.#lastPlace;
     if (before !== null && to !== null) {
       this.#tell((name, via) => switched({ name, from: before[via], to: to[via] }));
@@ -175,7 +176,7 @@ export class Sentinel implements LocalSentinel {
     this.#reachable = now;
     for (const { id } of replica.raft.configuration.members) {
       if (id === replica.leader || before.has(id) === now.has(id)) continue;
-      const places = placesOf(replica, id);
+      const places = placesOf(this.#host, replica, id);
       if (places === null) continue;
       this.#tell((name, via) => [
         replicaChanged(name, now.has(id), { replica: places[via], master: master[via] }),
@@ -196,13 +197,11 @@ export class Sentinel implements LocalSentinel {
   }
 }
 
-function placesOf(replica: Replica, id: NodeId): Places | null {
+function placesOf(server: SentinelHost, replica: Replica, id: NodeId): Places | null {
   const member = replica.member(id);
   if (member === undefined) return null;
-  const place = (isSecure: boolean): Place => ({
-    host: member.host,
-    port: replica.roster.portOf(member, isSecure),
-  });
+  const place = (isSecure: boolean): Place =>
+    announced(server, { id, host: member.host, port: replica.roster.portOf(member, isSecure) });
   return { plain: place(false), tls: place(true) };
 }
 

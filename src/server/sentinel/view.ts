@@ -1,6 +1,7 @@
-import type { LocalSubscriptions } from '../../commands/local.ts';
+import type { ClusterFacts, LocalSubscriptions } from '../../commands/local.ts';
 import type { Admin } from '../local/admin.ts';
 import { LocalView, type ViewHost } from '../local/view.ts';
+import { announced } from '../policy/announcements.ts';
 
 /** What INFO shows here of the node itself. */
 const SECTIONS: readonly string[] = ['server', 'clients', 'cpu', 'stats'];
@@ -14,10 +15,12 @@ interface KnownToSentinel {
 
 /** This node as clients of its Sentinel port see it: they subscribe to other messages. */
 export class SentinelView extends LocalView {
+  readonly #server: ViewHost;
   readonly #sentinel: KnownToSentinel;
 
   constructor(server: ViewHost, admin: Admin, sentinel: KnownToSentinel) {
     super(server, admin);
+    this.#server = server;
     this.#sentinel = sentinel;
   }
 
@@ -31,6 +34,11 @@ export class SentinelView extends LocalView {
 
   override get subscriptions(): LocalSubscriptions {
     return this.#sentinel.subscriptions;
+  }
+
+  override cluster(isSecure: boolean): ClusterFacts {
+    const facts = super.cluster(isSecure);
+    return { ...facts, nodes: facts.nodes.map((node) => announced(this.#server, node)) };
   }
 
   override info(sections: readonly string[]): string {

@@ -120,8 +120,15 @@ t.test('databases beyond 255 survive replication, snapshots and replay', async (
 });
 
 t.test('other nodes hand out an announced address', async (t) => {
-  const { cluster, direct, relayed } = scene(7, ['--raft.sentinel-port 26379']);
+  const { cluster, direct, relayed, leader, followers } = scene(7, ['--raft.sentinel-port 26379']);
   say(cluster, relayed, 'CONFIG SET replica-announce-ip outer.test slave-announce-port 7');
   pass(cluster, 500);
   t.match(say(cluster, direct, 'INFO replication'), /ip=outer.test,port=7,/);
+  handOver(cluster, followers[0] ?? fail('no follower'));
+  const sentinel = cluster.client([{ ...leader.address, port: 26379 }]);
+  pass(cluster, 200);
+  t.strictSame(say(cluster, sentinel, 'SENTINEL get-master-addr-by-name mymaster'), [
+    'outer.test',
+    '7',
+  ]);
 });

@@ -1,8 +1,8 @@
-import { MAX_DATABASES } from '../../../keyspace/database-count.ts';
 import { Packr, Unpackr } from 'msgpackr';
 import { crc32c } from '../../../../raftlog/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../../../base/feature-level.ts';
 import { asLogIndex, asTerm, asUnixMs, type LogIndex, type Term } from '../../../base/ids.ts';
+import { MAX_DATABASES } from '../../../keyspace/database-count.ts';
 import type { SavedDatabase, SavedKeyspace } from '../../../keyspace/saved.ts';
 import type { SnapshotFacts } from '../../../keyspace/snapshot-loading.ts';
 import type { StreamLimits } from '../../../keyspace/stream/limits.ts';

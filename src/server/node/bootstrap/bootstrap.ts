@@ -1,10 +1,10 @@
-import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { requireSupported } from '../../../base/feature-level.ts';
 import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { entryBytesFor } from '../../../commands/budget.ts';
 import type { ProbeRequest } from '../../../commands/local.ts';
 import { peerCredentials } from '../../../config/address.ts';
+import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { newSecret } from '../../../replica/links/handshake.ts';
 import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
