@@ -28,14 +28,14 @@ const INTRODUCTION = `# Commands
 
 <!-- Generated from the table of commands in src/commands. To change it, edit that and run \\\`make docs\\\`. -->
 
-Commands, replies and errors are those of Redis 7.4, unless the table says otherwise. "Since" is the version of Redis
-that introduced the command, or of balsa for its own commands. \\\`COMMAND DOCS\\\` returns the same information to programs,
-and \\\`make conformance\\\` compares all commands with a real Redis.
+Commands, replies and errors are those of Redis 7.4, with some newer commands and [a few differences](compatibility.md).
+"Since" is the version of Redis that introduced the command, or of balsa for its own commands.
+\\\`COMMAND DOCS\\\` returns the same information to programs.
 `.replaceAll('\\`', '`');
 
 const NOT_HERE = `## Missing commands
 
-balsa rejects these commands of Redis 7.0 as unknown.
+balsa rejects these commands of Redis 7.4 as unknown.
 
 | Commands | Why |
 |---|---|
@@ -60,12 +60,12 @@ function callable(one: Command): Command[] {
 
 function section(title: string, members: readonly Command[]): string {
   const rows = [...members].sort((a, b) => (a.name < b.name ? -1 : 1)).map(row);
-  return `## ${title}\n\n| Command | | Complexity | Since |\n|---|---|---|---|\n${rows.join('')}`;
+  return `## ${title}\n\n| Command | Description | Complexity | Since |\n|---|---|---|---|\n${rows.join('')}`;
 }
 
 function row({ name, syntax, summary, complexity, since, deprecated }: Command): string {
   const call = `${spoken(name)} ${syntax}`.trim();
-  const better = deprecated === undefined ? '' : ` Better: ${deprecated.instead}.`;
+  const better = deprecated === undefined ? '' : ` Deprecated: use ${deprecated.instead}.`;
   return `| ${cell(`\`${call}\``)} | ${cell(summary + better)} | ${cell(complexity)} | ${since} |\n`;
 }
 

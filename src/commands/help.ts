@@ -14,7 +14,7 @@ export function helpCommand(
     name: `${container}|help`,
     arity: 2,
     flags: ['loading', 'stale'],
-    summary: 'Returns a text about the sub-commands.',
+    summary: 'Lists the subcommands.',
     complexity: 'O(1)',
     syntax: '',
     run: () => helpText(container, [...subcommands, help]),

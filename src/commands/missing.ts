@@ -21,8 +21,7 @@ export const MISSING: readonly Missing[] = [
     group: 'server',
     names: ['bgrewriteaof'],
     reason:
-      'Not applicable: there is no append only file. `BGSAVE` makes a checkpoint, and what that has is cut ' +
-      'from the log.',
+      'Not applicable: there is no append only file. `BGSAVE` takes a snapshot and compacts the log.',
   },
   {
     group: 'server',
@@ -37,7 +36,7 @@ export const MISSING: readonly Missing[] = [
   {
     group: 'server',
     names: ['module|load', 'module|loadex', 'module|unload'],
-    reason: 'Not applicable: modules are libraries for the process of Redis.',
+    reason: 'Not applicable: balsa cannot load native Redis modules.',
   },
   {
     group: 'cluster',

@@ -137,7 +137,7 @@ t.test('whatever goes wrong on the way, no file is left', async (t) => {
     ['fails', () => new ErrorReply('ERR the backup was ended'), /: ERR the backup was ended\n/],
     ['damaged', damaged, /invalid backup data from \S+ record \d+\/\d+ of snapshot \d+ is damaged/],
     ['too few', (count) => (count < 3 ? portionOf(count) : null), /found only \d+ of \d+ records/],
-    ['twice', (count) => portionOf(count === 1 ? 0 : count), /not in order|a piece is missing/],
+    ['twice', (count) => portionOf(count === 1 ? 0 : count), /out of order|a piece is missing/],
     ['nonsense', () => 'nonsense', /an invalid backup chunk/],
     ['number', () => 1, /an invalid backup chunk/],
   ];

@@ -108,7 +108,7 @@ t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 },
   const kinds = new Set(values.map((value) => value.split(' ')[0]));
   t.strictSame([...kinds].sort(), ['false', 'plain', 'true'], 'scripts ran at both levels');
   for (const node of cluster.nodes) {
-    t.notMatch(node.log, /diverged|mismatch|makes no sense/);
+    t.notMatch(node.log, /diverged|mismatch|makes no sense|invalid message/);
     t.equal((await node.info('raft'))['raft_checksum_status'], 'ok');
   }
 

@@ -10,7 +10,7 @@ export const clusterInfo: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Tells whether the cluster works, and how its log stands.',
+  summary: 'Returns the state of the cluster and of its Raft log.',
   complexity: 'O(1)',
   syntax: '',
   tips: ['nondeterministic_output'],

@@ -29,7 +29,7 @@ export const clusterMyId: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Tells the name of this node.',
+  summary: 'Returns the id of this node.',
   complexity: 'O(1)',
   syntax: '',
   run(context) {

@@ -14,7 +14,7 @@ function replicasCommand(
     arity: 3,
     flags: ['admin', 'stale'],
     group: 'cluster',
-    summary: 'Lists the nodes that follow the leader, whose name must be given.',
+    summary: 'Lists the followers of the leader with the given id.',
     complexity: 'O(N) with N nodes',
     syntax: 'node-id',
     tips: ['nondeterministic_output'],

@@ -10,7 +10,7 @@ export const clusterShards: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '7.0.0',
-  summary: 'Tells the slots and the nodes of every shard; there is one.',
+  summary: 'Returns the slots and nodes of the only shard.',
   complexity: 'O(N) with N nodes',
   syntax: '',
   tips: ['nondeterministic_output'],

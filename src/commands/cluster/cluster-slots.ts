@@ -10,7 +10,7 @@ export const clusterSlots: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Tells which nodes that are alive have which slots, the leader first.',
+  summary: 'Returns the slot range with its live nodes, the leader first.',
   complexity: 'O(N) with N nodes',
   syntax: '',
   tips: ['nondeterministic_output'],

@@ -17,7 +17,7 @@ const clusterKeySlot: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Tells the slot of a key.',
+  summary: 'Returns the hash slot of a key.',
   complexity: 'O(N) with N bytes of the key',
   syntax: 'key',
   run: (_context, args) => keySlot(args.buffer, args.start(2), args.end(2)),

@@ -45,7 +45,7 @@ export const auth: LocalCommand = {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   group: 'connection',
   since: '1.0.0',
-  summary: 'Logs this connection in.',
+  summary: 'Authenticates this connection.',
   complexity: 'O(N) with N passwords of the user',
   syntax: '[username] password',
   run(context, args) {

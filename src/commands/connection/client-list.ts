@@ -49,7 +49,7 @@ export const clientInfo: LocalCommand = {
   flags: ['noscript', 'loading', 'stale'],
   group: 'connection',
   since: '6.2.0',
-  summary: 'Tells of this connection what CLIENT LIST tells of all.',
+  summary: 'Returns the CLIENT LIST line of this connection.',
   complexity: 'O(1)',
   syntax: '',
   tips: ['nondeterministic_output'],

@@ -9,7 +9,7 @@ export const clientNoEvict: LocalCommand = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'connection',
   since: '7.0.0',
-  summary: 'Spares this connection when connections are closed for lack of memory.',
+  summary: 'Exempts this connection from client eviction.',
   complexity: 'O(1)',
   syntax: '<ON | OFF>',
   run({ session }, args) {
@@ -26,7 +26,7 @@ export const clientNoTouch: LocalCommand = {
   flags: ['noscript', 'loading', 'stale'],
   group: 'connection',
   since: '7.2.0',
-  summary: 'Keeps commands of this connection from counting as use of keys.',
+  summary: 'Stops this connection from updating the LRU and LFU data of keys.',
   complexity: 'O(1)',
   syntax: '<ON | OFF>',
   run({ session }, args) {
@@ -69,7 +69,7 @@ export const clientCapa: LocalCommand = {
   flags: ['noscript', 'loading', 'stale'],
   group: 'connection',
   since: '7.2.0',
-  summary: 'Accepts what the client says it is capable of.',
+  summary: 'Declares capabilities of the client.',
   complexity: 'O(1)',
   syntax: 'capability [capability ...]',
   run: () => OK,

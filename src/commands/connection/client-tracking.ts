@@ -28,7 +28,7 @@ export const clientTracking: LocalCommand = {
   flags: FLAGS,
   group: 'connection',
   since: '6.0.0',
-  summary: 'Tells this client when keys change that it has read, so that it can keep them.',
+  summary: 'Switches invalidation messages for client-side caching on or off.',
   complexity: 'O(1)',
   syntax:
     '<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] ' +
@@ -116,7 +116,8 @@ export const clientGetRedir: LocalCommand = {
   flags: FLAGS,
   group: 'connection',
   since: '6.0.0',
-  summary: 'Returns the client that hears of changes in place of this one; 0: itself, -1: none.',
+  summary:
+    'Returns the id of the client that receives invalidations; 0: this one, -1: tracking is off.',
   complexity: 'O(1)',
   syntax: '',
   run: ({ session }) => session.tracking?.options.redirect ?? -1,
@@ -129,7 +130,7 @@ export const clientTrackingInfo: LocalCommand = {
   flags: FLAGS,
   group: 'connection',
   since: '6.2.0',
-  summary: 'Tells how keys are tracked for this client.',
+  summary: 'Returns the tracking settings of this connection.',
   complexity: 'O(1)',
   syntax: '',
   run: ({ session }) =>

@@ -13,7 +13,7 @@ export const clientUnblock: LocalCommand = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'connection',
   since: '5.0.0',
-  summary: 'Ends the waiting of another connection in a blocking command.',
+  summary: 'Interrupts the blocking command of another connection.',
   complexity: 'O(1)',
   syntax: 'client-id [TIMEOUT | ERROR]',
   run({ node }, args) {

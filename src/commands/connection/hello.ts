@@ -30,7 +30,7 @@ export const hello: LocalCommand = {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   group: 'connection',
   since: '6.0.0',
-  summary: 'Chooses the protocol, and may log in and name the connection in one go.',
+  summary: 'Selects the protocol version; optionally authenticates and names the connection.',
   complexity: 'O(1)',
   syntax: '[protover [AUTH username password] [SETNAME clientname]]',
   run(context, args) {

@@ -10,7 +10,7 @@ export const ping: LocalCommand = {
   flags: ['fast', 'loading', 'stale'],
   group: 'connection',
   since: '1.0.0',
-  summary: 'Answers PONG, or the message.',
+  summary: 'Returns PONG, or the message.',
   complexity: 'O(1)',
   syntax: '[message]',
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
@@ -32,7 +32,7 @@ export const echo: LocalCommand = {
   flags: ['loading', 'stale', 'fast'],
   group: 'connection',
   since: '1.0.0',
-  summary: 'Answers the message.',
+  summary: 'Returns the message.',
   complexity: 'O(1)',
   syntax: 'message',
   run(_context, args) {

@@ -30,7 +30,7 @@ export const reset: LocalCommand = {
   flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
   group: 'connection',
   since: '6.2.0',
-  summary: 'Brings this connection back to the state of a new one.',
+  summary: 'Resets this connection to its initial state.',
   complexity: 'O(1)',
   syntax: '',
   immediate: true,

@@ -17,7 +17,7 @@ export const select: LocalCommand = {
   flags: ['loading', 'stale', 'fast'],
   group: 'connection',
   since: '1.0.0',
-  summary: 'Chooses the database of this connection.',
+  summary: 'Selects the database of this connection.',
   complexity: 'O(1)',
   syntax: 'index',
   selects,

@@ -182,7 +182,7 @@ export const georadiusbymember: DataCommand = writeCommand(
     keys: storedBehind(5),
     getKeys,
     since: '3.2.0',
-    summary: 'Returns or stores the members that are not farther than a radius from one of them.',
+    summary: 'Returns or stores the members within a radius of another member.',
     syntax: `key member radius ${UNIT} ${OPTIONS} [STORE storekey | STOREDIST storedistkey]`,
     deprecated: {
       since: '6.2.0',
@@ -198,7 +198,7 @@ export const georadiusbymemberRo: DataCommand = readCommand(
     arity: -5,
     keys: [SOURCE],
     since: '3.2.10',
-    summary: 'Returns the members that are not farther than a radius from one of them.',
+    summary: 'Returns the members within a radius of another member.',
     syntax: `key member radius ${UNIT} ${OPTIONS}`,
     deprecated: { since: '6.2.0', instead: '`GEOSEARCH` with `FROMMEMBER` and `BYRADIUS`' },
   },

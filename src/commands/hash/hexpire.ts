@@ -136,7 +136,7 @@ export const hexpireat: DataCommand = expireCommand(
   { unit: 1000, kind: 'at' },
   {
     name: 'hexpireat',
-    summary: 'Sets the Unix time, in seconds, at which fields of a hash go.',
+    summary: 'Sets the Unix time, in seconds, at which fields of a hash expire.',
     syntax: `key unix-time-seconds ${REST}`,
   },
 );
@@ -145,7 +145,7 @@ export const hpexpireat: DataCommand = expireCommand(
   { unit: 1, kind: 'at' },
   {
     name: 'hpexpireat',
-    summary: 'Sets the Unix time, in milliseconds, at which fields of a hash go.',
+    summary: 'Sets the Unix time, in milliseconds, at which fields of a hash expire.',
     syntax: `key unix-time-milliseconds ${REST}`,
   },
 );

@@ -88,7 +88,7 @@ export const hexists: DataCommand = dataCommand<FieldRequest>({
   keys: LOOKED_AT,
   group: 'hash',
   since: '2.0.0',
-  summary: 'Tells whether a field of a hash exists.',
+  summary: 'Checks whether a field of a hash exists.',
   complexity: 'O(1)',
   syntax: 'key field',
   parse: parseField,

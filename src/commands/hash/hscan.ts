@@ -39,7 +39,7 @@ export const hscan: DataCommand = dataCommand<ElementScan>({
   keys: READ,
   group: 'hash',
   since: '2.8.0',
-  summary: 'Goes through the fields of a hash, some at each call.',
+  summary: 'Iterates over the fields of a hash with a cursor.',
   complexity: 'O(1) for each call, O(N) for a whole iteration over N fields',
   syntax: 'key cursor [MATCH pattern] [COUNT count] [NOVALUES]',
   tips: ['nondeterministic_output'],

@@ -138,7 +138,7 @@ export const hsetex: DataCommand = dataCommand<SetexRequest>({
   keys: UPDATED,
   group: 'hash',
   since: '8.0.0',
-  summary: 'Sets fields of a hash, on a condition and with a time to live if wanted.',
+  summary: 'Sets fields of a hash, with an optional condition and TTL.',
   complexity: 'O(N) for N fields',
   syntax:
     'key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | ' +

@@ -97,7 +97,7 @@ export const hpttl: DataCommand = ttlCommand(
 export const hexpiretime: DataCommand = ttlCommand(
   {
     name: 'hexpiretime',
-    summary: 'Returns the Unix times, in seconds, at which fields of a hash go.',
+    summary: 'Returns the Unix times, in seconds, at which fields of a hash expire.',
   },
   toSeconds,
 );
@@ -105,7 +105,7 @@ export const hexpiretime: DataCommand = ttlCommand(
 export const hpexpiretime: DataCommand = ttlCommand(
   {
     name: 'hpexpiretime',
-    summary: 'Returns the Unix times, in milliseconds, at which fields of a hash go.',
+    summary: 'Returns the Unix times, in milliseconds, at which fields of a hash expire.',
   },
   (deadline) => deadline,
 );
@@ -118,7 +118,7 @@ export const hpersist: DataCommand = dataCommand<Request>({
   keys: UPDATED,
   group: 'hash',
   since: '7.4.0',
-  summary: 'Takes the time to live of fields of a hash away, so that they stay.',
+  summary: 'Removes the TTL of fields of a hash.',
   complexity: 'O(N log M) for N fields named and M fields with a deadline',
   syntax: SYNTAX,
   parse: parseFields,

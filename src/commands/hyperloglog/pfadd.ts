@@ -45,7 +45,7 @@ export const pfadd: DataCommand = dataCommand<PfaddRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['insert'] }],
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Adds elements to a HyperLogLog, which is made if it does not exist.',
+  summary: 'Adds elements to a HyperLogLog, creating it if needed.',
   complexity: 'O(N) for N elements given',
   syntax: 'key [element [element ...]]',
   parse: parsePfadd,

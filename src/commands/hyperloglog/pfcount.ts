@@ -61,7 +61,7 @@ export const pfcount: DataCommand = dataCommand<readonly string[]>({
   ],
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Returns about how many different elements HyperLogLogs have seen together.',
+  summary: 'Estimates the number of distinct elements in the union of HyperLogLogs.',
   complexity: 'O(1) for one key, and no more than a look-up if it has not changed; O(N) for N keys',
   syntax: 'key [key ...]',
   parse: (args) => readStrings(args, 1),

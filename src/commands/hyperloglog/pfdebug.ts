@@ -76,7 +76,7 @@ export const pfdebug: DataCommand = dataCommand<PfdebugRequest>({
   keys: [{ first: 2, last: 2, step: 1, access: 'RW', effects: ['access'] }],
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Looks into a HyperLogLog or makes it dense.',
+  summary: 'Inspects a HyperLogLog, or converts it to the dense encoding.',
   complexity: 'O(N) for N registers',
   syntax: 'subcommand key',
   parse: (args) => ({ subcommand: args.string(1), key: args.string(2) }),

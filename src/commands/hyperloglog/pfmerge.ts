@@ -67,7 +67,7 @@ export const pfmerge: DataCommand = dataCommand<PfmergeRequest>({
   ],
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Adds what several HyperLogLogs have seen to one of them.',
+  summary: 'Stores the union of HyperLogLogs.',
   complexity: 'O(N) for N keys, each with all its registers',
   syntax: 'destkey [sourcekey [sourcekey ...]]',
   parse: parsePfmerge,

@@ -61,7 +61,7 @@ export const pfselftest: LocalCommand = {
   flags: ['admin'],
   group: 'hyperloglog',
   since: '2.8.9',
-  summary: 'Tests whether HyperLogLogs count right.',
+  summary: 'Runs the HyperLogLog self-test.',
   complexity: 'O(1), with a great constant',
   syntax: '',
   run: selfTest,

@@ -159,7 +159,7 @@ export const dump: DataCommand = dataCommand<string>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RO', effects: ['access'] }],
   group: 'generic',
   since: '2.6.0',
-  summary: 'Returns the value of a key in a form that RESTORE takes, here or in Redis.',
+  summary: 'Serializes a value for RESTORE, in the format of Redis.',
   complexity: 'O(N) with N bytes of the value',
   syntax: 'key',
   tips: ['nondeterministic_output'],
@@ -188,7 +188,7 @@ export const restore: DataCommand = restoreCommand({
   flags: ['write', 'denyoom'],
   group: 'generic',
   since: '2.6.0',
-  summary: 'Sets a key to a value in the form that DUMP gives, here or in Redis.',
+  summary: 'Creates a key from a DUMP payload of balsa or Redis.',
 });
 
 export const restoreAsking: DataCommand = restoreCommand({
@@ -196,5 +196,5 @@ export const restoreAsking: DataCommand = restoreCommand({
   flags: ['write', 'denyoom', 'asking'],
   group: 'server',
   since: '3.0.0',
-  summary: 'RESTORE for a key on its way from one node of a Redis Cluster to another.',
+  summary: 'The form of RESTORE that Redis Cluster uses to migrate keys.',
 });

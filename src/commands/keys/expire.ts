@@ -141,7 +141,7 @@ export const expireat: DataCommand = expireCommand(
   { name: 'expireat', unit: 1000, from: 'epoch' },
   {
     since: '1.2.0',
-    summary: 'Sets the Unix time, in seconds, at which a key goes.',
+    summary: 'Sets the Unix time, in seconds, at which a key expires.',
     syntax: 'key unix-time-seconds [NX | XX | GT | LT]',
   },
 );
@@ -150,7 +150,7 @@ export const pexpireat: DataCommand = expireCommand(
   { name: 'pexpireat', unit: 1, from: 'epoch' },
   {
     since: '2.6.0',
-    summary: 'Sets the Unix time, in milliseconds, at which a key goes.',
+    summary: 'Sets the Unix time, in milliseconds, at which a key expires.',
     syntax: 'key unix-time-milliseconds [NX | XX | GT | LT]',
   },
 );

@@ -48,7 +48,7 @@ const usage: DataCommand = dataCommand<UsageRequest>({
   keys: [{ first: 2, last: 2, step: 1, access: 'RO' }],
   group: 'server',
   since: '4.0.0',
-  summary: 'Returns about how many bytes a key and its value take.',
+  summary: 'Estimates the bytes that a key and its value use.',
   complexity: 'O(1)',
   syntax: 'key [SAMPLES count]',
   parse: parseUsage,
@@ -81,7 +81,7 @@ const SPECIAL: readonly string[] = [
 const doctor: LocalCommand = localCommand(
   {
     name: 'memory|doctor',
-    summary: 'Tells what is conspicuous about the memory of this node.',
+    summary: 'Reports memory problems of this node.',
     run: ({ node }) => new VerbatimReply('txt', memoryAdvice(node.memory())),
   },
   SPECIAL,
@@ -90,7 +90,7 @@ const doctor: LocalCommand = localCommand(
 const mallocStats: LocalCommand = localCommand(
   {
     name: 'memory|malloc-stats',
-    summary: 'Tells that there are no statistics of an allocator to show.',
+    summary: 'Reports that allocator statistics are not available.',
     run: () =>
       new VerbatimReply(
         'txt',
@@ -104,7 +104,7 @@ const mallocStats: LocalCommand = localCommand(
 const purge: LocalCommand = localCommand(
   {
     name: 'memory|purge',
-    summary: 'Does nothing: the heap gives memory back by itself.',
+    summary: 'Has no effect: the heap releases memory automatically.',
     run: () => OK,
   },
   ['request_policy:all_shards', 'response_policy:all_succeeded'],
@@ -113,7 +113,7 @@ const purge: LocalCommand = localCommand(
 const stats: LocalCommand = localCommand(
   {
     name: 'memory|stats',
-    summary: 'Tells what the memory of this node is used for.',
+    summary: 'Returns a breakdown of the memory use of this node.',
     run: ({ node }) => memoryStatistics(node.memory()),
   },
   SPECIAL,
@@ -134,7 +134,7 @@ export const memory: ContainerCommand = {
   flags: [],
   group: 'server',
   since: '4.0.0',
-  summary: 'Holds commands about what takes memory.',
+  summary: 'Commands that inspect memory use.',
   complexity: 'Depends on the subcommand',
   syntax: '',
   subcommands: [

@@ -73,7 +73,7 @@ const encoding: DataCommand = subcommand(
   {
     name: 'object|encoding',
     since: '2.2.3',
-    summary: 'Returns the inner form of the value of a key.',
+    summary: 'Returns the encoding of the value of a key.',
   },
   withValue(encodingOf),
 );
@@ -82,7 +82,7 @@ const freq: DataCommand = subcommand(
   {
     name: 'object|freq',
     since: '4.0.0',
-    summary: 'Returns how often a key is used, which only an LFU policy counts.',
+    summary: 'Returns the access frequency of a key; needs an LFU policy.',
     isOfNode: true,
   },
   runFreq,
@@ -116,7 +116,7 @@ export const object: ContainerCommand = {
   flags: [],
   group: 'generic',
   since: '2.2.3',
-  summary: 'Holds commands that look into the value of a key.',
+  summary: 'Commands that inspect a value.',
   complexity: 'Depends on the subcommand',
   syntax: '',
   subcommands: [

@@ -61,7 +61,7 @@ export const scan: DataCommand = dataCommand<ScanRequest>({
   flags: ['readonly'],
   group: 'generic',
   since: '2.8.0',
-  summary: 'Goes through the keys of the database, some at each call.',
+  summary: 'Iterates over the keys of the database with a cursor.',
   complexity: 'O(1) for each call, O(N) for a whole iteration over N keys',
   syntax: 'cursor [MATCH pattern] [COUNT count] [TYPE type]',
   tips: ['nondeterministic_output', 'request_policy:special'],

@@ -202,7 +202,7 @@ const SOURCE_KEYS: readonly KeySpec[] = [
 ];
 
 const COMPLEXITY =
-  'O(N+M*log(M)) for N elements of which M are answered; O(N) where they are not ordered';
+  'O(N+M*log(M)) for N elements of which M are returned; O(N) where they are not ordered';
 const OPTIONS =
   'key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] [ALPHA]';
 
@@ -223,7 +223,7 @@ export const sort: DataCommand = dataCommand<SortRequest>({
   getKeys: sortKeys,
   group: 'generic',
   since: '1.0.0',
-  summary: 'Answers or stores the elements of a list, set or sorted set in order.',
+  summary: 'Sorts a list, set or sorted set, and returns or stores the result.',
   complexity: COMPLEXITY,
   syntax: `${OPTIONS} [STORE destination]`,
   categories: ['set', 'sortedset', 'list', 'dangerous'],
@@ -240,7 +240,7 @@ export const sortRo: DataCommand = dataCommand<SortRequest>({
   getKeys: () => [1],
   group: 'generic',
   since: '7.0.0',
-  summary: 'Answers the elements of a list, set or sorted set in order, and stores nothing.',
+  summary: 'Sorts a list, set or sorted set, and returns the result.',
   complexity: COMPLEXITY,
   syntax: OPTIONS,
   categories: ['set', 'sortedset', 'list', 'dangerous'],

@@ -49,7 +49,7 @@ export const ttl: DataCommand = ttlCommand(
   {
     name: 'ttl',
     since: '1.0.0',
-    summary: 'Returns the seconds a key has left, -1 if it stays, -2 if it does not exist.',
+    summary: 'Returns the seconds a key has left, -1 if it has no TTL, -2 if it does not exist.',
     tips: ['nondeterministic_output'],
   },
   (deadline, now) => toSeconds(left(deadline, now)),
@@ -59,7 +59,8 @@ export const pttl: DataCommand = ttlCommand(
   {
     name: 'pttl',
     since: '2.6.0',
-    summary: 'Returns the milliseconds a key has left, -1 if it stays, -2 if it does not exist.',
+    summary:
+      'Returns the milliseconds a key has left, -1 if it has no TTL, -2 if it does not exist.',
     tips: ['nondeterministic_output'],
   },
   left,
@@ -69,7 +70,7 @@ export const expiretime: DataCommand = ttlCommand(
   {
     name: 'expiretime',
     since: '7.0.0',
-    summary: 'Returns the Unix time, in seconds, at which a key goes; -1 and -2 as for TTL.',
+    summary: 'Returns the Unix time, in seconds, at which a key expires; -1 and -2 as for TTL.',
   },
   toSeconds,
 );
@@ -78,7 +79,8 @@ export const pexpiretime: DataCommand = ttlCommand(
   {
     name: 'pexpiretime',
     since: '7.0.0',
-    summary: 'Returns the Unix time, in milliseconds, at which a key goes; -1 and -2 as for TTL.',
+    summary:
+      'Returns the Unix time, in milliseconds, at which a key expires; -1 and -2 as for TTL.',
   },
   (deadline) => deadline,
 );
@@ -91,7 +93,7 @@ export const persist: DataCommand = dataCommand<string>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['update'] }],
   group: 'generic',
   since: '2.2.0',
-  summary: 'Takes the time to live of a key away, so that it stays.',
+  summary: 'Removes the TTL of a key.',
   complexity: 'O(log N) for N keys with a deadline',
   syntax: 'key',
   parse: (args) => args.string(1),

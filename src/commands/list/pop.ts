@@ -110,8 +110,7 @@ export const lmpop: DataCommand = dataCommand<MultiPopRequest>({
   keys: [{ countAt: 1, first: 2, step: 1, access: 'RW', effects: ['access', 'delete'] }],
   group: 'list',
   since: '7.0.0',
-  summary:
-    'Removes elements at an end of the first of several lists that exists, and returns them.',
+  summary: 'Pops elements from the first non-empty list.',
   complexity: 'O(N+M) for N keys and M elements returned',
   syntax: 'numkeys key [key ...] <LEFT | RIGHT> [COUNT count]',
   parse: parseMultiPop,

@@ -61,7 +61,7 @@ export const lpush: DataCommand = pushCommand(
   {
     name: 'lpush',
     since: '1.0.0',
-    summary: 'Puts elements at the head of a list, one by one, and makes the list if needed.',
+    summary: 'Adds elements at the head of a list, creating it if needed.',
   },
 );
 
@@ -70,7 +70,7 @@ export const rpush: DataCommand = pushCommand(
   {
     name: 'rpush',
     since: '1.0.0',
-    summary: 'Puts elements at the tail of a list, one by one, and makes the list if needed.',
+    summary: 'Adds elements at the tail of a list, creating it if needed.',
   },
 );
 
@@ -79,7 +79,7 @@ export const lpushx: DataCommand = pushCommand(
   {
     name: 'lpushx',
     since: '2.2.0',
-    summary: 'Puts elements at the head of a list if the list exists.',
+    summary: 'Adds elements at the head of a list if the list exists.',
   },
 );
 
@@ -88,6 +88,6 @@ export const rpushx: DataCommand = pushCommand(
   {
     name: 'rpushx',
     since: '2.2.0',
-    summary: 'Puts elements at the tail of a list if the list exists.',
+    summary: 'Adds elements at the tail of a list if the list exists.',
   },
 );

@@ -136,7 +136,7 @@ export const lpos: DataCommand = dataCommand<PositionRequest>({
   keys: KEY_READ,
   group: 'list',
   since: '6.0.6',
-  summary: 'Returns at which places of a list an element is.',
+  summary: 'Returns the indexes at which an element occurs in a list.',
   complexity: 'O(N) for N elements looked at, which MAXLEN can limit',
   syntax: 'key element [RANK rank] [COUNT num-matches] [MAXLEN len]',
   parse: parsePosition,

@@ -22,7 +22,7 @@ const FORMS: readonly Form[] = [
     kind: 'channel',
     ends: false,
     since: '2.0.0',
-    summary: 'Receives the messages of channels.',
+    summary: 'Subscribes to channels.',
     argument: 'channel',
   },
   {
@@ -38,7 +38,7 @@ const FORMS: readonly Form[] = [
     kind: 'pattern',
     ends: false,
     since: '2.0.0',
-    summary: 'Receives the messages of all channels whose names match patterns.',
+    summary: 'Subscribes to all channels that match patterns.',
     argument: 'pattern',
   },
   {
@@ -54,7 +54,7 @@ const FORMS: readonly Form[] = [
     kind: 'shard',
     ends: false,
     since: '7.0.0',
-    summary: 'Receives the messages of shard channels.',
+    summary: 'Subscribes to shard channels.',
     argument: 'shardchannel',
   },
   {

@@ -13,8 +13,8 @@ const BAD_SIZE: ErrorReply = new ErrorReply('ERR max-bytes must be a whole numbe
 
 export const raftBackup: LocalCommand = raftCommand({
   name: 'raft.backup',
-  summary: "Hands over this node's data piece by piece, as it is when that begins.",
-  complexity: 'BEGIN: O(N) with N changed keys; NEXT: O(N) with N bytes handed over; END: O(1).',
+  summary: 'Streams a snapshot of this node in chunks.',
+  complexity: 'BEGIN: O(N) with N changed keys; NEXT: O(N) with N bytes returned; END: O(1).',
   syntax: '<BEGIN | NEXT [max-bytes] | END>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;

@@ -15,7 +15,7 @@ const UNKNOWN: ErrorReply = new ErrorReply('RAFT.CLUSTER supports INIT / JOIN on
 
 export const raftCluster: LocalCommand = raftCommand({
   name: 'raft.cluster',
-  summary: 'Makes this node the first of a new cluster, or a member of an existing one.',
+  summary: 'Creates a cluster, or joins an existing one.',
   syntax: '<INIT [cluster-id] | JOIN host:port [host:port ...]>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;

@@ -24,7 +24,7 @@ const NAMES = ['COMPACT', 'NODECFG', 'USED_NODE_IDS', 'EXEC', 'COMMANDSPEC', 'DI
 
 export const raftDebug: LocalCommand = raftCommand({
   name: 'raft.debug',
-  summary: 'Looks into this node, or disturbs it, for tests.',
+  summary: 'Inspects this node or injects faults, for tests.',
   complexity:
     'DIGEST: O(N) with N bytes of data; COMPACT: O(N) with N changed keys; the others O(1).',
   syntax:

@@ -12,7 +12,7 @@ const CLIENT_REFUSED: ErrorReply = new ErrorReply(
 export const raft: LocalCommand = raftCommand({
   name: 'raft',
   flags: ['noscript', 'loading', 'stale', 'module'],
-  summary: 'Sends a command through the log, also one that does not need it.',
+  summary: 'Runs a command through the Raft log, even a read.',
   complexity: 'That of the command.',
   syntax: 'command [arg ...]',
   run(context, args) {

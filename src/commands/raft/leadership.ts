@@ -12,7 +12,7 @@ const NOBODY = -1;
 
 export const raftTransferLeader: LocalCommand = raftCommand({
   name: 'raft.transfer_leader',
-  summary: 'Hands leadership over to a node, or to the one that is furthest.',
+  summary: 'Transfers leadership to the given node, or to the most up-to-date follower.',
   syntax: '[id]',
   run(context, args) {
     if (args.count > 2) return wrongArity('raft.transfer_leader');
@@ -32,7 +32,7 @@ export const raftTransferLeader: LocalCommand = raftCommand({
 
 export const raftTimeoutNow: LocalCommand = raftCommand({
   name: 'raft.timeout_now',
-  summary: 'Lets this node stand for election; a leader gets 200 ms to hand over first.',
+  summary: 'Starts an election on this node; the leader first gets 200 ms to transfer leadership.',
   syntax: '',
   run({ node }, args) {
     if (args.count !== 1) return wrongArity('raft.timeout_now');

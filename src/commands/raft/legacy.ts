@@ -10,7 +10,7 @@ const UNKNOWN: ErrorReply = new ErrorReply('ERR RAFT.CONFIG supports GET / SET o
 /** The parameters under their names from before `raft.*` became part of CONFIG. */
 export const raftConfig: LocalCommand = raftCommand({
   name: 'raft.config',
-  summary: 'Tells or changes parameters under their older names; use CONFIG.',
+  summary: 'Gets or sets parameters by their legacy names; prefer CONFIG.',
   syntax: '<GET pattern | SET name value>',
   run({ node, session }, args) {
     if (args.count === 1) return WRONG_ARITY;
@@ -32,7 +32,7 @@ export const raftConfig: LocalCommand = raftCommand({
 /** The facts of INFO raft in their older form. */
 export const raftInfo: LocalCommand = raftCommand({
   name: 'raft.info',
-  summary: 'Tells the state of this node in the older form; use INFO raft.',
+  summary: 'Returns the Raft state in the legacy format; prefer INFO raft.',
   syntax: '',
   run({ node }, args) {
     if (args.count !== 1) return wrongArity('raft.info');

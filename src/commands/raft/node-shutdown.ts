@@ -10,7 +10,7 @@ const INVALID_NODE_ID: ErrorReply = new ErrorReply('invalid node id');
 /** A leader sends this to a node it has removed: the node puts its files aside and stops. */
 export const raftNodeShutdown: LocalCommand = raftCommand({
   name: 'raft.nodeshutdown',
-  summary: 'Stops this node as one that was removed; the id must be its own.',
+  summary: 'Shuts this node down as a removed member; the id must be its own.',
   syntax: 'id',
   run({ node }, args) {
     if (args.count !== 2) return wrongArity('raft.nodeshutdown');

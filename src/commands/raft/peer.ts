@@ -4,7 +4,7 @@ import { raftCommand } from './facts.ts';
 
 export const raftPeer: LocalCommand = raftCommand({
   name: 'raft.peer',
-  summary: 'Makes this connection a link between nodes; nodes send it to each other.',
+  summary: 'Internal: turns this connection into a link between nodes.',
   syntax: 'greeting | proof proof',
   flags: ['admin', 'noscript', 'loading', 'stale', 'module', 'no_auth'],
   run({ node, session }, args) {

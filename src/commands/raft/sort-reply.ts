@@ -17,7 +17,7 @@ const FAILED: ErrorReply = new ErrorReply('ERR failed to generate sorted reply')
 
 export const raftSortReply: LocalCommand = raftCommand({
   name: 'raft._sort_reply',
-  summary: 'Runs a command on this node whose reply has no order, and orders the reply.',
+  summary: 'Runs a command on this node and sorts its unordered reply.',
   complexity: 'O(N*log(N)) with N elements of the reply',
   syntax: 'command [arg ...]',
   run({ table, node, session }, args) {
@@ -34,7 +34,7 @@ export const raftSortReply: LocalCommand = raftCommand({
 /** What a script gets for a command whose reply could differ on another node. */
 export const raftRejectRandomCommand: LocalCommand = raftCommand({
   name: 'raft._reject_random_command',
-  summary: 'Answers that a command has no place in a script.',
+  summary: 'Returns the error for a non-deterministic command in a script.',
   syntax: '[arg ...]',
   run: () => new ErrorReply('Cannot run a command with random results in this context'),
 });

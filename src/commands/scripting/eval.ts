@@ -68,21 +68,21 @@ const FORMS: readonly Form[] = [
     isReadOnly: false,
     isHash: true,
     since: '2.6.0',
-    summary: 'Runs a Lua script that the cluster knows, by its SHA-1.',
+    summary: 'Runs a cached Lua script by its SHA-1.',
   },
   {
     name: 'eval_ro',
     isReadOnly: true,
     isHash: false,
     since: '7.0.0',
-    summary: 'Runs a Lua script that only reads.',
+    summary: 'Runs a read-only Lua script.',
   },
   {
     name: 'evalsha_ro',
     isReadOnly: true,
     isHash: true,
     since: '7.0.0',
-    summary: 'Runs a Lua script that only reads, by its SHA-1.',
+    summary: 'Runs a cached read-only Lua script by its SHA-1.',
   },
 ];
 

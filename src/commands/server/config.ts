@@ -13,7 +13,7 @@ const configGet: LocalCommand = {
   flags: FLAGS,
   group: 'server',
   since: '2.0.0',
-  summary: 'Tells the parameters of this node whose names match one of the patterns.',
+  summary: 'Returns the parameters of this node whose names match one of the patterns.',
   complexity: 'O(N) with N patterns',
   syntax: 'parameter [parameter ...]',
   run: ({ node, session }, args) => new MapReply(node.configGet(session, readStrings(args, 2))),
@@ -46,7 +46,7 @@ const configResetStat: LocalCommand = {
   flags: FLAGS,
   group: 'server',
   since: '2.0.0',
-  summary: 'Sets the counters of INFO back to zero.',
+  summary: 'Resets the counters of INFO.',
   complexity: 'O(1)',
   syntax: '',
   run({ node }) {

@@ -36,89 +36,88 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   {
     name: 'DIGEST',
     syntax: '',
-    summary: 'Digest of the dataset as far as it is applied on this node, of a kind of its own.',
+    summary: 'Returns a digest of the dataset of this node; not comparable with that of Redis.',
     counts: [2, 2],
     run: (context) => withDataset(context, (keyspace) => new SimpleString(digest(keyspace))),
   },
   {
     name: 'DIGEST-VALUE',
     syntax: 'key [key ...]',
-    summary: 'Digests of the values of keys; zeros for a key that is not there.',
+    summary: 'Returns digests of values; zeros for a missing key.',
     counts: [2, Number.POSITIVE_INFINITY],
     run: (context, args) => withDataset(context, (keyspace) => digests(keyspace, context, args)),
   },
   {
     name: 'ERROR',
     syntax: 'text',
-    summary: 'Answers with this error.',
+    summary: 'Returns the given error.',
     counts: [3, 3],
     run: (_context, args) => new ErrorReply(args.string(2)),
   },
   {
     name: 'OBJECT',
     syntax: 'key',
-    summary: 'Tells about the value of a key; it has no address.',
+    summary: 'Returns internal details of a value, without a memory address.',
     counts: [3, 3],
     run: (context, args) => withDataset(context, (keyspace) => object(keyspace, context, args)),
   },
   {
     name: 'POPULATE',
     syntax: 'count [prefix [size]]',
-    summary: 'Makes string keys prefix:0, prefix:1, ... where there are none, through the log.',
+    summary: 'Creates the missing string keys prefix:0, prefix:1, ... on all nodes.',
     counts: [3, 5],
     run: (context, args) => context.internal(Args.of([POPULATE, ...args.rest(2).strings()])),
   },
   {
     name: 'RELOAD',
     syntax: '',
-    summary:
-      'Checks that each value comes back from its saved form as it was; nothing is replaced.',
+    summary: 'Checks that every value survives serialization; changes nothing.',
     counts: [2, 2],
     run: (context) => withDataset(context, reload),
   },
   {
     name: 'SET-ACTIVE-EXPIRE',
     syntax: '<0 | 1>',
-    summary: 'Whether this node, if it leads, deletes what is due though no command comes.',
+    summary: 'Switches active expiry on or off while this node leads.',
     counts: [3, 3],
     run: ({ node }, args) => node.setActiveExpire(args.string(2) !== '0') ?? OK,
   },
   {
     name: 'SLEEP',
     syntax: 'seconds',
-    summary: `Lets this client wait, at most ${MAX_SLEEP_SECONDS} seconds; the node goes on.`,
+    summary: `Blocks only this client, for at most ${MAX_SLEEP_SECONDS} seconds.`,
     counts: [3, 3],
     run: sleep,
   },
   {
     name: 'STRINGMATCH-LEN',
     syntax: 'pattern text',
-    summary: 'Tells whether a text matches a pattern.',
+    summary: 'Checks whether a string matches a pattern.',
     counts: [4, 4],
     run: (_context, args) => (globMatches(args.string(2), args.string(3)) ? 1 : 0),
   },
 ];
 
-const CRASH = 'a node does not crash at the wish of a client: end its process';
-const NO_FILE = 'there is no file of that kind: the log is all there is on disk';
-const OWN_FORMS = 'values have other inner forms here than in Redis';
+const CRASH = 'clients may not crash a node: kill the process instead';
+const NO_FILE = 'balsa has no append-only file';
+const OWN_FORMS = 'balsa uses other internal encodings than Redis';
 
 /** Sub-commands of Redis that this server refuses, and why. */
 const REFUSED: ReadonlyMap<string, string> = new Map([
   ['ASSERT', CRASH],
   ['CRASH-AND-RECOVER', CRASH],
-  ['JMAP', 'this is no Java'],
-  ['LEAK', 'memory is not leaked at the wish of a client'],
+  ['JMAP', 'balsa has no such heap dump'],
+  ['LEAK', 'clients may not leak memory'],
   ['LISTPACK', OWN_FORMS],
   ['LOADAOF', NO_FILE],
   ['OOM', CRASH],
   ['PANIC', CRASH],
   ['QUICKLIST', OWN_FORMS],
   ['QUICKLIST-PACKED-THRESHOLD', OWN_FORMS],
-  ['REPLICATE', 'what others do not see would make the nodes differ: see RAFT.DEBUG EXEC'],
+  ['REPLICATE', 'unreplicated changes would make the nodes diverge: see RAFT.DEBUG EXEC'],
   ['RESTART', CRASH],
   ['SEGFAULT', CRASH],
-  ['SET-SKIP-CHECKSUM-VALIDATION', 'what comes in damaged must not spread to all nodes'],
+  ['SET-SKIP-CHECKSUM-VALIDATION', 'corrupt payloads must not be replicated'],
 ]);
 
 /** A tool for tests. Affects only this node, except for POPULATE. */
@@ -130,7 +129,8 @@ export const debug: LocalCommand = {
   group: 'server',
   since: '1.0.0',
   summary:
-    'Looks into this node, or fills it, for tests. SLEEP holds up its own client alone; from 5 seconds on, a leader hands over.',
+    'Inspects or fills this node, for tests. SLEEP blocks only its client; from 5 seconds on, ' +
+    'it also transfers leadership.',
   complexity: 'Depends on the subcommand',
   syntax: '',
   run(context, args) {

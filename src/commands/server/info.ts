@@ -9,7 +9,7 @@ export const info: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Tells facts and counters of this node, by section.',
+  summary: 'Returns the state and statistics of this node, by section.',
   complexity: 'O(1)',
   syntax: '[section [section ...]]',
   categories: ['dangerous'],

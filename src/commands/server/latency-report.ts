@@ -12,11 +12,11 @@ const UNITS: readonly (readonly [name: string, seconds: number])[] = [
 /** What a kind of delay means, and what helps. */
 const ADVICE: Readonly<Record<string, string>> = {
   command:
-    'Commands that go through much data hold up all others. SLOWLOG GET shows them; take smaller steps, ' +
-    'such as SCAN in place of KEYS, and UNLINK or LTRIM in parts.',
+    'Slow commands block all other clients. Find them with SLOWLOG GET and split the work: ' +
+    'SCAN instead of KEYS, UNLINK or LTRIM in batches.',
   'fast-command':
-    'Commands that do little took long. Then the machine is the cause: other processes on its cores, memory ' +
-    'that was swapped out, or a heap so full that collecting garbage takes long (INFO memory).',
+    'Fast commands ran slowly. Check the machine for CPU contention, swapping, or long garbage ' +
+    'collections in a nearly full heap (INFO memory).',
 };
 
 /** A column for each delay, as high as it was long, and below it how long ago that was. */
@@ -52,10 +52,7 @@ function ageText(seconds: number): string {
 /** The text of LATENCY DOCTOR. */
 export function delayAdvice(kinds: ReadonlyMap<string, DelaysOfKind>, threshold: number): string {
   if (threshold === 0 && kinds.size === 0) {
-    return (
-      'No delays are noted on this node. CONFIG SET latency-monitor-threshold <milliseconds> begins ' +
-      'with those that are at least as long.'
-    );
+    return 'The latency monitor is disabled. Enable it with CONFIG SET latency-monitor-threshold <milliseconds>.';
   }
   if (kinds.size === 0) return `Nothing has taken ${threshold} ms or more on this node.`;
   const findings = [...kinds].map(([name, { delays, longest }]) => {

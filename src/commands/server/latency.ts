@@ -29,7 +29,7 @@ const histogram: LocalCommand = subcommand({
   name: 'latency|histogram',
   arity: -2,
   since: '7.0.0',
-  summary: 'Tells how many calls of commands took how many microseconds at most.',
+  summary: 'Returns cumulative latency histograms of commands, in microseconds.',
   syntax: '[command [command ...]]',
   run({ node, table }, args) {
     const times = node.observer.times();
@@ -61,7 +61,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
   subcommand({
     name: 'latency|doctor',
     arity: 2,
-    summary: 'Tells what the delays of this node mean.',
+    summary: 'Explains the latency events of this node.',
     syntax: '',
     run({ node }) {
       const { byKind, threshold } = node.observer.delays;
@@ -71,7 +71,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
   subcommand({
     name: 'latency|graph',
     arity: 3,
-    summary: 'Draws the delays of one kind.',
+    summary: 'Draws the latency samples of an event.',
     syntax: 'event',
     run({ node }, args) {
       const name = args.string(2);
@@ -87,7 +87,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
   subcommand({
     name: 'latency|history',
     arity: 3,
-    summary: 'Lists the delays of one kind: when, and how many milliseconds.',
+    summary: 'Returns the time and milliseconds of each sample of an event.',
     syntax: 'event',
     run({ node }, args) {
       const kind = node.observer.delays.byKind.get(args.string(2));
@@ -97,7 +97,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
   subcommand({
     name: 'latency|latest',
     arity: 2,
-    summary: 'Lists the kinds of delays: the latest, when it was, and the longest.',
+    summary: 'Returns the latest and the highest latency of each event.',
     syntax: '',
     run: ({ node }) =>
       [...node.observer.delays.byKind].map(([name, { delays, longest }]) => {
@@ -108,7 +108,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
   subcommand({
     name: 'latency|reset',
     arity: -2,
-    summary: 'Forgets the delays of these kinds, or all. Returns how many kinds that were.',
+    summary: 'Clears the given latency events, or all, and returns their number.',
     syntax: '[event [event ...]]',
     tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
     run: ({ node }, args) => node.observer.delays.clear(readStrings(args, 2)),
@@ -122,7 +122,7 @@ export const latency: ContainerCommand = {
   flags: [],
   group: 'server',
   since: '2.8.13',
-  summary: 'Commands about what takes long on this node.',
+  summary: 'Commands of the latency monitor.',
   complexity: 'Depends on the sub-command.',
   syntax: '',
   subcommands: [

@@ -22,7 +22,7 @@ export const lolwut: LocalCommand = {
   flags: ['readonly', 'fast'],
   group: 'server',
   since: '5.0.0',
-  summary: 'Draws a raft, and tells the version.',
+  summary: 'Draws a raft, and shows the version.',
   complexity: 'O(1)',
   syntax: '[VERSION version]',
   run({ node }, args) {

@@ -13,7 +13,7 @@ export const role: LocalCommand = {
   flags: ['noscript', 'loading', 'stale', 'fast'],
   group: 'server',
   since: '2.8.12',
-  summary: 'Tells whether this node leads, and whom or by whom.',
+  summary: 'Returns the role of this node, with its followers or its leader.',
   complexity: 'O(1)',
   syntax: '',
   categories: ['admin', 'dangerous'],

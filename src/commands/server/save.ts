@@ -5,7 +5,7 @@ import { DEFERRED } from '../local.ts';
 
 const RUNNING = new ErrorReply('ERR Background save already in progress');
 const BLOCKED = new ErrorReply(
-  'ERR cannot save now: what another node has sent is taking the place of the dataset',
+  'ERR cannot save while a snapshot from another node is being installed',
 );
 const STARTED = new SimpleString('Background saving started');
 const SCHEDULED = new SimpleString('Background saving scheduled');
@@ -21,7 +21,7 @@ export const save: LocalCommand = {
   flags: [...FLAGS, 'no_multi'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Makes a checkpoint of this node and answers once it is on disk; others are served.',
+  summary: 'Takes a snapshot and replies once it is on disk, without blocking other clients.',
   complexity: COMPLEXITY,
   syntax: '',
   run(context) {
@@ -47,7 +47,7 @@ export const bgsave: LocalCommand = {
   flags: FLAGS,
   group: 'server',
   since: '1.0.0',
-  summary: 'Begins a checkpoint of this node.',
+  summary: 'Starts a snapshot of this node.',
   complexity: COMPLEXITY,
   syntax: '[SCHEDULE]',
   run({ node }, args) {
@@ -71,7 +71,7 @@ export const lastsave: LocalCommand = {
   flags: ['loading', 'stale', 'fast'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Tells when the last checkpoint of this node was made, in seconds of the epoch.',
+  summary: 'Returns the Unix time of the last snapshot of this node.',
   complexity: 'O(1)',
   syntax: '',
   categories: ['admin', 'dangerous'],

@@ -11,7 +11,7 @@ export const shutdown: LocalCommand = {
   flags: ['admin', 'noscript', 'loading', 'stale', 'no_multi', 'allow_busy'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Hands leadership over and stops this node.',
+  summary: 'Transfers leadership and stops this node.',
   complexity: 'O(1); with SAVE O(N) with N keys',
   syntax: '[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]',
   run(context, args) {

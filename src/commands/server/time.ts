@@ -10,7 +10,7 @@ export const time: LocalCommand = {
   flags: ['loading', 'stale', 'fast'],
   group: 'server',
   since: '2.6.0',
-  summary: 'Tells the time of day: seconds of the epoch, and microseconds.',
+  summary: 'Returns the Unix time as seconds and microseconds.',
   complexity: 'O(1)',
   syntax: '',
   tips: ['nondeterministic_output'],

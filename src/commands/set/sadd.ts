@@ -87,7 +87,7 @@ export const sadd: DataCommand = dataCommand<MembersRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['insert'] }],
   group: 'set',
   since: '1.0.0',
-  summary: 'Adds members to a set, which is made if it does not exist.',
+  summary: 'Adds members to a set, creating it if needed.',
   complexity: 'O(N) for N members given',
   syntax: 'key member [member ...]',
   parse: parseMembers,

@@ -34,7 +34,7 @@ export const sscan: DataCommand = dataCommand<ElementScan>({
   keys: READ,
   group: 'set',
   since: '2.8.0',
-  summary: 'Goes through the members of a set, some at each call.',
+  summary: 'Iterates over the members of a set with a cursor.',
   complexity: 'O(1) for each call, O(N) for a whole iteration over N members',
   syntax: 'key cursor [MATCH pattern] [COUNT count]',
   tips: ['nondeterministic_output'],

@@ -112,7 +112,7 @@ function storeCommand(
 export const zunion: DataCommand = readCommand(
   {
     name: 'zunion',
-    summary: 'Returns the members of several sorted sets, with their scores put together.',
+    summary: 'Returns the union of sorted sets, with aggregated scores.',
     complexity: UNION_COMPLEXITY,
   },
   UNION,
@@ -122,7 +122,7 @@ export const zunionstore: DataCommand = storeCommand(
   {
     name: 'zunionstore',
     since: '2.0.0',
-    summary: 'Stores the members of several sorted sets, with their scores put together.',
+    summary: 'Stores the union of sorted sets, with aggregated scores.',
     complexity: UNION_COMPLEXITY,
   },
   UNION,

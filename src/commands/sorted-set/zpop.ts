@@ -129,7 +129,7 @@ export const zmpop: DataCommand = dataCommand<MultiPopRequest>({
   keys: [{ countAt: 1, first: 2, step: 1, access: 'RW', effects: ['access', 'delete'] }],
   group: 'sorted-set',
   since: '7.0.0',
-  summary: 'Removes members from one end of the first sorted set that is there and returns them.',
+  summary: 'Pops members from the first non-empty sorted set.',
   complexity: 'O(K)+O(log(N)*M) for K keys, and M members removed from N',
   syntax: 'numkeys key [key ...] <MIN | MAX> [COUNT count]',
   parse: parseZmpop,

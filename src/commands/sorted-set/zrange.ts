@@ -66,7 +66,7 @@ export const zrange: DataCommand = rangeCommand(
   {
     name: 'zrange',
     since: '1.2.0',
-    summary: 'Returns the members of a sorted set in a range of ranks, of scores or of bytes.',
+    summary: 'Returns a range of a sorted set by rank, by score or lexicographically.',
     syntax: 'key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]',
   },
   { by: 'any', reverse: 'any' },
@@ -76,7 +76,7 @@ export const zrevrange: DataCommand = rangeCommand(
   {
     name: 'zrevrange',
     since: '1.2.0',
-    summary: 'Returns the members of a sorted set in a range of ranks, from the greatest down.',
+    summary: 'Returns the members of a sorted set in a range of ranks, in descending order.',
     syntax: 'key start stop [WITHSCORES]',
     deprecated: { since: '6.2.0', instead: '`ZRANGE` with the option `REV`' },
   },
@@ -98,7 +98,7 @@ export const zrevrangebyscore: DataCommand = rangeCommand(
   {
     name: 'zrevrangebyscore',
     since: '2.2.0',
-    summary: 'Returns the members of a sorted set with scores in a range, from the greatest down.',
+    summary: 'Returns the members of a sorted set with scores in a range, in descending order.',
     syntax: 'key max min [WITHSCORES] [LIMIT offset count]',
     deprecated: { since: '6.2.0', instead: '`ZRANGE` with the options `REV` and `BYSCORE`' },
   },
@@ -109,7 +109,7 @@ export const zrangebylex: DataCommand = rangeCommand(
   {
     name: 'zrangebylex',
     since: '2.8.9',
-    summary: 'Returns the members of a sorted set in a range of bytes, where all scores are equal.',
+    summary: 'Returns the members of a sorted set in a lexicographic range.',
     syntax: 'key min max [LIMIT offset count]',
     deprecated: { since: '6.2.0', instead: '`ZRANGE` with the option `BYLEX`' },
   },
@@ -120,7 +120,7 @@ export const zrevrangebylex: DataCommand = rangeCommand(
   {
     name: 'zrevrangebylex',
     since: '2.8.9',
-    summary: 'Returns the members of a sorted set in a range of bytes, from the greatest down.',
+    summary: 'Returns the members of a sorted set in a lexicographic range, in descending order.',
     syntax: 'key max min [LIMIT offset count]',
     deprecated: { since: '6.2.0', instead: '`ZRANGE` with the options `REV` and `BYLEX`' },
   },

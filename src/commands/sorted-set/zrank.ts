@@ -52,10 +52,10 @@ function rankCommand(facts: Pick<DataCommand, 'name' | 'summary'>): DataCommand 
 
 export const zrank: DataCommand = rankCommand({
   name: 'zrank',
-  summary: 'Returns how many members of a sorted set come before a member.',
+  summary: 'Returns the rank of a member, counted from the lowest score.',
 });
 
 export const zrevrank: DataCommand = rankCommand({
   name: 'zrevrank',
-  summary: 'Returns how many members of a sorted set come after a member.',
+  summary: 'Returns the rank of a member, counted from the highest score.',
 });

@@ -118,7 +118,7 @@ export const zremrangebylex: DataCommand = removeRangeCommand<LexRange>(
   {
     name: 'zremrangebylex',
     since: '2.8.9',
-    summary: 'Removes the members of a sorted set in a range of bytes, where all scores are equal.',
+    summary: 'Removes the members of a sorted set in a lexicographic range.',
     syntax: 'key min max',
   },
   readLexRange,

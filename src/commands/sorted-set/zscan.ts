@@ -45,7 +45,7 @@ export const zscan: DataCommand = dataCommand<ElementScan>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RO', effects: ['access'] }],
   group: 'sorted-set',
   since: '2.8.0',
-  summary: 'Goes through the members of a sorted set and their scores, some at each call.',
+  summary: 'Iterates over the members and scores of a sorted set with a cursor.',
   complexity: 'O(1) for each call, O(N) for a whole iteration over N members',
   syntax: 'key cursor [MATCH pattern] [COUNT count] [NOSCORES]',
   tips: ['nondeterministic_output'],

@@ -132,7 +132,7 @@ export const zlexcount: DataCommand = dataCommand<CountRequest<LexRange>>({
   keys: READ,
   group: 'sorted-set',
   since: '2.8.9',
-  summary: 'Counts the members of a sorted set in a range of bytes, where all scores are equal.',
+  summary: 'Counts the members of a sorted set in a lexicographic range.',
   complexity: 'O(log(N)) for N members',
   syntax: 'key min max',
   parse: (args) => parseCount(args, readLexRange),

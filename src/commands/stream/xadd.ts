@@ -159,7 +159,7 @@ export const xadd: DataCommand = dataCommand<AddRequest>({
   ],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Adds an entry to the end of a stream, which is made if it does not exist.',
+  summary: 'Adds an entry to the end of a stream, creating it if needed.',
   complexity: 'O(1) for the entry, O(N) for N entries trimmed',
   syntax:
     'key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] ' +

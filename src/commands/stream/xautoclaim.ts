@@ -149,7 +149,7 @@ export const xautoclaim: DataCommand = dataCommand<AutoclaimRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['delete'] }],
   group: 'stream',
   since: '6.2.0',
-  summary: 'Gives pending entries of a group that were idle long enough to another consumer.',
+  summary: 'Transfers pending entries of a group that were idle long enough to another consumer.',
   complexity: 'O(1) if COUNT is small',
   syntax: 'key group consumer min-idle-time start [COUNT count] [JUSTID]',
   tips: ['nondeterministic_output'],

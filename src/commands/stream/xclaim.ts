@@ -181,7 +181,7 @@ export const xclaim: DataCommand = dataCommand<ClaimRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['update'] }],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Gives pending entries of a group to another consumer, by their ids.',
+  summary: 'Transfers pending entries of a group to another consumer, by their ids.',
   complexity: 'O(log N) for each id, with N pending entries',
   syntax:
     'key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] ' +

@@ -54,8 +54,7 @@ export const xdelex: DataCommand = dataCommand<DeleteRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['delete'] }],
   group: 'stream',
   since: '8.2.0',
-  summary:
-    'Deletes entries from a stream, with regard to the groups that have not acknowledged them.',
+  summary: 'Deletes stream entries, with a policy for references from consumer groups.',
   complexity: 'O(N) for each id, with N groups',
   syntax: 'key [KEEPREF | DELREF | ACKED] IDS <numids id [id ...]>',
   parse: (args) => parseDelete(args, null),

@@ -76,7 +76,7 @@ const stream: DataCommand = dataCommand<StreamInfoRequest>({
   keys: KEY,
   group: 'stream',
   since: '5.0.0',
-  summary: 'Returns facts about a stream, or with FULL also entries, groups and consumers.',
+  summary: 'Returns details of a stream, or with FULL also entries, groups and consumers.',
   complexity: 'O(1); with FULL O(N) for N elements returned',
   syntax: 'key [FULL [COUNT count]]',
   parse: parseStreamInfo,
@@ -126,7 +126,7 @@ export const xinfo: ContainerCommand = {
   flags: [],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Holds commands that look into a stream.',
+  summary: 'Commands that inspect a stream.',
   complexity: 'Depends on the subcommand',
   syntax: '',
   subcommands: [

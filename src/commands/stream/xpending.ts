@@ -119,7 +119,7 @@ export const xpending: DataCommand = dataCommand<PendingRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RO', effects: ['access'] }],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Returns what the consumers of a group got and have not acknowledged, or a summary.',
+  summary: 'Lists or summarizes the pending entries of a group.',
   complexity:
     'O(N) for N entries returned or, with IDLE, looked at; the summary: O(N) for N consumers',
   syntax: 'key group [[IDLE min-idle-time] start end count [consumer]]',

@@ -95,7 +95,7 @@ export const xread: DataCommand = dataCommand<ReadRequest>({
   ],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Returns the entries of several streams behind the ids given, and can wait for them.',
+  summary: 'Returns the entries of streams after the given ids, optionally blocking.',
   complexity: 'O(N) for N entries returned',
   syntax: '[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]',
   parse: parseRead,

@@ -78,7 +78,7 @@ export const xsetid: DataCommand = dataCommand<SetIdRequest>({
   keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['update'] }],
   group: 'stream',
   since: '5.0.0',
-  summary: 'Sets the last id of a stream, and what it remembers of entries that are gone.',
+  summary: 'Sets the last id, the count of added entries and the highest deleted id of a stream.',
   complexity: 'O(1)',
   syntax: 'key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]',
   parse: parseSetId,

@@ -54,7 +54,7 @@ export const delex: DataCommand = dataCommand<DeleteRequest>({
   ],
   group: 'string',
   since: '8.4.0',
-  summary: 'Deletes a key if its string value, or the digest of that, is the one given, or is not.',
+  summary: 'Deletes a key, optionally on a condition about its string value or digest.',
   complexity: 'O(N) with N bytes compared',
   syntax: 'key [IFEQ match-value | IFNE match-value | IFDEQ match-digest | IFDNE match-digest]',
   parse: parseDelex,

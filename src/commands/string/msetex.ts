@@ -58,7 +58,7 @@ export const msetex: DataCommand = dataCommand<MsetexRequest>({
   keys: [{ countAt: 1, first: 2, step: 2, access: 'OW', effects: ['update'] }],
   group: 'string',
   since: '8.4.0',
-  summary: 'Sets several keys at once, on a condition and with one time to live if wanted.',
+  summary: 'Sets several keys atomically, with an optional condition and TTL.',
   complexity: 'O(N) for N keys',
   syntax:
     'numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | ' +

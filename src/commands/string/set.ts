@@ -121,7 +121,7 @@ export const set: DataCommand = dataCommand<SetRequest>({
   ],
   group: 'string',
   since: '1.0.0',
-  summary: 'Sets a key to a string value, on a condition and with a time to live if wanted.',
+  summary: 'Sets a key to a string value, with an optional condition and TTL.',
   complexity: 'O(1)',
   syntax:
     'key value [NX | XX | IFEQ match-value | IFNE match-value | IFDEQ match-digest | ' +

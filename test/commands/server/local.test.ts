@@ -115,7 +115,7 @@ t.test('MODULE LIST is empty', async (t) => {
   t.equal(context.wire('MODULE LIST'), '*0\r\n');
   t.equal(
     context.wire('MODULE LOAD /x.so'),
-    "-ERR unknown subcommand 'LOAD'. Not applicable: modules are libraries for the process of Redis.\r\n",
+    "-ERR unknown subcommand 'LOAD'. Not applicable: balsa cannot load native Redis modules.\r\n",
   );
 });
 

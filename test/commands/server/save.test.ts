@@ -30,8 +30,8 @@ t.test('SAVE has saved when there is nothing new', async (t) => {
 t.test('SAVE is refused while the dataset is being replaced', async (t) => {
   const context = new FakeContext();
   context.node.saving.outcome = 'blocked';
-  t.match(context.wire('SAVE'), /^-ERR cannot save now: /);
-  t.match(context.wire('BGSAVE'), /^-ERR cannot save now: /);
+  t.match(context.wire('SAVE'), /^-ERR cannot save while a snapshot/);
+  t.match(context.wire('BGSAVE'), /^-ERR cannot save while a snapshot/);
   t.equal(context.wire('BGSAVE SCHEDULE'), '+Background saving scheduled\r\n');
 });
 
