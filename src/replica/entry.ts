@@ -31,7 +31,7 @@ export const TIME_BYTES = 8;
  * A command's payload: time, the low byte of the database, then the command in RESP as received. From
  * database 256 on (level 2), a zero byte and the high byte precede the command, which begins with `*`.
  */
-export const COMMAND_HEAD_BYTES = 9;
+const COMMAND_HEAD_BYTES = 9;
 
 export function commandHeadBytes(db: number): number {
   return db <= 0xff ? COMMAND_HEAD_BYTES : COMMAND_HEAD_BYTES + 2;

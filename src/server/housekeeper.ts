@@ -30,7 +30,7 @@ export interface HousekeeperHost extends Shared, OwnSessionHost {
   readonly proxy: ProxyClient;
   readonly proxyLinks: ProxyLinks;
   readonly access: Access;
-  readonly pubsub: { readonly elsewhere: ErrorReply | null; sendElsewhere(): void };
+  readonly pubsub: { elsewhereFor(isSecure: boolean): ErrorReply | null; sendElsewhere(): void };
   readonly sentinel: { look(): void };
   readonly peerDoor: { acknowledge(): void };
   readonly admin: { readonly bootstrap: { turn(): void } };
@@ -149,8 +149,8 @@ export class Housekeeper {
   }
 
   /** See `raft.pubsub`. */
-  get subscribersElsewhere(): ErrorReply | null {
-    return this.#server.pubsub.elsewhere;
+  subscribersElsewhere(isSecure: boolean): ErrorReply | null {
+    return this.#server.pubsub.elsewhereFor(isSecure);
   }
 
   /** See `raft.sentinel-auth`. */

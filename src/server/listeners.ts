@@ -1,4 +1,5 @@
 import { advertisedAddress, type Place } from '../config/address.ts';
+import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
@@ -38,7 +39,8 @@ export class Listeners {
     this.#server = server;
     const { config } = server;
     config.check = (changed, next) =>
-      [...changed].some(concernsEncryption) ? useCertificates(server, next) : null;
+      ldapProblem(next) ??
+      ([...changed].some(concernsEncryption) ? useCertificates(server, next) : null);
   }
 
   /** Listens on all addresses of `bind`; one with `-` before it may be missing. */

@@ -4,6 +4,7 @@ import type { ConnectionOptions } from 'node:tls';
 import type { Client, Entry, Filter } from 'ldapts';
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { messageOf } from '../base/message-of.ts';
+import { normalizeTextFile } from '../base/text-file.ts';
 import type { Directory, DirectoryAnswer, DirectoryQuestion } from './directory.ts';
 
 type Library = typeof import('ldapts');
@@ -105,7 +106,7 @@ function encryptionFor({ url, settings }: Visit): ConnectionOptions {
   return {
     host,
     ...(isIP(host) === 0 ? { servername: host } : {}),
-    ...(path === '' ? {} : { ca: readFileSync(path) }),
+    ...(path === '' ? {} : { ca: normalizeTextFile(readFileSync(path, 'latin1')) }),
   };
 }
 

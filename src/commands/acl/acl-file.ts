@@ -1,12 +1,10 @@
+import { normalizeTextFile } from '../../base/text-file.ts';
 import { isError } from '../../resp/reply.ts';
 import { changedUser, missingRole, NO_SUCH_USER } from './internal-users.ts';
 import { SPACE } from './selector.ts';
 import { DEFAULT_USER } from './stored-users.ts';
 import { applyTypedRules, type RuleContext } from './typed-rules.ts';
 import { joinSelectors, splitRules, User } from './user.ts';
-
-const UTF8_MARK = /^\xef\xbb\xbf/;
-const UTF16 = /^(\xff\xfe|\xfe\xff|.?\0)/s;
 
 export interface FileContext extends RuleContext {
   /** `acl-pubsub-default allchannels`. */
@@ -23,15 +21,13 @@ export interface AclFile {
 /** Parses the bytes of an ACL file. */
 export function parseAclFile(text: string, context: FileContext): AclFile {
   const users = new Map<string, string>();
-  if (UTF16.test(text)) {
-    return {
-      users,
-      problems: [{ line: 1, reason: 'The file is UTF-16 or binary. Save it as UTF-8' }],
-    };
-  }
-  const lines = text
+  const lines = normalizeTextFile(text)
     .split(/\r*\n|\r/)
-    .map((line) => line.replace(UTF8_MARK, '').match(/[^ \t-\r]+/g) ?? []);
+    .map((line) => line.match(/[^ \t-\r]+/g) ?? []);
+  // UTF-16 without a byte order mark must not pass for comments.
+  if (/^.?\0/s.test(text)) {
+    return { users, problems: [{ line: 1, reason: 'Not a text file. Save it as UTF-8' }] };
+  }
   // A role may be defined after its users.
   const firstLines = new Map<string | undefined, number>();
   for (const [i, [keyword, name]] of lines.entries()) {

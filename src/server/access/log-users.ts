@@ -5,9 +5,10 @@ import { localBudget } from '../../commands/budget.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import {
-  COMMAND_HEAD_BYTES,
+  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_LEVEL,
+  readDatabase,
   TIME_BYTES,
   unpackLevel,
 } from '../../replica/entry.ts';
@@ -49,6 +50,8 @@ export class LogUsers {
       this.#copy = copyUsers(keyspace);
       this.#index = applied;
     }
+    // The store follows the core only at the end of a turn, and the dataset follows a snapshot later.
+    if (store.last !== raft.last || this.#index + 1 < store.log.firstIndex) return null;
     const deadline = clock.monotonic() + SLICE_MS;
     while (this.#index < raft.last) {
       if (clock.monotonic() > deadline) return null;
@@ -68,7 +71,8 @@ export class LogUsers {
     if (kind === ENTRY_LEVEL)
       keyspace.raiseLevel(unpackLevel(buffer.subarray(payload + TIME_BYTES, end)));
     if (kind !== ENTRY_COMMAND) return;
-    if (parseCommand(buffer, payload + COMMAND_HEAD_BYTES, end, args) !== end) return;
+    const headBytes = commandHeadBytes(readDatabase(buffer, payload));
+    if (parseCommand(buffer, payload + headBytes, end, args) !== end) return;
     const command = this.#table.resolveInternal(args);
     if (isError(command) || command.kind !== 'write' || !command.name.startsWith(USER_COMMAND))
       return;

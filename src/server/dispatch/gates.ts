@@ -22,7 +22,7 @@ export interface GateFacts {
   };
   isInternal(command: Command): boolean;
   /** Where clients must go to subscribe; null: they can do it here. */
-  readonly subscribersElsewhere: ErrorReply | null;
+  subscribersElsewhere(isSecure: boolean): ErrorReply | null;
   /** Who comes by `raft.sentinel-port` may ask without a password. */
   readonly answersStrangers: boolean;
   readonly access: {
@@ -104,7 +104,7 @@ function servesSubscribers(
 ): ErrorReply | null {
   if (session.transport.isForSentinel === true) return null;
   const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
-  return subscribes ? facts.subscribersElsewhere : null;
+  return subscribes ? facts.subscribersElsewhere(session.isSecure) : null;
 }
 
 /**

@@ -110,10 +110,6 @@ export class Exchange implements PubSubEvents {
   }
 
   /** With `raft.pubsub leader`, where subscribers must go; null: they can stay. */
-  get elsewhere(): ErrorReply | null {
-    return this.elsewhereFor(false);
-  }
-
   elsewhereFor(isSecure: boolean): ErrorReply | null {
     const { config, node } = this.#server;
     if (config.settings.raftPubsub === 'all' || node.replica === null) return null;
@@ -122,7 +118,7 @@ export class Exchange implements PubSubEvents {
 
   /** Disconnects them: only from that do clients learn that they must subscribe anew. */
   sendElsewhere(): void {
-    if (this.elsewhere === null) return;
+    if (this.elsewhereFor(false) === null) return;
     for (const { id } of this.subscriptions.sessions()) this.#server.clients.kill(id);
   }
 

@@ -17,7 +17,7 @@ const FINE: GateFacts = {
   lacksReplicas: false,
   isInternal: () => false,
   scriptPolicy: { publish: () => NO_INDEX, refusal: () => null },
-  subscribersElsewhere: null,
+  subscribersElsewhere: () => null,
   answersStrangers: false,
   access: { refuse: () => null, rights: () => null },
 };

@@ -100,3 +100,23 @@ t.test(
     t.same(acl.settle().valid('default', 'guess', 'secret'), ['secret']);
   },
 );
+
+t.test('a client may connect between the arrival of entries and their storage', async (t) => {
+  const acl = new AclCluster([]);
+  const { cluster } = acl;
+  pass(cluster, 100);
+  acl.run(0, 'RAFT.CLUSTER INIT');
+  const { server } = cluster.node(1);
+  cluster.client([cluster.node(1).address]).send(['RAFT.CLUSTER', 'JOIN', 'node1:6379'], () => {});
+  cluster.until('it has a log', () => server?.node.state === 'up');
+  const store = server?.node.replica?.store;
+  if (server === null || store === undefined) throw new Error('the node has joined');
+  const persist = store.persist.bind(store);
+  const seen = new Set<boolean>();
+  store.persist = (step, done): void => {
+    seen.add(server.isOpen);
+    persist(step, done);
+  };
+  pass(cluster, 1000);
+  t.same([...seen], [true]);
+});

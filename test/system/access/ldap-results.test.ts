@@ -10,6 +10,18 @@ t.setTimeout(120_000);
 
 const PEOPLE = `ou=people,${BASE}`;
 
+async function startSlapd(t: Test): Promise<{ slapd: Slapd; folder: string }> {
+  const certificates = await TestCertificates.create();
+  const folder = temporaryFolder('slapd');
+  const slapd = new Slapd(folder, await freePort(), certificates);
+  t.teardown(() => {
+    slapd.signal('SIGKILL');
+    for (const one of [folder, certificates.folder]) rmSync(one, { recursive: true, force: true });
+  });
+  await slapd.start();
+  return { slapd, folder };
+}
+
 /** Another server for the same entries, which allows anonymous searches. */
 async function serverWith(t: Test, folder: string, directive: string): Promise<string> {
   const port = await freePort();
@@ -23,15 +35,7 @@ async function serverWith(t: Test, folder: string, directive: string): Promise<s
 }
 
 t.test('unusual LDAP results', { skip: NO_SLAPD }, async (t) => {
-  const certificates = await TestCertificates.create();
-  const folder = temporaryFolder('slapd');
-  const slapd = new Slapd(folder, await freePort(), certificates);
-  t.teardown(() => {
-    slapd.signal('SIGKILL');
-    for (const one of [folder, certificates.folder]) rmSync(one, { recursive: true, force: true });
-  });
-  await slapd.start();
-
+  const { slapd, folder } = await startSlapd(t);
   const servers = [
     await serverWith(t, folder, 'restrict bind'),
     await serverWith(t, folder, 'sizelimit 1'),
@@ -84,6 +88,7 @@ t.test('unusual LDAP results', { skip: NO_SLAPD }, async (t) => {
   );
 
   const needsPassword = /ldap.search_bind_dn needs ldap.search_bind_passwd/;
+  t.match(await node.say('CONFIG', 'SET', 'ldap.search_bind_dn', SEARCHER), needsPassword);
   const other = await cluster.newcomer([...options, '--ldap.search_bind_dn', SEARCHER]);
   other.spawn();
   t.equal(await other.exited(), 1);

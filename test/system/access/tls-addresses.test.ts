@@ -33,7 +33,10 @@ t.test('redirects and Sentinel events name the TLS port to TLS clients only', as
     [certificates.client('node'), firstTls, secondTls],
   ] as const) {
     const client = await RespClient.connect(to, '127.0.0.1', tls);
-    for (const words of [['RAFT.NODE', 'REMOVE', '1']]) {
+    for (const words of [
+      ['RAFT.NODE', 'REMOVE', '1'],
+      ['SUBSCRIBE', 'news'],
+    ]) {
       t.equal(replyText(await client.call(...words)), `MOVED 0 127.0.0.1:${from}`);
     }
     client.close();
