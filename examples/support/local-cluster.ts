@@ -1,8 +1,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { SimpleString } from '../../src/resp/reply.ts';
-import { eventually } from '../../test/support/real-cluster.ts';
-import { TestAuthority } from './certificates.ts';
+import { eventually } from './eventually.ts';
 import { claimFolder, readState, stateFile } from './local-folder.ts';
 import { type Exit, LocalNode, portIsTaken } from './local-node.ts';
 import { type LocalOptions, UserError } from './local-options.ts';
@@ -52,7 +51,7 @@ export class LocalCluster {
       await makeCertificates(first.certificates);
       this.#print(`The certificates, for tests only, are in ${first.certificates}\n`);
     }
-    this.#print(`Starting the nodes; each keeps its data and its log in a folder of its own\n`);
+    this.#print(`Starting the nodes; each has its own directory for data and log\n`);
     for (const node of this.nodes) {
       this.#print(`  ${node.commandLine}`);
       node.start();
@@ -210,6 +209,12 @@ function nodesOf({ port, nodes, folder, tls }: Shape): LocalNode[] {
 /** One certificate for all nodes and one for clients; a cluster that has them keeps them. */
 async function makeCertificates(folder: string): Promise<void> {
   if (existsSync(path.join(folder, 'client.key'))) return;
+  const { TestAuthority } = await import('./certificates.ts').catch((cause: Error) => {
+    throw new UserError(
+      `Cannot create certificates: ${cause.message}. --tls needs Node 20.19, 22.12 or newer and balsa's optional dependencies`,
+      { cause },
+    );
+  });
   const authority = await TestAuthority.create(folder);
   await authority.issue('node', 'balsa node');
   await authority.issue('client', 'balsa client');

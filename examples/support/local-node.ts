@@ -2,10 +2,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
-import { SERVER } from '../../test/support/real-cluster.ts';
-import { RespClient } from '../../test/support/resp-client.ts';
+import { RespClient } from './resp-client.ts';
 
+/** Relative to dist/examples/support. */
+const SERVER = fileURLToPath(new URL('../../../bin/balsa-server', import.meta.url));
 const HOST = '127.0.0.1';
 
 /** How a process ended: one of the two is null. */
@@ -60,7 +62,8 @@ export class LocalNode {
 
   /** What a person would type to start it. */
   get commandLine(): string {
-    return [path.relative('', SERVER), ...this.#options].map(quoted).join(' ');
+    const relative = path.relative('', SERVER);
+    return [relative.startsWith('..') ? SERVER : relative, ...this.#options].map(quoted).join(' ');
   }
 
   start(): void {

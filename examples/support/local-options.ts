@@ -19,13 +19,13 @@ export class UserError extends Error {
   override readonly name = 'UserError';
 }
 
-export const HELP = `Starts a balsa cluster on this machine and stays until Ctrl-C.
+export const HELP = `Starts a balsa cluster on this machine and runs until Ctrl-C.
 
-Usage: node dist/examples/local-cluster.js [options] [-- command [argument ...]]
+Usage: balsa-cluster [options] [-- command [argument ...]]
 
   --port 5001      port of the first node; the others take the next ones
   --nodes 3        number of nodes, 1 to 9
-  --dir .cluster   folder for data and logs; an existing cluster there is started again
+  --dir .cluster   directory for data and logs; an existing cluster there is started again
   --tls            encrypts all connections, with certificates made for this cluster
   --clean          removes the data in --dir instead, unless its cluster is running
   --help           shows this

@@ -2,10 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../examples/support/eventually.ts';
 import { RealNode } from './real-node.ts';
 
 export { RealNode, ROOT, SERVER } from './real-node.ts';
+export { eventually };
 
 /** Below the system's ephemeral ports: no outgoing connection can take the port of a node that is down. */
 const FIRST_PORT = 11_000;
@@ -34,26 +35,6 @@ export async function freePort(): Promise<number> {
 
 export function temporaryFolder(prefix: string): string {
   return mkdtempSync(path.join(os.tmpdir(), `balsa-${prefix}-`));
-}
-
-/** Calls `probe` until it returns something other than undefined; rejects after `timeoutMs`. */
-export async function eventually<T>(
-  what: string,
-  probe: () => Promise<T | undefined> | T | undefined,
-  timeoutMs = 15_000,
-): Promise<T> {
-  const deadline = performance.now() + timeoutMs;
-  let last: unknown = 'it never became true';
-  while (performance.now() < deadline) {
-    try {
-      const value = await probe();
-      if (value !== undefined) return value;
-    } catch (error) {
-      last = error;
-    }
-    await sleep(20);
-  }
-  throw new Error(`Gave up after ${timeoutMs} ms waiting for ${what}: ${String(last)}`);
 }
 
 /** Waits until the node has noticed that its leader is gone. Commands it relays before that are lost. */

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import t, { Test, type TestBase } from 'tap';
@@ -6,6 +7,7 @@ import type { Order, Outcome, Report } from './suite-process.ts';
 
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */
 let file: TestBase;
+let reportedCpuSeconds = 0;
 
 // All files import the same `t`, the root of tap. Here it stands for a test that is the present file.
 const forward = {
@@ -47,7 +49,19 @@ function outcome(): Outcome {
   const { pass, fail, skip } = file.counts;
   const failures = file.lists.fail.map(({ fullname, diag }) => fullname + details(diag));
   if (fail === 0 && !file.passing()) failures.push(`${file.name} failed outside of its assertions`);
-  return { passed: pass, failed: failures.length, skipped: skip, failures };
+  const cpuSeconds = totalCpuSeconds() - reportedCpuSeconds;
+  reportedCpuSeconds += cpuSeconds;
+  return { passed: pass, failed: failures.length, skipped: skip, failures, cpuSeconds };
+}
+
+function totalCpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  const own = (user + system) / 1e6;
+  if (process.platform !== 'linux') return own;
+  const stat = readFileSync('/proc/self/stat', 'latin1');
+  // cutime and cstime of proc(5), in hundredths of a second.
+  const [childUser, childSystem] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(14);
+  return own + (Number(childUser) + Number(childSystem)) / 100;
 }
 
 /** What tap knows about a failure: the difference, the place in the source, the stack. */

@@ -1,4 +1,5 @@
 import { fork } from 'node:child_process';
+import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
 /** A compiled test file, and the time that it may take; 0: any. */
@@ -13,6 +14,8 @@ export interface Outcome {
   readonly failed: number;
   readonly skipped: number;
   readonly failures: readonly string[];
+  /** On Linux this includes the processes that the file started and that have ended. */
+  readonly cpuSeconds: number;
 }
 
 /** What the process says about a file, in this order: it may stay busy when it knows the outcome. */
@@ -26,12 +29,21 @@ const PATIENCE = 2;
 /** The time in which a process can stop what it has started. */
 const LAST_SECONDS = 3;
 
+const BACKGROUND_PRIORITY = 5;
+
 /** A process that runs one test file after the other. */
 export class SuiteProcess {
   readonly #child = fork(CHILD, {
     execArgv: ['--enable-source-maps'],
     env: { ...process.env, TAP_TIMEOUT: '0' },
   });
+
+  /** A background process yields the CPU to real nodes, whose timeouts run on the real clock. */
+  constructor(isBackground: boolean) {
+    const { pid } = this.#child;
+    if (isBackground && pid !== undefined)
+      setPriority(pid, Math.max(getPriority(), BACKGROUND_PRIORITY));
+  }
 
   get alive(): boolean {
     const { connected, exitCode, signalCode } = this.#child;
@@ -43,7 +55,7 @@ export class SuiteProcess {
     const child = this.#child;
     const limit = order.seconds * PATIENCE;
     let end = 'ended its process';
-    let outcome: Outcome = { passed: 0, failed: 0, skipped: 0, failures: [] };
+    let outcome: Outcome = { passed: 0, failed: 0, skipped: 0, failures: [], cpuSeconds: 0 };
     const stop = (): void => {
       end = `was still busy after ${limit} seconds`;
       child.kill('SIGTERM');

@@ -19,7 +19,7 @@ function suite(
     `import t from 'tap';\n${text}`,
   ]);
   const cwd = t.testdir(Object.fromEntries(sources));
-  const words = [SUITE, '-t', '2', ...Object.keys(files)];
+  const words = [SUITE, '-t', '2', '--jobs', '2', ...Object.keys(files)];
   const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
   t.equal(readFileSync(path.join(cwd, '.tap/summary'), 'utf8'), `${stdout.split('\n').at(-2)}\n`);
   return { code: status, output: stdout };

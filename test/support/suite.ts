@@ -1,65 +1,79 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { ISOLATED, isListed, LONG, WAITING } from '../plan.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**
  * Runs compiled test files, many in one process, because loading tap and the sources takes longer than most
- * tests. `-t SECONDS` before the files is the time that each may take; 0: any.
+ * tests. Options before the files:
+ *
+ *     -t SECONDS          timeout of each file; 0: none
+ *     --set quick|long    only the files of that set (see `../plan.ts`)
+ *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  */
-const JOBS = 2;
-const PROGRESS_SECONDS = 15;
+const PROGRESS_SECONDS = 5;
 const SLOWEST = 10;
 
-/** How long each file took the last time. */
-const MEMORY = '.tap/seconds.json';
+/** The {@link Times} of each file's last run. */
+const TIMES = '.tap/times.json';
 /** The last line, for `.ci/run`. */
 const SUMMARY = '.tap/summary';
 
-/** Where files take long, for the first run. */
-const LONG = /test\/(system|sim|conformance|raft|examples)\//;
-const LONG_SECONDS = 10;
+/** In seconds. */
+interface Times {
+  readonly wall: number;
+  readonly cpu: number;
+}
 
-/** What measures its process, changes it or runs for very long would not get on with other files. */
-const LONER =
-  /process\.(memoryUsage|on|once)\(|process\.env\[['"]\w+['"]\] = |^t\.setTimeout\(|reportCalls\(/m;
-
-const { values, positionals: files } = parseArgs({
-  options: { time: { type: 'string', short: 't', default: '240' } },
+const { values, positionals } = parseArgs({
+  options: {
+    time: { type: 'string', short: 't', default: '480' },
+    set: { type: 'string' },
+    jobs: { type: 'string', default: String(availableParallelism()) },
+  },
   allowPositionals: true,
 });
+if (![undefined, 'quick', 'long'].includes(values.set))
+  throw new Error('--set must be quick or long');
+if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive integer');
+const files = positionals.filter(
+  (file) => values.set === undefined || values.set === (isListed(LONG, file) ? 'long' : 'quick'),
+);
 const seconds = Number(values.time);
 const begin = performance.now();
 const running = new Set<string>();
-const took = new Map<string, number>();
+const took = new Map<string, Times>();
 const total = { passed: 0, failed: 0, skipped: 0 };
 
 /** The longest first, so that no process is left with a long one when the others have nothing to do. */
 function inOrder(): string[] {
   const before = remembered();
-  const guess = (file: string): number => before[file] ?? (LONG.test(file) ? LONG_SECONDS : 0);
+  const guess = (file: string): number => before[file]?.wall ?? (isListed(ISOLATED, file) ? 1 : 0);
   return files.toSorted((a, b) => guess(b) - guess(a));
 }
 
-function remembered(): Record<string, number> {
+function remembered(): Record<string, Times> {
   try {
-    return JSON.parse(readFileSync(MEMORY, 'utf8'));
+    return JSON.parse(readFileSync(TIMES, 'utf8'));
   } catch {
     return {};
   }
 }
 
 /** Takes files from the queue until it is empty. A process that a file has ended is replaced. */
-async function work(queue: string[]): Promise<void> {
+async function work(queue: string[], isBackground: boolean): Promise<void> {
   let shared: SuiteProcess | undefined;
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-    const alone = LONER.test(readFileSync(file, 'utf8'));
-    if (!alone && !shared?.alive) shared = new SuiteProcess();
-    const runner = alone || shared === undefined ? new SuiteProcess() : shared;
+    const alone = isListed(ISOLATED, file);
+    if (!alone && !shared?.alive) shared = new SuiteProcess(isBackground);
+    const runner = alone || shared === undefined ? new SuiteProcess(isBackground) : shared;
     const start = performance.now();
     running.add(file);
-    count(await runner.run({ path: file, seconds }));
+    const outcome = await runner.run({ path: file, seconds });
+    count(outcome);
     running.delete(file);
-    took.set(file, (performance.now() - start) / 1000);
+    took.set(file, { wall: (performance.now() - start) / 1000, cpu: outcome.cpuSeconds });
     if (alone) runner.end();
   }
   shared?.end();
@@ -78,26 +92,32 @@ function elapsed(): number {
 
 function progress(): void {
   const done = `${took.size} of ${files.length} files in ${elapsed()} seconds`;
-  console.log(`${done}, ${total.failed} failed; now ${[...running].join(' and ')}`);
+  const names = [...running].map((file) => file.replace(/^dist\/test\/|\.test\.js$/g, ''));
+  console.log(`${done}, ${total.failed} failed; running ${names.join(', ')}`);
 }
 
 /** The slowest files, and what all of them come to. */
 function summarize(): void {
-  const slowest = [...took].sort(([, a], [, b]) => b - a).slice(0, SLOWEST);
+  const slowest = [...took].sort(([, a], [, b]) => b.wall - a.wall).slice(0, SLOWEST);
   console.log('\nThe slowest, in seconds:');
-  for (const [file, time] of slowest) console.log(`${time.toFixed(1).padStart(7)}  ${file}`);
+  for (const [file, { wall, cpu }] of slowest) {
+    console.log(`${wall.toFixed(1).padStart(7)} wall ${cpu.toFixed(1).padStart(6)} CPU  ${file}`);
+  }
   console.log(`${files.length} files in ${elapsed()} seconds`);
   const { passed, failed, skipped } = total;
   const summary = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
   console.log(summary);
   mkdirSync('.tap', { recursive: true });
   writeFileSync(SUMMARY, `${summary}\n`);
-  writeFileSync(MEMORY, JSON.stringify({ ...remembered(), ...Object.fromEntries(took) }, null, 2));
+  writeFileSync(TIMES, JSON.stringify({ ...remembered(), ...Object.fromEntries(took) }, null, 2));
 }
 
 const timer = setInterval(progress, PROGRESS_SECONDS * 1000);
-const queue = inOrder();
-await Promise.all(Array.from({ length: JOBS }, () => work(queue)));
+const waiting = inOrder().filter((file) => isListed(WAITING, file));
+const computing = inOrder().filter((file) => !isListed(WAITING, file));
+const hasWaiting = waiting.length > 0;
+const jobs = Array.from({ length: Number(values.jobs) });
+await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
 clearInterval(timer);
 summarize();
 if (total.passed === 0 || total.failed > 0) process.exitCode = 1;

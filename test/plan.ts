@@ -1,0 +1,60 @@
+/**
+ * How the runner (`support/suite.ts`) treats test files. An entry is a path below test/ without
+ * `.test.ts`, or a directory with a trailing slash. A leading `!` makes an exception; the last
+ * matching entry decides.
+ */
+
+/** Run by `make test-long` instead of `make test`. `.tap/times.json` has the cost of each file. */
+export const LONG: readonly string[] = [
+  'admin/recover',
+  'examples/local-cluster',
+  'jepsen/main',
+  'keyspace/undo/journal',
+  'keyspace/weight',
+  'raft/planted-bugs',
+  'resp/fuzz',
+  'sim/bootstrap/first-starts',
+  'sim/disks/',
+  '!sim/disks/damaged-log',
+  'sim/runs/',
+  '!sim/runs/queue',
+  'sim/scripts/determinism',
+  'support/suite',
+  'system/',
+  '!system/walk',
+  '!system/libraries/redlock',
+];
+
+/** These mostly wait for real processes, so they run beside the files that compute. */
+export const WAITING: readonly string[] = [
+  'admin/recover',
+  'examples/',
+  'jepsen/main',
+  'support/suite',
+  'system/',
+  '!system/install/',
+];
+
+/** These measure or change their process (memory, environment, module loader), so each gets its own. */
+export const ISOLATED: readonly string[] = [
+  ...WAITING,
+  'jepsen/preparation',
+  'keyspace/undo/journal',
+  'keyspace/weight',
+  'resp/command-parser',
+  'resp/fuzz',
+  'server/hostile-input',
+  'sim/scenes/walks',
+  'world/level-mirror',
+  'world/real-snapshot-store',
+];
+
+/** `file` is the path of a test file, as source or compiled. */
+export function isListed(list: readonly string[], file: string): boolean {
+  const name = file.replace(/^(.*\/)?test\//, '').replace(/\.test\.[jt]s$/, '');
+  const match = list.findLast((entry) => {
+    const place = entry.replace(/^!/, '');
+    return place.endsWith('/') ? name.startsWith(place) : name === place;
+  });
+  return match !== undefined && !match.startsWith('!');
+}

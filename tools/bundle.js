@@ -1,0 +1,31 @@
+/**
+ * `node tools/bundle.js main ...` turns each entry point in dist/src into one file in dist/bundle.
+ * That loads in half the time of 500 modules, and V8 can treat its constants, classes and functions
+ * as fixed.
+ */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { rollup } from 'rollup';
+
+const compiledSources = {
+  name: 'compiled-sources',
+  // Imports name exact files. The default resolver lists a directory for each of them.
+  resolveId: (id, importer) => path.resolve(path.dirname(importer ?? '.'), id),
+  load: (file) => ({ code: readFileSync(file, 'utf8'), map: readFileSync(`${file}.map`, 'utf8') }),
+};
+
+for (const program of process.argv.slice(2)) {
+  const bundle = await rollup({
+    input: `./dist/src/${program}.js`,
+    external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
+    treeshake: false,
+    cache: false,
+    plugins: [compiledSources],
+  });
+  await bundle.write({
+    file: `dist/bundle/${program}.js`,
+    sourcemap: true,
+    // The global is a getter, which would run with every use.
+    intro: 'const { Buffer } = globalThis;',
+  });
+}
