@@ -9,8 +9,13 @@ PACKAGE := dist/.built
 COMPILED_TESTS := dist/.tests
 # Directories count too, so that deleting a file causes a build.
 sources = $(shell find $(addsuffix /.,$(1)) -name '*.ts' -o -type d) tsconfig.json $(wildcard tools/*.js*)
-NPM_CI := BALSA_SKIP_BUILD=yes npm ci --no-audit --no-fund --loglevel=error --foreground-scripts=false
-PARALLEL := --silent --no-print-directory --jobs=4
+NPM_CI := BALSA_SKIP_BUILD=yes npm ci --no-audit --no-fund --loglevel=error >/dev/null
+
+# Installs, builds and checks overlap in a sub-make. Goals do not: two would install at once.
+PARALLEL := --silent --no-print-directory --jobs=4 OVERLAP=yes
+ifndef OVERLAP
+.NOTPARALLEL:
+endif
 
 PORT ?= 5001
 CLIENTS_PORT ?= 5101
