@@ -46,6 +46,13 @@ const ADMIN_MAY: readonly string[] = ['Promise', 'await', 'Date'];
 
 const PURE = ['base', 'raft', 'resp', 'keyspace', 'lua', 'commands'];
 
+/** Files that wrap a deterministic library function, and what each may use to load it. */
+const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
+  'src/admin/options.ts': ['node:util'],
+  'src/base/sha1.ts': ['node:crypto'],
+  'src/base/xxh3.ts': ['hash-wasm', 'node:module', 'await'],
+};
+
 /** For the snapshot store; of `classic-level`, only its types. */
 const WORLD_PACKAGES: readonly string[] = ['ldapts', 'level', 'classic-level'];
 
@@ -130,6 +137,7 @@ rule('node modules are imported by the log, the world and main only', () =>
     .flatMap((file) =>
       file.imports
         .filter((module) => module.startsWith('node:'))
+        .filter((module) => !DETERMINISTIC[file.path]?.includes(module))
         .map((module) => `${file.path} imports ${module}`),
     ),
 );
@@ -140,6 +148,7 @@ rule('pure rooms, the log and the world need no package, but for snapshots and t
     .flatMap((file) =>
       file.imports
         .filter((module) => !module.startsWith('.') && !module.startsWith('node:'))
+        .filter((module) => !DETERMINISTIC[file.path]?.includes(module))
         .filter((module) => roomOf(file.path) !== 'world' || !WORLD_PACKAGES.includes(module))
         .map((module) => `${file.path} imports ${module}`),
     ),
@@ -152,6 +161,7 @@ rule('clock, chance, timers, promises, console and process are left to the world
     .flatMap((file) =>
       file.uses
         .filter(({ name }) => WORLDLY.includes(name))
+        .filter(({ name }) => !DETERMINISTIC[file.path]?.includes(name))
         .filter(({ name }) => roomOf(file.path) !== 'admin' || !ADMIN_MAY.includes(name))
         .map(({ name, line }) => `${file.path}:${line} uses ${name}`),
     ),

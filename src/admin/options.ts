@@ -1,3 +1,4 @@
+import { parseArgs } from 'node:util';
 import { UsageError } from './tools.ts';
 
 /** The arguments after a command's name. */
@@ -14,29 +15,26 @@ export function readOptions(
   known: { readonly values: readonly string[]; readonly flags: readonly string[] },
 ): Options {
   const values = new Map<string, string>();
-  const words: string[] = [];
-  for (let i = 0; i < args.length; i++) {
-    const arg = args[i] as string;
-    if (arg === '--') {
-      words.push(...args.slice(i + 1));
-      break;
-    }
-    if (!arg.startsWith('-') || arg === '-') {
-      words.push(arg);
-      continue;
-    }
-    const equals = arg.indexOf('=');
-    const name = equals < 0 ? arg : arg.slice(0, equals);
-    const bare = name.replace(/^--/, '');
-    const isValue = known.values.includes(bare) && name !== bare;
-    if (!isValue && (!known.flags.includes(bare) || name === bare)) {
+  // Strict mode would refuse values that start with a dash, such as passwords.
+  const { tokens, positionals: words } = parseArgs({
+    args: [...args],
+    options: Object.fromEntries(known.values.map((name) => [name, { type: 'string' }])),
+    strict: false,
+    tokens: true,
+  });
+  for (const token of tokens) {
+    if (token.kind !== 'option') continue;
+    const { name: bare, rawName: name, value } = token;
+    if (!name.startsWith('--'))
+      throw new UsageError(`unknown option '${args[token.index]?.split('=')[0]}'`);
+    const isValue = known.values.includes(bare);
+    if (!isValue && !known.flags.includes(bare)) {
       throw new UsageError(`unknown option '${name}'`);
     }
     if (values.has(bare)) throw new UsageError(`${name} stands there twice`);
-    if (!isValue && equals >= 0) throw new UsageError(`${name} takes no value`);
-    const value = isValue && equals < 0 ? args[++i] : arg.slice(equals + 1);
+    if (!isValue && value !== undefined) throw new UsageError(`${name} takes no value`);
     if (isValue && value === undefined) throw new UsageError(`${name} needs a value`);
-    values.set(bare, isValue ? (value ?? '') : 'yes');
+    values.set(bare, value ?? 'yes');
   }
   return { values, words };
 }

@@ -163,11 +163,6 @@ export class Budget {
     this.#steps -= count;
   }
 
-  /** The same for going through `chars` chars of text. */
-  oweText(chars: number): void {
-    this.oweSteps(chars * CHAR_STEPS);
-  }
-
   /** Going through texts of this many chars in total. */
   text(chars: number): void {
     this.spendSteps(chars * CHAR_STEPS);

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { sha1 } from '../base/sha1.ts';
 import { PROGRAM_SHA256 } from '../lua/binary/layout.ts';
 import { Level1Machine } from '../lua/level-1/machine.ts';
 import { MeteredMachine } from '../lua/metered-machine.ts';
@@ -22,10 +23,6 @@ export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
     byLevel.set(level, scripts);
   }
   return scripts;
-}
-
-function sha1(text: string): string {
-  return createHash('sha1').update(text, 'latin1').digest('hex');
 }
 
 /** The installed binary of Lua is not the one that the feature levels are defined by. */

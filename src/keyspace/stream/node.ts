@@ -191,10 +191,6 @@ export class StreamNode {
     return compareParts(this.lastMs, this.lastSeq, id.ms, id.seq) < 0;
   }
 
-  startsAfter(id: StreamId): boolean {
-    return compareParts(this.firstMs, this.firstSeq, id.ms, id.seq) > 0;
-  }
-
   #makeRoom(size: number): void {
     const needed = this.used + size;
     if (needed <= this.bytes.length) return;
