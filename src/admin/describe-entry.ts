@@ -25,8 +25,8 @@ const MOST_BYTES = 64;
 const LAST_TIME = 8.64e15;
 
 /** For `raftlog --help`: the last part of a dump line. */
-export const ENTRY_HELP: string = `what the entry is: noop, level, configuration, command, time or unblock; when it happens; and
-of a command its database and its words (at most ${MOST_WORDS}, and ${MOST_BYTES} bytes of each).
+export const ENTRY_HELP: string = `the entry type (noop, level, configuration, command, time or unblock), its time and,
+for a command, its database and arguments (at most ${MOST_WORDS}, and ${MOST_BYTES} bytes of each).
 `;
 
 /** Describes a log entry on one line. `payload` is the record's content. */

@@ -68,7 +68,9 @@ t.test('a cluster with a password', async (t) => {
     const leader = await cluster.leader();
     await eventually('the client to be closed', () =>
       // Which of the two limits it reaches first depends on the system's buffers.
-      /closed: (it leaves \d+ bytes|.*query buffer limit)/.test(leader.log) ? true : undefined,
+      /closed: (output buffer limit exceeded: \d+ bytes|.*query buffer limit)/.test(leader.log)
+        ? true
+        : undefined,
     );
     t.notMatch(replyText(await leader.call('CLIENT', 'LIST')), /omem=[1-9]/);
   });

@@ -121,7 +121,7 @@ export class Clients {
         if (this.#round - since < GUEST_ROUNDS) break;
         const { session } = connection;
         if (!session.isSurplus && connection.mayStayStranger) continue;
-        if (isGuest(connection)) this.#turnOut(connection, 'its time is over');
+        if (isGuest(connection)) this.#turnOut(connection, 'timed out');
         else if (!session.isSurplus) guests.delete(connection);
       }
     }
@@ -130,7 +130,7 @@ export class Clients {
   #closeOldest(guests: Map<Connection, number>): boolean {
     for (const connection of guests.keys()) {
       if (isGuest(connection)) {
-        this.#turnOut(connection, 'others need its place');
+        this.#turnOut(connection, 'its connection slot is needed');
         return true;
       }
       if (!connection.session.isSurplus) guests.delete(connection);
@@ -140,7 +140,7 @@ export class Clients {
 
   #turnOut(connection: Connection, why: string): void {
     const { session, socket } = connection;
-    const what = connection.isStranger ? 'has not logged in' : 'is one too many';
+    const what = connection.isStranger ? 'has not logged in' : 'exceeds maxclients';
     const { host, port } = socket.remote;
     this.#notice(`client ${session.id} (${host}:${port}) closed: it ${what}, and ${why}`);
     this.remove(connection);
@@ -167,8 +167,8 @@ export class Clients {
       total -= heldBytes;
       this.evicted++;
       this.#notice(
-        `client ${session.id} (${connection.socket.remote.host}) closed: all clients together hold more than ` +
-          `${Math.floor(limit)} bytes, this one ${heldBytes}; see maxmemory-clients`,
+        `client ${session.id} (${connection.socket.remote.host}) closed: client buffers exceed ` +
+          `${Math.floor(limit)} bytes in total, ${heldBytes} for this client; see maxmemory-clients`,
       );
       connection.close();
     }

@@ -412,7 +412,7 @@ export class Connection implements Transport, SocketEvents {
     const since = this.#overSoftLimitSince;
     const softExceeded = since !== null && this.#host.now() - since > seconds * 1000;
     if (!softExceeded && (hard === 0 || unread <= hard)) return false;
-    this.#complain(`it leaves ${unread} bytes of replies unread`);
+    this.#complain(`output buffer limit exceeded: ${unread} bytes of replies unread`);
     return true;
   }
 
@@ -432,7 +432,7 @@ export class Connection implements Transport, SocketEvents {
   closed(error: Error | null): void {
     if (this.#closed) return;
     this.#closed = true;
-    if (error instanceof HandshakeError) this.#complain(`no encryption: ${error.message}`);
+    if (error instanceof HandshakeError) this.#complain(`TLS handshake failed: ${error.message}`);
     this.#held = null;
     this.session.gone = true;
     this.#upgraded?.closed();
