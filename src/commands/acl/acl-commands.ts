@@ -47,7 +47,7 @@ const setUser: LocalCommand = {
   name: 'acl|setuser',
   arity: -3,
   flags: ADMIN,
-  summary: 'Makes or changes a user, on every node.',
+  summary: 'Creates or changes a user, on every node.',
   syntax: 'username [rule [rule ...]]',
   run(context, args): Reply | Deferred {
     const { keyspace, users } = context.node;
@@ -112,7 +112,7 @@ const getUser: LocalCommand = {
   name: 'acl|getuser',
   arity: 3,
   flags: ADMIN,
-  summary: 'Tells what a user may do.',
+  summary: 'Returns the rules of a user.',
   syntax: 'username',
   run({ node, table }, args) {
     const user = findUser(node.users.keyspace, args.string(2), table);
@@ -132,7 +132,7 @@ const list: LocalCommand = {
   name: 'acl|list',
   arity: 2,
   flags: ADMIN,
-  summary: 'Lists the users with their rules, as a file has them.',
+  summary: 'Lists the users with their rules, in ACL file format.',
   syntax: '',
   run: ({ node, table }) => linesOf(node.users.keyspace, table),
 };
@@ -160,7 +160,7 @@ const whoAmI: LocalCommand = {
   arity: 2,
   flags: FREE,
   complexity: 'O(1)',
-  summary: 'Tells the user of this connection.',
+  summary: 'Returns the user of this connection.',
   syntax: '',
   run: ({ session }) => session.user,
 };
@@ -193,7 +193,7 @@ const dryRun: LocalCommand = {
   arity: -4,
   flags: ADMIN,
   since: '7.0.0',
-  summary: 'Tells whether a user may run a command, without running it.',
+  summary: 'Checks whether a user may run a command, without running it.',
   syntax: 'username command [arg [arg ...]]',
   run({ node, table }, args) {
     const name = args.string(2);
@@ -214,7 +214,7 @@ const log: LocalCommand = {
   name: 'acl|log',
   arity: -2,
   flags: ADMIN,
-  summary: 'Shows the last refused commands and logins of this node, or forgets them.',
+  summary: 'Lists or clears the denied commands and logins of this node.',
   syntax: '[count | RESET]',
   run({ node }, args) {
     if (args.count > 3) return tooManyArguments(args);
@@ -232,7 +232,7 @@ const save: LocalCommand = {
   name: 'acl|save',
   arity: 2,
   flags: ADMIN,
-  summary: 'Writes the users into the file that aclfile names.',
+  summary: 'Writes the users to the ACL file.',
   syntax: '',
   run({ node: { users }, table }) {
     if (!users.hasFile) return NO_FILE;
@@ -245,7 +245,7 @@ const load: LocalCommand = {
   name: 'acl|load',
   arity: 2,
   flags: ADMIN,
-  summary: 'Replaces all users by those of the file that aclfile names, on every node.',
+  summary: 'Replaces all users with those of the ACL file, on every node.',
   syntax: '',
   run(context) {
     const command = context.node.users.readFile() ?? NO_FILE;
@@ -268,7 +268,7 @@ export const acl: ContainerCommand = {
   flags: [],
   group: 'server',
   since: '6.0.0',
-  summary: 'Commands about users and what they may do.',
+  summary: 'Commands that manage users and permissions.',
   complexity: 'Depends on the sub-command.',
   syntax: '',
   subcommands: [

@@ -26,7 +26,7 @@ export function sentinelTable(sentinel: LocalSentinel): CommandTable {
     flags: ['loading', 'stale', 'fast', 'sentinel'],
     group: 'server',
     since: '2.8.12',
-    summary: 'Says that this is a Sentinel, and the names that it knows.',
+    summary: 'Returns the Sentinel role and the master names.',
     complexity: 'O(1)',
     syntax: '',
     run: () => ['sentinel', sentinel.names],

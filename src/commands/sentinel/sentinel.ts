@@ -78,7 +78,7 @@ function commandWith(runs: { readonly [K in Word]?: Run }): ContainerCommand {
     flags: ['sentinel'],
     group: 'server',
     since: '2.8.4',
-    summary: 'Tells programs that know Redis Sentinel which node leads.',
+    summary: 'Reports the leader and followers to Sentinel clients.',
     complexity: 'Depends on the sub-command.',
     syntax: '',
     subcommands: [
