@@ -181,7 +181,7 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
     if (!statSync(dir).isDirectory()) throw new Error('it is a file');
     accessSync(dir, constants.R_OK | constants.X_OK);
   } catch (error) {
-    logger.warning(`Cannot start: data directory ${dir} (dir) cannot be used: ${String(error)}`);
+    logger.warning(`Cannot start: the folder ${dir} (dir) cannot be used: ${String(error)}`);
     process.exit(1);
   }
   const { raftLogFilename } = config.settings;

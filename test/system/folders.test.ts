@@ -56,7 +56,7 @@ t.test('two servers in one folder: the second is refused, and harms nothing', as
 t.test('of a path that is not there only the last folder is made', async (t) => {
   const base = folderFor(t);
   const missing = path.join(base, 'no/such');
-  t.match(await refused(t, '--dir', missing), /data directory .*no\/such \(dir\) cannot be used/);
+  t.match(await refused(t, '--dir', missing), /the folder .*no\/such \(dir\) cannot be used/);
   t.notOk(existsSync(path.join(base, 'no')));
 });
 

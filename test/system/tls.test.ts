@@ -133,7 +133,7 @@ t.test('a certificate names its user, and a new one is taken from its file', asy
   t.equal(await say('alice', 'PING'), 'PONG', 'what was in force stays');
   await certificates.issue('node', 'a node, renewed');
   await eventually('the new certificate is served', () =>
-    /the certificates have changed/.test(node.log) ? true : undefined,
+    /TLS certificates reloaded/.test(node.log) ? true : undefined,
   );
   t.equal(await say('alice', 'PING'), 'PONG');
 });

@@ -54,11 +54,11 @@ export class RealTls {
     if (stamp === this.#stamp) return;
     try {
       this.use(this.#settings, this.#tell);
-      this.#tell('the certificates have changed and are read again');
+      this.#tell('TLS certificates reloaded');
     } catch (error) {
       this.#stamp = stamp;
       // Often only one of two files has been replaced so far.
-      this.#tell(`changed certificates are not taken yet: ${messageOf(error)}`);
+      this.#tell(`Cannot reload TLS certificates, keeping the current ones: ${messageOf(error)}`);
     }
   }
 
