@@ -1,7 +1,8 @@
 import type { Value } from './value.ts';
 
-/** Of a longer string, about this many bytes are read, evenly spread. */
-const SAMPLED_BYTES = 64;
+/** Bytes read, evenly spread. Few of a value: it comes from the log, or from a script's argument. */
+const VALUE_BYTES = 8;
+const ARGUMENT_BYTES = 64;
 const DELETED = 0x5bd1e995;
 const TWO_TO_32 = 4294967296;
 
@@ -37,7 +38,7 @@ export class ChangeChecksum {
 
   /** An argument that a script has computed for a write, and that therefore is not in the log. */
   argument(bytes: Uint8Array, start: number, end: number): void {
-    const stride = strideFor(end - start);
+    const stride = strideFor(end - start, ARGUMENT_BYTES);
     let hash = 0;
     for (let i = end - 1; i >= start; i -= stride) hash = mix(hash, bytes[i] as number);
     this.#add(end - start, hash);
@@ -63,7 +64,7 @@ export function hashOfValue(value: Value): number {
 }
 
 function hashOfString(text: string): number {
-  const stride = strideFor(text.length);
+  const stride = strideFor(text.length, VALUE_BYTES);
   let hash = text.length;
   for (let i = text.length - 1; i >= 0; i -= stride) {
     hash = (Math.imul(hash, 257) + text.charCodeAt(i)) | 0;
@@ -75,6 +76,6 @@ function hashOfNumber(integer: number): number {
   return mix(mix(integer | 0, 1), (integer / TWO_TO_32) | 0);
 }
 
-function strideFor(length: number): number {
-  return 1 + (((length - 1) / SAMPLED_BYTES) | 0);
+function strideFor(length: number, samples: number): number {
+  return 1 + (((length - 1) / samples) | 0);
 }

@@ -21,7 +21,6 @@ export function sampleChecksum(keyspace: Keyspace, round: number): number {
   for (const { size } of databases) mixer.number(size);
   let bytesLeft = BYTES_PER_ROUND;
   const visit: Parameters<Database['forEach']>[0] = (key, value, deadline) => {
-    mixer.number(hashOfValue(key));
     mixer.number(deadline ?? -1);
     const bytes = keyBytes(key, value);
     if (bytes > bytesLeft) {
@@ -29,6 +28,7 @@ export function sampleChecksum(keyspace: Keyspace, round: number): number {
       return;
     }
     bytesLeft -= bytes;
+    mixer.text(key);
     feedValue(mixer, value);
   };
   let from = total === 0 ? 0 : (round * KEYS_PER_ROUND) % total;
