@@ -37,6 +37,23 @@ export class SharedTexts {
   }
 }
 
+/**
+ * What a reply of `bytes` encoded bytes is charged for being kept: in a large list, equal short strings
+ * count once. A rule of the feature level.
+ */
+export function keptBytes(reply: Reply, bytes: number): number {
+  if (bytes <= UNSHARED_BYTES || !Array.isArray(reply) || reply.length > MAX_SHARED_TEXTS)
+    return bytes;
+  const seen = new Set<string>();
+  let repeated = 0;
+  for (const item of reply) {
+    if (typeof item !== 'string' || item.length > MAX_CELL_CHARS) continue;
+    if (seen.has(item)) repeated += item.length;
+    else seen.add(item);
+  }
+  return Math.max(0, bytes - repeated);
+}
+
 function copiedBytes(reply: Reply): number {
   if (typeof reply === 'string')
     return reply.length > MAX_CELL_CHARS ? 0 : STRING_BYTES + reply.length;

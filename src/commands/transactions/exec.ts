@@ -7,7 +7,7 @@ import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
-import { SharedTexts } from '../shared-texts.ts';
+import { keptBytes, SharedTexts } from '../shared-texts.ts';
 import { runStep, runUncharged, type Step, StepContext } from '../step.ts';
 import { isBounded } from './bounded.ts';
 
@@ -75,7 +75,7 @@ function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean
     const reply = runStep(context, step);
     const { replyBytes } = context;
     // A reply shares its strings with the dataset, unless a write replaces them or a script made them.
-    const strings = isWrite || step.command.runsOthers === true ? replyBytes : 0;
+    const strings = isWrite || step.command.runsOthers === true ? keptBytes(reply, replyBytes) : 0;
     const objects = Math.min(budget.commandBytes, replyBytes * MAX_REPLY_EXPANSION);
     // Arguments are in memory already, so storing them is free.
     budget.keep(Math.max(strings, objects) - step.bytes);

@@ -12,11 +12,11 @@ t.test(
     const file = `${cluster.folder}/node1/users.acl`;
     mkdirSync(`${cluster.folder}/node1`, { recursive: true });
     node.spawn();
-  t.equal(await node.exited(), 1);
+    t.equal(await node.exited(), 1);
     t.match(node.log, /node1\/users.acl.*ENOENT/);
     writeFileSync(file, 'user a +@reed\n\nuser b db=1\n');
     node.spawn();
-  t.equal(await node.exited(), 1);
+    t.equal(await node.exited(), 1);
     t.match(node.log, /users.acl:1: .*'\+@reed'.*\n.*users.acl:3: .*'db=1'/);
     writeFileSync(file, 'user default off\nuser app on >pw ~* &* alldbs +@all -migrate\n');
     chmodSync(file, 0o444);
