@@ -31,7 +31,7 @@ export function readOptions(
     if (!isValue && !known.flags.includes(bare)) {
       throw new UsageError(`unknown option '${name}'`);
     }
-    if (values.has(bare)) throw new UsageError(`${name} stands there twice`);
+    if (values.has(bare)) throw new UsageError(`${name} is given twice`);
     if (!isValue && value !== undefined) throw new UsageError(`${name} takes no value`);
     if (isValue && value === undefined) throw new UsageError(`${name} needs a value`);
     values.set(bare, value ?? 'yes');
@@ -49,7 +49,7 @@ export function required({ values }: Options, name: string, what: string): strin
 /** The only word allowed. */
 export function onlyWord({ words }: Options, what: string): string {
   const [word, other] = words;
-  if (word === undefined || word === '') throw new UsageError(`no ${what} named`);
+  if (word === undefined || word === '') throw new UsageError(`missing ${what}`);
   if (other !== undefined) throw new UsageError(`unexpected argument '${other}'`);
   return word;
 }

@@ -33,11 +33,11 @@ t.test('wrong usage is explained, with exit status 2', async (t) => {
     [[], "balsa-admin: no command; try 'balsa-admin --help'\n"],
     [['burn'], "balsa-admin: unknown command 'burn'; try 'balsa-admin --help'\n"],
     [['backup', 'f'], "backup: --from HOST:PORT is missing; try 'balsa-admin backup --help'\n"],
-    [['backup', '--from', 'x:1'], 'no file named'],
+    [['backup', '--from', 'x:1'], 'missing file'],
     [['backup', '--from', 'x', 'f'], "--from takes HOST:PORT, not 'x'"],
     [['backup', '--form', 'x', 'f'], "unknown option '--form'"],
     [['restore', 'f'], '--dir DIR is missing'],
-    [['restore', '--dir', 'd'], 'no file named'],
+    [['restore', '--dir', 'd'], 'missing file'],
     [['restore', '--dir', 'd', '--addr', 'nowhere', 'f'], "--addr takes HOST:PORT, not 'nowhere'"],
     [
       ['restore', '--dir', 'd', '/no/such/file'],

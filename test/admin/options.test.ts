@@ -27,7 +27,7 @@ t.test('what is wrong with an option is said', async (t) => {
     [['from', '-from'], "unknown option '-from'"],
     [['--from'], '--from needs a value'],
     [['--force=yes'], '--force takes no value'],
-    [['--from', 'a', '--from=b'], '--from stands there twice'],
+    [['--from', 'a', '--from=b'], '--from is given twice'],
   ] as const) {
     t.throws(() => read(...args), new UsageError(text), text);
   }
@@ -39,7 +39,7 @@ t.test('words and options that must be there are asked for', async (t) => {
   t.equal(onlyWord(options, 'file'), 'x');
   t.throws(() => required(options, 'to', 'WHERE'), new UsageError('--to WHERE is missing'));
   t.throws(() => noWords(options), new UsageError("unexpected argument 'x'"));
-  t.throws(() => onlyWord(readOptions([], KNOWN), 'file'), new UsageError('no file named'));
+  t.throws(() => onlyWord(readOptions([], KNOWN), 'file'), new UsageError('missing file'));
   const two = readOptions(['x', 'y'], KNOWN);
   t.throws(() => onlyWord(two, 'file'), new UsageError("unexpected argument 'y'"));
 });
