@@ -114,7 +114,8 @@ export class Expiry {
 
   /** Deletes up to `limit` fields that are due. Returns how many, and whether the hash is empty now. */
   expireFields(id: number, limit: number): { readonly gone: number; readonly isEmpty: boolean } {
-    const hash = this.#entries.value(id);
+    // Told the time, or the size that goes into the checksum would depend on this node's last read.
+    const hash = this.value(id);
     assert(hash instanceof HashValue, 'only hashes have fields that expire');
     const gone = hash.expire(this.#state.clock, limit);
     assert(gone > 0, 'a deadline of a hash is that of a field');

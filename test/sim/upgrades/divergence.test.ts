@@ -41,6 +41,21 @@ t.test('equal nodes verify each other, without entries', async (t) => {
   }
 });
 
+t.test('reading a hash while its fields expire over several entries raises no alarm', async (t) => {
+  const { cluster, direct } = filled(1);
+  const pairs = Array.from({ length: 10_000 }, (_, i) => String(i));
+  cluster.ask(direct, ['HSETEX', 'h', 'PX', '50', 'FIELDS', '5000', ...pairs]);
+  for (let i = 0; i < 30; i++) {
+    pass(cluster, 10);
+    cluster.ask(direct, ['HLEN', 'h']);
+  }
+  pass(cluster, 3000);
+  for (const node of cluster.nodes) {
+    t.equal(infoField(cluster, node, 'raft_divergences'), '0');
+    t.equal(infoField(cluster, node, 'raft_checksum_status'), 'ok');
+  }
+});
+
 const PLANTED = [
   'SET k wrong',
   'HSET h f wrong',
