@@ -26,4 +26,4 @@ jobs:
       # .ci/run installs Redis 8 with it.
       - uses: mamba-org/setup-micromamba@v2
       # Root installs the system packages and creates the network namespaces of the partition tests.
-      - run: sudo env "PATH=$PATH" .ci/run
+      - run: sudo env "PATH=$PATH" INSTALL_FROM_GIT=yes .ci/run

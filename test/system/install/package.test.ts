@@ -130,7 +130,10 @@ t.test('users get the tested version of each dependency, once', async (t) => {
   }
 });
 
-t.test('a global install from a git URL runs', async (t) => {
+// For a git URL npm installs all test packages and builds twice, which takes a minute.
+const skip = process.env['INSTALL_FROM_GIT'] !== 'yes' && 'set INSTALL_FROM_GIT=yes';
+
+t.test('a global install from a git URL runs', { skip }, async (t) => {
   const prefix = path.join(base, 'global');
   await run(
     base,
