@@ -9,6 +9,7 @@ import type {
   Socket,
   SocketEvents,
 } from '../world.ts';
+import { HostLookups } from './host-lookups.ts';
 import { ReadBuffer } from './read-buffer.ts';
 import { RealSocket, SendBuffer } from './real-socket.ts';
 import { RealTls } from './real-tls.ts';
@@ -23,6 +24,7 @@ export class RealNetwork implements Network {
   readonly #sendBuffer = new SendBuffer();
   readonly #tls = new RealTls();
   readonly #readBuffer = new ReadBuffer();
+  readonly #lookups: HostLookups = new HostLookups();
 
   /** `log` gets errors that occur while accepting, which have no other listener. */
   constructor(log: (line: string) => void) {
@@ -46,7 +48,8 @@ export class RealNetwork implements Network {
 
   connect(to: Endpoint, events: SocketEvents): Socket {
     const socket = new RealSocket(this.#sendBuffer, this.#readBuffer);
-    const raw = net.connect({ host: to.host, port: to.port, noDelay: true });
+    const { lookup } = this.#lookups;
+    const raw = net.connect({ host: to.host, port: to.port, noDelay: true, lookup });
     if (to.tls === true) socket.attachSecure(raw, events, this.#tls);
     else socket.attach(raw, events);
     return socket;
