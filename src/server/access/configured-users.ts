@@ -32,6 +32,8 @@ export class ConfiguredUsers {
   readonly #host: UsersHost;
   /** Null: there is nothing to report. */
   #users: Users | null = null;
+  /** The ACL file that the start has found. */
+  #path = '';
   #isCompared = false;
   /** ACL SAVE wrote the users that are to be reported. */
   isSaved = false;
@@ -53,8 +55,9 @@ export class ConfiguredUsers {
 
   /** Reads the users at the start. Returns what is wrong with them. */
   read(): readonly string[] {
-    const { config, settings } = this.#host;
+    const { config, settings, world } = this.#host;
     if (settings.aclfile !== '') {
+      this.#path = aclFilePath(world.files, settings);
       const found = this.#readFile();
       if (Array.isArray(found)) return found;
       // A file that a failed deployment has left empty must not open the whole cluster.
@@ -68,8 +71,8 @@ export class ConfiguredUsers {
   }
 
   #readFile(): Users | string[] {
-    const { world, settings } = this.#host;
-    return readUserFile(world.files, aclFilePath(settings), this.#context);
+    const { world } = this.#host;
+    return readUserFile(world.files, this.#path, this.#context);
   }
 
   /** ACL LOAD: the command that replaces the cluster's users. */
@@ -89,8 +92,8 @@ export class ConfiguredUsers {
 
   /** ACL SAVE. It is reported, or the next start would take the new lines for edits. */
   save(text: string): ErrorReply | null {
-    const { world, settings } = this.#host;
-    const error = writeUserFile(world.files, aclFilePath(settings), text);
+    const { world } = this.#host;
+    const error = writeUserFile(world.files, this.#path, text);
     if (error !== null) return error;
     this.#users = parseAclFile(text, this.#context).users;
     this.isSaved = true;
@@ -159,7 +162,7 @@ export class ConfiguredUsers {
     const [source, remedy] =
       settings.aclfile === ''
         ? ['the user lines', 'Update the lines, or run ACL SETUSER']
-        : [aclFilePath(settings), 'Run ACL LOAD to apply the file, or ACL SAVE to update it'];
+        : [this.#path, 'Run ACL LOAD to apply the file, or ACL SAVE to update it'];
     if (names.length === 0) logger.notice(`The ACL users of ${source} are in effect`);
     else {
       logger.warning(

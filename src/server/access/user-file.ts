@@ -6,8 +6,16 @@ import { ErrorReply } from '../../resp/reply.ts';
 import type { Files } from '../../world/world.ts';
 import { rewriteFile } from '../local/rewrite-file.ts';
 
-export function aclFilePath({ aclfile, dir }: Settings): string {
-  return aclfile.startsWith('/') ? aclfile : `${dir}/${aclfile}`;
+/** A relative path is in `dir`, as in Redis; failing that, in the working directory, as in balsa 0.1. */
+export function aclFilePath(files: Files, { aclfile, dir }: Settings): string {
+  if (aclfile.startsWith('/')) return aclfile;
+  const inDir = `${dir}/${aclfile}`;
+  try {
+    return !files.exists(inDir) && files.exists(aclfile) ? aclfile : inDir;
+  } catch {
+    // Reading it reports the error.
+    return inDir;
+  }
 }
 
 /** The bytes of a file. Reads to its end, because a pipe or a device must not pass for an empty file. */

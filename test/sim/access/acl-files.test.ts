@@ -149,3 +149,17 @@ t.test('a line that a new node brings takes effect only when a member gets it', 
   acl.restart(0, '');
   t.same(acl.run(0, 'PING', 'AUTH app a'), ['NOAUTH', 'OK'], 'an empty file changes nothing');
 });
+
+t.test('a relative aclfile is looked for in dir, then in the working directory', async (t) => {
+  const acl = new AclCluster(WITH_FILE, BOSS);
+  const node = acl.cluster.node(0);
+  node.machine.call(({ files }) => files.makeDirectory('data'));
+  pass(acl.cluster, 100);
+  acl.options.push('--dir', 'data');
+  acl.start(node);
+  t.same(acl.run(0, 'PING', 'AUTH boss secret'), ['NOAUTH', 'OK']);
+  node.machine.call(({ files }) => files.rename('users.acl', 'data/users.acl'));
+  pass(acl.cluster, 100);
+  acl.start(node, 'user default on nopass +@all');
+  t.same(acl.run(0, 'PING', 'AUTH boss secret'), ['NOAUTH', 'OK']);
+});
