@@ -12,6 +12,7 @@ import path from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import { VERSION } from './base/version.ts';
+import { addressChoice } from './config/address.ts';
 import type { Config } from './config/config.ts';
 import { type Launch, launch } from './config/launch.ts';
 import { redisDataWarning } from './config/redis/data-files.ts';
@@ -22,6 +23,7 @@ import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.t
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import { readLuaProgram } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
+import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
 import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
@@ -85,12 +87,10 @@ async function serve(
       'supervised systemd has no effect: NOTIFY_SOCKET is not set. Use Type=notify in the unit',
     );
   }
+  await findAddress(config, world.network.localAddresses());
   await takeFolder(config, logger);
   findTlsFiles(config);
-  const redisData = redisDataWarning(config, (name) =>
-    existsSync(path.resolve(settings.dir, name)),
-  );
-  if (redisData !== null) logger.warning(redisData);
+  warnOfRedisData(config, logger);
   const exited = (code: number): void => {
     tell({ kind: 'ends', code });
     // Data that sockets have accepted leaves first.
@@ -118,6 +118,22 @@ async function serve(
     const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
     tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
   });
+}
+
+function warnOfRedisData(config: Config, logger: Logger): void {
+  const redisData = redisDataWarning(config, (name) =>
+    existsSync(path.resolve(config.settings.dir, name)),
+  );
+  if (redisData !== null) logger.warning(redisData);
+}
+
+async function findAddress(config: Config, local: readonly string[]): Promise<void> {
+  const { settings } = config;
+  const choice = addressChoice(settings, local);
+  if (choice === null) return;
+  const lookups = choice.hosts.map((host) => addressesOf(host, settings.raftConnectionTimeout));
+  const address = choice.choose((await Promise.all(lookups)).flat());
+  if (address !== null) config.supply('raft.addr', address);
 }
 
 /** Redis resolves these paths in `dir`. A file in the working directory has priority here. */

@@ -1,5 +1,5 @@
 import type { HostPort } from './formats.ts';
-import { parseAddress } from './formats.ts';
+import { parseAddress, parsePeers } from './formats.ts';
 import type { Settings } from './settings.ts';
 
 /** Where a node is reached. */
@@ -28,6 +28,37 @@ export function advertisedAddress(settings: Settings, localHost: string | undefi
     host: announced || (localHost ?? '127.0.0.1'),
     port: settings.port === 0 ? tlsPort : settings.clusterAnnouncePort || settings.port,
     ...others,
+  };
+}
+
+/** Whether an address of `bind` stands for all interfaces. */
+export function isWildcard(address: string): boolean {
+  return ['*', '::*', '0.0.0.0', '::'].includes(address.replace(/^-/, ''));
+}
+
+interface AddressChoice {
+  /** The hosts of `raft.peers` that may be this node. */
+  readonly hosts: readonly string[];
+  /** The default of `raft.addr`, given the IP addresses of `hosts`; null: none is this node's. */
+  choose(resolved: readonly string[]): string | null;
+}
+
+/**
+ * A node that listens on several addresses announces the one that `raft.peers` leads to. Null: there
+ * is no choice to make. `local`: the machine's addresses.
+ */
+export function addressChoice(settings: Settings, local: readonly string[]): AddressChoice | null {
+  const { bind, raftAddr, clusterAnnounceHostname, clusterAnnounceIp } = settings;
+  const own = bind.some(isWildcard) ? local : bind.map((address) => address.replace(/^-/, ''));
+  if (own.length < 2 || raftAddr || clusterAnnounceHostname || clusterAnnounceIp) return null;
+  const { port, tlsPort } = advertisedAddress(settings, undefined);
+  const peers = parsePeers(settings.raftPeers) ?? [];
+  return {
+    hosts: peers.filter((peer) => [port, tlsPort].includes(peer.port)).map(({ host }) => host),
+    choose(resolved) {
+      const host = own.find((address) => resolved.includes(address));
+      return host === undefined ? null : `${host}:${port}`;
+    },
   };
 }
 

@@ -1,5 +1,5 @@
 import { VERSION } from '../base/version.ts';
-import { isSensitive } from './parameters.ts';
+import { findParameter, isSensitive } from './parameters.ts';
 import { fromByteString, splitLine } from './words.ts';
 
 /** One parameter with its words, from any source. */
@@ -60,7 +60,7 @@ function* readOptions(argv: readonly string[]): Generator<Directive> {
   let words: string[] = [];
   let shown: string[] = [];
   for (const word of argv) {
-    if (word.startsWith('--')) {
+    if (word.startsWith('--') && !isPassword(words, word)) {
       if (words.length > 0) yield option(words, shown);
       // One word may hold a whole directive, as in '--port 6379'.
       words = splitLine(word.slice(2)) ?? [word.slice(2)];
@@ -71,6 +71,12 @@ function* readOptions(argv: readonly string[]): Generator<Directive> {
     }
   }
   if (words.length > 0) yield option(words, shown);
+}
+
+/** A password may begin with two dashes. A parameter's name in its place means that it is missing. */
+function isPassword([name = '', ...values]: readonly string[], word: string): boolean {
+  const isOption = word.includes(' ') || findParameter(word.slice(2)) !== undefined;
+  return values.length === 0 && isSensitive(name) && !isOption;
 }
 
 function option(words: readonly string[], shown: readonly string[]): Directive {

@@ -19,6 +19,8 @@ const EVENT_CLASSES = `${ALL_EVENTS}nKEm`;
 /** Maximum bytes of a DNS name. */
 const MAX_HOST = 255;
 const MAX_PEERS = 64;
+/** A name or an IPv4 address, or an IPv6 address with an optional zone. */
+const HOST = /^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*(%[\w.-]+)?)$/i;
 
 /** Splits `host:port` at the last colon, so that IPv6 hosts may have brackets but need none. */
 export function parseAddress(text: string): HostPort | null {
@@ -41,7 +43,7 @@ export function parsePeers(text: string): HostPort[] | null {
   const peers: HostPort[] = [];
   for (const word of text.match(/[^\s,]+/g) ?? []) {
     const peer = parseReachable(word);
-    if (peer === null || peers.length === MAX_PEERS) return null;
+    if (peer === null || !HOST.test(peer.host) || peers.length === MAX_PEERS) return null;
     if (peers.some(({ host, port }) => host === peer.host && port === peer.port)) return null;
     peers.push(peer);
   }
@@ -147,6 +149,11 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
   addresses: {
     accepts: (text) => parsePeers(text) !== null,
     reason: `argument must be up to ${MAX_PEERS} different addresses like 10.0.0.3:8000, separated by commas`,
+  },
+  secret: {
+    // A log stores "no secret" as zeros.
+    accepts: (text) => /^((?!0+$)[\da-f]{64})?$/.test(text),
+    reason: 'argument must be 64 random hexadecimal digits in lower case: openssl rand -hex 32',
   },
   'slot-config': {
     accepts: (text) => parseSlotConfig(text) !== null,

@@ -82,12 +82,21 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
       problems.add(directive, reason),
     ),
   );
+  implyTlsLinks(launching);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
   problems.throwIfAny();
   const notices = [...launching.notices, ...launchNotices(config)];
   const warnings = [...launching.warnings, ...launchWarnings(config)];
   return { kind: 'run', config, notices, warnings };
+}
+
+/** Nodes with one launch line and no plaintext port can reach each other only with TLS. */
+function implyTlsLinks({ config, notices }: Launching): void {
+  const { raftPeers, port, tlsPort } = config.settings;
+  if (raftPeers === '' || port !== 0 || tlsPort === 0 || config.isChosen('tls-cluster')) return;
+  config.supply('tls-cluster', 'yes');
+  notices.add('tls-cluster is on, because raft.peers is set and port is 0');
 }
 
 function applyAll(launching: Launching, directives: Iterable<Directive>): void {

@@ -13,6 +13,7 @@ export type Change = 'any-time' | 'before-cluster' | 'launch' | 'protected';
 export type StringFormat =
   | 'address'
   | 'addresses'
+  | 'secret'
   | 'slot-config'
   | 'path'
   | 'some-path'

@@ -36,8 +36,9 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     type: 'string',
     default: '',
     format: 'addresses',
+    words: true,
     change: 'any-time',
-    text: 'Addresses (host:port, separated by commas) of all nodes, the same on each. Empty nodes form one cluster once all have started, an empty node joins an existing one, and members use them to find peers whose address has changed.',
+    text: 'Addresses (host:port, separated by commas or spaces) of all nodes, the same on each. Empty nodes form one cluster once all have started, an empty node joins an existing one, and members use them to find peers whose address has changed.',
   },
   raftMaxFeatureLevel: {
     name: 'raft.max-feature-level',
@@ -388,6 +389,16 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     sensitive: true,
     legacy: ['cluster-password'],
     text: 'Password between nodes, the same on all of them. Empty: `masterauth`.',
+  },
+  raftClusterSecret: {
+    name: 'raft.cluster-secret',
+    type: 'string',
+    default: '',
+    format: 'secret',
+    change: 'any-time',
+    hidden: true,
+    sensitive: true,
+    text: 'Only for a cluster that an early build created without a secret: 64 hexadecimal digits, the same on all nodes.',
   },
   raftLoglevel: {
     name: 'raft.loglevel',

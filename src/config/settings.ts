@@ -98,6 +98,7 @@ export interface Settings extends ServiceSettings, TlsSettings, LdapSettings, Da
   readonly raftSentinelAuth: boolean;
   readonly raftClusterUser: string;
   readonly raftClusterPassword: string;
+  readonly raftClusterSecret: string;
   readonly raftLoglevel: 'debug' | 'verbose' | 'notice' | 'warning';
   readonly raftTrace: readonly TraceFlag[];
   /** See {@link ApplyJournal}. */

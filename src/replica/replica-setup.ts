@@ -112,6 +112,8 @@ export interface ReplicaSetup {
     readonly tlsPort?: number;
     readonly sentinelPort?: number;
   };
+  /** The cluster's secret; empty: none. */
+  readonly secret: () => string;
   /** Password that proves this node to others, in addition to the cluster's secret; empty: none. */
   readonly password: () => string;
   readonly events: ReplicaEvents;

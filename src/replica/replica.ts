@@ -103,7 +103,7 @@ export class Replica {
     this.keyspace = setup.keyspace;
     this.self = asNodeId(setup.log.nodeId);
     this.clusterId = setup.log.clusterId;
-    this.keys = () => ({ secret: setup.log.secret, password: setup.password() });
+    this.keys = () => ({ secret: setup.secret(), password: setup.password() });
     this.store = new LogStore(setup.log, setup.replaceLog);
     const snapshot = setup.disk.stored?.meta ?? null;
     const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));

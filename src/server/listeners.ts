@@ -1,4 +1,4 @@
-import { advertisedAddress, type Place } from '../config/address.ts';
+import { advertisedAddress, isWildcard, type Place } from '../config/address.ts';
 import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
@@ -213,10 +213,6 @@ function bare(address: string): string {
 function hostToListen(address: string): string {
   if (address === '*') return '0.0.0.0';
   return address === '::*' ? '::' : address;
-}
-
-function isWildcard(address: string): boolean {
-  return ['*', '::*', '0.0.0.0', '::'].includes(address.replace(/^-/, ''));
 }
 
 function isLoopback(host: string): boolean {

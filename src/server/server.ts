@@ -424,6 +424,7 @@ export class Server
 
   #configured(name: string): void {
     if (name === 'loglevel') this.logger.level = this.settings.loglevel;
+    if (name === 'raft.cluster-secret') this.node.checkSecret();
     this.pubsub.tracking.trim();
     this.node.replica?.reconfigure();
     for (const connection of this.clients.all()) connection.reconfigure();

@@ -6,6 +6,7 @@ import {
   parseAddress,
   parseEventClasses,
   parseGroupRoles,
+  parsePeers,
   parseSlotConfig,
 } from '../../src/config/formats.ts';
 
@@ -87,4 +88,23 @@ t.test('servers of a directory are URLs without a path', (t) => {
   for (const bad of ['a', 'http://a', 'ldap://', 'ldap://a/dc=b', 'ldap://a:x'])
     t.notOk(accepts(bad), bad);
   t.end();
+});
+
+t.test('peers are distinct addresses that can be dialled', async (t) => {
+  t.same(parsePeers(' a-0.b_c:1, [fd00::1]:2 ::1:3,'), [
+    { host: 'a-0.b_c', port: 1 },
+    { host: 'fd00::1', port: 2 },
+    { host: '::1', port: 3 },
+  ]);
+  t.same(parsePeers(''), []);
+  const tooMany = Array.from({ length: 65 }, (_, i) => `a:${i + 1}`).join();
+  const otherSyntax = ['a:1;b:2', 'redis://a:1', 'n1=a:1', 'a:1:2', '$(POD).b:1'];
+  for (const text of ['a', 'a:0', 'a:65536', 'a:1,a:1', '0.0.0.0:1', tooMany, ...otherSyntax]) {
+    t.equal(parsePeers(text), null, text);
+  }
+});
+
+t.test('a cluster secret must read back from a log unchanged', async (t) => {
+  const texts = ['0a'.repeat(32), '0A'.repeat(32), '00'.repeat(32), '0a'];
+  t.same(texts.map(FORMATS.secret.accepts), [true, false, false, false]);
 });

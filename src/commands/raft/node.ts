@@ -45,7 +45,7 @@ function add(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count !== 4 && !wantsSecret) return WRONG_ARITY;
   const id = readNodeId(args, 2);
   const replaces = isReplacement ? readNodeId(args, 6) : 0;
-  if (id === undefined || id < 0 || replaces === undefined) return INVALID_NODE_ID;
+  if (id === undefined || id < 0 || replaces === undefined || replaces < 0) return INVALID_NODE_ID;
   const address = parseAddress(args.string(3));
   if (address === undefined || isUnspecified(address.host)) {
     return context.node.admin.usedNodeIds().includes(id) ? ID_USED : INVALID_ADDRESS;

@@ -13,6 +13,7 @@ import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
 import { FOUNDING_ENTRIES, FOUNDING_TERM } from './bootstrap/founding.ts';
 import type { Markers } from './bootstrap/markers.ts';
+import { clusterSecret, secretWarning } from './cluster-secret.ts';
 import { type Identity, type MemberFiles, NodeFiles } from './member-files.ts';
 
 export type NodeState = 'uninitialized' | 'joining' | 'loading' | 'up';
@@ -133,7 +134,8 @@ export class Node {
   #start(files: MemberFiles): Replica {
     this.markers.release();
     const { world, settings, table, address, events, logger } = this.#setup;
-    const { clusterId } = files.log;
+    const { clusterId, secret } = files.log;
+    this.checkSecret(secret);
     const keyspace = new Keyspace(settings.databases, {
       high: Number.parseInt(clusterId.slice(0, 8), 16) || 1,
       low: Number.parseInt(clusterId.slice(8, 16), 16) || 1,
@@ -146,6 +148,7 @@ export class Node {
       settings,
       address,
       events,
+      secret: () => clusterSecret(secret, settings),
       password: () => peerCredentials(settings).password,
       warning: (text) => logger.warning(text),
     });
@@ -153,6 +156,12 @@ export class Node {
     this.#state = 'up';
     this.#setup.started(replica);
     return replica;
+  }
+
+  /** Warns if there is no cluster secret, or if the configured one is not in use. */
+  checkSecret(stored: string | undefined = this.#replica?.store.log.secret): void {
+    const warning = stored === undefined ? null : secretWarning(stored, this.#setup.settings);
+    if (warning !== null) this.#setup.logger.warning(warning);
   }
 
   /** 32 random hex digits. */

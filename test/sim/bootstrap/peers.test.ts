@@ -76,6 +76,30 @@ t.test('nodes with a longer list enlarge the cluster', async (t) => {
   t.equal(members.filter(({ voting }) => voting).length, 5);
 });
 
+t.test('a removed node that is restarted joins the same cluster again', async (t) => {
+  const { cluster } = peersCluster(12, 3);
+  formed(cluster);
+  const node = cluster.node(0);
+  const { self, clusterId } = replicaOf(node);
+  askNode(cluster, node, 'RAFT.NODE', 'REMOVE', String(self));
+  cluster.until('it exits', () => node.exitCode === 0);
+  node.restart();
+  formed(cluster);
+  t.equal(replicaOf(node).clusterId, clusterId);
+  t.not(replicaOf(node).self, self);
+});
+
+t.test('REPLACE removes neither a live member nor an unknown one', async (t) => {
+  const { cluster } = peersCluster(13, 3);
+  formed(cluster);
+  const client = cluster.client();
+  for (const id of [5, ...cluster.nodes.map((node) => replicaOf(node).self)]) {
+    const command = `RAFT.NODE ADD 7 node4:6379 SECRET REPLACE ${id}`.split(' ');
+    t.same(pipeline(cluster, client, command), ['ERR']);
+  }
+  t.ok(isFormed(cluster));
+});
+
 const MISTAKES: [RegExp, (node: number) => string[]][] = [
   [
     /has other raft.peers/,
