@@ -28,28 +28,38 @@ const SHAPES: readonly Readonly<Record<string, number>>[] = [
   },
 ];
 
-function fill(store: Store, shape: Readonly<Record<string, number>>): void {
+function fill(store: Store, shape: Readonly<Record<string, number>>, keys = 300): void {
   const commands = Object.entries(shape).flatMap(([line, rounds]) =>
     Array.from({ length: rounds }, (_, i) =>
       line.replaceAll('#', String(i)).replaceAll('%', 'x'.repeat(10_000)).split(' '),
     ),
   );
-  for (let key = 0; key < 300; key++) {
+  for (let key = 0; key < keys; key++) {
     for (const words of commands) store.run(words.map((word) => (word === 'k' ? `k${key}` : word)));
   }
 }
 
+/** Live bytes for each byte that is counted. */
+function measure(shape: Readonly<Record<string, number>>, keys?: number): number {
+  const store = new Store();
+  fill(store, shape, keys);
+  const { bytes } = store.keyspace;
+  const full = liveBytes();
+  store.keyspace.clear();
+  return (full - liveBytes()) / (bytes - store.keyspace.bytes);
+}
+
 for (const shape of SHAPES) {
   t.test(`the size is within a factor of two after ${Object.keys(shape).join(', ')}`, async (t) => {
-    const store = new Store();
-    fill(store, shape);
-    const { bytes } = store.keyspace;
-    const full = liveBytes();
-    store.keyspace.clear();
-    const ratio = (full - liveBytes()) / (bytes - store.keyspace.bytes);
+    const ratio = measure(shape);
     t.ok(ratio > 0.5 && ratio < 2, `${ratio}`);
   });
 }
+
+t.test('the deadlines of a small hash are counted', async (t) => {
+  const ratio = measure({ 'HSETEX k EX 900 FIELDS 1 f v': 1 }, 15_000);
+  t.ok(ratio > 0.5 && ratio < 1.6, `${ratio}`);
+});
 
 t.test('a set that only changes its encoding has the same size after a restart', async (t) => {
   const store = new Store();

@@ -3,6 +3,7 @@ import { ErrorReply, isError, OK, PONG, type Reply } from '../../resp/reply.ts';
 import { readInt32, readNumber, readStrings, readTimeout } from '../args.ts';
 import type { Command, RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, wrongArity } from '../errors.ts';
+import { tooManyArguments } from '../help.ts';
 import { keySlot } from '../key-slot.ts';
 import type { SubscriptionKind } from '../pubsub/kinds.ts';
 import { nextScriptTime } from './script-time.ts';
@@ -45,8 +46,10 @@ function withoutWaiting(reply: Reply): Handler {
 }
 
 function names(kind: SubscriptionKind): Handler {
-  return ({ context }, args) =>
-    subscribedNames(context, kind, args.count > 2 ? args.string(2) : undefined);
+  return ({ context }, args) => {
+    if (args.count > 3) return tooManyArguments(args);
+    return subscribedNames(context, kind, args.count > 2 ? args.string(2) : undefined);
+  };
 }
 
 function counts(kind: SubscriptionKind): Handler {

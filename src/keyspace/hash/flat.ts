@@ -94,7 +94,7 @@ export class FlatFields implements FieldStore {
     this.#items = grown;
     this.#added(field);
     this.#added(value);
-    this.#deadlines?.push(NEVER);
+    this.#deadlines = this.#deadlines?.concat(NEVER);
   }
 
   setValue(at: number, value: string): void {
@@ -116,17 +116,17 @@ export class FlatFields implements FieldStore {
     this.#removed(this.value(at));
     const items = this.#items;
     const deadlines = this.#deadlines;
+    // Not shortened in place, which would keep the larger backing store.
     if (this.encoding === 'hashtable') {
       const last = this.count - 1;
       items[2 * at] = items[2 * last] as string;
       items[2 * at + 1] = items[2 * last + 1] as string;
-      items.length -= 2;
+      this.#items = items.slice(0, -2);
       if (deadlines !== undefined) {
         deadlines[at] = deadlines[last] as number;
-        deadlines.length--;
+        this.#deadlines = deadlines.slice(0, -1);
       }
     } else {
-      // Not spliced in place, which would keep the larger backing store.
       this.#items = items.toSpliced(2 * at, 2);
       this.#deadlines = deadlines?.toSpliced(at, 1);
     }

@@ -4,6 +4,7 @@ import { type FieldStore, MAX_FLAT_FIELDS } from './fields.ts';
 const PACKED_BYTES = 80;
 const FLAT_BYTES = 200;
 const FLAT_FIELD_BYTES = 24;
+const DEADLINES_BYTES = 120;
 const TABLE_BYTES = 1600;
 const TABLE_FIELD_BYTES = 48;
 /** With more, a hash that has shrunk is still a table, so it is counted between the two forms. */
@@ -18,5 +19,6 @@ export function storeMemory({ encoding, count, longNames, stringBytes }: FieldSt
   const isTable = encoding === 'hashtable' && (count > MAX_FLAT_FIELDS || longNames > 0);
   if (isTable) return TABLE_BYTES + count * TABLE_FIELD_BYTES + stringBytes;
   const mayBeTable = encoding === 'hashtable' && count > SURELY_FLAT_FIELDS;
-  return (mayBeTable ? TABLE_BYTES : FLAT_BYTES) + count * FLAT_FIELD_BYTES + stringBytes;
+  const flatBytes = FLAT_BYTES + (encoding === 'listpackex' ? DEADLINES_BYTES : 0);
+  return (mayBeTable ? TABLE_BYTES : flatBytes) + count * FLAT_FIELD_BYTES + stringBytes;
 }

@@ -4,7 +4,7 @@ import { sha1 } from '../../../src/base/sha1.ts';
 import { handOver, pass, type Scene, scene } from '../scene.ts';
 import type { SimClient, Words } from '../sim-client.ts';
 import type { SimNode } from '../sim-cluster.ts';
-import { agree, restartFromSnapshot, script, send } from './support.ts';
+import { agree, firstFollower, restartFromSnapshot, script, send } from './support.ts';
 
 /** Stores what it returns, so that nodes that saw something else would differ. */
 function recorded(expression: string, ...args: readonly string[]): Words {
@@ -119,6 +119,10 @@ t.test('permissions hold for local commands, and nothing blocks', async (t) => {
     t.equal(call(line), null, line);
   }
   t.equal(call('WAIT 1 0'), 0);
+  t.equal(
+    call('PUBSUB CHANNELS a b'),
+    "ERR unknown subcommand or wrong number of arguments for 'CHANNELS'. Try PUBSUB HELP.",
+  );
   t.equal(call('CLUSTER RESET'), 'ERR This Redis command is not allowed from script');
   send(s, ['ACL', 'SETUSER', 'u', 'on', '>p', '+eval', '+get'], ['AUTH', 'u', 'p']);
   t.equal(
@@ -126,4 +130,25 @@ t.test('permissions hold for local commands, and nothing blocks', async (t) => {
     "ERR ACL failure in script: User u has no permissions to run the 'info' command",
   );
   t.equal(call('GET k'), 'ERR ACL failure in script: No permissions to access a key');
+});
+
+t.test('MEMORY USAGE is the same in a script, also on a node that has restarted', async (t) => {
+  const s = scene(6);
+  const names = Array.from({ length: 600 }, (_, i) => `f${i}`);
+  send(
+    s,
+    ['HSET', 'shrunken', ...names.flatMap((name) => [name, 'v'])],
+    ['HDEL', 'shrunken', ...names.slice(60)],
+    ['HSETEX', 'expiring', 'EX', '900', 'FIELDS', '1', 'f', 'v'],
+    ['XADD', 'stream', '*', 'f', 'v'],
+    ['SETRANGE', 'edited', '5000', 'v'],
+  );
+  restartFromSnapshot(s.cluster, firstFollower(s));
+  for (const key of ['shrunken', 'expiring', 'stream', 'edited']) {
+    const usage = recorded("redis.call('MEMORY', 'USAGE', ARGV[1])", key);
+    const [outside, inside] = send(s, ['MEMORY', 'USAGE', key], usage);
+    t.type(outside, 'number');
+    t.equal(inside, outside, key);
+  }
+  agree(t, s);
 });
