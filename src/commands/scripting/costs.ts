@@ -37,17 +37,19 @@ const CORRECTIONS: ReadonlyMap<string, Correction> = new Map(
       [0.65, 0, 'bitcount sintercard dump'],
       [0.75, 0, 'get exists type strlen ttl pttl dbsize incr decr incrby decrby getbit'],
       [0.75, 0, 'llen hlen scard zcard xlen lpush rpush'],
-      [0.85, 0, 'publish spublish'],
+      [0.7, 0, 'publish spublish del unlink'],
       [0.8, 8, 'hget hmget hexists hstrlen hdel'],
       [1.2, 8, 'hset hmset hsetnx hincrby hincrbyfloat hexpire hpexpire httl hpttl hgetex hsetex'],
       [0.9, 26, 'sismember smismember sadd srem smove'],
-      [1, 40, 'zscore zmscore zrem zcount zlexcount'],
+      [0.7, 40, 'zscore'],
+      [1, 40, 'zmscore zrem zcount zlexcount'],
       [1, 55, 'zadd zincrby'],
       [1, 80, 'zrank zrevrank'],
       [1, 15, 'zrange zrevrange zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex'],
       [1, 30, 'zremrangebyscore zremrangebylex zremrangebyrank'],
       [1.5, 15, 'geoadd geodist geopos geohash'],
       [1.5, 0, 'lmove rpoplpush bitfield zrangestore linsert lcs'],
+      [2, 0, 'incrbyfloat'],
       [3, 0, 'keys'],
       [3.5, 0, 'lindex zscan'],
     ] as const
@@ -70,13 +72,21 @@ export function correctionFor(
   return Math.round(charged * (factor - 1)) + searched * searchSteps;
 }
 
+const IN_PLACE_SHARE = 0.4;
+const MAX_IN_PLACE_REFUND = 1100;
+
+/** The basic charge allows for a dataset that grows, and so misses the processor's caches. */
+export function inPlaceRefund(charged: number): number {
+  return Math.min(Math.round(charged * IN_PLACE_SHARE), MAX_IN_PLACE_REFUND);
+}
+
 function listpackSize(db: Database, key: string): number {
   const value = db.peek(key);
   if (value === undefined || isString(value)) return 0;
   return value.encoding().startsWith('listpack') ? value.size : 0;
 }
 
-const ELEMENT_STEPS = 200;
+const ELEMENT_STEPS = 120;
 const DOUBLE_STEPS = 300;
 
 /** For building the elements of a reply, and for collecting them later. */

@@ -15,7 +15,7 @@ import type { Renames } from '../policy/renames.ts';
 import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { runStep, StepContext } from '../step.ts';
-import { correctionFor, replySteps, spendOnScript } from './costs.ts';
+import { correctionFor, inPlaceRefund, replySteps, spendOnScript } from './costs.ts';
 import {
   isAllowedInScript,
   LOCAL_HANDLERS,
@@ -30,7 +30,7 @@ const WRONG_CHECK = new ErrorReply('ERR Wrong number of args for redis.acl_check
 const ONLY_READS = new ErrorReply('ERR Write commands are not allowed from read-only scripts.');
 
 /** For a call that is rejected or local; `runStep` charges the others. */
-const CALL_STEPS = 600;
+const CALL_STEPS = 500;
 const WORD_STEPS = 100;
 const ERROR_STEPS = 800;
 /** In a transaction: for recording a change, and for undoing it if the script never ends. */
@@ -182,8 +182,11 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const before = budget.spentSteps;
     const { journal } = context.db;
     const journaled = journal?.bytes;
+    const { bytes } = context.keyspace;
     const reply = runStep(context, step);
     budget.oweSteps(correctionFor(command, args, context.db, budget.spentSteps - before));
+    if (context.keyspace.bytes === bytes)
+      budget.oweSteps(-inPlaceRefund(budget.spentSteps - before));
     if (journal?.bytes !== journaled) budget.oweSteps(UNDO_STEPS);
     return publishes(command) ? receiversOf(context, request as Message) : reply;
   }
