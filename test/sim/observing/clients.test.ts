@@ -2,6 +2,7 @@
 import t from 'tap';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { pass, scene } from '../scene.ts';
+import { replicaOf } from '../upgrades/nodes.ts';
 import { Listener } from './listener.ts';
 
 t.test('a pipelined read runs after the commands that the write before it wakes', async (t) => {
@@ -80,19 +81,13 @@ t.test('level 1 does not know the names that level 2 adds', async (t) => {
   const { cluster, leader } = scene(9, ['--raft.max-feature-level', '1']);
   const client = new Listener(cluster, leader);
   t.match(client.sendRaw('RAFT CLUSTER MYSHARDID'), [{ text: /needs feature level 2/ }]);
-  t.strictSame(
-    client.sendRaw('ACL SETUSER u +cluster|myshardid', [
-      'EVAL',
-      "return redis.pcall('cluster','myshardid').err",
-      '0',
-    ]),
-    [
-      new ErrorReply(
-        "ERR Error in ACL SETUSER modifier '+cluster|myshardid': Unknown command or category name in ACL",
-      ),
-      'ERR Unknown Redis command called from script',
-    ],
-  );
+  const script = ['EVAL', "return redis.pcall('cluster','myshardid').err", '0'];
+  t.strictSame(client.sendRaw(script), ['ERR Unknown Redis command called from script']);
+  t.match(client.sendRaw('ACL SETUSER u +get +cluster|myshardid'), [{ text: 'OK' }]);
+  const { raft, store } = replicaOf(leader);
+  const entry = Buffer.concat(store.pieces(raft.last, raft.last)).toString('latin1');
+  t.match(entry, '+get');
+  t.notMatch(entry, 'myshardid', 'the rule does not reach nodes that would reject it');
 });
 
 t.test('subcommands refuse surplus arguments', async (t) => {

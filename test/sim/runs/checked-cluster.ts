@@ -5,6 +5,8 @@ import { SimCluster } from '../sim-cluster.ts';
 /** What crashes, partitions and elections can make of any command. */
 const FROM_FAULTS =
   /^(EXECABORT Transaction discarded because of: )?(MOVED|TIMEOUT|CLUSTERDOWN|NOTLEADER|LOADING|UNBLOCKED) /;
+/** During a transfer, if commands are not held or have been for too long. */
+const TRANSFERRING = 'ERR leader transfer is in progress';
 /** The error that caused it was checked when its command was queued. */
 const ABORTED = 'EXECABORT Transaction discarded because of previous errors.';
 const MAX_PROBLEMS = 10;
@@ -39,7 +41,7 @@ export class CheckedCluster extends SimCluster {
     if (!isError(reply)) return;
     const { text } = reply;
     if (FROM_FAULTS.test(text) || text === ABORTED || this.expects(text, words)) return;
-    if (isRefusedFault(text, words)) return;
+    if (text === TRANSFERRING || isRefusedFault(text, words)) return;
     this.#note(
       `unexpected error: ${text}, for ${words.join(' ').replace(/\s+/g, ' ').slice(0, 200)}`,
     );
