@@ -8,10 +8,17 @@ import type { Order, Outcome, Report } from './suite-process.ts';
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */
 let file: TestBase;
 let reportedCpuSeconds = 0;
+let fileTimeout = 0;
+
+/** A file's own timeout assumes that it runs alone, so it can only extend the runner's. */
+function extendTimeout(milliseconds: number): void {
+  file.setTimeout(milliseconds === 0 ? 0 : Math.max(milliseconds, fileTimeout));
+}
 
 // All files import the same `t`, the root of tap. Here it stands for a test that is the present file.
 const forward = {
   get(_: object, name: string | symbol): unknown {
+    if (name === 'setTimeout') return extendTimeout;
     const value: unknown = Reflect.get(file, name);
     return typeof value === 'function' ? value.bind(file) : value;
   },
@@ -21,7 +28,8 @@ Object.setPrototypeOf(t, new Proxy({}, forward));
 process.on('message', ({ path, seconds }: Order) => {
   say('begun');
   const load = (): Promise<unknown> => import(pathToFileURL(path).href);
-  file = new Test({ name: path, cb: load, timeout: seconds * 1000 });
+  fileTimeout = seconds * 1000;
+  file = new Test({ name: path, cb: load, timeout: fileTimeout });
   file.resume();
   file.runMain(() => {
     file.setTimeout(0);
