@@ -38,6 +38,12 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   'main.ts': ['base', 'world', 'replica', 'threads.ts'],
 };
 
+/** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
+const SERVER_LAYERS: readonly string[] = [
+  ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
+  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'dispatch', 'local', 'sentinel'],
+];
+
 /** Entry points of a process or thread: they know its arguments and end it. */
 const MAINS: readonly string[] = ['src/main.ts', 'src/server-thread.ts', 'src/admin/main.ts'];
 
@@ -113,6 +119,22 @@ rule('rooms import only what is below them', () =>
       .map((other) => `${file.path} imports ${other}`);
   }),
 );
+
+rule('the folders of the server import one way', () => {
+  const layerOf = (file: string): number => {
+    const name = file.split('/')[2] ?? '';
+    const layer = SERVER_LAYERS.indexOf(name);
+    return layer < 0 && name.endsWith('.ts') ? SERVER_LAYERS.length : layer;
+  };
+  return productive
+    .filter((file) => roomOf(file.path) === 'server')
+    .flatMap((file) =>
+      file.importedFiles
+        .filter((other) => roomOf(other) === 'server')
+        .filter((other) => layerOf(other) < 0 || layerOf(other) > layerOf(file.path))
+        .map((other) => `${file.path} imports ${other}`),
+    );
+});
 
 rule('every room of src has its place among the others', () =>
   [...new Set(productive.map((file) => roomOf(file.path)))]

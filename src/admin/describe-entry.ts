@@ -1,20 +1,19 @@
 import { messageOf } from '../base/message-of.ts';
 import { quoteWord } from '../config/words.ts';
 import {
-  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
-  readDatabase,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
   unpackLevel,
   unpackUnblock,
 } from '../replica/entry.ts';
+import { EntryHeader } from '../replica/entry-header.ts';
 import { Args } from '../resp/args.ts';
 import { parseCommand } from '../resp/command-parser.ts';
 
@@ -26,7 +25,7 @@ const LAST_TIME = 8.64e15;
 
 /** For `raftlog --help`: the last part of a dump line. */
 export const ENTRY_HELP: string = `the entry type (noop, level, configuration, command, time or unblock), its time and,
-for a command, its database and arguments (at most ${MOST_WORDS}, and ${MOST_BYTES} bytes of each).
+for a command, its database, [header] and arguments (at most ${MOST_WORDS}, and ${MOST_BYTES} bytes of each).
 `;
 
 /** Describes a log entry on one line. `payload` is the record's content. */
@@ -79,8 +78,8 @@ function configurationText(body: Buffer): string {
 
 function commandText(payload: Buffer): string {
   const args = new Args();
-  const db = readDatabase(payload, 0);
-  const end = parseCommand(payload, commandHeadBytes(db), payload.length, args);
+  const header = new EntryHeader();
+  const end = parseCommand(payload, header.read(payload, 0), payload.length, args);
   if (end !== payload.length) throw new Error('no whole command');
   const words: string[] = [];
   for (let i = 0; i < Math.min(args.count, MOST_WORDS); i++) {
@@ -89,5 +88,12 @@ function commandText(payload: Buffer): string {
     words.push(word.length > MOST_BYTES ? `${quoted}...(${word.length} bytes)` : quoted);
   }
   if (args.count > MOST_WORDS) words.push(`...(${args.count} words)`);
-  return `db${db} ${words.join(' ')}`;
+  return [`db${header.db}`, ...headerText(header), ...words].join(' ');
+}
+
+function headerText({ user, isShort }: EntryHeader): string[] {
+  const parts: string[] = [];
+  if (user !== '') parts.push(`user=${quoteWord(user)}`);
+  if (isShort) parts.push('memory=short');
+  return parts.length === 0 ? [] : [`[${parts.join(' ')}]`];
 }

@@ -26,6 +26,7 @@ import {
   packUnblock,
   type UnblockHow,
 } from './entry.ts';
+import { EntryHeader } from './entry-header.ts';
 import type { LogClock } from './log-clock.ts';
 import type { LogStore } from './log-store.ts';
 import type { Proposal, Proposals } from './proposals.ts';
@@ -78,6 +79,7 @@ function safe(value: number): number {
 export const TIME_ENTRY_INTERVAL = 100;
 
 const EMPTY = Buffer.alloc(0);
+const OWN_HEADER = new EntryHeader();
 
 /** A leader's own entries: always both a place in the core's log and the bytes in the store. */
 export class Appender {
@@ -90,6 +92,7 @@ export class Appender {
   readonly #clock: LogClock;
   readonly #streamSettings: StreamSettingsWatch;
   readonly #dataLimits: DataLimitsWatch;
+  readonly #plainHeader = new EntryHeader();
   /** Test hook: if false, expired keys are deleted only when a read finds them. */
   activeExpire = true;
   #lastTimeEntry = Number.NEGATIVE_INFINITY;
@@ -128,8 +131,10 @@ export class Appender {
     if (news !== null) this.own(news);
     const limits = this.#dataLimits.news(term, this.#keyspace);
     if (limits !== null) this.own(limits);
+    const header = proposal.header ?? this.#plainHeader;
+    header.db = proposal.db;
     const index = this.#raft.propose();
-    const bytes = this.#store.appendCommand(index, term, this.#time(), proposal.db, args);
+    const bytes = this.#store.appendCommand(index, term, this.#time(), header, args);
     this.#proposals.add(proposal, { index, term }, bytes);
     return index;
   }
@@ -137,7 +142,7 @@ export class Appender {
   /** Appends a command of the leader itself, whose reply is discarded. */
   own(args: Args): LogIndex {
     const index = this.#raft.propose();
-    this.#store.appendCommand(index, this.#raft.term, this.#time(), 0, args);
+    this.#store.appendCommand(index, this.#raft.term, this.#time(), OWN_HEADER, args);
     return index;
   }
 

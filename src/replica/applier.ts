@@ -13,11 +13,13 @@ import {
   type UnixMs,
 } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
+import { runAs } from '../commands/acl/internal-users.ts';
 import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, RunContext, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
+import { StepContext } from '../commands/step.ts';
 import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
 import type { TypeName } from '../keyspace/collection.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
@@ -29,14 +31,12 @@ import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
 import type { ApplyJournal } from './apply-journal.ts';
 import { roundOf } from './divergence/comparisons.ts';
 import {
-  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
-  readDatabase,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
@@ -44,6 +44,7 @@ import {
   unpackLimit,
   unpackUnblock,
 } from './entry.ts';
+import { EntryHeader } from './entry-header.ts';
 import type { LogStore } from './log-store.ts';
 import type { Proposal, Proposals } from './proposals.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
@@ -101,6 +102,8 @@ export class Applier {
   readonly #waiters: Waiters;
   readonly #context: ApplyContext;
   readonly #args = new Args();
+  /** Of the command entry that is being applied. */
+  readonly #header = new EntryHeader();
   readonly #journal: ApplyJournal;
   readonly #onConfiguration: (configuration: Configuration, index: LogIndex) => void;
   readonly #onRound: (index: LogIndex) => void;
@@ -183,13 +186,13 @@ export class Applier {
     if (this.#isWatched && kind === ENTRY_COMMAND && this.#journal.begins(index, this.#term)) {
       proposal?.applied(SKIPPED);
     } else if (kind === ENTRY_COMMAND) {
-      const db = readDatabase(buffer, payload);
+      const commandAt = this.#header.read(buffer, payload);
       this.#isSmall = end - start < SMALL_BYTES;
       this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
       let reply: Reply = null;
-      if (proposal !== undefined) reply = this.#run(proposal.command, proposal.request, db, index);
-      else this.#replay(buffer, payload, end, db, index);
-      if (this.#isSlow) this.#explain(buffer.subarray(payload, end), proposal);
+      if (proposal !== undefined) reply = this.#run(proposal.command, proposal.request, index);
+      else this.#replay(buffer, commandAt, end, index);
+      if (this.#isSlow) this.#explain(buffer.subarray(commandAt, end), proposal);
       this.#stopwatch.leave();
       if (proposal !== undefined) this.#answer(proposal, reply);
     } else {
@@ -310,7 +313,7 @@ export class Applier {
     const context = this.#context;
     context.db = this.#keyspace.database(waiter.db);
     const proposal = this.#resume(waiter);
-    const reply = this.#perform(waiter.command, waiter.request);
+    const reply = this.#perform(waiter.command, waiter.request, false);
     const isDone = !(reply instanceof WaitReply);
     if (isDone) this.#finish(waiter, proposal, reply);
     else this.#stopwatch.leave();
@@ -318,9 +321,9 @@ export class Applier {
   }
 
   /** A command from another node, or from before a restart. */
-  #replay(buffer: Buffer, payload: number, end: number, db: number, index: LogIndex): void {
+  #replay(buffer: Buffer, start: number, end: number, index: LogIndex): void {
     const args = this.#args;
-    const parsed = parseCommand(buffer, payload + commandHeadBytes(db), end, args);
+    const parsed = parseCommand(buffer, start, end, args);
     assert(parsed === end, 'an entry holds one whole command');
     const command = this.#table.resolveInternal(args);
     assert(!isError(command), 'a command in the log is in the table');
@@ -328,27 +331,27 @@ export class Applier {
     if (command.kind === 'local') return;
     const request = command.parse(args);
     assert(!isError(request), 'a command in the log was parsed before it was proposed');
-    this.#run(command, request, db, index);
+    this.#run(command, request, index);
   }
 
   #run(
     command: DataCommand | LocalCommand,
     request: unknown,
-    db: number,
     index: LogIndex,
   ): ReturnType<DataCommand['run']> {
     if (command.kind === 'local') return null;
     const context = this.#context;
+    const { db, user, isShort } = this.#header;
     // This is refused before it is proposed, but a mistake there must not stop every node.
     if (db >= this.#keyspace.count) return DATABASE_OUT_OF_RANGE;
     context.db = this.#keyspace.database(db);
-    const reply = this.#perform(command, request);
+    const reply = this.#perform(command, request, user !== '' || isShort);
     if (reply instanceof WaitReply) this.#park(command, reply.request, db, index);
     return reply;
   }
 
   /** Every run has its own budget, also when a waiting command is run again. */
-  #perform(command: DataCommand, request: unknown): Reply {
+  #perform(command: DataCommand, request: unknown, isRestricted: boolean): Reply {
     const context = this.#context;
     beginEntry(context.budget, this.#keyspace);
     this.#keyspace.narrator?.begins(command);
@@ -356,7 +359,7 @@ export class Applier {
     const startedAt = this.#stopwatch.start(counted, this.#isSmall);
     let reply: Reply;
     try {
-      reply = command.run(context, request);
+      reply = isRestricted ? this.#runRestricted(command, request) : command.run(context, request);
     } catch (error) {
       reply = refusalOf(error);
     }
@@ -366,10 +369,17 @@ export class Applier {
     return reply;
   }
 
-  #explain(payload: Buffer, proposal: Proposal | undefined): void {
+  #runRestricted(command: DataCommand, request: unknown): Reply {
+    const { user, isShort } = this.#header;
+    const inner = new StepContext(this.#context, this.#context.isAnswered, isShort);
+    if (user === '') return command.run(inner, request);
+    return runAs(this.#table, user, inner, { command, request });
+  }
+
+  #explain(bytes: Buffer, proposal: Proposal | undefined): void {
     this.#isSlow = false;
     const args = new Args();
-    parseCommand(payload, commandHeadBytes(readDatabase(payload, 0)), payload.length, args);
+    parseCommand(bytes, 0, bytes.length, args);
     this.#stopwatch.explain(args, proposal ?? null);
   }
 

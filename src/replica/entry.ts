@@ -27,26 +27,6 @@ const LIMIT_BYTES = 8;
  * on all nodes.
  */
 export const TIME_BYTES = 8;
-/**
- * A command's payload: time, the low byte of the database, then the command in RESP as received. From
- * database 256 on (level 2), a zero byte and the high byte precede the command, which begins with `*`.
- */
-const COMMAND_HEAD_BYTES = 9;
-
-export function commandHeadBytes(db: number): number {
-  return db <= 0xff ? COMMAND_HEAD_BYTES : COMMAND_HEAD_BYTES + 2;
-}
-
-export function writeDatabase(buffer: Buffer, payload: number, db: number): void {
-  buffer[payload + TIME_BYTES] = db & 0xff;
-  if (db > 0xff) buffer.writeUInt16BE(db >> 8, payload + COMMAND_HEAD_BYTES);
-}
-
-export function readDatabase(buffer: Buffer, payload: number): number {
-  const low = buffer[payload + TIME_BYTES] as number;
-  const next = payload + COMMAND_HEAD_BYTES;
-  return buffer[next] === 0 ? (buffer.readUInt16BE(next) << 8) | low : low;
-}
 
 const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false });

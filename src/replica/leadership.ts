@@ -32,10 +32,16 @@ export class Leadership {
     this.#term = setup.raft.term;
   }
 
+  /** Role, leader or term have changed since {@link observe}. */
+  get isChanging(): boolean {
+    const { role, leader, term } = this.#setup.raft;
+    return role !== this.#role || leader !== this.#leader || term !== this.#term;
+  }
+
   /** Returns whether role, leader or term have changed since the last call. */
   observe(): boolean {
+    if (!this.isChanging) return false;
     const { role, leader, term } = this.#setup.raft;
-    if (role === this.#role && leader === this.#leader && term === this.#term) return false;
     const { raft, events, clock, proposals, roster, address } = this.#setup;
     const isLost = this.#role === 'leader' && (role !== 'leader' || term !== this.#term);
     if (role !== this.#role) {

@@ -16,15 +16,14 @@ import { TermIndex } from '../raft/term-index.ts';
 import type { Args } from '../resp/args.ts';
 import { commandBytes, writeCommand } from '../resp/command-encoder.ts';
 import {
-  commandHeadBytes,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   TIME_BYTES,
   unpackLevel,
-  writeDatabase,
 } from './entry.ts';
 import { EntryCache } from './entry-cache.ts';
+import type { EntryHeader } from './entry-header.ts';
 import { configurationOf, type ReceivedBody } from './received.ts';
 
 export interface LogStart {
@@ -142,17 +141,24 @@ export class LogStore implements LogSizes {
    * The hot path of {@link append}: a command, copied as received. Returns the record's size in
    * bytes.
    */
-  appendCommand(index: LogIndex, term: Term, time: number, db: number, args: Args): number {
+  appendCommand(
+    index: LogIndex,
+    term: Term,
+    time: number,
+    header: EntryHeader,
+    args: Args,
+  ): number {
     const raw = args.rawStart >= 0;
     const commandLength = raw ? args.rawEnd - args.rawStart : commandBytes(args, 0);
-    const payloadBytes = commandHeadBytes(db) + commandLength;
+    const headBytes = header.bytes;
+    const payloadBytes = headBytes + commandLength;
     const size = RECORD_HEADER_BYTES + payloadBytes;
     const chunk = this.cache.room(size);
     const at = this.cache.openEnd;
     const payload = at + RECORD_HEADER_BYTES;
     chunk.writeDoubleLE(time, payload);
-    writeDatabase(chunk, payload, db);
-    const to = payload + commandHeadBytes(db);
+    header.write(chunk, payload);
+    const to = payload + headBytes;
     if (!raw) writeCommand(args, 0, chunk, to);
     // Copying a part would make a view first.
     else if (commandLength === args.buffer.length) chunk.set(args.buffer, to);

@@ -2,6 +2,7 @@ import type { LogIndex, Term } from '../base/ids.ts';
 import { Queue } from '../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../commands/command.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
+import type { EntryHeader } from './entry-header.ts';
 
 /** A client's entry that was appended here, and whose outcome the client awaits. */
 export interface Proposal {
@@ -17,6 +18,8 @@ export interface Proposal {
   /** The arguments as parsed by `command.parse`. */
   readonly request: unknown;
   readonly db: number;
+  /** Null: its entry needs only the database. */
+  readonly header: EntryHeader | null;
   /** The client no longer waits for the outcome. */
   readonly isGone: boolean;
   /** The command may block. */

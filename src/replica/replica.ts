@@ -247,6 +247,10 @@ export class Replica {
   get leader(): NodeId {
     return this.raft.leader;
   }
+  /** Leadership has changed, and the server hears of it when this turn ends. */
+  get isChanging(): boolean {
+    return this.#leadership.isChanging;
+  }
   get applied(): LogIndex {
     return this.#applier.applied;
   }

@@ -1,7 +1,7 @@
 import { messageOf } from '../base/message-of.ts';
 import type { Settings } from '../config/settings.ts';
 import { encryptsLinks } from '../replica/links/peer-link.ts';
-import type { Shared } from './shared.ts';
+import type { Shared } from './node/shared.ts';
 
 /**
  * Takes the certificates that `settings` name, if any. Returns what is wrong with them; the ones in

@@ -13,3 +13,10 @@ export const TRANSFERRING: ErrorReply = new ErrorReply('ERR leader transfer is i
  * to the current leader. No client sees this reply, which has no bytes.
  */
 export const NOT_RUN_HERE: EncodedReply = new EncodedReply(new Uint8Array(0));
+
+export const NOAUTH: ErrorReply = new ErrorReply('NOAUTH Authentication required.');
+/** When `maxmemory` is not set, or not reached. */
+export const MEMORY_FULL: ErrorReply = new ErrorReply(
+  'OOM command not allowed: the memory that this node may use is full.',
+);
+export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');

@@ -3,11 +3,12 @@ import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Listener, Socket, SocketEvents } from '../world/world.ts';
-import { MAX_CLIENTS } from './dispatch/gates.ts';
 import { concernsEncryption, useCertificates } from './encryption.ts';
+import { MAX_CLIENTS } from './errors.ts';
+import type { Shared } from './node/shared.ts';
 import type { ClientPort, ConnectionHost } from './session/connection.ts';
 import { Connection } from './session/connection.ts';
-import type { Shared } from './shared.ts';
+import type { PortHandler } from './session/port.ts';
 
 const PROTECTED = new ErrorReply(
   'DENIED balsa is running in protected mode: no password is set, so only connections over the loopback ' +
@@ -21,6 +22,8 @@ interface ListenersHost extends Shared, ConnectionHost {
   readonly statistics: Shared['statistics'];
   /** Clients may do something without a password. */
   readonly isOpen: boolean;
+  readonly dataPort: PortHandler;
+  readonly sentinel: PortHandler;
   accepted(connection: Connection): void;
 }
 
@@ -37,7 +40,8 @@ export class Listeners {
 
   constructor(server: ListenersHost) {
     this.#server = server;
-    const { config } = server;
+    const { config, events } = server;
+    events.closing.add(() => this.#close());
     config.check = (changed, next) =>
       ldapProblem(next) ??
       ([...changed].some(concernsEncryption) ? useCertificates(server, next) : null);
@@ -65,10 +69,11 @@ export class Listeners {
       ready(new Error('port and tls-port are both 0: set one of them, or unixsocket'));
       return;
     }
+    const { dataPort, sentinel } = this.#server;
     const doors: readonly Omit<Door, 'address'>[] = [
-      { port, tls: false, isForSentinel: false },
-      { port: tlsPort, tls: true, isForSentinel: false },
-      { port: raftSentinelPort, tls: port === 0, isForSentinel: true },
+      { port, tls: false, handler: dataPort },
+      { port: tlsPort, tls: true, handler: dataPort },
+      { port: raftSentinelPort, tls: port === 0, handler: sentinel },
     ];
     const open = doors.filter((door) => door.port > 0);
     const places = open.flatMap((door) => addresses.map((address) => ({ ...door, address })));
@@ -103,7 +108,7 @@ export class Listeners {
           if (hasPort) logger.warning(text);
           ready(hasPort ? null : new Error(text));
         },
-        accepted: (socket) => this.#accept(socket, { tls: false, isForSentinel: false }),
+        accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#server.dataPort }),
       },
     );
     this.#open.push(listener);
@@ -124,7 +129,7 @@ export class Listeners {
     let waiting = places.length;
     const opened = new Set<number>();
     let failure: Error | null = null;
-    for (const { port, tls, address, isForSentinel } of places) {
+    for (const { port, tls, address, handler } of places) {
       const optional = address.startsWith('-');
       const host = hostToListen(bare(address));
       const listener = world.network.listen(
@@ -140,7 +145,7 @@ export class Listeners {
             if (isMissing) failure ??= new Error('no address to listen on');
             ready(failure);
           },
-          accepted: (socket) => this.#accept(socket, { tls, isForSentinel }),
+          accepted: (socket) => this.#accept(socket, { tls, handler }),
         },
       );
       this.#open.push(listener);
@@ -199,7 +204,7 @@ export class Listeners {
       : [port, ...(secure === '' ? [] : [secure])].join(' and ');
   }
 
-  close(): void {
+  #close(): void {
     for (const listener of this.#open) listener.close();
     this.#open = [];
   }

@@ -2,7 +2,7 @@ import { entryBytesFor } from '../commands/budget.ts';
 import { OOM } from '../commands/errors.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { MemoryUse, ProcessFacts } from '../world/world.ts';
-import { MEMORY_FULL } from './dispatch/gates.ts';
+import { MEMORY_FULL } from './errors.ts';
 import { Shrinkage } from './eviction/shrinkage.ts';
 
 const MEGABYTE = 1024 * 1024;

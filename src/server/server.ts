@@ -1,5 +1,5 @@
 import { AssertionError } from '../base/assert.ts';
-import { type LogIndex, type MonotonicMs, NO_INDEX, NO_NODE, type Term } from '../base/ids.ts';
+import { type LogIndex, type MonotonicMs, NO_INDEX, type Term } from '../base/ids.ts';
 import type { Logger } from '../base/logger.ts';
 import { Overspent } from '../commands/budget.ts';
 import type { CommandTable } from '../commands/command-table.ts';
@@ -16,10 +16,11 @@ import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { World } from '../world/world.ts';
 import { Access } from './access/access.ts';
+import { DataPort } from './data-port.ts';
+import { Demotion } from './dispatch/demotion.ts';
 import { Dispatcher, type DispatchHost } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
-import type { GateFacts } from './dispatch/gates.ts';
-import { moveRead } from './dispatch/move-read.ts';
+import { NodeFacts } from './dispatch/facts.ts';
 import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
@@ -27,12 +28,15 @@ import { Housekeeper } from './housekeeper.ts';
 import { Listeners } from './listeners.ts';
 import { Admin } from './local/admin.ts';
 import { closeFiles } from './local/close-files.ts';
-import { LocalServices, ServerContext } from './local/context.ts';
+import { LocalServices } from './local/context.ts';
 import { Saving } from './local/saving.ts';
 import { type Asker, Shutdown } from './local/shutdown.ts';
 import { LocalView } from './local/view.ts';
+import { ServerEvents } from './node/events.ts';
 import { Node } from './node/node.ts';
 import { PeerDoor } from './node/peer-door.ts';
+import { Announcer } from './policy/announcements.ts';
+import { SaveRules } from './policy/save-rules.ts';
 import { ProxyClient } from './proxy/client.ts';
 import { ProxyLinks } from './proxy/links.ts';
 import { ProxyObservation } from './proxy/observation.ts';
@@ -43,6 +47,7 @@ import { Clients } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
 import type { Connection, ConnectionHost } from './session/connection.ts';
 import { Output } from './session/output.ts';
+import type { PortHandler } from './session/port.ts';
 import { REPLY_OF_WRITE } from './session/reply-state.ts';
 import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
 import { Statistics } from './statistics.ts';
@@ -69,45 +74,46 @@ export class Server
   readonly settings: Settings;
   readonly logger: Logger;
   readonly table: CommandTable;
-  readonly node: Node;
-  readonly reads: Reads;
-  readonly proxy: ProxyClient;
-  readonly held: ElectionHold;
-  readonly clients: Clients;
-  readonly statistics: Statistics;
-  readonly dispatcher: Dispatcher;
-  readonly admin: Admin;
-  readonly saving: Saving;
+  readonly events: ServerEvents = new ServerEvents();
   readonly runId: string;
   readonly startedAt: MonotonicMs;
-  readonly housekeeper: Housekeeper;
+  readonly statistics: Statistics;
+  readonly clients: Clients;
+  readonly node: Node;
+  readonly facts: NodeFacts;
+  readonly proxy: ProxyClient;
+  readonly reads: Reads;
+  readonly backpressure: WriteBackpressure;
+  readonly held: ElectionHold;
   readonly access: Access;
-  readonly voucher: Voucher;
-  readonly proxyLinks: ProxyLinks = new ProxyLinks();
+  readonly pubsub: Exchange;
+  readonly dispatcher: Dispatcher;
+  readonly proxyLinks: ProxyLinks;
   readonly peerDoor: PeerDoor;
+  readonly admin: Admin;
+  readonly saving: Saving;
+  readonly dataPort: DataPort;
   readonly sentinel: Sentinel;
+  /** Sessions of other nodes' clients. */
+  readonly relayed: Set<Session> = new Set();
   readonly #local: LocalServices;
   readonly #listeners: Listeners;
   readonly #shutdown: Shutdown;
-  readonly #flow: WriteBackpressure;
   readonly #returns: Returns;
+  readonly #output: Output;
   readonly #exited: (code: number) => void;
   readonly #complaints: Complaints;
   #isUnfit = false;
   #nextSessionId = 1;
-  readonly pubsub: Exchange = new Exchange(this);
-  /** Sessions of other nodes' clients. */
-  readonly relayed: Set<Session> = new Set();
-  readonly #output: Output;
 
+  /** Features hear of an event in the order in which they are constructed here. */
   constructor(setup: ServerSetup) {
     this.world = setup.world;
     this.config = setup.config;
     this.settings = setup.config.settings;
     this.logger = setup.logger;
     this.#exited = setup.exited;
-    this.voucher = new Voucher(this, setup.vouch);
-    const { world, settings, logger } = this;
+    const { world, logger } = this;
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
     this.table = wholeTable(world.scripts, undefined, () => this.node.level);
@@ -117,16 +123,56 @@ export class Server
       (text) => logger.notice(text),
     );
     this.clients = new Clients((text) => this.complain(text), world);
-    this.held = new ElectionHold(world, () => settings.raftElectionHold);
-    this.reads = new Reads(this);
-    this.#flow = new WriteBackpressure(this);
-    this.#returns = new Returns(this);
-    this.access = new Access(this);
-    this.housekeeper = new Housekeeper(this);
     this.#output = new Output(world, () => this.proxy.flush());
-    this.proxy = new ProxyClient({
+    this.node = this.#makeNode();
+    this.#listeners = new Listeners(this);
+    this.facts = new NodeFacts(this);
+    this.proxy = this.#makeProxy();
+    new Demotion(this);
+    this.admin = new Admin(this, this.table);
+    this.reads = new Reads(this);
+    this.backpressure = new WriteBackpressure(this);
+    new Housekeeper(this);
+    this.held = new ElectionHold(this);
+    this.access = new Access(this);
+    this.pubsub = new Exchange(this);
+    this.dispatcher = new Dispatcher(this);
+    this.#returns = new Returns(this);
+    this.proxyLinks = new ProxyLinks(this);
+    this.peerDoor = new PeerDoor(this);
+    this.saving = new Saving(this);
+    this.#local = new LocalServices(this, this.table, new LocalView(this, this.admin));
+    this.dataPort = new DataPort(this, this.#local);
+    this.sentinel = new Sentinel(this);
+    new SaveRules(this);
+    new Announcer(this);
+    new Voucher(this, setup.vouch);
+    this.#shutdown = new Shutdown(this);
+    this.config.onChange((name) => this.#configured(name));
+  }
+
+  #makeNode(): Node {
+    const { world, settings, logger, table } = this;
+    return new Node({
       world,
       settings,
+      logger,
+      table,
+      address: () => this.address(),
+      events: this,
+      started: (replica) => {
+        this.reads.attach(replica);
+        replica.roster.setOtherPorts(replica.self, this.address());
+      },
+    });
+  }
+
+  #makeProxy(): ProxyClient {
+    const { world, settings, logger, events } = this;
+    return new ProxyClient({
+      world,
+      settings,
+      events,
       observation: new ProxyObservation(this),
       log: (text) => logger.verbose(text),
       touch: () => this.touch(),
@@ -138,27 +184,6 @@ export class Server
         this.dirty(session);
       },
     });
-    this.node = new Node({
-      world,
-      settings,
-      logger,
-      table: this.table,
-      address: () => this.address(),
-      events: this,
-      started: (replica) => {
-        this.reads.attach(replica);
-        replica.roster.setOtherPorts(replica.self, this.address());
-      },
-    });
-    this.peerDoor = new PeerDoor(this);
-    this.admin = new Admin(this, this.table);
-    this.saving = new Saving(this);
-    this.#local = new LocalServices(this, this.table, new LocalView(this, this.admin));
-    this.sentinel = new Sentinel(this);
-    this.dispatcher = new Dispatcher(this);
-    this.#listeners = new Listeners(this);
-    this.#shutdown = new Shutdown(this);
-    this.config.onChange((name) => this.#configured(name));
   }
 
   /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
@@ -181,9 +206,7 @@ export class Server
           ready(failed);
           return;
         }
-        this.admin.start();
-        this.housekeeper.start();
-        this.held.retry();
+        this.events.started.emit();
         this.logger.notice(`Ready to accept connections on port ${this.#listeners.ports}`);
         ready(null);
       });
@@ -197,7 +220,7 @@ export class Server
   loaded(): void {
     const keys = this.node.replica?.keyspace.size ?? 0;
     this.logger.notice(`the dataset is loaded: ${keys} keys`);
-    this.pubsub.tracking.forgetAll();
+    this.events.loaded.emit();
     this.touch();
   }
 
@@ -218,11 +241,12 @@ export class Server
     return this.world.clock.monotonic();
   }
 
-  newSession(transport: Transport): Session {
+  newSession(transport: Transport, port: PortHandler = this.dataPort): Session {
     const session = new Session({
       id: this.#nextSessionId++,
       host: this,
       transport,
+      port,
       authenticated: this.isOpen,
     });
     if (transport.kind === 'proxy') this.relayed.add(session);
@@ -254,16 +278,12 @@ export class Server
   }
 
   sessionClosed(session: Session): void {
-    const { pause } = this.dispatcher;
-    for (const holds of [this.held, this.#flow, pause]) holds.remove(session.transport);
     this.relayed.delete(session);
-    this.saving.backups.closed(session);
-    this.pubsub.forget(session);
     if (session.blockedOn?.state === REPLY_OF_WRITE)
       this.unblock(session.blockedOn.index, 'timeout');
     if (session.unsent !== null) this.putBack(session.unsent.pending, session.unsent.reply);
     session.unsent = null;
-    this.proxy.sessionClosed(session);
+    this.events.sessionClosed.emit(session);
   }
 
   endBlocked(session: Session): void {
@@ -285,23 +305,6 @@ export class Server
     this.statistics.commands++;
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
-  }
-
-  localContext(session: Session): ServerContext {
-    const { isForSentinel } = session.transport;
-    return new ServerContext(isForSentinel ? this.sentinel.services : this.#local, session, false);
-  }
-
-  hold(session: Session, args: Args): boolean {
-    return this.held.hold(session.transport, args);
-  }
-
-  holdWrite(session: Session, args: Args): boolean {
-    return this.#flow.hold(session.transport, args);
-  }
-
-  get facts(): GateFacts {
-    return this.housekeeper;
   }
 
   get isReading(): boolean {
@@ -387,39 +390,18 @@ export class Server
   }
 
   turnEnded(): void {
-    this.reads.progressed();
-    this.#flow.relax();
     const { replica } = this.node;
-    if (replica?.servesReads) {
-      this.reads.resumeParked();
-      if (replica.raft.acceptsProposals) this.held.retry();
-    }
-    this.access.refresh();
-    this.pubsub.turnEnded();
-    this.sentinel.turnEnded();
+    if (replica !== null) this.events.turnEnded.emit(replica);
     this.#output.flush();
   }
 
   leadershipChanged(): void {
     const { replica } = this.node;
-    if (replica === null) return;
-    this.housekeeper.noteLeader();
-    this.pubsub.tracking.forgetAll();
-    if (!replica.isLeader) this.reads.park(this.settings.raftElectionHold);
-    this.proxy.follow(replica);
-    this.sentinel.leadershipChanged(replica);
-    this.admin.leadershipChanged(replica);
-    this.#shutdown.leadershipChanged(replica);
-    if (!replica.isLeader && replica.leader !== NO_NODE) {
-      this.reads.moveParked((pending) => moveRead(this, replica, pending));
-      this.held.retry();
-    }
+    if (replica !== null) this.events.leadershipChanged.emit(replica);
   }
 
   transferFailed(): void {
-    this.admin.transferFailed();
-    this.#shutdown.transferFailed();
-    this.held.retry();
+    this.events.transferFailed.emit();
   }
 
   #configured(name: string): void {
@@ -447,7 +429,7 @@ export class Server
 
   /** Clients' commands, here and relayed from other nodes, that may still get a reply. */
   get unanswered(): number {
-    let count = this.held.count + this.#flow.count;
+    let count = this.held.count + this.backpressure.count;
     for (const { session } of this.clients.all()) {
       if (!this.#shutdown.isAskedBy(session)) count += session.unanswered;
     }
@@ -470,11 +452,7 @@ export class Server
   /** Called by the shutdown once everything that comes first is done. */
   close(archive: boolean): void {
     this.#output.flush();
-    this.#listeners.close();
-    this.housekeeper.stop();
-    this.held.close();
-    this.saving.backups.stop();
-    this.proxy.close();
+    this.events.closing.emit();
     // Clients whose commands were being relayed have just been answered.
     this.#output.flush();
     for (const connection of [...this.clients.all()]) connection.socket.end();

@@ -1,10 +1,13 @@
 import { tlsSettingsOf } from '../base/tls-settings.ts';
 import type { Settings } from '../config/settings.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
-import type { Node } from './node/node.ts';
+import type { Replica } from '../replica/replica.ts';
+import type { ServerEvents } from './node/events.ts';
+
+const VOUCH_INTERVAL = 1000;
 
 interface VoucherHost {
-  readonly node: Node;
+  readonly events: ServerEvents;
   readonly settings: Settings;
 }
 
@@ -13,16 +16,18 @@ export class Voucher {
   readonly #host: VoucherHost;
   readonly #tell: (orders: LifeOrders) => void;
   #told = '';
+  #vouchedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(host: VoucherHost, tell: (orders: LifeOrders) => void) {
     this.#host = host;
     this.#tell = tell;
+    host.events.memberTick.add((replica) => this.#vouch(replica));
   }
 
   /** Called periodically: tells it when the nodes, or what it tells them, have changed. */
-  vouch(): void {
-    const { replica } = this.#host.node;
-    if (replica === null) return;
+  #vouch(replica: Replica): void {
+    if (replica.now < this.#vouchedAt + VOUCH_INTERVAL) return;
+    this.#vouchedAt = replica.now;
     const { settings } = this.#host;
     const others = replica.raft.configuration.members.filter(({ id }) => id !== replica.self);
     const orders: LifeOrders = {

@@ -30,9 +30,9 @@ export const REPLACE_USERS = 'raft.user-replace';
 export const FIRST_USERS = 'raft.user-first';
 /** From level 2 on, in place of those two. */
 export const SOURCE_USERS = 'raft.user-source';
-/** Runs a script or transaction with a user's rights; the second one for those that only read. */
+/** Level 1: runs a script or transaction with a user's rights; the second for those that only read. */
 export const AS_USER = 'raft.as';
-export const AS_READER = 'raft.as-reader';
+const AS_READER = 'raft.as-reader';
 
 const COMMON = { group: 'server', since: '0.3.0', complexity: 'O(N) with N rules' } as const;
 const MALFORMED = new ErrorReply('ERR malformed command');
@@ -218,14 +218,22 @@ function asUser(table: CommandTable, name: string, kind: 'read' | 'write'): Data
       const request = inner.command.parse(inner.args);
       return isError(request) ? request : { user: args.string(1), command: inner.command, request };
     },
-    run(context, { user: name, command, request }) {
-      const user = findUser(context.keyspace, name, table);
-      if (user === undefined) return GONE;
-      const inner = new StepContext(context);
-      inner.rights = { userName: name, check: (called, args) => user.check(called, args) };
-      return command.run(inner, request);
-    },
+    run: (context, { user, command, request }) =>
+      runAs(table, user, new StepContext(context), { command, request }),
   });
+}
+
+/** Runs a script or transaction, and checks each of its commands against a user's permissions. */
+export function runAs(
+  table: CommandLookup,
+  name: string,
+  context: StepContext,
+  { command, request }: Pick<AsRequest, 'command' | 'request'>,
+): Reply {
+  const user = findUser(context.keyspace, name, table);
+  if (user === undefined) return GONE;
+  context.rights = { userName: name, check: (called, args) => user.check(called, args) };
+  return command.run(context, request);
 }
 
 function sourceUsers(table: CommandTable): DataCommand {

@@ -1,6 +1,5 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { isError } from '../../resp/reply.ts';
-import { AS_READER, AS_USER } from '../acl/internal-users.ts';
 import type { DataCommand } from '../command.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { EXEC_READ, EXEC_WRITE, type ExecRequest } from '../transactions/exec.ts';
@@ -27,17 +26,10 @@ export interface Program {
   readonly call: Call;
 }
 
-/** The client's own command, without the wrapper that names its user. */
-export function withoutUser(whole: Invocation): Invocation {
-  const { name } = whole.command;
-  return name === AS_USER || name === AS_READER ? (whole.request as Invocation) : whole;
-}
-
 /** The commands of a transaction; any other command stands for itself. */
 export function partsOf(whole: Invocation): readonly Invocation[] {
-  const own = withoutUser(whole);
-  const { name } = own.command;
-  return name === EXEC_WRITE || name === EXEC_READ ? (own.request as ExecRequest).steps : [own];
+  const { name } = whole.command;
+  return name === EXEC_WRITE || name === EXEC_READ ? (whole.request as ExecRequest).steps : [whole];
 }
 
 /** Undefined if the command runs no script or function, or an unknown one. */
@@ -74,7 +66,7 @@ export function onlyReads(keyspace: Keyspace, command: DataCommand, request: unk
 
 /** Whether it is refused as a whole while memory is short. */
 export function deniesOom(keyspace: Keyspace, whole: Invocation): boolean {
-  const { command, request } = withoutUser(whole);
+  const { command, request } = whole;
   if (command.deniesOom?.(request) === true) return true;
   return partsOf(whole).some((part) => {
     const flags = part.command.kind === 'write' ? programOf(keyspace, part)?.flags : undefined;

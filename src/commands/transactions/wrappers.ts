@@ -9,6 +9,9 @@ const WRAPPERS: ReadonlyMap<string, number> = new Map([
   ['raft.sparing', 1],
 ]);
 
+/** The fifth character of `raft.`. */
+const DOT = 46;
+
 /** What the request of every wrapper has. */
 interface Wrapped {
   readonly command: DataCommand;
@@ -24,6 +27,7 @@ export function unwrappedCommand(command: DataCommand, request: unknown): DataCo
 
 /** The same for its arguments. */
 export function unwrapped(args: Args): Args {
+  if (args.buffer[args.start(0) + 4] !== DOT) return args;
   const skipped = WRAPPERS.get(args.string(0));
   return skipped === undefined ? args : unwrapped(args.rest(skipped));
 }

@@ -1,6 +1,6 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
-import { AS_READER, AS_USER, GONE } from '../../commands/acl/internal-users.ts';
+import { GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
 import { DEFAULT_USER, findUser, rulesOf, userNames } from '../../commands/acl/stored-users.ts';
 import { User } from '../../commands/acl/user.ts';
@@ -19,10 +19,11 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { hashOfPassword, isSameProof } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
-import type { OwnSessionHost } from '../dispatch/own-session.ts';
 import { LOADING } from '../errors.ts';
+import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import type { Clients } from '../session/clients.ts';
+import type { OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { Denials } from './denials.ts';
 import { DirectoryLogins } from './directory-logins.ts';
@@ -34,9 +35,6 @@ const REFUSALS = {
   key: new ErrorReply('NOPERM No permissions to access a key'),
   channel: new ErrorReply('NOPERM No permissions to access a channel'),
 } as const;
-const LIMITED_MEANWHILE = new ErrorReply(
-  'NOPERM User permissions changed while the command was waiting',
-);
 /** For clients whose user has just been deleted. */
 const NOBODY = new User();
 const DIGITS_PER_WORD = 8;
@@ -50,6 +48,7 @@ const LISTENING = ['channel', 'pattern', 'shard'] as const;
 
 interface AccessHost extends OwnSessionHost {
   readonly config: Config;
+  readonly events: ServerEvents;
   readonly logger: Logger;
   readonly world: World;
   readonly settings: Settings;
@@ -96,6 +95,8 @@ export class Access implements LocalUsers {
       newSession: (transport) => host.newSession(transport),
       dispatchOwn: (session, args, receive) => host.dispatchOwn(session, args, receive),
     });
+    host.events.tick.add(() => this.settle());
+    host.events.turnEnded.add(() => this.refresh());
   }
 
   /** Reads the configured users, before any port opens. Returns why the node must not start, or null. */
@@ -138,18 +139,21 @@ export class Access implements LocalUsers {
     this.refresh();
     const rights = this.#users.get(user) ?? NOBODY;
     if (user === '' || rights.isUnlimited) return null;
-    if (command.kind !== 'local' && command.runsOthers === true && !carriesUser(command))
-      return LIMITED_MEANWHILE;
     return this.#refuse(rights, session, command, args);
+  }
+
+  /** Whether the commands inside this script or transaction must be checked one by one. */
+  restricts({ session, user }: PendingReply): boolean {
+    if (user === '') return false;
+    if (user === session.user && !session.isNode) return this.rights(session) !== null;
+    return this.#users.get(user)?.isUnlimited !== true;
   }
 
   #refuse(rights: User, session: Session, command: Command, args: Args): ErrorReply | null {
     if (this.#host.table.isInternal(command)) {
       return rights === NOBODY ? GONE : this.#refuseInternal(rights, session, command, args);
     }
-    // Where the leader is may know whoever has logged in.
-    const isQuestion = session.transport.isForSentinel === true && !command.flags.includes('admin');
-    if (isQuestion) return null;
+    if (session.port.isPublic(command)) return null;
     const denial = rights.check(command, args) ?? this.#deniedInside(rights, session, command);
     if (denial === null) return null;
     const context = session.transaction === null ? 'toplevel' : 'multi';
@@ -163,11 +167,6 @@ export class Access implements LocalUsers {
   /** Checks the client's commands that an internal one carries or stands for. */
   #refuseInternal(rights: User, session: Session, command: Command, args: Args): ErrorReply | null {
     const { table } = this.#host;
-    if (carriesUser(command)) {
-      const carried = args.rest(2);
-      const inner = table.resolveInternal(carried);
-      return isError(inner) ? inner : this.#refuse(rights, session, inner, carried);
-    }
     if (command.name === EXEC_WRITE || command.name === EXEC_READ) {
       return refusedStep(table, args, (step, words) => this.#refuse(rights, session, step, words));
     }
@@ -445,10 +444,6 @@ function isRedefined(
   now: Keyspace,
 ): boolean {
   return authenticated && !isNode && rulesOf(before, user) !== rulesOf(now, user);
-}
-
-function carriesUser({ name }: Command): boolean {
-  return name === AS_USER || name === AS_READER;
 }
 
 /** Whether a client that waits for data, perhaps for days, might still send its command. */

@@ -17,7 +17,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { hashOfPassword } from '../../world/proof.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 import { aclFilePath, readUserFile, writeUserFile } from './user-file.ts';
 
 export interface UsersHost

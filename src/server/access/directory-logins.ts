@@ -10,7 +10,7 @@ import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { DirectoryAnswer } from '../../world/directory.ts';
 import type { Timer, World } from '../../world/world.ts';
-import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
+import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 
 /** How many people the directory is asked about at once, and how many more wait for that. */
 const MAX_QUESTIONS = 8;

@@ -4,14 +4,8 @@ import { copyUsers } from '../../commands/acl/stored-users.ts';
 import { localBudget } from '../../commands/budget.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import {
-  commandHeadBytes,
-  ENTRY_COMMAND,
-  ENTRY_LEVEL,
-  readDatabase,
-  TIME_BYTES,
-  unpackLevel,
-} from '../../replica/entry.ts';
+import { ENTRY_COMMAND, ENTRY_LEVEL, TIME_BYTES, unpackLevel } from '../../replica/entry.ts';
+import { EntryHeader } from '../../replica/entry-header.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
@@ -32,6 +26,7 @@ export class LogUsers {
   readonly #replica: Replica;
   readonly #table: CommandTable;
   readonly #args: Args = new Args();
+  readonly #header: EntryHeader = new EntryHeader();
   #copy: Keyspace;
   /** The last entry that the copy reflects. */
   #index: number;
@@ -71,8 +66,7 @@ export class LogUsers {
     if (kind === ENTRY_LEVEL)
       keyspace.raiseLevel(unpackLevel(buffer.subarray(payload + TIME_BYTES, end)));
     if (kind !== ENTRY_COMMAND) return;
-    const headBytes = commandHeadBytes(readDatabase(buffer, payload));
-    if (parseCommand(buffer, payload + headBytes, end, args) !== end) return;
+    if (parseCommand(buffer, this.#header.read(buffer, payload), end, args) !== end) return;
     const command = this.#table.resolveInternal(args);
     if (isError(command) || command.kind !== 'write' || !command.name.startsWith(USER_COMMAND))
       return;

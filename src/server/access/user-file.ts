@@ -3,8 +3,8 @@ import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
 import type { Settings } from '../../config/settings.ts';
 import { toByteString } from '../../config/words.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Files } from '../../world/world.ts';
-import { rewriteFile } from '../local/rewrite-file.ts';
 
 /** A relative path is in `dir`, as in Redis; failing that, in the working directory, as in balsa 0.1. */
 export function aclFilePath(files: Files, { aclfile, dir }: Settings): string {

@@ -4,9 +4,9 @@ import { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { Node } from '../node/node.ts';
+import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { Session } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
-import { OwnSession, type OwnSessionHost } from './own-session.ts';
 
 /** Milliseconds between two looks, which become rarer while nothing is reached. */
 const MIN_PAUSE = 2;

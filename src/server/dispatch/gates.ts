@@ -1,9 +1,8 @@
-import type { LogIndex } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
-import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import { MAX_CLIENTS, NOAUTH } from '../errors.ts';
 import type { Session } from '../session/session.ts';
 
 /** What gates may know besides the command and its session. */
@@ -16,37 +15,20 @@ export interface GateFacts {
   readonly logRefusal: ErrorReply | null;
   /** This node leads with fewer followers than `min-replicas-to-write`. */
   readonly lacksReplicas: boolean;
-  readonly scriptPolicy: {
-    publish(replica: Replica): LogIndex;
-    refusal(canWait: boolean): ErrorReply | null;
-  };
+  readonly scriptPolicy: { refusal(canWait: boolean): ErrorReply | null };
   isInternal(command: Command): boolean;
-  /** Where clients must go to subscribe; null: they can do it here. */
-  subscribersElsewhere(isSecure: boolean): ErrorReply | null;
-  /** Who comes by `raft.sentinel-port` may ask without a password. */
-  readonly answersStrangers: boolean;
   readonly access: {
     /** Why the client's user may not run this; null: it may. */
     refuse(session: Session, command: Command, args: Args): ErrorReply | null;
-    /** What it may do; null: everything. */
-    rights(session: Session): object | null;
   };
 }
 
-export const NOAUTH: ErrorReply = new ErrorReply('NOAUTH Authentication required.');
-/** When `maxmemory` is not set, or not reached. */
-export const MEMORY_FULL: ErrorReply = new ErrorReply(
-  'OOM command not allowed: the memory that this node may use is full.',
-);
-
-export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');
-
 // A gate returns null if the command passes. Gates read flags, never names.
 
-function authenticated(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+function authenticated(command: Command, session: Session): ErrorReply | null {
   if (session.authenticated || command.flags.includes('no_auth')) return null;
-  const mayAsk = session.transport.isForSentinel === true && facts.answersStrangers;
-  return mayAsk && !command.flags.includes('admin') ? null : NOAUTH;
+  const { port } = session;
+  return port.answersStrangers && port.isPublic(command) ? null : NOAUTH;
 }
 
 /** In RESP2 its client could not tell replies from messages. */
@@ -97,14 +79,9 @@ function obeysRenames(command: Command, session: Session, facts: GateFacts): Err
 }
 
 /** The same command without an entry runs where the client is, so the dispatcher would not redirect it. */
-function servesSubscribers(
-  command: Command,
-  session: Session,
-  facts: GateFacts,
-): ErrorReply | null {
-  if (session.transport.isForSentinel === true) return null;
+function servesSubscribers(command: Command, session: Session): ErrorReply | null {
   const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
-  return subscribes ? facts.subscribersElsewhere(session.isSecure) : null;
+  return subscribes ? session.port.subscribersElsewhere(session.isSecure) : null;
 }
 
 /**
@@ -119,7 +96,7 @@ export function allGates(
 ): ErrorReply | null {
   // Not a list: V8 inlines only calls that always go to the same function.
   return (
-    mayEnter(command, session, facts) ??
+    mayEnter(command, session) ??
     facts.access.refuse(session, command, args) ??
     canBeServed(command, session, facts)
   );
@@ -131,17 +108,17 @@ export function internalGates(
   session: Session,
   facts: GateFacts,
 ): ErrorReply | null {
-  return mayEnter(command, session, facts) ?? canBeServed(command, session, facts);
+  return mayEnter(command, session) ?? canBeServed(command, session, facts);
 }
 
-function mayEnter(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
-  return enoughRoom(command, session) ?? authenticated(command, session, facts);
+function mayEnter(command: Command, session: Session): ErrorReply | null {
+  return enoughRoom(command, session) ?? authenticated(command, session);
 }
 
 function canBeServed(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
   return (
     notListening(command, session) ??
-    servesSubscribers(command, session, facts) ??
+    servesSubscribers(command, session) ??
     obeysRenames(command, session, facts) ??
     enoughMemory(command, facts) ??
     enoughDisk(command, facts)

@@ -4,7 +4,7 @@ import type { LocalPause } from '../../commands/local.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Timer, World } from '../../world/world.ts';
-import type { Holder } from './election-hold.ts';
+import type { Holder } from '../session/holder.ts';
 
 /** Timers cannot wait longer: 24 days. */
 const MAX_MILLISECONDS: number = 2 ** 31 - 1;

@@ -5,9 +5,11 @@ import {
   laterOf,
   maxIndex,
   NO_INDEX,
+  NO_NODE,
   type UnixMs,
 } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
+import { runAs } from '../../commands/acl/internal-users.ts';
 import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
 import type {
   DataCommand,
@@ -16,10 +18,11 @@ import type {
   ScriptNode,
   Stopwatch,
 } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { keySlot } from '../../commands/key-slot.ts';
-import { unwrappedCommand } from '../../commands/transactions/wrappers.ts';
+import { StepContext } from '../../commands/step.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
@@ -27,8 +30,12 @@ import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
+import { redirect } from '../node/redirect.ts';
+import type { Shared } from '../node/shared.ts';
 import { wordsOf } from '../observe/words.ts';
-import { type AskedNode, askNode } from '../scripts/ask-node.ts';
+import type { ProxyClient } from '../proxy/client.ts';
+import { askNode } from '../scripts/ask-node.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 
@@ -41,7 +48,9 @@ interface Publisher {
   attach(keyspace: Keyspace): void;
 }
 
-interface ReadsHost extends AskedNode {
+interface ReadsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'clients'> {
+  readonly table: CommandTable;
+  readonly proxy: ProxyClient;
   readonly pubsub: Publisher;
   readonly statistics: { readonly observer: Stopwatch };
   /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
@@ -87,19 +96,27 @@ export class Reads {
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: { readonly session: Session; readonly deadline: number }[] = [];
 
-  readonly #pubsub: Publisher;
   readonly #stopwatch: Stopwatch;
 
   constructor(host: ReadsHost) {
-    this.#pubsub = host.pubsub;
     this.#world = host.world;
     this.#bytes = readBytesFor(host.world.process.limits.heap);
     this.#host = host;
     this.#stopwatch = host.statistics.observer;
+    host.events.tick.add(() => this.#expireParked(NO_LEADER));
+    host.events.turnEnded.add((replica) => {
+      this.progressed();
+      if (replica.servesReads) this.#resumeParked(replica);
+    });
+    host.events.leadershipChanged.add((replica) => {
+      if (replica.isLeader) return;
+      this.park(host.settings.raftElectionHold);
+      if (replica.leader !== NO_NODE) this.#moveParked(replica);
+    });
   }
 
   attach(replica: Replica): void {
-    this.#pubsub.attach(replica.keyspace);
+    this.#host.pubsub.attach(replica.keyspace);
     replica.keyspace.storedBy = () => storedBy(replica);
     this.#attached = { replica, context: new ReadContext(replica.keyspace, this.#host) };
   }
@@ -181,12 +198,11 @@ export class Reads {
   run(pending: PendingReply): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
-    const { request, db, time } = pending;
-    const counted = unwrappedCommand(command, request);
-    const startedAt = this.#stopwatch.start(counted, command.arity > 0);
+    const { request, time } = pending;
+    const startedAt = this.#stopwatch.start(command, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(pending.session);
-    const reply = this.#run(command, request, db, time);
-    if (this.#stopwatch.stop(counted, startedAt, reply)) {
+    const reply = this.#run(command, request, pending, time, pending.isRestricted);
+    if (this.#stopwatch.stop(command, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), pending);
     }
     return reply;
@@ -209,13 +225,12 @@ export class Reads {
   }
 
   /** Runs a read on what is applied here, whichever node leads. */
-  runStale(command: DataCommand, request: unknown, session: Session): Reply {
+  runStale(command: DataCommand, request: unknown, session: Session, isRestricted: boolean): Reply {
     const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
-    const counted = unwrappedCommand(command, request);
-    const startedAt = this.#stopwatch.start(counted, command.arity > 0);
+    const startedAt = this.#stopwatch.start(command, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(session);
-    const reply = this.#run(command, request, session.db, time);
-    if (this.#stopwatch.stop(counted, startedAt, reply)) {
+    const reply = this.#run(command, request, session, time, isRestricted);
+    if (this.#stopwatch.stop(command, startedAt, reply)) {
       this.#stopwatch.explain(wordsOf(command.name, request), session);
     }
     return reply;
@@ -235,7 +250,13 @@ export class Reads {
    * `time`: when the read arrived; it was checked that no key is due by then without an entry. A
    * later time could show a key as expired that comes back when another node leads.
    */
-  #run(command: DataCommand, request: unknown, db: number, time: UnixMs): Reply {
+  #run(
+    command: DataCommand,
+    request: unknown,
+    { db, user }: Pick<PendingReply, 'db' | 'user'>,
+    time: UnixMs,
+    isRestricted: boolean,
+  ): Reply {
     const context = this.#attached?.context;
     assert(context !== undefined, 'only a node with a dataset reads');
     const { keyspace } = context;
@@ -244,8 +265,10 @@ export class Reads {
     context.now = laterOf(time, keyspace.clock);
     context.budget.begin(this.#bytes);
     try {
-      const reply = command.run(context, request);
-      if (!keyspace.outbox.isEmpty) this.#pubsub.publish(keyspace.outbox.take());
+      const reply = isRestricted
+        ? runAs(this.#host.table, user, new StepContext(context), { command, request })
+        : command.run(context, request);
+      if (!keyspace.outbox.isEmpty) this.#host.pubsub.publish(keyspace.outbox.take());
       // A read never waits: on a single node nothing would wake it.
       return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
     } catch (error) {
@@ -298,23 +321,30 @@ export class Reads {
       for (const pending of session.waitingReads()) pending.barrier = Number.POSITIVE_INFINITY;
       this.#parked.push({ session, deadline });
     }
-    if (holdMs === 0) this.expireParked(NO_QUORUM);
+    if (holdMs === 0) this.#expireParked(NO_QUORUM);
   }
 
-  /** Another node leads: parked reads go there. `move` answers them, now or later. */
-  moveParked(move: (pending: PendingReply) => void): void {
+  /** Another node leads: parked reads go there. */
+  #moveParked(replica: Replica): void {
     const parked = this.#parked;
     this.#parked = [];
     for (const { session } of parked) {
-      for (const pending of session.movableReads()) move(pending);
+      for (const pending of session.movableReads()) this.#move(replica, pending);
       this.#goOn(session);
     }
   }
 
+  #move(replica: Replica, pending: PendingReply): void {
+    const { session, sent } = pending;
+    if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
+    else if (this.#host.clients.get(session.id)?.role === 'dismissed') session.drop(pending);
+    else if (sent !== null) this.#host.proxy.forward(pending, sent);
+    else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
+  }
+
   /** This node leads again: parked reads get new barriers. */
-  resumeParked(): void {
-    const replica = this.#attached?.replica;
-    if (this.#parked.length === 0 || replica === undefined) return;
+  #resumeParked(replica: Replica): void {
+    if (this.#parked.length === 0) return;
     const parked = this.#parked;
     this.#parked = [];
     const barrier = replica.raft.readIndex();
@@ -331,7 +361,7 @@ export class Reads {
   }
 
   /** Gives up parked reads that have waited long enough. */
-  expireParked(reply: ErrorReply): void {
+  #expireParked(reply: ErrorReply): void {
     const now = this.#world.clock.monotonic();
     while ((this.#parked[0]?.deadline ?? Number.POSITIVE_INFINITY) <= now) {
       const session = this.#parked.shift()?.session;
@@ -354,7 +384,7 @@ function routeOf(command: DataCommand, args: Args, request: unknown): PendingRep
 }
 
 /** The cluster slot that MOVED names for a read. */
-export function slotOf({ route }: PendingReply): number {
+function slotOf({ route }: PendingReply): number {
   return typeof route === 'number' ? route : keySlot(Buffer.from(route, 'latin1'), 0, route.length);
 }
 

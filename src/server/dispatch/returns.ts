@@ -6,9 +6,9 @@ import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import { Internal } from '../session/internal.ts';
+import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
-import { OwnSession, type OwnSessionHost } from './own-session.ts';
 
 /** Milliseconds before a refused command is tried again. */
 const RETRY_DELAY = 100;

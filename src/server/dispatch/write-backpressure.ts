@@ -1,12 +1,10 @@
 import type { Args } from '../../resp/args.ts';
-import type { Evictor } from '../eviction/evictor.ts';
-import type { Shared } from '../shared.ts';
-import type { Holder } from './election-hold.ts';
-import type { GateFacts } from './gates.ts';
+import type { Shared } from '../node/shared.ts';
+import type { Holder } from '../session/holder.ts';
+import type { NodeFacts } from './facts.ts';
 
 interface BackpressureHost extends Shared {
-  readonly facts: GateFacts;
-  readonly housekeeper: { readonly evictor: Evictor };
+  readonly facts: NodeFacts;
 }
 
 /**
@@ -22,6 +20,8 @@ export class WriteBackpressure {
 
   constructor(server: BackpressureHost) {
     this.#server = server;
+    server.events.turnEnded.add(() => this.#relax());
+    server.events.sessionClosed.add(({ transport }) => this.#holders.delete(transport));
   }
 
   /** Waiting writes. */
@@ -29,26 +29,23 @@ export class WriteBackpressure {
     return this.#holders.size;
   }
 
-  /** A write is about to be proposed: true if it must wait, and is kept. */
-  hold(holder: Holder, args: Args): boolean {
-    if (!this.#isFull) {
-      const { settings, housekeeper } = this.#server;
-      const isTooMuch = this.#unapplied() > settings.raftMaxUncommittedSize;
-      if (!isTooMuch && !housekeeper.evictor.isBehind) return false;
-      this.#isFull = true;
-    }
-    holder.hold(args);
-    this.#holders.add(holder);
-    return true;
+  /** Whether writes must wait. */
+  get isOn(): boolean {
+    const { settings, facts } = this.#server;
+    return (
+      this.#isFull || this.#unapplied() > settings.raftMaxUncommittedSize || facts.evictor.isBehind
+    );
   }
 
-  remove(holder: Holder): void {
-    this.#holders.delete(holder);
+  hold(holder: Holder, args: Args): void {
+    this.#isFull = true;
+    holder.hold(args);
+    this.#holders.add(holder);
   }
 
   /** Entries were applied or given up: with enough room, writes go on in order. */
-  relax(): void {
-    const { evictor } = this.#server.housekeeper;
+  #relax(): void {
+    const { evictor } = this.#server.facts;
     evictor.advance();
     if (!this.#isFull) return;
     const { settings, facts } = this.#server;

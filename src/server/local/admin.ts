@@ -1,5 +1,5 @@
 import { asNodeId, NO_NODE, type NodeId, type Term } from '../../base/ids.ts';
-import type { LocalCommand, LocalContext } from '../../commands/command.ts';
+import type { LocalCommand } from '../../commands/command.ts';
 import { arityError, type CommandTable } from '../../commands/command-table.ts';
 import type { ProbeRequest } from '../../commands/local.ts';
 import { Deferred, type HostPort, type Newcomer, type RaftAdmin } from '../../commands/local.ts';
@@ -9,11 +9,11 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import { redirect } from '../dispatch/routing.ts';
 import { JOINING, LOADING, NO_CLUSTER } from '../errors.ts';
 import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
 import { Members } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
+import { redirect } from '../node/redirect.ts';
 import { Explicit } from '../session/internal.ts';
 import type { Session } from '../session/session.ts';
 
@@ -34,7 +34,6 @@ interface Transfer {
 interface AdminHost extends BootstrapHost {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
-  localContext(session: Session): LocalContext & { finishDeferred(reply: Reply): boolean };
 }
 
 /** RAFT.* administration on this node. */
@@ -53,11 +52,8 @@ export class Admin implements RaftAdmin {
     this.#table = table;
     this.#members = new Members(server);
     this.bootstrap = new Bootstrap(server, this.#members);
-  }
-
-  /** The node has opened its files. */
-  start(): void {
-    this.bootstrap.start();
+    server.events.leadershipChanged.add((replica) => this.#leadershipChanged(replica));
+    server.events.transferFailed.add(() => this.#finishTransfer(TRANSFER_TIMED_OUT));
   }
 
   probe(request: ProbeRequest): Reply {
@@ -133,12 +129,7 @@ export class Admin implements RaftAdmin {
     this.#server.touch();
   }
 
-  /** The core has given up the transfer. */
-  transferFailed(): void {
-    this.#finishTransfer(TRANSFER_TIMED_OUT);
-  }
-
-  leadershipChanged(replica: Replica): void {
+  #leadershipChanged(replica: Replica): void {
     const transfer = this.#transfer;
     if (transfer === null || replica.leader === NO_NODE) return;
     if (replica.isLeader && replica.raft.term === transfer.term) return;
@@ -199,12 +190,12 @@ export class Admin implements RaftAdmin {
     const request = command.parse(args);
     if (isError(request)) return request;
     if (replica === null) return NOT_EXECUTED;
-    return this.#server.reads.runStale(command, request, session);
+    return this.#server.reads.runStale(command, request, session, false);
   }
 
   /** Runs here what would go through the log; a command that would answer later fails. */
   #runLocally(command: LocalCommand, session: Session, args: Args): Reply {
-    const context = this.#server.localContext(session);
+    const context = session.port.localContext(session);
     this.isExecuting = true;
     try {
       const reply = command.run(context, args);

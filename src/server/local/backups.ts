@@ -2,7 +2,7 @@ import type { LocalBackups, LocalSession } from '../../commands/local.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import { NO_CLUSTER } from '../errors.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 import { BackupRun } from './backup-run.ts';
 
 /** Each backup keeps the disk from freeing what has changed since it began. */

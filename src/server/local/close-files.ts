@@ -1,4 +1,4 @@
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 
 /** Milliseconds that a stopping server waits for its files to close. */
 const CLOSE_TIMEOUT = 3000;

@@ -13,10 +13,10 @@ const NO_PROGRAMS: Programs = {
 };
 
 export function memory(source: InfoSource): Fields {
-  const { world, settings, node, housekeeper, clients, statistics } = source;
+  const { world, settings, node, facts, clients, statistics } = source;
   const { limits } = world.process;
   const { total, heap } = world.process.memory();
-  const { used, peak } = housekeeper.evictor;
+  const { used, peak } = facts.evictor;
   const resident = world.process.resident();
   const programs = node.replica === null ? NO_PROGRAMS : programStats(node.replica.keyspace);
   const overhead = Math.min(used, EMPTY_BYTES + programs.scriptBytes + programs.libraryBytes);
@@ -48,7 +48,7 @@ export function memory(source: InfoSource): Fields {
     ['heap_used', heap + (node.replica?.keyspace.cellBytes ?? 0)],
     ['heap_and_buffers_used', total],
     ['heap_limit', limits.heap],
-    ['writes_refused', housekeeper.outOfMemory === null ? 0 : 1],
+    ['writes_refused', facts.outOfMemory === null ? 0 : 1],
   ];
 }
 

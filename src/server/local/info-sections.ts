@@ -3,14 +3,14 @@ import { REDIS_VERSION, VERSION } from '../../base/version.ts';
 import { toByteString } from '../../config/words.ts';
 import type { Access } from '../access/access.ts';
 import type { ElectionHold } from '../dispatch/election-hold.ts';
+import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import type { Housekeeper } from '../housekeeper.ts';
+import type { Shared } from '../node/shared.ts';
 import { announced } from '../policy/announcements.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
-import type { Shared } from '../shared.ts';
 import type { Admin } from './admin.ts';
 import type { Saving } from './saving.ts';
 
@@ -23,7 +23,7 @@ export interface InfoSource extends Shared {
   readonly dispatcher: { readonly pause: Pause };
   readonly admin: Admin;
   readonly held: ElectionHold;
-  readonly housekeeper: Housekeeper;
+  readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly pubsub: Exchange;
   readonly reads: Reads;
@@ -113,7 +113,7 @@ export function lifetimeCounters({
 }
 
 export function stats(source: InfoSource): Fields {
-  const { statistics, pubsub, housekeeper } = source;
+  const { statistics, pubsub, facts } = source;
   const tracked = pubsub.tracking.counts();
   return [
     ['total_connections_received', statistics.connections],
@@ -125,8 +125,8 @@ export function stats(source: InfoSource): Fields {
     ['instantaneous_output_kbps', (statistics.outputRate.perSecond / 1024).toFixed(2)],
     ['rejected_connections', statistics.rejectedConnections],
     ...statistics.sinceReset(lifetimeCounters(source)),
-    ['total_eviction_exceeded_time', housekeeper.evictor.totalExceededTime],
-    ['current_eviction_exceeded_time', housekeeper.evictor.exceededTime],
+    ['total_eviction_exceeded_time', facts.evictor.totalExceededTime],
+    ['current_eviction_exceeded_time', facts.evictor.exceededTime],
     ['pubsub_channels', pubsub.subscriptions.names('channel').length],
     ['pubsub_patterns', pubsub.subscriptions.names('pattern').length],
     ['pubsubshard_channels', pubsub.subscriptions.names('shard').length],

@@ -1,6 +1,6 @@
 import type { LocalSaving, SaveOutcome } from '../../commands/local.ts';
 import type { Checkpoints } from '../../replica/snapshot/checkpoint/checkpoints.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 import { Backups } from './backups.ts';
 
 /** This node's checkpoints as its commands and INFO see them. */
@@ -13,6 +13,8 @@ export class Saving implements LocalSaving {
     this.#server = server;
     this.#startedAt = server.world.clock.wall();
     this.backups = new Backups(server);
+    server.events.sessionClosed.add((session) => this.backups.closed(session));
+    server.events.closing.add(() => this.backups.stop());
   }
 
   get #checkpoints(): Checkpoints | null {

@@ -2,8 +2,8 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
+import type { Shared } from '../node/shared.ts';
 import type { Session } from '../session/session.ts';
-import type { Shared } from '../shared.ts';
 
 const NOT_STOPPING = new ErrorReply('ERR No shutdown in progress.');
 export const NOT_STOPPED: ErrorReply = new ErrorReply('ERR Errors trying to SHUTDOWN. Check logs.');
@@ -39,6 +39,8 @@ export class Shutdown {
 
   constructor(server: ShutdownHost) {
     this.#server = server;
+    server.events.leadershipChanged.add((replica) => this.#leadershipChanged(replica));
+    server.events.transferFailed.add(() => this.#drain());
   }
 
   get isUnderWay(): boolean {
@@ -85,14 +87,10 @@ export class Shutdown {
     }
   }
 
-  leadershipChanged(replica: Replica): void {
+  #leadershipChanged(replica: Replica): void {
     if (this.#state !== 'handing-over' || replica.isLeader) return;
     if (this.#farewell === 0) this.#farewell = this.#server.now() + FAREWELL;
     this.#drain();
-  }
-
-  transferFailed(): void {
-    if (this.#state === 'handing-over') this.#drain();
   }
 
   /**

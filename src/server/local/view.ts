@@ -17,17 +17,17 @@ import type { LocalObserver } from '../../commands/observer.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
+import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
-import type { OwnSessionHost } from '../dispatch/own-session.ts';
 import { REDACTED } from '../observe/words.ts';
+import type { OwnSessionHost } from '../session/own-session.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
 import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
 import { infoText, legacyRaftInfo } from './info.ts';
 import { type InfoSource, lifetimeCounters } from './info-sections.ts';
-import { rewriteFile } from './rewrite-file.ts';
 import type { Asker } from './shutdown.ts';
 import { NOT_STOPPED } from './shutdown.ts';
 
@@ -86,7 +86,7 @@ export class LocalView implements LocalNode {
   }
 
   memory(): MemoryFacts {
-    const { world, housekeeper, clients } = this.#server;
+    const { world, facts, clients } = this.#server;
     const { total } = world.process.memory();
     let clientBuffers = 0;
     for (const { queryBufferBytes, socket } of clients.all()) {
@@ -95,7 +95,7 @@ export class LocalView implements LocalNode {
     const databases = (this.keyspace?.databases() ?? [])
       .filter((db) => db.size > 0)
       .map(({ index, size, deadlines }) => ({ index, keys: size, deadlines }));
-    const peak = Math.max(housekeeper.memory.peak, total);
+    const peak = Math.max(facts.memory.peak, total);
     const resident = world.process.resident();
     return { used: total, peak, resident, clients: clients.count, clientBuffers, databases };
   }
@@ -166,8 +166,8 @@ export class LocalView implements LocalNode {
   }
 
   cluster(isSecure: boolean): ClusterFacts {
-    const { node, housekeeper } = this.#server;
-    return clusterFacts(node, { healthy: housekeeper.clusterIsHealthy, isSecure });
+    const { node, facts } = this.#server;
+    return clusterFacts(node, { healthy: facts.clusterIsHealthy, isSecure });
   }
 
   followers(): readonly (readonly [string, number, number])[] {

@@ -10,8 +10,8 @@ import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { NO_CLUSTER } from '../errors.ts';
-import type { Shared } from '../shared.ts';
 import { Join } from './join.ts';
+import type { Shared } from './shared.ts';
 
 const JOIN_FAILED = new ErrorReply('ERR failed to connect to cluster for join, please check log');
 const ID_USED = new ErrorReply('ERR node id has already been used in this cluster');

@@ -1,5 +1,6 @@
 import { Ajv } from 'ajv';
 import { unreachable } from '../../base/assert.ts';
+import type { NodeId } from '../../base/ids.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
@@ -14,15 +15,13 @@ import {
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import { isSameProof } from '../../world/proof.ts';
-import { NOAUTH } from '../dispatch/gates.ts';
-import { JOINING, NO_CLUSTER } from '../errors.ts';
-import type { ProxyLinks } from '../proxy/links.ts';
-import type { ProxyServerHost } from '../proxy/server.ts';
+import type { Socket } from '../../world/world.ts';
+import { JOINING, NO_CLUSTER, NOAUTH } from '../errors.ts';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
-import type { Shared } from '../shared.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
 import { LifeInbound, PeerInbound } from './peer-inbound.ts';
+import type { Shared } from './shared.ts';
 
 const NO_GREETING = new ErrorReply('ERR peer authentication before hello');
 const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster');
@@ -70,9 +69,9 @@ function readHello(text: string): ReceivedHello | ErrorReply {
   return new ErrorReply(`ERR hello${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
 }
 
-interface PeerDoorHost extends Shared, ProxyServerHost {
+interface PeerDoorHost extends Shared {
   readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
-  readonly proxyLinks: ProxyLinks;
+  readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
   connectionOf(session: Session): Connection | undefined;
   /** The connection belongs to a peer from now on. */
   forgetClient(connection: Connection): void;
@@ -89,6 +88,7 @@ export class PeerDoor {
 
   constructor(server: PeerDoorHost) {
     this.#server = server;
+    server.events.memberTick.add(() => this.#acknowledge());
   }
 
   accept(session: Session, words: readonly string[]): Reply | Deferred {
@@ -161,7 +161,7 @@ export class PeerDoor {
     const receiver = node.replica?.snapshots.receiver;
     switch (hello.purpose) {
       case 'proxy':
-        return proxyLinks.open(this.#server, socket, helloNode(hello));
+        return proxyLinks.open(socket, helloNode(hello));
       case 'snapshot':
         if (receiver !== undefined) return receiver.accept(hello, socket);
         break;
@@ -182,7 +182,7 @@ export class PeerDoor {
   }
 
   /** Called periodically: tells the other nodes that their messages arrive. */
-  acknowledge(): void {
+  #acknowledge(): void {
     for (const link of this.#inbound) link.acknowledge();
   }
 }

@@ -3,8 +3,8 @@ import { NO_NODE } from '../../base/ids.ts';
 import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
 import type { Settings } from '../../config/settings.ts';
 import { Args } from '../../resp/args.ts';
-import { OwnSession, type OwnSessionHost } from '../dispatch/own-session.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
+import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 
 const RETRY_DELAY = 1000;
 
@@ -43,9 +43,10 @@ export class Announcer {
     this.#session = new OwnSession(host, () => {
       this.#nextAt = host.now() + RETRY_DELAY;
     });
+    host.events.memberTick.add(() => this.#check());
   }
 
-  check(): void {
+  #check(): void {
     const {
       node: { replica },
       settings,

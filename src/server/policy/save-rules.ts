@@ -1,12 +1,12 @@
+import type { LocalSaving } from '../../commands/local.ts';
 import { parseSaveRules } from '../../config/formats.ts';
-import type { Saving } from '../local/saving.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 
 /** Milliseconds before a failed snapshot is tried again. */
 const RETRY_DELAY = 5000;
 
 interface SaveRulesHost extends Shared {
-  readonly saving: Saving;
+  readonly saving: LocalSaving;
 }
 
 /** Takes the snapshots that the `save` parameter asks for. */
@@ -16,9 +16,10 @@ export class SaveRules {
 
   constructor(host: SaveRulesHost) {
     this.#host = host;
+    host.events.memberTick.add(() => this.#check());
   }
 
-  check(): void {
+  #check(): void {
     const { settings, saving, node, world, logger } = this.#host;
     if (settings.save === '' || settings.raftSnapshotDisable) return;
     const changes = node.replica?.snapshots.checkpoints.changes ?? 0;

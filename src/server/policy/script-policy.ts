@@ -11,7 +11,7 @@ import { isAllowedInScript } from '../../commands/scripting/local-commands.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import type { Shared } from '../shared.ts';
+import type { Shared } from '../node/shared.ts';
 import { lacksReplicas } from './min-replicas.ts';
 
 const NEEDS_LEVEL_2 = new ErrorReply(
@@ -21,7 +21,7 @@ const DIFFERENT_NAMES = new ErrorReply(
   "TRYAGAIN this node's rename-command lines do not apply to scripts yet. Use the same on all nodes",
 );
 
-type ScriptPolicyHost = Pick<Shared, 'config' | 'settings' | 'node'> & {
+type ScriptPolicyHost = Pick<Shared, 'config' | 'settings' | 'node' | 'events'> & {
   readonly table: CommandTable;
 };
 
@@ -37,6 +37,7 @@ export class ScriptPolicy {
 
   constructor(host: ScriptPolicyHost) {
     this.#host = host;
+    host.events.memberTick.add((replica) => this.publish(replica));
     this.#renames = formatRenames(
       host.config.renames.list().filter(([canonical]) => {
         const command = host.table.get(canonical);

@@ -16,6 +16,7 @@ import { PeerLink } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { EncodedReply, ErrorReply } from '../../resp/reply.ts';
 import type { Timer, World } from '../../world/world.ts';
+import type { ServerEvents } from '../node/events.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
@@ -53,6 +54,7 @@ export interface ProxyStats {
 
 export interface ProxyClientSetup {
   readonly world: World;
+  readonly events: ServerEvents;
   readonly settings: Settings;
   readonly observation: ProxyObservation;
   readonly log: (text: string) => void;
@@ -95,6 +97,14 @@ export class ProxyClient {
 
   constructor(setup: ProxyClientSetup) {
     this.#setup = setup;
+    const { events } = setup;
+    events.leadershipChanged.add((replica) => this.follow(replica));
+    events.memberTick.add((replica) => {
+      this.renewSilent(replica);
+      this.follow(replica);
+    });
+    events.sessionClosed.add((session) => this.sessionClosed(session));
+    events.closing.add(() => this.close());
   }
 
   get outstanding(): number {

@@ -1,6 +1,7 @@
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
-import type { PendingReply, RelayLane, Session } from '../session/session.ts';
+import type { RelayLane } from '../session/flow-state.ts';
+import type { PendingReply, Session } from '../session/session.ts';
 
 /** One connection to a leader, from its first sign of life on. */
 export class Way {

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Socket } from '../../world/world.ts';
+import type { ServerEvents } from '../node/events.ts';
 import { ProxyServer, type ProxyServerHost } from './server.ts';
 
 /** Milliseconds between telling the other nodes this node's clock. */
@@ -15,30 +16,34 @@ const SILENT_ELECTIONS = 3;
  */
 export class ProxyLinks {
   readonly #links: Map<ProxyServer, NodeId> = new Map();
+  readonly #host: ProxyServerHost;
   #clocksToldAt = 0;
 
+  constructor(host: ProxyServerHost & { readonly events: ServerEvents }) {
+    this.#host = host;
+    host.events.memberTick.add((replica) => {
+      for (const link of this.#links.keys()) link.acknowledge();
+      this.#closeSilent(replica);
+      this.#tellClocks(host.now());
+    });
+  }
+
   /** A node opens a new link only after it has given up the old one. */
-  open(host: ProxyServerHost, socket: Socket, from: NodeId): ProxyServer {
+  open(socket: Socket, from: NodeId): ProxyServer {
     for (const [old, node] of this.#links) if (node === from) old.socket.destroy();
-    const link = new ProxyServer(host, socket, () => this.#links.delete(link));
+    const link = new ProxyServer(this.#host, socket, () => this.#links.delete(link));
     this.#links.set(link, from);
     return link;
   }
 
-  /** Called periodically. */
-  tellClocks(now: number): void {
+  #tellClocks(now: number): void {
     if (now < this.#clocksToldAt + CLOCK_INTERVAL) return;
     this.#clocksToldAt = now;
     for (const link of this.#links.keys()) link.tellClock();
   }
 
-  /** Called periodically: tells the other nodes that their messages arrive. */
-  acknowledge(): void {
-    for (const link of this.#links.keys()) link.acknowledge();
-  }
-
   /** Closes the links of nodes that the leader has not heard from. */
-  closeSilent(replica: Replica): void {
+  #closeSilent(replica: Replica): void {
     if (!replica.isLeader || this.#links.size === 0) return;
     const limit = replica.now - SILENT_ELECTIONS * replica.settings.raftElectionTimeout;
     for (const { id, lastContact } of replica.raft.progress()) {

@@ -1,4 +1,5 @@
 import { type LogIndex, type MonotonicMs, NO_TERM, type Term } from '../../base/ids.ts';
+import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { UnblockHow } from '../../replica/entry.ts';
 import {
   FRAME_ALIVE,
@@ -281,7 +282,8 @@ export class ProxyServer implements ProxyLink {
     session.db = head.db;
     session.protocol = head.protocol;
     if (parseCommand(body, 0, body.length, this.#args) !== body.length) session.reply(MALFORMED);
-    else client.dispatch(this.#args);
+    // A 0.1 node wraps the scripts of a restricted user. This node checks that user itself.
+    else client.dispatch(unwrapped(this.#args));
   }
 
   #forget(header: Buffer): void {

@@ -6,8 +6,9 @@ import type { SubscriberReport } from '../../replica/links/published.ts';
 import type { PubSubEvents } from '../../replica/replica-setup.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
-import { redirect } from '../dispatch/routing.ts';
+import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
+import { redirect } from '../node/redirect.ts';
 import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
@@ -26,7 +27,7 @@ interface ExchangeHost {
   readonly statistics: { readonly observer: { readonly execution: Execution } };
   readonly clients: Clients;
   readonly access: Pick<Access, 'rights'>;
-  readonly sentinel: { readonly subscriptions: Subscriptions };
+  readonly events: ServerEvents;
 }
 
 /** Takes messages, and word of subscribers, to the other nodes and back. */
@@ -56,6 +57,12 @@ export class Exchange implements PubSubEvents {
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),
     });
+    const { events } = server;
+    events.turnEnded.add(() => this.#turnEnded());
+    events.memberTick.add(() => this.#sendElsewhere());
+    events.leadershipChanged.add(() => this.tracking.forgetAll());
+    events.loaded.add(() => this.tracking.forgetAll());
+    events.sessionClosed.add((session) => this.forget(session));
   }
 
   attach(keyspace: Keyspace): void {
@@ -96,7 +103,7 @@ export class Exchange implements PubSubEvents {
     for (const { message } of early.splice(0, count)) this.subscriptions.deliver(message);
   }
 
-  turnEnded(): void {
+  #turnEnded(): void {
     this.tracking.turnEnded();
     if (this.#early.length === 0) return;
     this.#release(this.#server.node.replica?.applied ?? MAX_INDEX);
@@ -104,8 +111,7 @@ export class Exchange implements PubSubEvents {
 
   /** The client is gone, or starts over. */
   forget(session: Session): void {
-    const isForSentinel = session.transport.isForSentinel === true;
-    (isForSentinel ? this.#server.sentinel : this).subscriptions.forget(session);
+    session.port.unsubscribe(session);
     this.tracking.end(session);
   }
 
@@ -117,7 +123,7 @@ export class Exchange implements PubSubEvents {
   }
 
   /** Disconnects them: only from that do clients learn that they must subscribe anew. */
-  sendElsewhere(): void {
+  #sendElsewhere(): void {
     if (this.elsewhereFor(false) === null) return;
     for (const { id } of this.subscriptions.sessions()) this.#server.clients.kill(id);
   }

@@ -1,18 +1,12 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
-import {
-  deniesOom,
-  type Invocation,
-  onlyReads,
-  partsOf,
-  withoutUser,
-} from '../../commands/scripting/calls.ts';
+import { deniesOom, type Invocation, onlyReads, partsOf } from '../../commands/scripting/calls.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
-import { type GateFacts, MEMORY_FULL } from '../dispatch/gates.ts';
+import { MEMORY_FULL } from '../errors.ts';
 import type { Node } from '../node/node.ts';
 import { needsReplicas } from '../policy/min-replicas.ts';
 
@@ -22,7 +16,7 @@ const GRACE_PART = 1 / 64;
 interface AdmissionHost {
   readonly world: World;
   readonly node: Node;
-  readonly facts: GateFacts;
+  readonly facts: { readonly outOfMemory: ErrorReply | null; readonly lacksReplicas: boolean };
 }
 
 /** Decides which scripts and transactions are refused as a whole while memory or replicas are short. */
@@ -37,12 +31,12 @@ export class ScriptAdmission {
 
   refusal(keyspace: Keyspace, whole: Invocation): ErrorReply | null {
     if (this.#host.facts.lacksReplicas && needsReplicas(keyspace, whole)) {
-      return withoutUser(whole).command.refused?.(NO_REPLICAS) ?? NO_REPLICAS;
+      return whole.command.refused?.(NO_REPLICAS) ?? NO_REPLICAS;
     }
     const error = this.#host.facts.outOfMemory;
     this.#fullAt = error === MEMORY_FULL ? (this.#fullAt ?? keyspace.bytes) : null;
     if (error === null) return null;
-    const { command, request } = withoutUser(whole);
+    const { command, request } = whole;
     if (command.flags.includes('denyoom')) return error;
     const isRefused =
       keyspace.level === FIRST_LEVEL

@@ -1,9 +1,4 @@
-import type {
-  DataCommand,
-  LocalCommand,
-  LocalContext,
-  RunContext,
-} from '../../commands/command.ts';
+import type { DataCommand, LocalCommand, RunContext } from '../../commands/command.ts';
 import { Deferred } from '../../commands/local.ts';
 import { NOT_ALLOWED } from '../../commands/scripting/local-commands.ts';
 import { StepContext } from '../../commands/step.ts';
@@ -17,7 +12,6 @@ const QUESTION_STEPS = 1000;
 
 export interface AskedNode {
   readonly world: World;
-  localContext(session: Session): LocalContext;
 }
 
 export interface Question {
@@ -42,7 +36,7 @@ export function askNode(
   }
   const { clock } = node.world;
   const startedAt = clock.microseconds();
-  const reply = command.run(node.localContext(session), args);
+  const reply = command.run(session.port.localContext(session), args);
   context.budget.oweSteps((clock.microseconds() - startedAt) * STEPS_PER_MICROSECOND);
   return reply instanceof Deferred ? NOT_ALLOWED : reply;
 }

@@ -13,11 +13,10 @@ import type { FunctionCall } from '../../commands/scripting/fcall.ts';
 import type { LoadRequest } from '../../commands/scripting/function.ts';
 import { evaluate, type Needs, needsDryRun, needsOf } from '../../commands/scripting/needs.ts';
 import { hashOf } from '../../commands/scripting/programs.ts';
-import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
-import { isError } from '../../resp/reply.ts';
-import type { GateFacts } from '../dispatch/gates.ts';
+import { type ErrorReply, isError } from '../../resp/reply.ts';
+import type { ScriptPolicy } from '../policy/script-policy.ts';
 import type { Subscriptions } from '../pubsub/subscriptions.ts';
 import type { Session } from '../session/session.ts';
 import { CacheWatch } from './cache-watch.ts';
@@ -29,7 +28,7 @@ const MAX_SOURCES = 1000;
 const MAX_SOURCE_CHARS: number = 16 * 1024 * 1024;
 
 export interface PlannerHost extends DryRunHost {
-  readonly facts: GateFacts;
+  readonly facts: { readonly logRefusal: ErrorReply | null; readonly scriptPolicy: ScriptPolicy };
   readonly pubsub: { readonly subscriptions: Subscriptions };
 }
 
@@ -77,21 +76,13 @@ export class ScriptPlanner {
       for (const part of partsOf(given))
         if (part.command.group === 'scripting') this.#plan(plan, part);
     }
-    let entry = given;
-    if (plan.dryRun !== null && plan.dryRun.answers.size > 0) {
-      const answers = encodeAnswers(replica.applied, plan.dryRun.answers);
-      const args = Args.of([WITH_ANSWERS, answers, ...given.args.strings()]);
-      const command = table.internal(WITH_ANSWERS);
-      // Parsed from the bytes, so that the leader sees exactly what the followers see.
-      const request = command.parse(args);
-      if (!isError(request)) entry = { command, args, request };
-    }
-    if (given.command.runsOthers !== true || facts.outOfMemory === null) return entry;
-    return {
-      command: table.internal(SPARING),
-      args: Args.of([SPARING, ...entry.args.strings()]),
-      request: { command: entry.command, request: entry.request },
-    };
+    if (plan.dryRun === null || plan.dryRun.answers.size === 0) return given;
+    const answers = encodeAnswers(replica.applied, plan.dryRun.answers);
+    const args = Args.of([WITH_ANSWERS, answers, ...given.args.strings()]);
+    const command = table.internal(WITH_ANSWERS);
+    // Parsed from the bytes, so that the leader sees exactly what the followers see.
+    const request = command.parse(args);
+    return isError(request) ? given : { command, args, request };
   }
 
   /** For a read-only script or transaction. */

@@ -1,26 +1,22 @@
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { sentinelTable } from '../../commands/sentinel/sentinel-table.ts';
 import type { LocalSentinel } from '../../commands/sentinel/watch.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
-import { type ContextHost, LocalServices } from '../local/context.ts';
+import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
 import { announced } from '../policy/announcements.ts';
 import { Subscriptions } from '../pubsub/subscriptions.ts';
+import type { PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
 import { masterChanged, replicaChanged, type SentinelEvent, switched } from './events.ts';
 import { SentinelView } from './view.ts';
 
 /** Milliseconds that questions about the leader wait while there is none. */
 const ELECTION_PATIENCE = 2000;
-/**
- * Milliseconds between the new leader and the end of connections to the old one. Some clients end
- * them themselves when they hear of the switch, and give up for ever if they were looking for the
- * leader just then.
- */
-const FAREWELL = 300;
 /** Names that programs have asked for last, besides those of `raft.sentinel-names`. */
 const MAX_ASKED_NAMES = 64;
 
@@ -38,10 +34,12 @@ type Places = Readonly<Record<'plain' | 'tls', Place>>;
  * Plays Redis Sentinel on a port of its own, for programs that look for their leader there. What it
  * tells is what this node knows of its cluster; it decides nothing.
  */
-export class Sentinel implements LocalSentinel {
+export class Sentinel implements LocalSentinel, PortHandler {
+  readonly role = 'sentinel-client';
+  readonly renames = null;
   readonly table: CommandTable;
   /** For the commands in it. */
-  readonly services: LocalServices;
+  readonly #services: LocalServices;
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: () => {},
     isThere: () => false,
@@ -53,14 +51,32 @@ export class Sentinel implements LocalSentinel {
   /** The last leader that subscribers were told, and where it was. */
   lastLeader: NodeId = NO_NODE;
   #lastPlace: Places | null = null;
-  #hasLed = false;
   #isLed = true;
   #reachable: ReadonlySet<NodeId> = new Set();
 
   constructor(host: SentinelHost) {
     this.#host = host;
     this.table = sentinelTable(this);
-    this.services = new LocalServices(host, this.table, new SentinelView(host, host.admin, this));
+    this.#services = new LocalServices(host, this.table, new SentinelView(host, host.admin, this));
+    host.events.turnEnded.add((replica) => this.#turnEnded(replica));
+    host.events.memberTick.add((replica) => this.#look(replica));
+  }
+
+  /** Any user may ask where the leader is. */
+  isPublic({ flags }: Command): boolean {
+    return !flags.includes('admin');
+  }
+
+  localContext(session: Session): ServerContext {
+    return new ServerContext(this.#services, session, false);
+  }
+
+  subscribersElsewhere(): null {
+    return null;
+  }
+
+  unsubscribe(session: Session): void {
+    this.subscriptions.forget(session);
   }
 
   get answersStrangers(): boolean {
@@ -108,9 +124,8 @@ export class Sentinel implements LocalSentinel {
   }
 
   /** Called at the end of each turn, and so as soon as a leader is known. */
-  turnEnded(): void {
-    const { replica } = this.#host.node;
-    if (replica === null || replica.leader === NO_NODE) return;
+  #turnEnded(replica: Replica): void {
+    if (replica.leader === NO_NODE) return;
     const isNew = replica.leader !== this.lastLeader;
     if ((!isNew && this.#waiting.size === 0) || !canServe(replica)) return;
     if (isNew) this.#led(replica);
@@ -130,39 +145,10 @@ export class Sentinel implements LocalSentinel {
     }
   }
 
-  /**
-   * If this node led before, its clients must go. Programs that found it by a Sentinel do not
-   * understand MOVED; they look for the new leader when their connection ends, as it does when
-   * Sentinel demotes a Redis.
-   */
-  leadershipChanged(replica: Replica): void {
-    if (replica.isLeader) this.#hasLed = true;
-    if (!this.#hasLed || replica.isLeader || replica.leader === NO_NODE) return;
-    this.#hasLed = false;
-    const { settings, clients } = this.#host;
-    if (settings.raftSentinelPort === 0 || settings.raftFollowerProxy) return;
-    const sentAway = [...clients.all()].filter(
-      ({ isForSentinel, session }) => !isForSentinel && !session.knowsCluster && !session.readOnly,
-    );
-    for (const connection of sentAway) connection.sendAway();
-    this.#host.world.timers.after(FAREWELL, () => {
-      for (const { session } of sentAway) session.closeAfterReply();
-      this.#host.touch();
-    });
-  }
-
-  /** Whether this client must go. It may send a command before the turn ends in which that is decided. */
-  sendsAway(replica: Replica, { id }: Session): boolean {
-    if (!this.#hasLed) return false;
-    this.leadershipChanged(replica);
-    return this.#host.clients.get(id)?.isSentAway === true;
-  }
-
   /** Called periodically: tells which followers have come and gone. */
-  look(): void {
-    const { replica } = this.#host.node;
+  #look(replica: Replica): void {
     const master = this.#lastPlace;
-    if (replica === null || master === null || this.#host.settings.raftSentinelPort === 0) return;
+    if (master === null || this.#host.settings.raftSentinelPort === 0) return;
     const isLed = replica.leader !== NO_NODE;
     // A new one is told as such.
     const isOther = isLed && replica.leader !== this.lastLeader;

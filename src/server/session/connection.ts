@@ -12,23 +12,22 @@ import {
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
-import { canonicalCommand } from '../policy/client-names.ts';
 import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
+import { canonicalCommand } from './client-names.ts';
+import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
 
 export interface ConnectionSettings {
   readonly protoMaxBulkLen: number;
   readonly clientQueryBufferLimit: number;
   readonly clientOutputBufferLimit: BufferLimits;
-  readonly raftSentinelAuth: boolean;
 }
 
 /** What a connection needs of its server. */
 export interface ConnectionHost {
   readonly settings: ConnectionSettings;
-  readonly config: { readonly renames: Renames };
   now(): MonotonicMs;
-  newSession(transport: Transport): Session;
+  newSession(transport: Transport, port: PortHandler): Session;
   /** A valid certificate with this common name belongs to the client. */
   identify(session: Session, name: string): void;
   /** Calls back in the next turn. */
@@ -76,15 +75,16 @@ export interface Upgraded {
 export interface ClientPort {
   /** Clients must encrypt before they can say anything. */
   readonly tls: boolean;
-  readonly isForSentinel: boolean;
+  readonly handler: PortHandler;
 }
 
-const PLAIN_PORT: ClientPort = { tls: false, isForSentinel: false };
+/** `dismissed`: a client that must find another node. `peer`: another node's link. */
+type ConnectionRole = PortHandler['role'] | 'dismissed' | 'peer';
 
 /** One client's socket: bytes in, commands out; replies in, bytes out. */
 export class Connection implements Transport, SocketEvents {
   readonly kind = 'socket';
-  readonly isForSentinel: boolean;
+  role: ConnectionRole;
   readonly #mustEncrypt: boolean;
   readonly socket: Socket;
   readonly session: Session;
@@ -108,7 +108,6 @@ export class Connection implements Transport, SocketEvents {
   #closed = false;
   /** A command that waits for a leader: later ones wait as well. */
   #held: Args | null = null;
-  isSentAway = false;
   /** Set when the connection has become a peer's link, which gets its bytes. */
   #upgraded: Upgraded | null = null;
   #inDispatch = false;
@@ -116,13 +115,13 @@ export class Connection implements Transport, SocketEvents {
   #inputEnded = false;
   #overSoftLimitSince: MonotonicMs | null = null;
 
-  constructor(host: ConnectionHost, socket: Socket, port: ClientPort = PLAIN_PORT) {
+  constructor(host: ConnectionHost, socket: Socket, port: ClientPort) {
     this.#host = host;
-    this.#renames = host.config.renames.isEmpty || port.isForSentinel ? null : host.config.renames;
-    this.isForSentinel = port.isForSentinel;
+    this.#renames = port.handler.renames;
+    this.role = port.handler.role;
     this.#mustEncrypt = port.tls;
     this.socket = socket;
-    this.session = host.newSession(this);
+    this.session = host.newSession(this, port.handler);
     this.connectedAt = host.now();
     this.lastInteraction = this.connectedAt;
     this.#strict = !this.session.authenticated;
@@ -165,7 +164,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** Need not log in for what it may ask. */
   get mayStayStranger(): boolean {
-    return this.isForSentinel && !this.#host.settings.raftSentinelAuth;
+    return this.session.port.answersStrangers;
   }
 
   get completedCommands(): number {
@@ -339,7 +338,7 @@ export class Connection implements Transport, SocketEvents {
   /** Processes further commands, if nothing prevents it any more. */
   proceed(): void {
     if (!this.#waits || this.#yields || this.#held !== null || this.#closed) return;
-    if (this.isSentAway) return;
+    if (this.role === 'dismissed') return;
     if (!this.#host.isReading || this.#isFull()) return;
     this.#waits = false;
     this.#process();
@@ -352,7 +351,7 @@ export class Connection implements Transport, SocketEvents {
   sendAway(): void {
     this.#held = null;
     this.#waits = true;
-    this.isSentAway = true;
+    this.role = 'dismissed';
   }
 
   /** No further commands until {@link proceed}. */
@@ -362,6 +361,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** From now on all bytes, including those already received, go to `to`. */
   upgrade(to: Upgraded): void {
+    this.role = 'peer';
     this.#upgraded = to;
     this.#parser.keep();
     const rest = this.#parser.takeRest();

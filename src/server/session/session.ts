@@ -12,15 +12,16 @@ import { Queue } from '../../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
+import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
 import type { Args } from '../../resp/args.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
-import type { Holder } from '../dispatch/election-hold.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
-import { ClientState } from './client-state.ts';
-import type { RemoteClient } from './observation.ts';
+import { FlowState } from './flow-state.ts';
+import type { Holder } from './holder.ts';
 import { NOTHING } from './placeholder.ts';
+import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
 
@@ -28,57 +29,21 @@ const REPLY_TOO_LARGE = new ErrorReply(
   `ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`,
 );
 
-/** The session's commands that another node runs. */
-export interface RelayLane {
-  /** None is under way, and none waits. */
-  readonly isIdle: boolean;
-}
-
 /**
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
  * order of the commands; one that arrives while the queue is empty is written at once.
  */
-export class Session extends ClientState implements LocalSession {
+export class Session extends FlowState implements LocalSession {
   readonly id: number;
   readonly host: SessionHost;
   readonly transport: Transport;
-  /** Connected beyond `maxclients`: may administrate, or turn out to be a node. */
-  isSurplus = false;
-  /** Sends no more commands: the connection closes when everything is answered. */
-  closing = false;
-  /** The transport is gone; replies have nowhere to go. */
-  gone = false;
-  /** The host already knows that there is something to send. */
-  isDirty = false;
-  /** Already in the host's list of sessions with waiting reads. */
-  awaitsReads = false;
-  /** Bytes of replies that the transport has and the client has not read. */
-  unread = 0;
+  readonly port: PortHandler;
   /** With more unread bytes than this, commands and replies wait. */
   #maxUnread = MAX_UNREAD_REPLY_BYTES;
-  lastWrite: LogIndex = NO_INDEX;
-  /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
-  confirmations: ReplyWriter | null = null;
-  /** Set for the client of another node. */
-  remote: RemoteClient | null = null;
-  /** Its entry is being applied: its later reads must see all of that, woken commands included. */
-  isApplying = false;
   /** The blocking command it waits in, from the moment it was sent off. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
-  /** Its last blocking command had to wait. */
-  hasWaited = false;
-  /** The client has stopped sending and may be dead: none of its commands may block. */
-  hasHungUp = false;
-  /** Bytes of what was pushed and waits behind replies: nothing else bounds it. */
-  pushed = 0;
-  /** Its commands that another node runs; null until there is one. */
-  lane: RelayLane | null = null;
-  /** An EXEC that also runs commands here is under way: later commands wait. */
-  isExecuting = false;
-  /** What a held command waited for has arrived: {@link Transport.flush} retries it. */
-  resumes = false;
   readonly out: ReplyWriter = new ReplyWriter();
   readonly #queue = new Queue<PendingReply>();
   /** Its reads; an answered one stays until it is the first. */
@@ -98,12 +63,14 @@ export class Session extends ClientState implements LocalSession {
     readonly id: number;
     readonly host: SessionHost;
     readonly transport: Transport;
+    readonly port: PortHandler;
     readonly authenticated: boolean;
   }) {
     super();
     this.id = setup.id;
     this.host = setup.host;
     this.transport = setup.transport;
+    this.port = setup.port;
     this.authenticated = setup.authenticated;
   }
 
@@ -179,7 +146,7 @@ export class Session extends ClientState implements LocalSession {
     this.lastWrite = maxIndex(this.lastWrite, asLogIndex(applied));
   }
 
-  /** Turns a command that was to be relayed into a read on this node. */
+  /** Turns an enqueued command into a read on this node. */
   addRead(pending: PendingReply): void {
     pending.state = REPLY_OF_READ;
     this.#reads.push(pending);
@@ -372,6 +339,10 @@ export class PendingReply implements Proposal {
   readonly db: number;
   /** Whose rights count, whoever logs in behind it; empty: it is a node's own. */
   readonly user: string;
+  /** Set if its entry needs more than the database. */
+  header: EntryHeader | null = null;
+  /** Read: it runs other commands, with the permissions of {@link user}. */
+  isRestricted = false;
   /** A later HELLO does not change how this reply is encoded. */
   protocol: 2 | 3;
   /** Write: its entry. Read: the index that must be applied before it runs. */
@@ -486,6 +457,4 @@ export interface Transport extends Holder {
   close(): void;
   /** `own`: not a client's, but for this node's own commands. */
   readonly kind: 'socket' | 'proxy' | 'own';
-  /** Came in by `raft.sentinel-port`. */
-  readonly isForSentinel?: boolean;
 }

@@ -1,5 +1,4 @@
 import t from 'tap';
-import { NO_INDEX } from '../../../src/base/ids.ts';
 import type { Command } from '../../../src/commands/command.ts';
 import { OOM } from '../../../src/commands/errors.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
@@ -8,6 +7,7 @@ import { Args } from '../../../src/resp/args.ts';
 import type { ErrorReply } from '../../../src/resp/reply.ts';
 import { allGates, type GateFacts } from '../../../src/server/dispatch/gates.ts';
 import { Session } from '../../../src/server/session/session.ts';
+import { FAKE_PORT } from '../session/fake-port.ts';
 
 const TABLE = wholeTable();
 const FINE: GateFacts = {
@@ -16,10 +16,8 @@ const FINE: GateFacts = {
   logRefusal: null,
   lacksReplicas: false,
   isInternal: () => false,
-  scriptPolicy: { publish: () => NO_INDEX, refusal: () => null },
-  subscribersElsewhere: () => null,
-  answersStrangers: false,
-  access: { refuse: () => null, rights: () => null },
+  scriptPolicy: { refusal: () => null },
+  access: { refuse: () => null },
 };
 
 function session(authenticated: boolean): Session {
@@ -43,7 +41,7 @@ function session(authenticated: boolean): Session {
     pubsub: { forget: () => {}, tracking: { sendDeferred: (): void => {} } },
     isOpen: true,
   };
-  return new Session({ id: 1, host, transport, authenticated });
+  return new Session({ id: 1, host, transport, port: FAKE_PORT, authenticated });
 }
 
 /** The first refusal, in the order of the gates. */

@@ -1,10 +1,10 @@
 import t from 'tap';
 import { asMonotonicMs, asUnixMs } from '../../../src/base/ids.ts';
-import { Renames } from '../../../src/commands/policy/renames.ts';
 import { Clients } from '../../../src/server/session/clients.ts';
 import { Connection, type ConnectionHost } from '../../../src/server/session/connection.ts';
 import { Session, type Transport } from '../../../src/server/session/session.ts';
 import type { Socket } from '../../../src/world/world.ts';
+import { FAKE_PORT } from './fake-port.ts';
 
 const ROUNDS = 300;
 const NOBODY = { host: '127.0.0.1', port: 1 };
@@ -26,13 +26,11 @@ const NO_PROCESS = {
 };
 
 class Host implements ConnectionHost {
-  readonly config = { renames: new Renames() };
   readonly clients = { loggedOut: (): void => {} };
   readonly access = { acknowledge: (): void => {} };
   readonly settings = {
     protoMaxBulkLen: 1000,
     clientQueryBufferLimit: 1000,
-    raftSentinelAuth: true,
     clientOutputBufferLimit: { normal: NO_LIMIT, replica: NO_LIMIT, pubsub: NO_LIMIT },
   };
   readonly isReading = true;
@@ -61,7 +59,13 @@ class Host implements ConnectionHost {
   identify(): void {}
 
   newSession(transport: Transport): Session {
-    return new Session({ id: this.#nextId++, host: this, transport, authenticated: this.isOpen });
+    return new Session({
+      id: this.#nextId++,
+      host: this,
+      transport,
+      port: FAKE_PORT,
+      authenticated: this.isOpen,
+    });
   }
 }
 
@@ -111,7 +115,7 @@ class House {
     };
     const connection = new Connection(this.#host, socket, {
       tls: this.#tls,
-      isForSentinel: false,
+      handler: FAKE_PORT,
     });
     connection.session.isSurplus = place === 'reserved';
     this.clients.add(connection);

@@ -53,6 +53,8 @@ export class Bootstrap {
     this.#server = server;
     this.#members = members;
     this.guard = new FoundingGuard(server);
+    server.events.started.add(() => this.start());
+    server.events.tick.add(() => this.turn());
   }
 
   /** The node has opened its files. */

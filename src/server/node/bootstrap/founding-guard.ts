@@ -1,6 +1,6 @@
 import type { PeerHello } from '../../../replica/links/handshake.ts';
-import type { Shared } from '../../shared.ts';
 import { nameOf } from '../request.ts';
+import type { Shared } from '../shared.ts';
 
 /** Milliseconds in which members that miss a node at this address have dialled it. */
 const LISTEN_MS = 1000;

@@ -1,12 +1,13 @@
-import type { MonotonicMs } from '../base/ids.ts';
-import type { Logger } from '../base/logger.ts';
-import type { HostPort } from '../commands/local.ts';
-import type { Config } from '../config/config.ts';
-import type { Settings } from '../config/settings.ts';
-import type { World } from '../world/world.ts';
-import type { Node } from './node/node.ts';
-import type { Clients } from './session/clients.ts';
-import type { Statistics } from './statistics.ts';
+import type { MonotonicMs } from '../../base/ids.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { HostPort } from '../../commands/local.ts';
+import type { Config } from '../../config/config.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { World } from '../../world/world.ts';
+import type { Clients } from '../session/clients.ts';
+import type { Statistics } from '../statistics.ts';
+import type { ServerEvents } from './events.ts';
+import type { Node } from './node.ts';
 
 /** What the parts of a server share. Each part declares what else it needs. */
 export interface Shared {
@@ -14,6 +15,7 @@ export interface Shared {
   readonly config: Config;
   readonly settings: Settings;
   readonly logger: Logger;
+  readonly events: ServerEvents;
   readonly node: Node;
   readonly clients: Clients;
   readonly statistics: Statistics;

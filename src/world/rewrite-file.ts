@@ -1,4 +1,4 @@
-import type { Files } from '../../world/world.ts';
+import type { Files } from './world.ts';
 
 /**
  * Atomically replaces a text file by the result of `change`: a reader, or a crash, sees the old

@@ -1,6 +1,6 @@
 import type { Args } from '../../resp/args.ts';
 import type { Reply } from '../../resp/reply.ts';
-import type { Session, Transport } from '../session/session.ts';
+import type { Session, Transport } from './session.ts';
 
 export interface OwnSessionHost {
   newSession(transport: Transport): Session;

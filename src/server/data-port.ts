@@ -1,0 +1,49 @@
+import type { CommandTable } from '../commands/command-table.ts';
+import type { Renames } from '../commands/policy/renames.ts';
+import type { Config } from '../config/config.ts';
+import type { ErrorReply } from '../resp/reply.ts';
+import { type LocalServices, ServerContext } from './local/context.ts';
+import type { Exchange } from './pubsub/exchange.ts';
+import type { PortHandler } from './session/port.ts';
+import type { Session } from './session/session.ts';
+
+interface DataPortHost {
+  readonly config: Config;
+  readonly pubsub: Exchange;
+}
+
+/** `port`, `tls-port` and the Unix socket; also serves proxied clients and the node's own commands. */
+export class DataPort implements PortHandler {
+  readonly role = 'client';
+  readonly answersStrangers = false;
+  readonly table: CommandTable;
+  readonly #host: DataPortHost;
+  readonly #services: LocalServices;
+
+  constructor(host: DataPortHost, services: LocalServices) {
+    this.#host = host;
+    this.#services = services;
+    this.table = services.table;
+  }
+
+  get renames(): Renames | null {
+    const { renames } = this.#host.config;
+    return renames.isEmpty ? null : renames;
+  }
+
+  isPublic(): boolean {
+    return false;
+  }
+
+  localContext(session: Session): ServerContext {
+    return new ServerContext(this.#services, session, false);
+  }
+
+  subscribersElsewhere(isSecure: boolean): ErrorReply | null {
+    return this.#host.pubsub.elsewhereFor(isSecure);
+  }
+
+  unsubscribe(session: Session): void {
+    this.#host.pubsub.subscriptions.forget(session);
+  }
+}

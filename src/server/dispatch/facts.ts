@@ -1,0 +1,112 @@
+import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
+import type { Command } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { LocalSaving } from '../../commands/local.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
+import { Evictor } from '../eviction/evictor.ts';
+import { MemoryGuard } from '../memory-guard.ts';
+import type { Shared } from '../node/shared.ts';
+import { lacksReplicas } from '../policy/min-replicas.ts';
+import { ScriptPolicy } from '../policy/script-policy.ts';
+import type { GateFacts } from './gates.ts';
+
+const TELL_INTERVAL = 10_000;
+
+interface FactsHost extends Shared {
+  readonly table: CommandTable;
+  readonly saving: LocalSaving;
+  readonly access: GateFacts['access'];
+}
+
+/** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
+export class NodeFacts implements GateFacts {
+  readonly #server: FactsHost;
+  #leaderSeenAt: MonotonicMs;
+  readonly memory: MemoryGuard;
+  readonly evictor: Evictor;
+  readonly scriptPolicy: ScriptPolicy;
+  /** What was logged last, and when. */
+  #isFull = false;
+  #toldAt = Number.NEGATIVE_INFINITY;
+
+  constructor(server: FactsHost) {
+    this.#server = server;
+    this.#leaderSeenAt = server.now();
+    this.evictor = new Evictor(server);
+    this.scriptPolicy = new ScriptPolicy(server);
+    server.events.leadershipChanged.add(() => this.#noteLeader());
+    server.events.tick.add(() => this.#tick());
+    server.config.onChange((name) => {
+      this.evictor.configure();
+      const warning = server.config.warningAbout(name);
+      if (warning !== null) server.logger.warning(warning);
+    });
+    this.memory = new MemoryGuard({
+      evictor: this.evictor,
+      memory: server.world.process,
+      settings: server.settings,
+      statistics: server.statistics,
+      now: () => server.now(),
+      unappliedBytes: () => server.node.replica?.unappliedBytes ?? 0,
+      cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
+      applied: () => server.node.replica?.applied ?? 0,
+      save: () => {
+        if (!server.settings.raftSnapshotDisable) server.saving.save(() => {});
+      },
+    });
+  }
+
+  #tick(): void {
+    this.memory.look();
+    this.#server.clients.closeLargest(this.memory.clientBytes);
+    this.#tellOfMemory();
+    this.evictor.configure();
+    this.#noteLeader();
+  }
+
+  /** Refusals may come and go while garbage is collected, so they are logged only now and then. */
+  #tellOfMemory(): void {
+    const { refusal } = this.memory;
+    const now = this.#server.now();
+    if ((refusal !== null) === this.#isFull || now < this.#toldAt + TELL_INTERVAL) return;
+    this.#isFull = refusal !== null;
+    this.#toldAt = now;
+    const { logger } = this.#server;
+    if (refusal === null) logger.notice('Memory is available again: accepting all commands');
+    else logger.warning(`Commands that need memory are refused: ${refusal.text}`);
+  }
+
+  get outOfMemory(): ErrorReply | null {
+    return this.memory.refusal;
+  }
+
+  /** New entries are refused: see {@link LogSpace}. */
+  get logRefusal(): ErrorReply | null {
+    return this.#server.node.replica?.space.refusal ?? null;
+  }
+
+  get lacksReplicas(): boolean {
+    return lacksReplicas(this.#server.settings, this.#server.node.replica);
+  }
+
+  isInternal(command: Command): boolean {
+    return this.#server.table.isInternal(command);
+  }
+
+  get access(): GateFacts['access'] {
+    return this.#server.access;
+  }
+
+  #noteLeader(): void {
+    const { replica } = this.#server.node;
+    if (replica !== null && replica.leader !== NO_NODE) this.#leaderSeenAt = this.#server.now();
+  }
+
+  /** A leader is known, or has been missing for no longer than commands are held. */
+  get clusterIsHealthy(): boolean {
+    const { node, settings } = this.#server;
+    if (node.replica === null) return false;
+    if (node.replica.leader !== NO_NODE) return true;
+    return this.#server.now() - this.#leaderSeenAt <= settings.raftElectionHold;
+  }
+}

@@ -1,0 +1,154 @@
+import { NO_NODE } from '../../base/ids.ts';
+import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { getKeys } from '../../commands/key-positions.ts';
+import { publishes } from '../../commands/pubsub/publish.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Args } from '../../resp/args.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import { JOINING, LOADING, NO_CLUSTER, NO_LEADER, NOT_RUN_HERE, TRANSFERRING } from '../errors.ts';
+import type { Node } from '../node/node.ts';
+import { mayTryOnFollower } from '../scripts/on-follower.ts';
+import type { Session } from '../session/session.ts';
+import type { GateFacts } from './gates.ts';
+import type { Reads } from './reads.ts';
+import type { Task } from './task.ts';
+
+/** Where a command goes. */
+export type Route =
+  /** `here`: this node leads. `stale-read`: this node's data will do. `close`: the client has hung up. */
+  | { readonly kind: 'here' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
+  /** Until there is a leader, or else it gets `reply`. */
+  | { readonly kind: 'hold-for-leader'; readonly reply: Reply }
+  /** Until the turn ends, the session's earlier commands are answered, or the log has room. */
+  | { readonly kind: 'hold-for-turn' | 'hold-for-session' | 'hold-for-room' }
+  | { readonly kind: 'refuse'; readonly reply: Reply };
+
+const HERE: Route = { kind: 'here' };
+const STALE_READ: Route = { kind: 'stale-read' };
+const PROXY: Route = { kind: 'proxy' };
+const REDIRECT: Route = { kind: 'redirect' };
+const CLOSE: Route = { kind: 'close' };
+const HOLD_FOR_TURN: Route = { kind: 'hold-for-turn' };
+const HOLD_FOR_SESSION: Route = { kind: 'hold-for-session' };
+const HOLD_FOR_ROOM: Route = { kind: 'hold-for-room' };
+
+export interface RouterHost {
+  readonly node: Node;
+  readonly settings: Settings;
+  readonly facts: GateFacts;
+  readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
+  readonly backpressure: { readonly isOn: boolean };
+}
+
+/** Decides where a dataset command goes. It sends, holds and answers nothing itself. */
+export class Router {
+  readonly #host: RouterHost;
+
+  constructor(host: RouterHost) {
+    this.#host = host;
+  }
+
+  /** `mayReadStale`: false for a script that was tried on this follower and needs the leader. */
+  route(session: Session, task: Task, mayReadStale: boolean): Route {
+    const { replica } = this.#host.node;
+    if (replica === null) {
+      const reply = this.#noCluster;
+      const isStarting = reply === LOADING && session.transport.kind === 'socket';
+      return { kind: isStarting ? 'hold-for-leader' : 'refuse', reply };
+    }
+    if (replica.snapshots.isLoading && (replica.leader === NO_NODE || session.readOnly)) {
+      return {
+        kind: awaitsLeader(session, replica) ? 'hold-for-leader' : 'refuse',
+        reply: LOADING,
+      };
+    }
+    if (task.waits && session.hasHungUp) return CLOSE;
+    if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
+      return this.#onLeader(session, replica, task);
+    }
+    return this.#elsewhere(session, replica, task, mayReadStale);
+  }
+
+  #onLeader(session: Session, replica: Replica, { command, args, isRead }: Task): Route {
+    const { facts, backpressure, reads } = this.#host;
+    // Another leader may still refuse commands of this session, which then must run here first.
+    if (session.lane?.isIdle === false) return HOLD_FOR_SESSION;
+    if (!isRead) return backpressure.isOn && facts.logRefusal === null ? HOLD_FOR_ROOM : HERE;
+    if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
+    const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);
+    return needsEntry ? { kind: 'hold-for-leader', reply: TRANSFERRING } : HERE;
+  }
+
+  #elsewhere(session: Session, replica: Replica, task: Task, mayReadStale: boolean): Route {
+    const { isLeader, leader, raft } = replica;
+    // What the node does about a change of leadership comes before any new command.
+    if (replica.isChanging) return HOLD_FOR_TURN;
+    if (task.command.kind === 'local') return REDIRECT;
+    if (isLeader) {
+      const reply = raft.transferTarget === NO_NODE ? NO_LEADER : TRANSFERRING;
+      return { kind: 'hold-for-leader', reply };
+    }
+    if (session.transport.kind === 'proxy') return { kind: 'refuse', reply: NOT_RUN_HERE };
+    const mayProxy = this.#mayProxy(session, task.command, task.args);
+    const servesStale = leader !== NO_NODE || this.#host.settings.replicaServeStaleData;
+    if (mayReadStale && servesStale && this.#readsStale(session, replica, task, mayProxy)) {
+      return STALE_READ;
+    }
+    if (leader === NO_NODE) return { kind: 'hold-for-leader', reply: NO_LEADER };
+    // The read waits for this node to catch up, or for a write's fate, and must not see later commands.
+    if (session.hasWaitingRead) return HOLD_FOR_SESSION;
+    return mayProxy ? PROXY : REDIRECT;
+  }
+
+  /**
+   * READONLY: a read runs on this node's data, unless the session has seen newer data. A session that
+   * watches keys has their versions from the leader, so older values could let a transaction pass.
+   */
+  #readsStale(session: Session, replica: Replica, task: Task, mayProxy: boolean): boolean {
+    const { command, internal, waits } = task;
+    const { reads, facts } = this.#host;
+    if (!session.readOnly || internal !== null || waits) return false;
+    if (command.kind === 'local' || publishes(command)) return false;
+    const isBehind = replica.applied < session.lastWrite;
+    const runsNow = session.pending === 0 && !isBehind;
+    if (command.kind === 'write' && !(runsNow && mayTryOnFollower(replica.keyspace, command))) {
+      return false;
+    }
+    if (isBehind && mayProxy) return false;
+    if (session.watches?.isEmpty === false || session.lane?.isIdle === false) return false;
+    // Without the other nodes it can never catch up with its own log.
+    return reads.isCaughtUp || !facts.clusterIsHealthy;
+  }
+
+  /**
+   * Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. Programs
+   * that know Sentinel send reads to followers, and do not understand MOVED.
+   */
+  #mayProxy({ transport, knowsCluster }: Session, command: DataCommand, args: Args): boolean {
+    const { raftFollowerProxy, raftSentinelPort } = this.#host.settings;
+    if (raftFollowerProxy || transport.kind === 'own') return true;
+    const isForReplica = raftSentinelPort > 0 && !knowsCluster && command.kind === 'read';
+    return isForReplica || getKeys(command, args).length === 0;
+  }
+
+  /**
+   * Why MULTI cannot queue a command here; null if it can. Another node's leadership is no reason:
+   * EXEC has no keys of its own and is proxied. Clients do not follow redirects for keys of several
+   * slots.
+   */
+  cannotQueue(command: DataCommand | LocalCommand): ErrorReply | null {
+    return command.kind === 'local' || this.#host.node.replica !== null ? null : this.#noCluster;
+  }
+
+  get #noCluster(): ErrorReply {
+    const { state } = this.#host.node;
+    if (state === 'loading') return LOADING;
+    return state === 'joining' ? JOINING : NO_CLUSTER;
+  }
+}
+
+/** A node that comes back hears in a moment who leads, and need not have its data to tell that. */
+function awaitsLeader({ transport, readOnly }: Session, { raft }: Replica): boolean {
+  return transport.kind === 'socket' && !readOnly && raft.configuration.members.length > 1;
+}

@@ -1,0 +1,85 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { AS_USER } from '../../commands/acl/internal-users.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import { SPARING } from '../../commands/transactions/sparing.ts';
+import { EntryHeader } from '../../replica/entry-header.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Args } from '../../resp/args.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
+import type { Observer } from '../observe/observer.ts';
+import type { ScriptAdmission } from '../scripts/admission.ts';
+import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
+import { REPLY_OF_WRITE } from '../session/reply-state.ts';
+import type { PendingReply } from '../session/session.ts';
+import type { GateFacts } from './gates.ts';
+
+export interface WritesHost {
+  readonly table: CommandTable;
+  readonly facts: GateFacts;
+  readonly access: { restricts(pending: PendingReply): boolean };
+  readonly statistics: { readonly observer: Observer };
+}
+
+/** The only way for a client's command into the log. */
+export class Writes {
+  readonly #host: WritesHost;
+  readonly #planner: ScriptPlanner;
+  readonly #admission: ScriptAdmission;
+
+  constructor(host: WritesHost, planner: ScriptPlanner, admission: ScriptAdmission) {
+    this.#host = host;
+    this.#planner = planner;
+    this.#admission = admission;
+  }
+
+  /** On the leader: appends the parsed command, which is answered when applied, or refuses it. */
+  admit(replica: Replica, pending: PendingReply, given: Args): ErrorReply | null {
+    const { session, command, request } = pending;
+    const { facts, statistics } = this.#host;
+    const { logRefusal } = facts;
+    if (logRefusal !== null) return logRefusal;
+    let args = given;
+    if (command.kind !== 'local' && isPlanned(command)) {
+      const whole = { command, args, request };
+      const refusal = this.#admission.refusal(replica.keyspace, whole);
+      if (refusal !== null) {
+        statistics.observer.refuse(command, false);
+        return refusal;
+      }
+      let entry = this.#planner.entry(replica, session, pending.db, whole);
+      if (command.runsOthers === true) entry = this.#restrict(replica, pending, entry);
+      pending.command = entry.command;
+      pending.request = entry.request;
+      args = entry.args;
+    }
+    pending.state = REPLY_OF_WRITE;
+    session.lastWrite = replica.propose(pending, args);
+    return null;
+  }
+
+  /** Notes what limits the commands inside a script or transaction. */
+  #restrict({ keyspace }: Replica, pending: PendingReply, entry: Entry): Entry {
+    const { access, facts, table } = this.#host;
+    const user = access.restricts(pending) ? pending.user : '';
+    const isShort = facts.outOfMemory !== null;
+    if (user === '' && !isShort) return entry;
+    if (keyspace.level === FIRST_LEVEL) {
+      const asUser = user === '' ? entry : wrapped(table, entry, AS_USER, user);
+      return isShort ? wrapped(table, asUser, SPARING) : asUser;
+    }
+    pending.header ??= new EntryHeader();
+    pending.header.user = user;
+    pending.header.isShort = isShort;
+    return entry;
+  }
+}
+
+/** Entries of level 1 have no header: internal commands carry the user and the memory mode. */
+function wrapped(table: CommandTable, entry: Entry, name: string, user?: string): Entry {
+  const { command, request, args } = entry;
+  return {
+    command: table.internal(name),
+    args: Args.of([name, ...(user === undefined ? [] : [user]), ...args.strings()]),
+    request: { user, command, request },
+  };
+}

@@ -1,0 +1,35 @@
+import type { Replica } from '../../replica/replica.ts';
+import type { Session } from '../session/session.ts';
+
+/** One event. Listeners are called in the order in which they were added. */
+class Hook<T = void> {
+  readonly #listeners: ((value: T) => void)[] = [];
+
+  add(listener: (value: T) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  emit(value: T): void {
+    for (const listener of this.#listeners) listener(value);
+  }
+}
+
+/** What happens to a server. A feature adds its listeners when it is constructed. */
+export class ServerEvents {
+  /** The ports are open and the files are read. */
+  readonly started: Hook = new Hook();
+  /** Ten times a second. */
+  readonly tick: Hook = new Hook();
+  /** The same, once this node is a member of a cluster. */
+  readonly memberTick: Hook<Replica> = new Hook();
+  /** Entries may have been applied and reads confirmed. Replies are sent next. */
+  readonly turnEnded: Hook<Replica> = new Hook();
+  /** Role, leader or term have changed. */
+  readonly leadershipChanged: Hook<Replica> = new Hook();
+  readonly transferFailed: Hook = new Hook();
+  /** A snapshot has replaced the dataset. */
+  readonly loaded: Hook = new Hook();
+  readonly sessionClosed: Hook<Session> = new Hook();
+  /** The server stops. Replies written now are still sent. */
+  readonly closing: Hook = new Hook();
+}

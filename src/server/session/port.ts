@@ -1,0 +1,29 @@
+import type { Command, LocalContext } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { LocalSession } from '../../commands/local.ts';
+import type { Renames } from '../../commands/policy/renames.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
+
+/** The context of one local command. */
+export interface CommandContext extends LocalContext {
+  /** The command has failed: if it has deferred its reply, `reply` takes that place. */
+  finishDeferred(reply: Reply): boolean;
+}
+
+/** What a port offers its clients. */
+export interface PortHandler {
+  /** The role that a connection starts in. */
+  readonly role: 'client' | 'sentinel-client';
+  readonly table: CommandTable;
+  /** Null: no command is renamed on this port. */
+  readonly renames: Renames | null;
+  /** Its public commands need no login either. */
+  readonly answersStrangers: boolean;
+  /** Whether the command needs no permission here. */
+  isPublic(command: Command): boolean;
+  localContext(session: LocalSession): CommandContext;
+  /** Where clients must go to subscribe; null: they can do it here. */
+  subscribersElsewhere(isSecure: boolean): ErrorReply | null;
+  /** Ends the session's subscriptions. */
+  unsubscribe(session: LocalSession): void;
+}
