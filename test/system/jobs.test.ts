@@ -1,9 +1,10 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { eventually, RealCluster, type RealNode } from '../support/real-cluster.ts';
 import { skipWithout } from '../support/redis-tools.ts';
 import type { RespClient } from '../support/resp-client.ts';
+import { cannotDrop, Firewall } from './firewall.ts';
 
 /** A queue whose waiting workers die, and whose leaders do too. `JOBS=10000 WORKERS=50` is the full test. */
 const JOBS = Number(process.env['JOBS'] ?? 1200);
@@ -13,29 +14,20 @@ const KILL_INTERVAL = 100;
 const PRODUCERS = 4;
 /** Jobs per second, so that workers wait most of the time. */
 const RATE = 150;
-const TABLE = 'balsa_jobs_test';
 
 t.setTimeout(60_000 + (JOBS / RATE) * 3000);
 
-/** Whether packets of single connections can be dropped on this machine. */
-function canCut(): boolean {
-  try {
-    execFileSync('nft', ['add', 'table', 'inet', TABLE], { stdio: 'ignore' });
-    const chain = '{ type filter hook output priority 0 ; }';
-    execFileSync('nft', ['add', 'chain', 'inet', TABLE, 'out', chain], { stdio: 'ignore' });
-    return true;
-  } catch {
-    return false;
-  }
-}
+const firewall = new Firewall();
 
 /** One `redis-cli` that takes job after job and prints them. */
 class Worker {
   readonly process: ChildProcess;
   isAlive = true;
+  readonly #port: number;
   #rest = '';
 
   constructor(port: number, taken: (job: string) => void) {
+    this.#port = port;
     this.process = spawn('redis-cli', ['-p', `${port}`, '-r', '-1', 'BLPOP', 'jobs', '0'], {
       stdio: ['ignore', 'pipe', 'ignore'],
     });
@@ -51,16 +43,8 @@ class Worker {
 
   die(how: 'SIGKILL' | 'SIGTERM' | 'cut'): void {
     this.isAlive = false;
-    if (how !== 'cut') {
-      this.process.kill(how);
-      return;
-    }
-    const connections = execFileSync('ss', ['-tnpH']).toString().split('\n');
-    const own = connections.find((line) => line.includes(`pid=${this.process.pid},`));
-    const port = /:(\d+)\s+\S+:\d+\s/.exec(own ?? '')?.[1];
-    for (const side of port === undefined ? [] : ['sport', 'dport']) {
-      execFileSync('nft', ['add', 'rule', 'inet', TABLE, 'out', 'tcp', side, port ?? '', 'drop']);
-    }
+    if (how === 'cut') firewall.forget([this.#port], this.process.pid ?? 0);
+    else this.process.kill(how);
   }
 }
 
@@ -93,7 +77,7 @@ t.test(
   async (t) => {
     const options = ['--raft.follower-proxy', 'yes', '--tcp-keepalive', '1'];
     const cluster = await RealCluster.start(3, options);
-    const cuts = canCut();
+    const cuts = !cannotDrop();
     const taken = new Set<string>();
     const workers: Worker[] = [];
     let isOver = false;
@@ -103,7 +87,7 @@ t.test(
     };
     t.teardown(async () => {
       for (const { process } of workers) process.kill('SIGKILL');
-      if (cuts) execFileSync('nft', ['delete', 'table', 'inet', TABLE]);
+      firewall.open();
       await cluster.stop();
     });
     for (let i = 0; i < WORKERS; i++) add();
