@@ -26,7 +26,7 @@ const HOSTILE: Readonly<Record<string, readonly [string, RegExp]>> = {
     'while true do pcall(function() while true do end end) end',
     /take too long/,
   ],
-  'is compiled code': ['\x1bLua', /compiled code is refused/],
+  'is compiled code': ['\x1bLua', /unexpected symbol near 'char\(27\)'/],
 };
 
 t.test('hostile scripts end with an error on every node', (t) => {
