@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
@@ -115,6 +115,8 @@ export class RealNode {
       return await client.ok(...words);
     } finally {
       client.close();
+      // What the node logged before its reply is read in this turn, but perhaps after the reply.
+      await nextTurn();
     }
   }
 

@@ -53,16 +53,20 @@ class Hand {
 /** How many jobs are in which state, once all are completed, or nothing changes that any more. */
 async function settled(queue: Queue, jobs: number): Promise<Record<string, number>> {
   let counts: Record<string, number> = {};
-  await eventually(
-    'all jobs to be completed',
-    async () => {
-      const all = Object.entries(await queue.getJobCounts());
-      counts = Object.fromEntries(all.filter(([, count]) => count > 0));
-      const isOver = Object.keys(counts).join() === 'completed';
-      return isOver && (counts['completed'] ?? 0) >= jobs ? true : undefined;
-    },
-    PATIENCE,
-  ).catch(() => {});
+  const completed = (): number => counts['completed'] ?? 0;
+  while (Object.keys(counts).join() !== 'completed' || completed() < jobs) {
+    const before = completed();
+    const hasMoved = await eventually(
+      'another job to be completed',
+      async () => {
+        const all = Object.entries(await queue.getJobCounts());
+        counts = Object.fromEntries(all.filter(([, count]) => count > 0));
+        return completed() > before || undefined;
+      },
+      PATIENCE,
+    ).catch(() => false);
+    if (!hasMoved) break;
+  }
   return counts;
 }
 

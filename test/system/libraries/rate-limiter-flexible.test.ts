@@ -22,7 +22,9 @@ async function consume(limiters: readonly RateLimiterRedis[], times: number): Pr
 }
 
 async function keepsTheLimit(t: Test, limiters: readonly RateLimiterRedis[]): Promise<void> {
-  t.equal(await consume(limiters, POINTS / 2), POINTS / 2);
+  const first = Array.from({ length: POINTS / 2 }, (_, i) => limiters[i % limiters.length]);
+  const granted = await Promise.all(first.map((limiter) => limiter?.consume('guest')));
+  t.equal(new Set(granted.map((answer) => answer?.consumedPoints)).size, POINTS / 2);
   const [during] = await Promise.all([consume(limiters, POINTS / 3), killLeader(cluster)]);
   const after = await consume(limiters, POINTS);
   t.ok(during + after <= POINTS / 2, `${during} and ${after} more`);
