@@ -28,7 +28,7 @@ BENCH ?= resp commands keyspace-memory sim cluster families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
   sim/upgrades/divergence sim/bootstrap/first-starts
-CRASHES := sim/disks/crash-points sim/disks/crash-snapshots
+CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)
@@ -101,7 +101,7 @@ sim: build  ## whole clusters under random faults, by seed (SEED=1 ROUNDS=100)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),100) $(SUITE) -t 0 $(SIMULATIONS:%=dist/test/%.test.js)
 
 crashes: build  ## a crash in every disk operation of many scenarios (SEED=1 ROUNDS=2 TEARS=2)
-	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),2) TEARS=$(or $(TEARS),2) \
+	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),2) TEARS=$(or $(TEARS),2) STRIDE=1 \
 	  $(SUITE) -t 0 $(CRASHES:%=dist/test/%.test.js)
 
 fuzz: build  ## malformed and random input, some of it against redis-server (SEED= INPUTS= COMMANDS=)

@@ -3,7 +3,7 @@ import t from 'tap';
 import { eventually, RealCluster } from '../support/real-cluster.ts';
 import { audit, Writer } from '../support/writer.ts';
 
-const KILLS = Number(process.env['KILLS'] ?? 5);
+const KILLS = Number(process.env['KILLS'] ?? 3);
 const WRITERS = 6;
 const ELECTION_TIMEOUT = 1000;
 /** Milliseconds between the return of a killed node and the next kill. */

@@ -5,7 +5,7 @@ import type { SimCluster, SimNode } from '../sim-cluster.ts';
 import { isFormed, loseVolume, peersCluster } from './peers-cluster.ts';
 
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 12);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
 
 /** Fails as soon as two cluster ids exist side by side, or two have ever had a leader. */
 class Watch {

@@ -36,6 +36,8 @@ export interface EnumerationOptions {
   readonly twice?: boolean;
   /** Only one kind of crash at each point, in rotation. */
   readonly takesTurns?: boolean;
+  /** Crashes only at every so many points. Default: 1. */
+  readonly stride?: number;
   /** Stops at the first problem. */
   readonly isOneEnough?: boolean;
 }
@@ -47,7 +49,7 @@ const EARLY = 16;
 
 /** Runs a scenario once without faults, then once per crash. */
 export function enumerateCrashes(scenario: Scenario, options: EnumerationOptions): Enumerated {
-  const { seed, twice = false, takesTurns = false, isOneEnough = false } = options;
+  const { seed, twice = false, takesTurns = false, isOneEnough = false, stride = 1 } = options;
   const reference = new Trial({ ...scenario, seed });
   begin(scenario, reference);
   const before = reference.subject.machine.disk.operations;
@@ -57,7 +59,7 @@ export function enumerateCrashes(scenario: Scenario, options: EnumerationOptions
   const lines = new Set<string>();
   const found: Enumerated = { points, crashes: 0, problems: [], lines };
   const variants = variantsOf(options);
-  for (let point = 1; point <= points; point++) {
+  for (let point = 1; point <= points; point += stride) {
     for (const [number, { title, kind, tear }] of variants.entries()) {
       if (takesTurns && (point + seed) % variants.length !== number) continue;
       const trial = new Trial({ ...scenario, seed });

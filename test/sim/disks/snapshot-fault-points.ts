@@ -52,17 +52,19 @@ export interface FaultOptions {
   readonly path?: string;
   /** Calls keep failing for a while. */
   readonly lasts?: boolean;
+  /** Strikes only every so many calls. Default: 1. */
+  readonly stride?: number;
 }
 
 /** Repeats the run for every call that a fault can strike. */
 export function enumerateFaults(
   run: FaultRun,
   fault: DiskFault,
-  { path = STORE, lasts = false }: FaultOptions = {},
+  { path = STORE, lasts = false, stride = 1 }: FaultOptions = {},
 ): FaultPoints {
   const found: FaultPoints = { points: 0, ends: 0, problems: [] };
   const first = fault.only === 'even' ? 2 : 1;
-  for (let point = first; ; point += fault.only === undefined ? 1 : 2) {
+  for (let point = first; ; point += stride * (fault.only === undefined ? 1 : 2)) {
     const trial = new Trial({ ...run, seed: 1 });
     run.prepare(trial);
     const { disk } = trial.subject.machine;

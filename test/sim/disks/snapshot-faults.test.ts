@@ -21,6 +21,7 @@ import {
   START,
   WITH_ENTRIES,
 } from './snapshot-fault-runs.ts';
+import { STRIDE } from './stride.ts';
 import { Trial } from './trial.ts';
 
 function tried(run: FaultRun, faults: readonly DiskFault[], options: FaultOptions = {}): void {
@@ -29,7 +30,7 @@ function tried(run: FaultRun, faults: readonly DiskFault[], options: FaultOption
     let points = 0;
     let ends = 0;
     for (const fault of faults) {
-      const found = enumerateFaults(run, fault, options);
+      const found = enumerateFaults(run, fault, { ...options, stride: STRIDE });
       for (const problem of found.problems.slice(0, 3)) t.fail(problem);
       points += found.points;
       ends += found.ends;

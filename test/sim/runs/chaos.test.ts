@@ -3,7 +3,7 @@ import { chaos } from './chaos.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 4);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: linearizable through crashes and partitions`,

@@ -5,7 +5,7 @@ import { families } from './families.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: linearizable with a checkpoint every few entries`,

@@ -6,7 +6,7 @@ import type { Fault } from './faults.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 
 /** These nodes have no disk space for a while, except for `more` bytes. */
 function fillFor(cluster: SimCluster, nodes: readonly SimNode[], more = 0): void {

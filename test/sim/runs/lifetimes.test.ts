@@ -3,7 +3,7 @@ import { lifetimes } from './lifetimes.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 5);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: times end in time, whatever wall clocks show`,

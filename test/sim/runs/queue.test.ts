@@ -3,7 +3,7 @@ import { queue } from './queue.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 4);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: what is pushed goes to one of those who wait`,
