@@ -22,6 +22,8 @@ function suite(
   const words = [SUITE, '-t', '2', '--jobs', '2', ...Object.keys(files)];
   const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
   t.equal(readFileSync(path.join(cwd, '.tap/summary'), 'utf8'), `${stdout.split('\n').at(-2)}\n`);
+  const failed = (text: string): string[] => text.match(/^FAILED .*/gm) ?? [];
+  t.same(failed(readFileSync(path.join(cwd, '.tap/failures'), 'utf8')), failed(stdout));
   return { code: status, output: stdout };
 }
 

@@ -12,13 +12,16 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *     --set quick|long    only the files of that set (see `../plan.ts`)
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  */
-const PROGRESS_SECONDS = 5;
+const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;
 
 /** The {@link Times} of each file's last run. */
 const TIMES = '.tap/times.json';
 /** The last line, for `.ci/run`. */
 const SUMMARY = '.tap/summary';
+/** The beginning of each failure's report, for `.ci/run`. */
+const FAILURES = '.tap/failures';
+const FAILURE_LINES = 12;
 
 /** In seconds. */
 interface Times {
@@ -45,6 +48,7 @@ const begin = performance.now();
 const running = new Set<string>();
 const took = new Map<string, Times>();
 const total = { passed: 0, failed: 0, skipped: 0 };
+const failureLines: string[] = [];
 
 /** The longest first, so that no process is left with a long one when the others have nothing to do. */
 function inOrder(): string[] {
@@ -83,7 +87,10 @@ function count({ passed, failed, skipped, failures }: Outcome): void {
   total.passed += passed;
   total.failed += failed;
   total.skipped += skipped;
-  for (const failure of failures) console.log(`\nFAILED ${failure}`);
+  for (const failure of failures) {
+    console.log(`\nFAILED ${failure}`);
+    failureLines.push(...`FAILED ${failure}`.split('\n', FAILURE_LINES));
+  }
 }
 
 function elapsed(): number {
@@ -109,6 +116,7 @@ function summarize(): void {
   console.log(summary);
   mkdirSync('.tap', { recursive: true });
   writeFileSync(SUMMARY, `${summary}\n`);
+  writeFileSync(FAILURES, failureLines.map((line) => `${line}\n`).join(''));
   writeFileSync(TIMES, JSON.stringify({ ...remembered(), ...Object.fromEntries(took) }, null, 2));
 }
 
