@@ -52,7 +52,7 @@ export class LocalNode {
 
   get #options(): string[] {
     const { port, folder, address, certificates } = this;
-    const place = ['--dir', folder, '--raft.addr', address];
+    const place = ['--dir', folder, '--raft.addr', address, '--raft.follower-proxy', 'yes'];
     if (certificates === null) return ['--port', String(port), ...place];
     const at = (name: string): string => path.join(certificates, name);
     const files = ['--tls-cert-file', at('node.crt'), '--tls-key-file', at('node.key')];

@@ -91,8 +91,12 @@ function commandText(payload: Buffer): string {
   return [`db${header.db}`, ...headerText(header), ...words].join(' ');
 }
 
-function headerText({ user, isShort }: EntryHeader): string[] {
+function headerText(header: EntryHeader): string[] {
+  const { node, incarnation, sequence, waited, user, isShort } = header;
   const parts: string[] = [];
+  if (node !== 0) parts.push(`origin=${node}/${incarnation}/${sequence}`);
+  if (node !== 0 && header.isRequeue) parts.push('requeue');
+  if (waited > 0) parts.push(`waited=${waited}ms`);
   if (user !== '') parts.push(`user=${quoteWord(user)}`);
   if (isShort) parts.push('memory=short');
   return parts.length === 0 ? [] : [`[${parts.join(' ')}]`];

@@ -168,8 +168,9 @@ class Restoring {
           configuration: { change: { kind: 'bootstrap', id }, members, databases },
         },
         usedIds: [...meta.usedIds, id],
-        // Blocked clients were connected to the old cluster.
+        // Their clients were connected to the old cluster.
         waiters: [],
+        outcomes: [],
       },
     };
   }

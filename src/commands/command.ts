@@ -263,6 +263,8 @@ export interface Blocking<Request = unknown> {
    * that disconnected before it got the reply. Absent: nothing needs putting back.
    */
   readonly putBack?: (args: Args, reply: Reply) => readonly string[] | null;
+  /** The last arguments with which a waiting request is sent again, if it has resolved them. */
+  readonly position?: (request: Request) => readonly string[];
   /** Also run again when its key is deleted, because a consumer group is deleted with it. */
   readonly noticesDeletion?: boolean;
   /** Also run again once a second: what it waits for can come by time alone. */

@@ -83,12 +83,19 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
     ),
   );
   implyTlsLinks(launching);
+  implyProxy(config);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
   problems.throwIfAny();
   const notices = [...launching.notices, ...launchNotices(config)];
   const warnings = [...launching.warnings, ...launchWarnings(config)];
   return { kind: 'run', config, notices, warnings };
+}
+
+/** Launch lines without `raft.peers` are those of RedisRaft, whose followers redirect. */
+function implyProxy(config: Config): void {
+  if (config.settings.raftPeers === '' || config.isChosen('raft.follower-proxy')) return;
+  config.supply('raft.follower-proxy', 'yes');
 }
 
 /** Nodes with one launch line and no plaintext port can reach each other only with TLS. */

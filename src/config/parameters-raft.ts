@@ -1,10 +1,13 @@
 import { INT32_MAX, INT64_MAX, type ParameterOf } from './parameter.ts';
+import type { TestHook } from './parameters-test-hooks.ts';
 import type { Settings } from './settings.ts';
 
 export type RaftSetting = Extract<keyof Settings, `raft${string}`>;
 
 /** The parameters of the Raft log and the cluster, with RedisRaft's names, ranges and defaults. */
-export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Settings[K]> } = {
+export const RAFT_PARAMETERS: {
+  readonly [K in Exclude<RaftSetting, TestHook>]: ParameterOf<Settings[K]>;
+} = {
   raftId: {
     name: 'raft.id',
     type: 'int',
@@ -118,7 +121,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     max: 60000,
     unit: 'ms',
     change: 'any-time',
-    text: 'How long a command waits for a leader before it fails with CLUSTERDOWN; 0 fails at once.',
+    text: 'How long a command waits for a leader before it fails with CLUSTERDOWN; 0 fails at once. With `raft.follower-proxy`, a majority that is connected by then gets four more election timeouts.',
   },
   raftBusyTimeout: {
     name: 'raft.busy-timeout',
@@ -173,7 +176,7 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     unit: 'ms',
     change: 'any-time',
     legacy: ['proxy-response-timeout'],
-    text: 'How long a follower waits for the leader to answer a proxied command.',
+    text: 'How long a follower waits for the leader to answer a proxied command. After a lost link it waits at least as long again to learn the outcome.',
   },
   raftReconnectInterval: {
     name: 'raft.reconnect-interval',
@@ -301,7 +304,14 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     default: false,
     change: 'any-time',
     legacy: ['follower-proxy'],
-    text: 'Followers proxy commands to the leader instead of answering MOVED.',
+    text: 'Followers proxy commands to the leader instead of answering MOVED, and every command runs exactly once through a change of leader. On by default if `raft.peers` is set at launch.',
+  },
+  raftFollowerReads: {
+    name: 'raft.follower-reads',
+    type: 'bool',
+    default: false,
+    change: 'any-time',
+    text: 'A follower answers reads from its own data, after asking the leader for a read index. They stay linearizable, and scale with the nodes. Eviction by LRU or LFU does not see them.',
   },
   raftQuorumReads: {
     name: 'raft.quorum-reads',
@@ -426,69 +436,5 @@ export const RAFT_PARAMETERS: { readonly [K in RaftSetting]: ParameterOf<Setting
     words: true,
     change: 'launch',
     text: 'Log entry to skip, as `index` or `index:term`, if it crashes every node. Set it on all nodes, or their data diverges. See docs/troubleshooting.md.',
-  },
-  raftLogDelayApply: {
-    name: 'raft.log-delay-apply',
-    type: 'int',
-    default: 0,
-    min: 0,
-    max: INT32_MAX,
-    unit: 'µs',
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: pause before each entry is applied.',
-  },
-  raftLogDisableApply: {
-    name: 'raft.log-disable-apply',
-    type: 'bool',
-    default: false,
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: entries are not applied.',
-  },
-  raftSnapshotDelay: {
-    name: 'raft.snapshot-delay',
-    type: 'int',
-    default: 0,
-    min: 0,
-    max: INT32_MAX,
-    unit: 's',
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: seconds between the start of a snapshot and its first record.',
-  },
-  raftSnapshotFail: {
-    name: 'raft.snapshot-fail',
-    type: 'bool',
-    default: false,
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: snapshots fail.',
-  },
-  raftSnapshotDisable: {
-    name: 'raft.snapshot-disable',
-    type: 'bool',
-    default: false,
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: no snapshot is taken unless a command asks for it.',
-  },
-  raftSnapshotDisableLoad: {
-    name: 'raft.snapshot-disable-load',
-    type: 'bool',
-    default: false,
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: received snapshots are not loaded.',
-  },
-  raftMigrationDebug: {
-    name: 'raft.migration-debug',
-    unsupported: 'balsa has no MIGRATE. Use DUMP and RESTORE',
-    type: 'enum',
-    default: 'none',
-    values: ['none', 'fail-connect', 'fail-import', 'fail-unlock'],
-    change: 'any-time',
-    hidden: true,
-    text: 'For tests: the step at which MIGRATE fails.',
   },
 };

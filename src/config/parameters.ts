@@ -3,6 +3,7 @@ import { LDAP_PARAMETERS } from './parameters-ldap.ts';
 import { RAFT_PARAMETERS } from './parameters-raft.ts';
 import { SERVER_PARAMETERS } from './parameters-server.ts';
 import { SERVICE_PARAMETERS } from './parameters-service.ts';
+import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
 import { TUNING_PARAMETERS } from './redis/tuning.ts';
 import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
@@ -11,6 +12,7 @@ import type { Settings } from './settings.ts';
 /** The parameters that have an effect, by their field of {@link Settings}. */
 export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> = {
   ...RAFT_PARAMETERS,
+  ...TEST_HOOK_PARAMETERS,
   ...SERVER_PARAMETERS,
   ...SERVICE_PARAMETERS,
   ...TLS_PARAMETERS,

@@ -87,6 +87,7 @@ export interface Settings extends ServiceSettings, TlsSettings, LdapSettings, Da
   readonly raftScanSize: number;
   readonly raftLogFsync: boolean;
   readonly raftFollowerProxy: boolean;
+  readonly raftFollowerReads: boolean;
   readonly raftQuorumReads: 'yes' | 'no' | 'lease';
   readonly raftPubsub: 'all' | 'leader';
   readonly raftSharding: boolean;

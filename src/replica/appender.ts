@@ -135,14 +135,18 @@ export class Appender {
     header.db = proposal.db;
     const index = this.#raft.propose();
     const bytes = this.#store.appendCommand(index, term, this.#time(), header, args);
+    if (header.node === this.#raft.self) {
+      proposal.record = this.#store.cache.chunk(index);
+      proposal.recordStart = this.#store.cache.start(index);
+    }
     this.#proposals.add(proposal, { index, term }, bytes);
     return index;
   }
 
   /** Appends a command of the leader itself, whose reply is discarded. */
-  own(args: Args): LogIndex {
+  own(args: Args, header: EntryHeader = OWN_HEADER): LogIndex {
     const index = this.#raft.propose();
-    this.#store.appendCommand(index, this.#raft.term, this.#time(), OWN_HEADER, args);
+    this.#store.appendCommand(index, this.#raft.term, this.#time(), header, args);
     return index;
   }
 

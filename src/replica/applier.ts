@@ -7,6 +7,7 @@ import {
   type LogIndex,
   maxIndex,
   NO_INDEX,
+  NO_NODE,
   NO_TERM,
   nextIndex,
   type Term,
@@ -46,6 +47,8 @@ import {
 } from './entry.ts';
 import { EntryHeader } from './entry-header.ts';
 import type { LogStore } from './log-store.ts';
+import { interruption } from './outcomes/interruption.ts';
+import type { Outcomes } from './outcomes/outcomes.ts';
 import type { Proposal, Proposals } from './proposals.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Waiter, Waiters } from './waiters.ts';
@@ -92,7 +95,7 @@ class ApplyContext implements RunContext {
 
 /**
  * Applies committed entries in order, with the same effect on every node. Replies are used only
- * where a client waits ({@link Proposals}).
+ * where a client waits ({@link Proposals}), or may wait on the entry's origin ({@link Outcomes}).
  */
 export class Applier {
   readonly #store: LogStore;
@@ -100,6 +103,7 @@ export class Applier {
   readonly #proposals: Proposals;
   readonly #keyspace: Keyspace;
   readonly #waiters: Waiters;
+  readonly #outcomes: Outcomes;
   readonly #context: ApplyContext;
   readonly #args = new Args();
   /** Of the command entry that is being applied. */
@@ -126,6 +130,7 @@ export class Applier {
     readonly proposals: Proposals;
     readonly keyspace: Keyspace;
     readonly waiters: Waiters;
+    readonly outcomes: Outcomes;
     readonly applied: LogIndex;
     readonly journal: ApplyJournal;
     readonly onConfiguration: (configuration: Configuration, index: LogIndex) => void;
@@ -140,6 +145,7 @@ export class Applier {
     this.#proposals = setup.proposals;
     this.#keyspace = setup.keyspace;
     this.#waiters = setup.waiters;
+    this.#outcomes = setup.outcomes;
     const { observer } = setup.events.statistics;
     this.#context = new ApplyContext(setup.keyspace, observer, () => this.#noteExpensive());
     this.#journal = setup.journal;
@@ -176,25 +182,18 @@ export class Applier {
     const proposal = this.#proposals.take(index, this.#term);
     this.#context.isAnswered = proposal !== undefined;
     proposal?.beforeApply();
+    const time = asUnixMs(readTime(buffer, payload));
+    const kind = recordKind(buffer, start);
+    const commandAt = kind === ENTRY_COMMAND ? this.#readHeader(buffer, payload, time) : 0;
     this.applied = index;
     const before = this.#keyspace.clock;
-    this.#keyspace.advance(asUnixMs(readTime(buffer, payload)), index);
+    this.#keyspace.advance(time, index);
     this.#context.now = this.#keyspace.clock;
     this.#context.index = index;
     if (this.#waiters.count > 0) this.#timeOut(before);
-    const kind = recordKind(buffer, start);
-    if (this.#isWatched && kind === ENTRY_COMMAND && this.#journal.begins(index, this.#term)) {
-      proposal?.applied(SKIPPED);
-    } else if (kind === ENTRY_COMMAND) {
-      const commandAt = this.#header.read(buffer, payload);
+    if (kind === ENTRY_COMMAND) {
       this.#isSmall = end - start < SMALL_BYTES;
-      this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
-      let reply: Reply = null;
-      if (proposal !== undefined) reply = this.#run(proposal.command, proposal.request, index);
-      else this.#replay(buffer, commandAt, end, index);
-      if (this.#isSlow) this.#explain(buffer.subarray(commandAt, end), proposal);
-      this.#stopwatch.leave();
-      if (proposal !== undefined) this.#answer(proposal, reply);
+      this.#command(buffer, commandAt, end, proposal);
     } else {
       this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
     }
@@ -203,6 +202,38 @@ export class Applier {
     if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
     if (!outbox.isEmpty) this.#publish(index);
     proposal?.afterApply();
+  }
+
+  /** Returns where the command begins. */
+  #readHeader(buffer: Buffer, payload: number, time: UnixMs): number {
+    const commandAt = this.#header.read(buffer, payload);
+    if (this.#header.node !== NO_NODE) {
+      this.#context.isAnswered = true;
+      this.#outcomes.begin(this.#header, time);
+    }
+    return commandAt;
+  }
+
+  #command(buffer: Buffer, start: number, end: number, proposal: Proposal | undefined): void {
+    const index = this.applied;
+    let reply: Reply = SKIPPED;
+    if (!this.#isWatched || !this.#journal.begins(index, this.#term)) {
+      this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
+      if (proposal === undefined) reply = this.#replay(buffer, start, end, index);
+      else reply = this.#run(proposal.command, proposal.request, index);
+      if (this.#isSlow) this.#explain(buffer.subarray(start, end), proposal);
+      this.#stopwatch.leave();
+    }
+    if (reply instanceof WaitReply) {
+      if (proposal !== undefined) this.#proposals.park(proposal);
+      return;
+    }
+    const header = this.#header;
+    if (header.node !== NO_NODE) {
+      if (!header.isRequeue) this.#outcomes.ended(header, index, reply);
+      else if (!isError(reply)) this.#outcomes.ended(header, index, interruption());
+    }
+    proposal?.applied(reply);
   }
 
   #publish(index: LogIndex): void {
@@ -216,8 +247,8 @@ export class Applier {
       this.#onConfiguration(unpackConfiguration(body), index);
     } else if (kind === ENTRY_NOOP) {
       this.#keyspace.entryBytes = unpackLimit(body);
-      // A new term: waiting clients were told that the old leader is gone, and may be waiting again.
-      for (const waiter of [...this.#waiters.all()]) this.#end(waiter, UNBLOCKED);
+      // A new term: the nodes of waiting clients may have died. Those that live send their commands again.
+      for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
     } else if (kind === ENTRY_LEVEL) {
       requireSupported(`entry ${index}`, unpackLevel(body));
       this.#keyspace.entryBytes = unpackLimit(body);
@@ -225,16 +256,19 @@ export class Applier {
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       const waiter = this.#waiters.get(id);
-      if (waiter !== undefined) this.#end(waiter, how === 'error' ? UNBLOCKED_BY_CLIENT : null);
+      if (waiter === undefined) return;
+      if (how === 'interrupted') this.#interrupt(waiter, null);
+      else this.#end(waiter, how === 'error' ? UNBLOCKED_BY_CLIENT : null);
     } else if (kind !== ENTRY_TIME) {
       fail(`entry ${index} has unknown kind ${kind}: upgrade this node`);
     }
   }
 
-  /** A command from a client of this node. */
-  #answer(proposal: Proposal, reply: Reply): void {
-    if (reply instanceof WaitReply) this.#proposals.park(proposal);
-    else proposal.applied(reply);
+  /** Ends a wait so that its origin can resume it. Without an origin it ends as by {@link #end}. */
+  #interrupt(waiter: Waiter, error: ErrorReply | null): void {
+    const { origin, command, request } = waiter;
+    if (origin === null) this.#end(waiter, error);
+    else this.#finish(waiter, null, interruption(command.blocking?.position?.(request)));
   }
 
   /** Ends a command's wait without running it again; `error` null: as if it had timed out. */
@@ -258,7 +292,9 @@ export class Applier {
     this.#isSlow = false;
     this.#stopwatch.leave();
     this.#waiters.remove(waiter);
-    this.#proposals.finish(waiter.id, reply ?? waiter.command.blocking?.timedOut ?? null);
+    const outcome = reply ?? waiter.command.blocking?.timedOut ?? null;
+    if (waiter.origin !== null) this.#outcomes.ended(waiter.origin, this.applied, outcome);
+    this.#proposals.finish(waiter.id, outcome);
   }
 
   #timeOut(before: UnixMs): void {
@@ -321,17 +357,17 @@ export class Applier {
   }
 
   /** A command from another node, or from before a restart. */
-  #replay(buffer: Buffer, start: number, end: number, index: LogIndex): void {
+  #replay(buffer: Buffer, start: number, end: number, index: LogIndex): Reply {
     const args = this.#args;
     const parsed = parseCommand(buffer, start, end, args);
     assert(parsed === end, 'an entry holds one whole command');
     const command = this.#table.resolveInternal(args);
     assert(!isError(command), 'a command in the log is in the table');
     // A command about a connection (RAFT PING) has an entry, but no effect here.
-    if (command.kind === 'local') return;
+    if (command.kind === 'local') return null;
     const request = command.parse(args);
     assert(!isError(request), 'a command in the log was parsed before it was proposed');
-    this.#run(command, request, index);
+    return this.#run(command, request, index);
   }
 
   #run(
@@ -391,13 +427,17 @@ export class Applier {
     const { blocking } = command;
     assert(blocking !== undefined, 'only blocking commands wait');
     const timeout = blocking.timeout(request);
+    const origin = this.#header.origin();
+    const deadline = this.#keyspace.clock + timeout - this.#header.waited;
     this.#waiters.park({
       id: index,
       db,
       command,
       request,
       keys: blocking.keys(request),
-      deadline: timeout === 0 ? Number.POSITIVE_INFINITY : this.#keyspace.clock + timeout,
+      deadline: timeout === 0 ? Number.POSITIVE_INFINITY : deadline,
+      origin,
     });
+    if (origin !== null) this.#outcomes.parked(origin);
   }
 }

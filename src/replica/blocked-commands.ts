@@ -1,5 +1,7 @@
+import { FIRST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
 import { interestName } from '../keyspace/interests.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { Appender } from './appender.ts';
 import type { UnblockHow } from './entry.ts';
@@ -25,11 +27,11 @@ export class BlockedCommands {
    * now.
    */
   end(id: LogIndex, how: UnblockHow): boolean {
-    const { raft, store, waiters, proposals, appender, appended } = this.#setup;
+    const { raft, store, waiters, proposals, appender, appended, keyspace } = this.#setup;
     if (raft.role !== 'leader' || !raft.acceptsProposals) return false;
     if (store.log.full !== null) return false;
     if (waiters.get(id) === undefined && !proposals.isOnItsWay(id)) return false;
-    appender.unblock(id, how);
+    appender.unblock(id, how === 'interrupted' && keyspace.level === FIRST_LEVEL ? 'timeout' : how);
     appended();
     return true;
   }
@@ -63,7 +65,8 @@ export class BlockedCommands {
     const ended = this.#ended;
     this.#ended = new Map();
     for (const id of proposals.gone()) {
-      if (ended.get(id) === raft.term || this.end(id, 'timeout')) this.#ended.set(id, raft.term);
+      if (ended.get(id) === raft.term || this.end(id, 'interrupted'))
+        this.#ended.set(id, raft.term);
     }
   }
 }
@@ -81,6 +84,7 @@ export interface BlockedFacts {
 interface BlockedSetup {
   readonly raft: Raft;
   readonly store: LogStore;
+  readonly keyspace: Keyspace;
   readonly appender: Appender;
   readonly proposals: Proposals;
   readonly waiters: Waiters;

@@ -1,4 +1,12 @@
 import { getU32, putU32 } from '../../raftlog/index.ts';
+import {
+  asLogIndex,
+  asNodeId,
+  type LogIndex,
+  NO_INDEX,
+  NO_NODE,
+  type NodeId,
+} from '../base/ids.ts';
 import { TIME_BYTES } from './entry.ts';
 
 /**
@@ -6,21 +14,52 @@ import { TIME_BYTES } from './entry.ts';
  * command in RESP as received, which begins with `*`.
  *
  * Headers exist from feature level 2 on: version (u8), the high byte of the database, flags (u8), then
- * the field of each flag that is set, in the order of the flags. Numbers are little endian.
+ * the fields of each flag that is set, in the order of the flags. Numbers are little endian.
  */
 const VERSION = 1;
 const COMMAND_MARK = 42;
 const PLAIN_BYTES: number = TIME_BYTES + 1;
 const FIXED_BYTES: number = PLAIN_BYTES + 3;
 
+/** Node (u32), incarnation (u32), sequence number (u48), acknowledged index (u48). */
+const HAS_ORIGIN = 1;
+const ORIGIN_BYTES = 20;
+/** Milliseconds (u48). */
+const HAS_WAITED = 2;
+const U48_BYTES = 6;
 /** Length (u32) and name. */
-const HAS_USER = 1;
-const IS_SHORT = 2;
-const KNOWN_FLAGS: number = HAS_USER | IS_SHORT;
+const HAS_USER = 4;
+const IS_SHORT = 8;
+const IS_RESP3 = 16;
+const IS_REQUEUE = 32;
+const KNOWN_FLAGS: number = HAS_ORIGIN | HAS_WAITED | HAS_USER | IS_SHORT | IS_RESP3 | IS_REQUEUE;
+const TWO_TO_32 = 4294967296;
+
+/** Names one attempt to run a client's command. It has at most one entry. */
+export interface Origin {
+  /** The node that the client is connected to. */
+  readonly node: NodeId;
+  /** Drawn at each start of that node. */
+  readonly incarnation: number;
+  readonly sequence: number;
+  /** The client's protocol, for a reply that has to be stored. */
+  readonly protocol: 2 | 3;
+}
 
 /** What a command entry says besides its command. */
-export class EntryHeader {
+export class EntryHeader implements Origin {
   db = 0;
+  /** 0: the entry has no origin. */
+  node: NodeId = NO_NODE;
+  incarnation = 0;
+  sequence = 0;
+  protocol: 2 | 3 = 2;
+  /** What the origin had applied: it knows all outcomes up to there. */
+  acknowledged: LogIndex = NO_INDEX;
+  /** The command puts back what the blocking command of this origin took, and voids its reply. */
+  isRequeue = false;
+  /** Milliseconds of its timeout that a blocking command has used up before this entry. */
+  waited = 0;
   /** Whose permissions hold inside the script or transaction; empty: everything is allowed. */
   user = '';
   /** The leader was short of memory: inside, commands that need more are refused. */
@@ -28,46 +67,92 @@ export class EntryHeader {
 
   /** Bytes of the payload before the command. */
   get bytes(): number {
-    if (this.#flags === 0 && this.db <= 0xff) return PLAIN_BYTES;
-    return FIXED_BYTES + (this.user === '' ? 0 : 4 + this.user.length);
-  }
-
-  get #flags(): number {
-    return (this.user === '' ? 0 : HAS_USER) | (this.isShort ? IS_SHORT : 0);
+    let fields = this.node === NO_NODE ? 0 : ORIGIN_BYTES;
+    if (this.waited > 0) fields += U48_BYTES;
+    if (this.user !== '') fields += 4 + this.user.length;
+    return fields === 0 && !this.isShort && this.db <= 0xff ? PLAIN_BYTES : FIXED_BYTES + fields;
   }
 
   /** Writes everything between the time and the command. */
   write(into: Buffer, payload: number): void {
-    const flags = this.#flags;
     into[payload + TIME_BYTES] = this.db & 0xff;
-    if (flags === 0 && this.db <= 0xff) return;
-    let at = payload + PLAIN_BYTES;
-    into[at++] = VERSION;
-    into[at++] = this.db >> 8;
-    into[at++] = flags;
-    if (this.user === '') return;
-    putU32(into, at, this.user.length);
-    into.write(this.user, at + 4, 'latin1');
+    if (this.bytes === PLAIN_BYTES) return;
+    let flags = this.isShort ? IS_SHORT : 0;
+    let at = payload + FIXED_BYTES;
+    if (this.node !== NO_NODE) {
+      flags |= this.protocol === 3 ? HAS_ORIGIN | IS_RESP3 : HAS_ORIGIN;
+      if (this.isRequeue) flags |= IS_REQUEUE;
+      putU32(into, at, this.node);
+      putU32(into, at + 4, this.incarnation);
+      putU48(into, at + 8, this.sequence);
+      putU48(into, at + 14, this.acknowledged);
+      at += ORIGIN_BYTES;
+    }
+    if (this.waited > 0) {
+      flags |= HAS_WAITED;
+      putU48(into, at, this.waited);
+      at += U48_BYTES;
+    }
+    if (this.user !== '') {
+      flags |= HAS_USER;
+      putU32(into, at, this.user.length);
+      into.write(this.user, at + 4, 'latin1');
+    }
+    into[payload + PLAIN_BYTES] = VERSION;
+    into[payload + PLAIN_BYTES + 1] = this.db >> 8;
+    into[payload + PLAIN_BYTES + 2] = flags;
   }
 
   /** Takes the values of an entry. Returns where its command begins; throws on a later version. */
   read(from: Buffer, payload: number): number {
     let at = payload + PLAIN_BYTES;
     this.db = from[at - 1] as number;
-    let flags = 0;
-    if (from[at] !== COMMAND_MARK) {
-      flags = from[at + 2] as number;
-      if (from[at] !== VERSION || (flags & ~KNOWN_FLAGS) !== 0) {
-        throw new Error(`unknown entry header: version ${from[at]}, flags ${flags}. Upgrade balsa`);
-      }
-      this.db |= (from[at + 1] as number) << 8;
-      at += 3;
-    }
-    this.isShort = (flags & IS_SHORT) !== 0;
+    this.node = NO_NODE;
+    this.waited = 0;
     this.user = '';
+    this.isShort = false;
+    if (from[at] === COMMAND_MARK) return at;
+    const flags = from[at + 2] as number;
+    if (from[at] !== VERSION || (flags & ~KNOWN_FLAGS) !== 0) {
+      throw new Error(`unknown entry header: version ${from[at]}, flags ${flags}. Upgrade balsa`);
+    }
+    this.db |= (from[at + 1] as number) << 8;
+    this.isShort = (flags & IS_SHORT) !== 0;
+    at = payload + FIXED_BYTES;
+    if ((flags & HAS_ORIGIN) !== 0) {
+      this.node = asNodeId(getU32(from, at));
+      this.incarnation = getU32(from, at + 4);
+      this.sequence = getU48(from, at + 8);
+      this.acknowledged = asLogIndex(getU48(from, at + 14));
+      this.isRequeue = (flags & IS_REQUEUE) !== 0;
+      this.protocol = (flags & IS_RESP3) === 0 ? 2 : 3;
+      at += ORIGIN_BYTES;
+    }
+    if ((flags & HAS_WAITED) !== 0) {
+      this.waited = getU48(from, at);
+      at += U48_BYTES;
+    }
     if ((flags & HAS_USER) === 0) return at;
     const end = at + 4 + getU32(from, at);
     this.user = from.latin1Slice(at + 4, end);
     return end;
   }
+
+  /** A copy that outlives the next {@link read}. */
+  origin(): Origin | null {
+    const { node, incarnation, sequence, protocol } = this;
+    return node === NO_NODE ? null : { node, incarnation, sequence, protocol };
+  }
+}
+
+function putU48(into: Buffer, at: number, value: number): void {
+  const high = Math.floor(value / TWO_TO_32);
+  putU32(into, at, value >>> 0);
+  into[at + 4] = high;
+  into[at + 5] = high >> 8;
+}
+
+function getU48(from: Buffer, at: number): number {
+  const high = (from[at + 4] as number) | ((from[at + 5] as number) << 8);
+  return high === 0 ? getU32(from, at) : high * TWO_TO_32 + getU32(from, at);
 }

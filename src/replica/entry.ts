@@ -59,19 +59,21 @@ export function unpackLevel(body: Buffer): FeatureLevel {
   return body.readUInt32LE(LIMIT_BYTES);
 }
 
-/** How a blocked command ends early: like a timeout, or with an error. */
-export type UnblockHow = 'timeout' | 'error';
+/** How a blocked command ends early: like a timeout, with an error, or (level 2) to be sent again. */
+export type UnblockHow = 'timeout' | 'error' | 'interrupted';
+/** Indexed by their byte. */
+const UNBLOCK_HOWS: readonly UnblockHow[] = ['timeout', 'error', 'interrupted'];
 
 export function packUnblock(id: LogIndex, how: UnblockHow): Buffer {
   const bytes = Buffer.alloc(UNBLOCK_BYTES);
   bytes.writeDoubleLE(id, 0);
-  bytes[UNBLOCK_BYTES - 1] = how === 'error' ? 1 : 0;
+  bytes[UNBLOCK_BYTES - 1] = UNBLOCK_HOWS.indexOf(how);
   return bytes;
 }
 
 export function unpackUnblock(bytes: Buffer): { readonly id: LogIndex; readonly how: UnblockHow } {
   if (bytes.length !== UNBLOCK_BYTES) throw new Error('Malformed unblock entry');
-  const how = bytes[UNBLOCK_BYTES - 1] === 1 ? 'error' : 'timeout';
+  const how = UNBLOCK_HOWS[bytes[UNBLOCK_BYTES - 1] ?? 0] ?? 'timeout';
   return { id: asLogIndex(bytes.readDoubleLE(0)), how };
 }
 

@@ -64,7 +64,8 @@ export class Leadership {
   }
 
   #lost(): void {
-    const { raft, snapshots, waits, world, settings } = this.#setup;
+    const { raft, snapshots, waits, world, settings, proposals } = this.#setup;
+    proposals.release();
     snapshots.senders.abandon();
     waits.abandon(raft.commit);
     const due = world.clock.monotonic() + settings.raftElectionHold;

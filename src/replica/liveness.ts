@@ -1,9 +1,9 @@
 import type { MonotonicMs, NodeId } from '../base/ids.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { Clock } from '../world/world.ts';
-import { Lease } from './lease.ts';
 import type { PeerLink } from './links/peer-link.ts';
 import type { Peers } from './links/peers.ts';
+import { Lease } from './reads/lease.ts';
 
 /** Minimum time between reactions to parts of long frames, in ms. */
 const PART_INTERVAL = 20;

@@ -20,6 +20,9 @@ export interface Proposal {
   readonly db: number;
   /** Null: its entry needs only the database. */
   readonly header: EntryHeader | null;
+  /** Set if this node is its origin: the buffer that holds its record, and where that begins. */
+  record: Buffer | null;
+  recordStart: number;
   /** The client no longer waits for the outcome. */
   readonly isGone: boolean;
   /** The command may block. */
@@ -44,6 +47,11 @@ export class Proposals {
   #bytes = 0;
   /** Blocked commands by the index of their entry, in that order. */
   readonly #parked: Map<LogIndex, Proposal> = new Map();
+  readonly #inDoubt: (proposals: readonly Proposal[]) => void;
+
+  constructor(inDoubt: (proposals: readonly Proposal[]) => void) {
+    this.#inDoubt = inDoubt;
+  }
 
   /** Bytes of all pending entries. */
   get bytes(): number {
@@ -150,14 +158,34 @@ export class Proposals {
     return this.count === 0 && this.#parked.size === 0;
   }
 
+  /** Gives up the proposals that have this node as their origin: `inDoubt` follows them from now on. */
+  release(): void {
+    if (this.isEmpty) return;
+    const own: Proposal[] = [];
+    for (const [id, proposal] of this.#parked) {
+      if (proposal.record === null) continue;
+      this.#parked.delete(id);
+      own.push(proposal);
+    }
+    for (const item of this.#takeAll()) {
+      if (item.record === null) this.add(item, item, item.bytes);
+      else own.push(item);
+    }
+    if (own.length > 0) this.#inDoubt(own);
+  }
+
   /**
    * No leader has settled the entries in time: tells all waiting clients that the outcome is
    * unknown.
    */
   abandon(): void {
+    this.release();
     for (const item of this.#takeAll()) item.outcomeUnknown();
     const parked = [...this.#parked.values()];
     this.#parked.clear();
-    for (const proposal of parked) proposal.applied(LEADER_LOST);
+    for (const proposal of parked) {
+      if (proposal.header === null) proposal.applied(LEADER_LOST);
+      else proposal.outcomeUnknown();
+    }
   }
 }

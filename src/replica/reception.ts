@@ -14,6 +14,8 @@ import {
   FRAME_MESSAGE,
   FRAME_PLACES,
   FRAME_PUBLISHED,
+  FRAME_READ_INDEX,
+  FRAME_READ_INDEX_REQUEST,
   FRAME_REMOVED,
   FRAME_REPAIR,
   FRAME_SUBSCRIBERS,
@@ -23,6 +25,7 @@ import { readMessage } from './links/inbox.ts';
 import { readMessageFrame, readSubscribers } from './links/published.ts';
 import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
+import type { ReadIndexes } from './reads/read-indexes.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -41,6 +44,7 @@ interface ReceptionSetup {
   readonly levels: FeatureLevels;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly readIndexes: ReadIndexes;
   readonly events: ReplicaEvents;
   /** Tells the core the time. */
   readonly wake: () => void;
@@ -99,6 +103,13 @@ export class Reception {
         return this.#setup.levels.heard(from, frame.header);
       case FRAME_CHECKSUM:
         return this.#setup.divergence.heard(from, frame.header);
+      case FRAME_READ_INDEX_REQUEST:
+        this.#setup.wake();
+        this.#setup.turns.request();
+        return this.#setup.readIndexes.requested(from, frame.header);
+      case FRAME_READ_INDEX:
+        this.#setup.turns.request();
+        return this.#setup.readIndexes.answered(frame.header);
       case FRAME_REPAIR:
         this.#setup.repair.requested(from);
         return true;

@@ -11,6 +11,8 @@ import type { JournalSettings } from './apply-journal.ts';
 import type { LinkSettings } from './links/peer-link.ts';
 import type { SubscriberReport } from './links/published.ts';
 import type { ReplaceLog } from './log-store.ts';
+import type { OutcomeListener } from './outcomes/outcomes.ts';
+import type { Proposal } from './proposals.ts';
 import type { CheckpointSettings } from './snapshot/checkpoint/setup.ts';
 import type { SnapshotDisk } from './snapshot/store/disk.ts';
 import type { SenderSettings } from './snapshot/transfer/sender-setup.ts';
@@ -75,6 +77,11 @@ export interface ReplicaEvents {
   loading(): void;
   loaded(): void;
   readonly pubsub: PubSubEvents;
+  readonly proxy: {
+    readonly fates: OutcomeListener;
+    /** This node no longer leads, or cannot commit: it has to learn their outcomes like a follower. */
+    takeOver(proposals: readonly Proposal[]): void;
+  };
   readonly statistics: { readonly observer: Stopwatch };
   transferFailed(): void;
   /** This node was removed from the cluster, and everything up to its removal is applied. */

@@ -1,6 +1,6 @@
 import { assert, fail } from '../base/assert.ts';
 import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
-import { asNodeId, type LogIndex, type MonotonicMs, type NodeId } from '../base/ids.ts';
+import { asNodeId, type LogIndex, type MonotonicMs, NO_INDEX, type NodeId } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
@@ -30,8 +30,10 @@ import { LogClock } from './log-clock.ts';
 import { LogSpace } from './log-space.ts';
 import { LogStore } from './log-store.ts';
 import { Membership } from './membership.ts';
+import { Outcomes } from './outcomes/outcomes.ts';
 import { Performer } from './performer.ts';
 import { type Proposal, Proposals } from './proposals.ts';
+import { ReadIndexes } from './reads/read-indexes.ts';
 import { Reception } from './reception.ts';
 import {
   type ReplicaEvents,
@@ -63,7 +65,9 @@ export class Replica {
   readonly raft: Raft;
   readonly store: LogStore;
   readonly peers: Peers;
-  readonly proposals: Proposals = new Proposals();
+  readonly proposals: Proposals;
+  readonly outcomes: Outcomes;
+  readonly readIndexes: ReadIndexes;
   readonly keyspace: Keyspace;
   readonly #world: World;
   readonly #settings: ReplicaSettings;
@@ -109,6 +113,11 @@ export class Replica {
     const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));
     this.keyspace.level = snapshot?.keyspace.level ?? FIRST_LEVEL;
     this.raft = this.#makeRaft(restored);
+    const { proxy } = setup.events;
+    const incarnation = setup.world.random.uint32();
+    this.proposals = new Proposals((own) => proxy.takeOver(own));
+    this.outcomes = new Outcomes(this.self, incarnation, proxy.fates);
+    this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
     this.waiters = new Waiters(setup.keyspace.interests);
     this.clock = new LogClock(setup.world.clock, setup.keyspace.clock);
     const { raft, store, proposals, waiters, keyspace, clock, keys } = this;
@@ -122,6 +131,8 @@ export class Replica {
     this.peers = new Peers({ world, settings, store, ...links });
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
+    const { lease } = this.liveness;
+    this.readIndexes = new ReadIndexes({ raft, peers: this.peers, lease, settings, incarnation });
     this.turns = new Turns(world.timers, () => this.#turn());
     const again = (): void => this.turns.request();
     this.#applyLoop = new ApplyLoop({ world, applier: this.#applier, settings, again });
@@ -159,8 +170,8 @@ export class Replica {
   }
 
   #makeApplier({ table, settings, events }: ReplicaSetup): Applier {
-    const { store, proposals, waiters, keyspace } = this;
-    const parts = { store, proposals, waiters, keyspace, table, events };
+    const { store, proposals, waiters, keyspace, outcomes } = this;
+    const parts = { store, proposals, waiters, keyspace, outcomes, table, events };
     return new Applier({
       ...parts,
       applied: this.raft.commit,
@@ -183,6 +194,7 @@ export class Replica {
     const parts = { raft, store, roster, snapshots, space, turns, levels, divergence, repair };
     return new Reception({
       ...parts,
+      readIndexes: this.readIndexes,
       clockTalk: this.#clockTalk,
       events: this.#events,
       wake: () => this.#wake(),
@@ -191,8 +203,8 @@ export class Replica {
   }
 
   #makeSnapshots(setup: ReplicaSetup): Snapshots {
-    const { raft, store, keyspace, waiters, clusterId } = this;
-    const parts = { raft, store, keyspace, waiters, clusterId };
+    const { raft, store, keyspace, waiters, outcomes, clusterId } = this;
+    const parts = { raft, store, keyspace, waiters, outcomes, clusterId };
     return new Snapshots({
       ...setup,
       ...parts,
@@ -211,10 +223,12 @@ export class Replica {
 
   /** The state is now that of a snapshot from another node. */
   #adopted(meta: SnapshotMeta): void {
+    const { applied } = this;
     this.#applier.continueAfter(meta.index);
     this.divergence.reset();
     // Their entries are in the snapshot, if ever committed, but this node does not know the outcome.
     this.proposals.abandon();
+    this.outcomes.restore(meta.outcomes ?? [], meta.waiters, applied);
     this.roster.restore(meta.configuration, usedIdsOf(meta));
     this.#events.loading();
   }
@@ -318,6 +332,7 @@ export class Replica {
     // older than a node that is just being sent one.
     this.snapshots.senders.retain(this.raft.configuration.members);
     this.clock.retain(configuration.members);
+    this.outcomes.retain(configuration.members);
     if (configuration.databases !== undefined) this.keyspace.resize(configuration.databases);
     const { change } = configuration;
     if (change !== null) this.#events.notice(`configuration: ${change.kind} node ${change.id}`);
@@ -381,6 +396,7 @@ export class Replica {
     }
     this.#lead(now, hasChores);
     this.#events.collectReads();
+    this.readIndexes.send();
     this.#performer.perform();
     this.#observe();
     this.#apply();
@@ -436,6 +452,7 @@ export class Replica {
     );
     if (this.snapshots.isLoading) return;
     this.#applyLoop.run(commit);
+    this.readIndexes.applied(this.applied);
     this.#waits.applied(this.applied, (index) => this.raft.termAt(index));
   }
 

@@ -4,6 +4,7 @@ import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { DataCommand } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { type Interests, interestName } from '../keyspace/interests.ts';
+import type { Origin } from './entry-header.ts';
 import type { SavedWaiter } from './snapshot/store/meta.ts';
 
 /** A command blocked on one of its keys: part of the replicated state, like the keys. */
@@ -16,6 +17,7 @@ export interface Waiter {
   readonly keys: readonly string[];
   /** In the log's time; Infinity: no timeout. */
   readonly deadline: number;
+  readonly origin: Origin | null;
 }
 
 /** With fewer deadlines than this there is no sweep. */
@@ -73,7 +75,7 @@ export class Waiters {
 
   /** Restores a command from a snapshot. */
   restore(saved: SavedWaiter, table: CommandTable): void {
-    const { id, db, request, deadline } = saved;
+    const { id, db, request, deadline, origin = null } = saved;
     const command = table.get(saved.command);
     const blocking =
       command?.kind === 'read' || command?.kind === 'write' ? command.blocking : undefined;
@@ -82,7 +84,7 @@ export class Waiters {
       'a command in a snapshot is in the table',
     );
     assert(blocking !== undefined, 'only blocking commands wait');
-    this.park({ id, db, command, request, keys: blocking.keys(request), deadline });
+    this.park({ id, db, command, request, keys: blocking.keys(request), deadline, origin });
   }
 
   /** Removes all commands. */

@@ -20,3 +20,4 @@ export const MEMORY_FULL: ErrorReply = new ErrorReply(
   'OOM command not allowed: the memory that this node may use is full.',
 );
 export const MAX_CLIENTS: ErrorReply = new ErrorReply('ERR max number of clients reached');
+export const NOT_COMMITTED: ErrorReply = new ErrorReply('TIMEOUT not committed yet');

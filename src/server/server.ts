@@ -82,6 +82,7 @@ export class Server
   readonly node: Node;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
+  readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
   readonly held: ElectionHold;
@@ -123,12 +124,15 @@ export class Server
       (text) => logger.notice(text),
     );
     this.clients = new Clients((text) => this.complain(text), world);
-    this.#output = new Output(world, () => this.proxy.flush());
+    this.#output = new Output(world, () => {
+      this.proxy.flush();
+      this.proxyLinks.flush();
+    });
     this.node = this.#makeNode();
     this.#listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
-    this.proxy = this.#makeProxy();
-    new Demotion(this);
+    this.proxy = new ProxyClient(this, new ProxyObservation(this));
+    this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
     this.reads = new Reads(this);
     this.backpressure = new WriteBackpressure(this);
@@ -163,25 +167,6 @@ export class Server
       started: (replica) => {
         this.reads.attach(replica);
         replica.roster.setOtherPorts(replica.self, this.address());
-      },
-    });
-  }
-
-  #makeProxy(): ProxyClient {
-    const { world, settings, logger, events } = this;
-    return new ProxyClient({
-      world,
-      settings,
-      events,
-      observation: new ProxyObservation(this),
-      log: (text) => logger.verbose(text),
-      touch: () => this.touch(),
-      leads: () =>
-        this.node.replica?.servesReads === true && this.node.replica.raft.acceptsProposals,
-      runHere: (pending, body) => this.dispatcher.runHere(pending, body),
-      resume: (session) => {
-        session.resumes = true;
-        this.dirty(session);
       },
     });
   }
@@ -280,7 +265,7 @@ export class Server
   sessionClosed(session: Session): void {
     this.relayed.delete(session);
     if (session.blockedOn?.state === REPLY_OF_WRITE)
-      this.unblock(session.blockedOn.index, 'timeout');
+      this.unblock(session.blockedOn.index, 'interrupted');
     if (session.unsent !== null) this.putBack(session.unsent.pending, session.unsent.reply);
     session.unsent = null;
     this.events.sessionClosed.emit(session);
@@ -288,7 +273,7 @@ export class Server
 
   endBlocked(session: Session): void {
     const { blockedOn: blocked } = session;
-    if (blocked?.state === REPLY_OF_WRITE) this.unblock(blocked.index, 'timeout');
+    if (blocked?.state === REPLY_OF_WRITE) this.unblock(blocked.index, 'interrupted');
     else this.proxy.unblock(session, 'hung-up');
   }
 
@@ -435,6 +420,10 @@ export class Server
     }
     for (const session of this.relayed) count += session.unanswered;
     return count;
+  }
+
+  get returning(): number {
+    return this.#returns.count;
   }
 
   /** The server is about to stop: nothing is relayed any more. */

@@ -21,7 +21,7 @@ import {
 import { decodeTransfer, encodeTransfer } from '../../src/replica/snapshot/transfer/frames.ts';
 import { isError, OK, type Reply } from '../../src/resp/reply.ts';
 import {
-  packCommandHead,
+  commandNumbers,
   packNumbers,
   unpackCommandHead,
   unpackReplyHead,
@@ -65,12 +65,13 @@ t.test('frames of other nodes', (t) => {
     deadline: 4.5,
     db: 0,
     protocol: 2 as const,
+    origin: { incarnation: 5, acknowledged: 6, waited: 7 },
   };
   const samples = [
     Buffer.concat(messageFrame(message, NO_INDEX)),
     Buffer.concat(encodeTransfer({ kind: 'ack', number: 3 })),
     frameHead(FRAME_PUBLISHED, text, 0),
-    frameHead(FRAME_MESSAGE, packCommandHead(command), 0),
+    frameHead(FRAME_MESSAGE, packNumbers(commandNumbers(command)), 0),
     frameHead(FRAME_MESSAGE, packNumbers([4, 1, 2, 3, 4, 5, 6]), 0),
   ];
   const before = inUse();

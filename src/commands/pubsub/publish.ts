@@ -1,12 +1,12 @@
 import type { Message } from '../../keyspace/outbox.ts';
 import { readPart } from '../args.ts';
-import { type CommandFacts, type DataCommand, dataCommand } from '../command.ts';
+import { type Command, type CommandFacts, type DataCommand, dataCommand } from '../command.ts';
 
 /**
  * Whether the command sends messages. Those run like reads, but have an effect: they must not be
  * repeated, and only the leader can give them an order.
  */
-export function publishes({ kind, flags }: Pick<DataCommand, 'kind' | 'flags'>): boolean {
+export function publishes({ kind, flags }: Pick<Command, 'kind' | 'flags'>): boolean {
   return kind === 'read' && flags.includes('pubsub');
 }
 

@@ -1,4 +1,11 @@
-import { compareIds, idAfter, idBefore, MIN_ID, type StreamId } from '../../keyspace/stream/id.ts';
+import {
+  compareIds,
+  formatId,
+  idAfter,
+  idBefore,
+  MIN_ID,
+  type StreamId,
+} from '../../keyspace/stream/id.ts';
 import type { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply, WaitReply } from '../../resp/reply.ts';
@@ -105,6 +112,7 @@ export const xread: DataCommand = dataCommand<ReadRequest>({
     waits: ({ block }) => block !== undefined,
     keys: ({ keys }) => keys,
     timeout: ({ block = 0 }) => block,
+    position: ({ from }) => (from as readonly StreamId[]).map(({ ms, seq }) => formatId(ms, seq)),
     timedOut: NULL_ARRAY,
     empty: NULL_ARRAY,
   },

@@ -5,8 +5,9 @@ import { numbersOf } from './message-codec.ts';
 import { MAX_PACKED_BYTES, putNumbers } from './packed-numbers.ts';
 
 const BUFFER_BYTES = 32 * 1024;
+const SHORT_BYTES = 64;
 /** Longer pieces are sent from where they are. */
-const COPIED_BYTES = 16 * 1024;
+export const COPIED_BYTES: number = 16 * 1024;
 
 /** Collects the frames that a link sends in one turn, in memory that is used again in the next. */
 export class FrameWriter {
@@ -29,12 +30,28 @@ export class FrameWriter {
     this.#end += piece.length;
   }
 
+  /** The same for a part of a buffer. A short one is copied without making a view first. */
+  addPart(from: Buffer, start: number, end: number): void {
+    if (end - start > SHORT_BYTES) {
+      this.add(from.subarray(start, end));
+      return;
+    }
+    this.#reserve(end - start);
+    const buffer = this.#buffer;
+    for (let at = start; at < end; at++) buffer[this.#end++] = from[at] as number;
+  }
+
   /** Adds the frame of a message, but for its body, which must be added next. */
   message(message: Message, previousChain: number, bodyBytes: number): void {
+    this.head(FRAME_MESSAGE, numbersOf(message, previousChain), bodyBytes);
+  }
+
+  /** The same for any frame whose header is a list of packed numbers. */
+  head(type: number, numbers: readonly number[], bodyBytes: number): void {
     this.#reserve(FRAME_HEAD_BYTES + MAX_PACKED_BYTES);
     const headerAt = this.#end + FRAME_HEAD_BYTES;
-    const end = putNumbers(this.#buffer, headerAt, numbersOf(message, previousChain));
-    putFrameHead(this.#buffer, this.#end, FRAME_MESSAGE, end - headerAt, bodyBytes);
+    const end = putNumbers(this.#buffer, headerAt, numbers);
+    putFrameHead(this.#buffer, this.#end, type, end - headerAt, bodyBytes);
     this.#end = end;
   }
 

@@ -50,6 +50,12 @@ export const FRAME_REPAIR = 25;
 export const FRAME_PROXY_OBSERVE = 26;
 /** Leader to follower: such a report. */
 export const FRAME_PROXY_EVENT = 27;
+/** Leader to follower, on a new proxy link: its term and last entry. No command of an older link follows. */
+export const FRAME_PROXY_FENCE = 28;
+/** Follower to leader: its incarnation and a sequence number. */
+export const FRAME_READ_INDEX_REQUEST = 29;
+/** Leader to follower: the same, and the index that its reads must wait for. */
+export const FRAME_READ_INDEX = 30;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

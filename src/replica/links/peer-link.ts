@@ -267,6 +267,12 @@ export class PeerLink {
     return true;
   }
 
+  /** The same for a frame whose header is a list of packed numbers. */
+  sendFrame(type: number, numbers: readonly number[], ...body: [] | [Uint8Array]): boolean {
+    if (this.state === 'connected') this.#writer.head(type, numbers, body[0]?.length ?? 0);
+    return this.send(body);
+  }
+
   /** The same for a message of the core; with `entries` and the chain before them for an append. */
   sendMessage(message: Message, previousChain: number, entries: readonly Uint8Array[]): void {
     if (this.state !== 'connected') return;

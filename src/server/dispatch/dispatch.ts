@@ -1,4 +1,5 @@
 import { assert, unreachable } from '../../base/assert.ts';
+import type { UnixMs } from '../../base/ids.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
@@ -20,6 +21,7 @@ import { BlockReceiver, Explicit, Internal, LoginReceiver } from '../session/int
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
+import type { Demotion } from './demotion.ts';
 import type { ElectionHold } from './election-hold.ts';
 import type { NodeFacts } from './facts.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
@@ -36,6 +38,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly reads: Reads;
   readonly proxy: ProxyClient;
   readonly facts: NodeFacts;
+  readonly demotion: Demotion;
   readonly held: ElectionHold;
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
@@ -96,7 +99,7 @@ export class Dispatcher {
     } else if (command.kind === 'local') {
       this.#local(session, command, args);
     } else {
-      this.#data(session, this.#task(command, args, args, null));
+      this.#data(session, this.#task(session, command, args, args, null));
     }
   }
 
@@ -148,7 +151,7 @@ export class Dispatcher {
 
   /** Dispatches the dataset command that a local one stands for. */
   #internal(session: Session, internal: Internal, sent: Args): void {
-    this.#data(session, this.#task(internal.command, internal.args, sent, internal));
+    this.#data(session, this.#task(session, internal.command, internal.args, sent, internal));
   }
 
   /** Explicit form `RAFT <cmd>`: reads as reads, everything else through the log. */
@@ -165,16 +168,24 @@ export class Dispatcher {
     else if (session.transaction !== null) this.#refused(session, NOT_IN_TRANSACTION);
     else if (!mayBeForced(command)) {
       session.reply(new ErrorReply(`ERR '${command.name}' cannot be sent through the log`));
-    } else this.#data(session, this.#task(command, args, whole, null));
+    } else this.#data(session, this.#task(session, command, args, whole, null));
   }
 
-  #task(command: Task['command'], args: Args, sent: Args, internal: Internal | null): Task {
+  #task(
+    { remote }: Session,
+    command: Task['command'],
+    args: Args,
+    sent: Args,
+    internal: Internal | null,
+  ): Task {
     let waits = false;
     if (command.kind !== 'local' && command.blocking !== undefined && internal === null) {
       const request = this.#parse(command, args);
       waits = !isError(request) && command.blocking.waits(request);
     }
-    return { command, args, sent, internal, waits, isRead: command.kind === 'read' && !waits };
+    // With an origin a message is an entry, so that the log tells whether it was published.
+    const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
+    return { command, args, sent, internal, waits, isRead };
   }
 
   /** Sends a dataset command along its route. */
@@ -188,6 +199,9 @@ export class Dispatcher {
       case 'stale-read':
         if (!this.#readStale(session, task)) this.#data(session, task, false);
         break;
+      case 'follower-read':
+        this.#readOnFollower(session, task);
+        break;
       case 'proxy':
         this.#proxy(session, task);
         break;
@@ -195,9 +209,8 @@ export class Dispatcher {
         this.#redirect(session, task);
         break;
       case 'hold-for-leader':
-        if (!this.#host.held.hold(session.transport, task.sent)) {
-          this.#answer(session, task, route.reply);
-        }
+        if (!this.#host.held.hold(session.transport, task.sent))
+          this.#giveUp(session, task, route.reply);
         break;
       case 'hold-for-turn':
         this.#host.held.holdForTurn(session.transport, task.sent);
@@ -238,6 +251,13 @@ export class Dispatcher {
     return this.pause.holds(transport, command, sent);
   }
 
+  /** Workers exit on an error from a blocking command, but survive a lost connection. */
+  #giveUp(session: Session, task: Task, reply: Reply): void {
+    const isWorker = task.waits && session.remote === null && !session.knowsCluster;
+    if (isWorker && this.#host.settings.raftFollowerProxy) session.closeAfterReply();
+    else this.#answer(session, task, reply);
+  }
+
   /** Answers a command at once. */
   #answer(session: Session, { internal }: Task, reply: Reply): void {
     internal?.sent();
@@ -253,6 +273,7 @@ export class Dispatcher {
       pending.receiver = internal.receiver?.() ?? null;
     } else if (waits) {
       pending.isPatient = true;
+      pending.arrivedAt = this.#host.now();
       pending.receiver = new BlockReceiver(session, pending);
       pending.sent = encodeArgs(args);
     } else if (command.kind !== 'local' && command.changesUsersFor !== undefined) {
@@ -278,6 +299,7 @@ export class Dispatcher {
 
   #redirect(session: Session, task: Task): void {
     const { command, args } = task;
+    this.#host.demotion.redirected(session);
     const slot = command.kind === 'local' ? 0 : firstKeySlot(command, args);
     this.#answer(session, task, redirect(this.#replica, session.isSecure, slot));
   }
@@ -285,6 +307,7 @@ export class Dispatcher {
   #here(session: Session, task: Task): void {
     const pending = this.#pending(session, task);
     session.enqueue(pending);
+    session.isServed = true;
     pending.request = task.internal?.request ?? this.#parse(task.command, task.args);
     this.#run(pending, task.args, task.isRead);
   }
@@ -300,6 +323,19 @@ export class Dispatcher {
     }
     pending.request = this.#parse(command, args);
     this.#run(pending, args, command.kind === 'read' && !isPatient);
+  }
+
+  /** Runs a proxied read on this node, just before the write that follows it is applied. */
+  readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply {
+    const { command } = pending;
+    const { access, reads } = this.#host;
+    const args = decodeCommand(body);
+    pending.request = access.refuseLate(pending, args) ?? this.#parse(command, args);
+    if (isError(pending.request)) return pending.request;
+    pending.isRestricted =
+      command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
+    pending.time = time;
+    return reads.run(pending);
   }
 
   /** On the leader. The command is parsed, and has its place in the session's order. */
@@ -330,6 +366,22 @@ export class Dispatcher {
     session.addRead(pending);
     if (session.pending === 1 && reads.isReady(pending)) session.drain();
     else reads.wait(session);
+  }
+
+  #readOnFollower(session: Session, task: Task): void {
+    const { reads, statistics } = this.#host;
+    const pending = this.#pending(session, task);
+    session.enqueue(pending);
+    pending.request = task.internal?.request ?? this.#parse(task.command, task.args);
+    if (isError(pending.request)) {
+      statistics.observer.refuse(task.command, true);
+      session.finish(pending, pending.request);
+      return;
+    }
+    pending.sent = encodeArgs(task.args);
+    reads.prepareOnFollower(pending);
+    session.addRead(pending);
+    reads.wait(session);
   }
 
   /** READONLY. False: it is a script that needs the leader after all. */

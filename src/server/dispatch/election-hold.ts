@@ -2,8 +2,12 @@ import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Timer } from '../../world/world.ts';
+import { holdHasEnded } from '../node/hold-time.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Holder } from '../session/holder.ts';
+
+/** In ms, once the hold time is over and an election is given more time. */
+const RECHECK_INTERVAL = 100;
 
 /**
  * Clients whose command waits for a leader. Clients give up on a quick CLUSTERDOWN; held for the
@@ -11,7 +15,7 @@ import type { Holder } from '../session/holder.ts';
  */
 export class ElectionHold {
   readonly #host: Shared;
-  /** In the order of their deadlines. */
+  /** Since when each has waited. */
   readonly #holders: Map<Holder, MonotonicMs> = new Map();
   #timer: Timer | null = null;
   /** Held commands are being given up: they must not be held again. */
@@ -40,11 +44,9 @@ export class ElectionHold {
   }
 
   hold(holder: Holder, args: Args): boolean {
-    const wait = this.#host.settings.raftElectionHold;
-    if (wait === 0 || this.#refusing) return false;
+    if (this.#host.settings.raftElectionHold === 0 || this.#refusing) return false;
     holder.hold(args);
-    const deadline = (this.#host.world.clock.monotonic() + wait) as MonotonicMs;
-    this.#holders.set(holder, deadline);
+    this.#holders.set(holder, this.#host.now());
     this.#arm();
     return true;
   }
@@ -68,33 +70,36 @@ export class ElectionHold {
     if (this.#holders.size === 0) return;
     const held = [...this.#holders];
     this.#holders.clear();
-    for (const [holder, deadline] of held) {
+    for (const [holder, since] of held) {
       holder.release();
-      if (this.#holders.has(holder)) this.#holders.set(holder, deadline);
+      if (this.#holders.has(holder)) this.#holders.set(holder, since);
     }
   }
 
-  #arm(): void {
-    if (this.#timer !== null || this.#holders.size === 0) return;
-    let first = Number.POSITIVE_INFINITY;
-    for (const deadline of this.#holders.values()) first = Math.min(first, deadline);
-    const delay = Math.max(1, first - this.#host.world.clock.monotonic());
-    this.#timer = this.#host.world.timers.after(delay, () => {
-      this.#timer = null;
-      this.#giveUp();
-      this.#arm();
-    });
-  }
-
+  /** Gives up the commands that have waited for too long. */
   #giveUp(): void {
-    const now = this.#host.world.clock.monotonic();
-    for (const [holder, deadline] of [...this.#holders]) {
-      if (deadline > now) continue;
+    const { node, settings } = this.#host;
+    const now = this.#host.now();
+    for (const [holder, since] of [...this.#holders]) {
+      if (!holdHasEnded(node.replica, settings, now - since)) continue;
       this.#holders.delete(holder);
       this.#refusing = true;
       holder.release();
       this.#refusing = false;
     }
+  }
+
+  #arm(): void {
+    if (this.#timer !== null || this.#holders.size === 0) return;
+    const { world, settings } = this.#host;
+    let first = Number.POSITIVE_INFINITY;
+    for (const since of this.#holders.values()) first = Math.min(first, since);
+    const left = first + settings.raftElectionHold - this.#host.now();
+    this.#timer = world.timers.after(left > 0 ? Math.max(1, left) : RECHECK_INTERVAL, () => {
+      this.#timer = null;
+      this.#giveUp();
+      this.#arm();
+    });
   }
 
   #close(): void {

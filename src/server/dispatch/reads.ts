@@ -31,8 +31,10 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
+import { holdHasEnded } from '../node/hold-time.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Shared } from '../node/shared.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import { wordsOf } from '../observe/words.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import { askNode } from '../scripts/ask-node.ts';
@@ -51,6 +53,10 @@ interface Publisher {
 interface ReadsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'clients'> {
   readonly table: CommandTable;
   readonly proxy: ProxyClient;
+  readonly access: {
+    refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
+    restricts(pending: PendingReply): boolean;
+  };
   readonly pubsub: Publisher;
   readonly statistics: { readonly observer: Stopwatch };
   /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
@@ -94,25 +100,31 @@ export class Reads {
   /** Sessions with waiting reads, each once. */
   #waiting: Session[] = [];
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
-  #parked: { readonly session: Session; readonly deadline: number }[] = [];
+  #parked: { readonly session: Session; readonly since: number }[] = [];
 
   readonly #stopwatch: Stopwatch;
+  #wasStalled = false;
+  /** Reads that this node has taken as a follower. */
+  onFollower = 0;
 
   constructor(host: ReadsHost) {
     this.#world = host.world;
     this.#bytes = readBytesFor(host.world.process.limits.heap);
     this.#host = host;
     this.#stopwatch = host.statistics.observer;
-    host.events.tick.add(() => this.#expireParked(NO_LEADER));
+    host.events.tick.add(() =>
+      this.#expireParked(NO_LEADER, (waited) =>
+        holdHasEnded(this.#attached?.replica ?? null, host.settings, waited),
+      ),
+    );
     host.events.turnEnded.add((replica) => {
       this.progressed();
       if (replica.servesReads) this.#resumeParked(replica);
     });
     host.events.leadershipChanged.add((replica) => {
-      if (replica.isLeader) return;
-      this.park(host.settings.raftElectionHold);
-      if (replica.leader !== NO_NODE) this.#moveParked(replica);
+      if (!replica.isLeader) this.#leaveTo(replica);
     });
+    host.events.memberTick.add((replica) => this.#moveStalled(replica));
   }
 
   attach(replica: Replica): void {
@@ -146,7 +158,7 @@ export class Reads {
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? replica.raft.commit : NO_INDEX, pending.session.lastWrite);
     pending.route = routeOf(command, args, pending.request);
-    if (!this.#seesDue(command, args, pending.db)) return;
+    if (!this.#seesDue(command, args, pending.db, this.#time)) return;
     if (!replica.raft.acceptsProposals || replica.space.isStuck) {
       // No time entry can be appended, so the read sees the dataset at the log's own time.
       pending.time = asUnixMs(0);
@@ -156,23 +168,58 @@ export class Reads {
     pending.index = maxIndex(pending.index, this.#timeIndex);
   }
 
+  /** Gives a read on a follower its barrier. {@link needsTime} has just denied. */
+  prepareOnFollower(pending: PendingReply): void {
+    if (this.#attached === null) return;
+    const { readIndexes, turns } = this.#attached.replica;
+    this.onFollower++;
+    pending.isFollowerRead = true;
+    pending.barrier = readIndexes.request(this.#world.clock.monotonic());
+    pending.index = pending.session.lastWrite;
+    pending.time = this.#time;
+    turns.request();
+  }
+
+  /** The entries that a follower has applied since a read arrived may have changed permissions and TTLs. */
+  #recheck(pending: PendingReply, command: DataCommand): ErrorReply | null {
+    const { access } = this.#host;
+    const mayBeDue = this.#attached?.replica.keyspace.hasDue(pending.time) === true;
+    if (pending.sent === null || !(mayBeDue || access.restricts(pending))) return null;
+    const args = decodeCommand(pending.sent);
+    // No entry says that the key has expired, so the read sees the dataset at the log's own time.
+    if (this.#seesDue(command, args, pending.db, pending.time)) pending.time = asUnixMs(0);
+    return access.refuseLate(pending, args);
+  }
+
+  /** Reads that this follower cannot serve in time go to the leader. */
+  #moveStalled(replica: Replica): void {
+    const isStalled = replica.readIndexes.isStalled && !replica.isLeader;
+    if (isStalled && !this.#wasStalled) this.#leaveTo(replica);
+    this.#wasStalled = isStalled;
+  }
+
+  #leaveTo(replica: Replica): void {
+    this.park(this.#host.settings.raftElectionHold);
+    if (replica.leader !== NO_NODE) this.#moveParked(replica);
+  }
+
   /** Whether a time entry must be appended before the read may run. */
   needsTime(command: DataCommand, args: Args, db: number): boolean {
     this.#time = this.#attached?.replica.clock.read() ?? this.#time;
-    return this.#seesDue(command, args, db);
+    return this.#seesDue(command, args, db, this.#time);
   }
 
   /** Whether the read would see a key whose deadline has passed by this node's clock. */
-  #seesDue(command: DataCommand, args: Args, db: number): boolean {
+  #seesDue(command: DataCommand, args: Args, db: number, time: UnixMs): boolean {
     const keyspace = this.#attached?.replica.keyspace;
-    if (keyspace === undefined || !keyspace.hasDue(this.#time)) return false;
+    if (keyspace === undefined || !keyspace.hasDue(time)) return false;
     // A script may read keys that it has not declared.
     if (command.runsOthers === true || command.keys?.some(isUnknown) === true) return true;
     const positions = getKeys(command, args);
     if (positions.length === 0) return true;
     if (db >= keyspace.count) return false;
     const database = keyspace.database(db);
-    return positions.some((i) => database.isDue(args.string(i), this.#time));
+    return positions.some((i) => database.isDue(args.string(i), time));
   }
 
   /** Clients with waiting reads: for a quorum, or for the client to read earlier replies. */
@@ -188,16 +235,17 @@ export class Reads {
 
   isReady(pending: PendingReply): boolean {
     const replica = this.#attached?.replica;
-    return (
-      replica !== undefined &&
-      replica.applied >= pending.index &&
-      (pending.barrier === 0 || replica.raft.readConfirmed >= pending.barrier)
-    );
+    if (replica === undefined || replica.applied < pending.index) return false;
+    if (pending.barrier === 0) return !replica.snapshots.isLoading;
+    if (!pending.isFollowerRead) return replica.raft.readConfirmed >= pending.barrier;
+    return replica.readIndexes.reached >= pending.barrier && !replica.snapshots.isLoading;
   }
 
   run(pending: PendingReply): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
+    const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
+    if (refusal !== null) return refusal;
     const { request, time } = pending;
     const startedAt = this.#stopwatch.start(command, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(pending.session);
@@ -314,14 +362,14 @@ export class Reads {
   park(holdMs: number): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    const deadline = this.#world.clock.monotonic() + holdMs;
+    const since = this.#world.clock.monotonic();
     for (const session of waiting) {
       session.awaitsReads = false;
       // A barrier from a lost leadership proves nothing.
       for (const pending of session.waitingReads()) pending.barrier = Number.POSITIVE_INFINITY;
-      this.#parked.push({ session, deadline });
+      this.#parked.push({ session, since });
     }
-    if (holdMs === 0) this.#expireParked(NO_QUORUM);
+    if (holdMs === 0) this.#expireParked(NO_QUORUM, () => true);
   }
 
   /** Another node leads: parked reads go there. */
@@ -336,6 +384,7 @@ export class Reads {
 
   #move(replica: Replica, pending: PendingReply): void {
     const { session, sent } = pending;
+    pending.isFollowerRead = false;
     if (session.transport.kind === 'proxy') session.finish(pending, NOT_RUN_HERE);
     else if (this.#host.clients.get(session.id)?.role === 'dismissed') session.drop(pending);
     else if (sent !== null) this.#host.proxy.forward(pending, sent);
@@ -353,6 +402,7 @@ export class Reads {
       for (const pending of session.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
         pending.barrier = barrier;
+        pending.isFollowerRead = false;
         // Its session's earlier writes are applied, or were truncated with the lost leadership.
         pending.index = replica.raft.commit;
       }
@@ -361,9 +411,9 @@ export class Reads {
   }
 
   /** Gives up parked reads that have waited long enough. */
-  #expireParked(reply: ErrorReply): void {
+  #expireParked(reply: ErrorReply, isOver: (waited: number) => boolean): void {
     const now = this.#world.clock.monotonic();
-    while ((this.#parked[0]?.deadline ?? Number.POSITIVE_INFINITY) <= now) {
+    while (this.#parked[0] !== undefined && isOver(now - this.#parked[0].since)) {
       const session = this.#parked.shift()?.session;
       if (session === undefined) return;
       for (const pending of session.movableReads()) session.finish(pending, reply);

@@ -1,10 +1,13 @@
 import type { Logger } from '../../base/logger.ts';
+import type { EntryHeader } from '../../replica/entry-header.ts';
+import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import type { Node } from '../node/node.ts';
 import { Internal } from '../session/internal.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply } from '../session/session.ts';
@@ -18,6 +21,7 @@ const MAX_RETURNS = 100_000;
 export interface ReturnsHost extends OwnSessionHost {
   readonly world: World;
   readonly logger: Logger;
+  readonly node: Node;
 }
 
 interface Return {
@@ -40,9 +44,15 @@ export class Returns {
     this.#own = new OwnSession(host, (reply) => this.#answered(reply));
   }
 
+  /** Elements that are not back yet. */
+  get count(): number {
+    return this.#queue.length;
+  }
+
   /** `reply` is what the command of `pending` took. */
-  put({ command, db, sent }: PendingReply, reply: Reply): void {
-    if (command.kind === 'local' || sent === null) return;
+  put(pending: PendingReply, reply: Reply): void {
+    const { command, db, sent, session, header } = pending;
+    if (command.kind === 'local' || sent === null || interruptedAt(reply) !== null) return;
     const args = argsOf(sent);
     // Decoded from RESP2, so that it has the same form as a reply from another node.
     const writer = new ReplyWriter();
@@ -50,6 +60,10 @@ export class Returns {
     const taken = decoded(new EncodedReply(writer.view()));
     const words = command.blocking?.putBack?.(args, taken) ?? null;
     if (words === null) return;
+    if (session.remote !== null && header !== null) {
+      if (session.remote.isAbandoned) this.#requeue(pending, header, words);
+      return;
+    }
     if (this.#queue.length >= MAX_RETURNS) {
       this.#host.logger.warning(
         `Dropped elements popped for a disconnected client: ${MAX_RETURNS} already await requeueing`,
@@ -58,6 +72,18 @@ export class Returns {
     }
     this.#queue.push({ db, args: argsOf(encodeCommand(words)) });
     this.#next();
+  }
+
+  /**
+   * For the client of a node that may be dead. If it lives, it finds the reply in its log, and must also
+   * find this entry before the fence: so it is appended now, or never.
+   */
+  #requeue({ term }: PendingReply, header: EntryHeader, words: readonly string[]): void {
+    const { replica } = this.#host.node;
+    if (replica?.raft.acceptsProposals !== true || replica.raft.term !== term) return;
+    header.isRequeue = true;
+    replica.appender.own(Args.of(words), header);
+    replica.touch();
   }
 
   #next(): void {

@@ -1,3 +1,4 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
@@ -16,8 +17,11 @@ import type { Task } from './task.ts';
 
 /** Where a command goes. */
 export type Route =
-  /** `here`: this node leads. `stale-read`: this node's data will do. `close`: the client has hung up. */
-  | { readonly kind: 'here' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
+  /**
+   * `here`: this node leads. `follower-read`: here, after a read index. `stale-read`: this node's data will
+   * do. `close`: the client has hung up.
+   */
+  | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
   /** Until there is a leader, or else it gets `reply`. */
   | { readonly kind: 'hold-for-leader'; readonly reply: Reply }
   /** Until the turn ends, the session's earlier commands are answered, or the log has room. */
@@ -26,6 +30,7 @@ export type Route =
 
 const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
+const FOLLOWER_READ: Route = { kind: 'follower-read' };
 const PROXY: Route = { kind: 'proxy' };
 const REDIRECT: Route = { kind: 'redirect' };
 const CLOSE: Route = { kind: 'close' };
@@ -38,6 +43,7 @@ export interface RouterHost {
   readonly settings: Settings;
   readonly facts: GateFacts;
   readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
+  readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean };
 }
 
@@ -96,6 +102,7 @@ export class Router {
       return STALE_READ;
     }
     if (leader === NO_NODE) return { kind: 'hold-for-leader', reply: NO_LEADER };
+    if (this.#readsOnFollower(session, replica, task)) return FOLLOWER_READ;
     // The read waits for this node to catch up, or for a write's fate, and must not see later commands.
     if (session.hasWaitingRead) return HOLD_FOR_SESSION;
     return mayProxy ? PROXY : REDIRECT;
@@ -121,14 +128,27 @@ export class Router {
     return reads.isCaughtUp || !facts.clusterIsHealthy;
   }
 
+  /** Scripts, and reads that need a time entry or tell of the leader itself, go to the leader. */
+  #readsOnFollower(session: Session, replica: Replica, { command, args, isRead }: Task): boolean {
+    const { settings, reads } = this.#host;
+    if (!settings.raftFollowerReads || !isRead || command.kind === 'local') return false;
+    if (session.transport.kind !== 'socket' || session.lane?.isIdle === false) return false;
+    if (command.runsOthers === true || command.isOfNode === true) return false;
+    if (!command.flags.includes('readonly') || replica.keyspace.level === FIRST_LEVEL) return false;
+    if (replica.snapshots.isLoading || replica.readIndexes.isStalled) return false;
+    return !reads.needsTime(command, args, session.db);
+  }
+
   /**
    * Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. Programs
    * that know Sentinel send reads to followers, and do not understand MOVED.
    */
   #mayProxy({ transport, knowsCluster }: Session, command: DataCommand, args: Args): boolean {
-    const { raftFollowerProxy, raftSentinelPort } = this.#host.settings;
+    const { raftFollowerProxy, raftFollowerReads, raftSentinelPort } = this.#host.settings;
     if (raftFollowerProxy || transport.kind === 'own') return true;
-    const isForReplica = raftSentinelPort > 0 && !knowsCluster && command.kind === 'read';
+    if (!knowsCluster && this.#host.demotion.isInGrace) return true;
+    const servesReads = raftFollowerReads || (raftSentinelPort > 0 && !knowsCluster);
+    const isForReplica = servesReads && command.kind === 'read';
     return isForReplica || getKeys(command, args).length === 0;
   }
 

@@ -2,6 +2,7 @@ import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
+import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
@@ -15,9 +16,11 @@ import type { GateFacts } from './gates.ts';
 
 export interface WritesHost {
   readonly table: CommandTable;
+  readonly settings: Settings;
   readonly facts: GateFacts;
   readonly access: { restricts(pending: PendingReply): boolean };
   readonly statistics: { readonly observer: Observer };
+  now(): number;
 }
 
 /** The only way for a client's command into the log. */
@@ -38,6 +41,8 @@ export class Writes {
     const { facts, statistics } = this.#host;
     const { logRefusal } = facts;
     if (logRefusal !== null) return logRefusal;
+    pending.header =
+      session.remote === null ? this.#ownHeader(replica, pending) : session.remote.header;
     let args = given;
     if (command.kind !== 'local' && isPlanned(command)) {
       const whole = { command, args, request };
@@ -55,6 +60,22 @@ export class Writes {
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);
     return null;
+  }
+
+  /** An origin lets this node follow the command to the next leader. Null: its client is told instead. */
+  #ownHeader({ keyspace, outcomes, applied }: Replica, pending: PendingReply): EntryHeader | null {
+    const { command, session, isPatient } = pending;
+    const isFollowed =
+      this.#host.settings.raftFollowerProxy || isPatient || session.transport.kind === 'own';
+    if (!isFollowed || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
+    const header = new EntryHeader();
+    header.node = outcomes.self;
+    header.incarnation = outcomes.incarnation;
+    header.sequence = outcomes.nextSequence();
+    header.protocol = pending.protocol;
+    header.acknowledged = applied;
+    if (isPatient) header.waited = pending.waitedUntil(this.#host.now());
+    return header;
   }
 
   /** Notes what limits the commands inside a script or transaction. */

@@ -107,6 +107,10 @@ export function raftClients({ proxy, reads }: InfoSource): Fields {
     ['raft_proxy_failed_reqs', proxy.stats.failedRequests],
     ['raft_proxy_failed_responses', proxy.stats.failedResponses],
     ['raft_proxy_outstanding_reqs', proxy.outstanding],
+    ['raft_proxy_in_doubt_reqs', proxy.inDoubt],
+    ['raft_proxy_resent_reqs', proxy.stats.resent],
+    ['raft_proxy_recovered_replies', proxy.stats.recovered],
+    ['raft_follower_reads', reads.onFollower],
   ];
 }
 

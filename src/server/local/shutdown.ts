@@ -21,6 +21,9 @@ export interface Asker {
 interface ShutdownHost extends Shared {
   /** Clients' commands that may still get a reply. */
   readonly unanswered: number;
+  /** Elements that are being put back. */
+  readonly returning: number;
+  endBlocked(session: Session): void;
   close(archive: boolean): void;
 }
 
@@ -35,6 +38,7 @@ export class Shutdown {
   #drainTimer: Timer | null = null;
   /** Earliest time to stop: clients with a command under way must still be redirected. */
   #farewell = 0;
+  #waitsEndBy: number | null = null;
   #askers: Asker[] = [];
 
   constructor(server: ShutdownHost) {
@@ -100,7 +104,8 @@ export class Shutdown {
   #drain(): void {
     if (this.#state !== 'handing-over' || this.#drainTimer !== null) return;
     const { clients, world, unanswered } = this.#server;
-    if (unanswered === 0 && this.#server.now() >= this.#farewell) {
+    const isOver = this.#server.now() >= this.#farewell;
+    if (isOver && this.#endWaits() && unanswered === 0) {
       this.finish(false);
       return;
     }
@@ -110,6 +115,25 @@ export class Shutdown {
     });
     if (!this.isDraining) return;
     for (const connection of clients.all()) connection.pauseReading();
+  }
+
+  /**
+   * Ends the waits of blocked clients through the log, and disconnects them. Otherwise an element could be
+   * handed to one just as this node stops. Returns whether that is done, or takes too long.
+   */
+  #endWaits(): boolean {
+    const { clients, settings, node } = this.#server;
+    const now = this.#server.now();
+    this.#waitsEndBy ??= now + 2 * settings.raftElectionTimeout;
+    let isDone = this.#server.returning === 0;
+    for (const { session } of clients.all()) {
+      if (session.blockedOn?.isPatient !== true) continue;
+      isDone = false;
+      if (session.hasHungUp) continue;
+      session.hasHungUp = true;
+      this.#server.endBlocked(session);
+    }
+    return isDone || now >= this.#waitsEndBy || node.replica?.leader === NO_NODE;
   }
 
   finish(archive: boolean): void {
@@ -124,6 +148,7 @@ export class Shutdown {
     if (this.#state !== 'handing-over') return NOT_STOPPING;
     this.#state = 'running';
     this.#farewell = 0;
+    this.#waitsEndBy = null;
     this.#deadline?.cancel();
     this.#drainTimer?.cancel();
     this.#drainTimer = null;

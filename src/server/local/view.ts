@@ -35,6 +35,7 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 
 export interface ViewHost extends InfoSource, OwnSessionHost {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
+  readonly demotion: { roleChecked(): void };
   shutdown(how: 'graceful' | 'now', asker: Asker | null): void;
   abortShutdown(): ErrorReply | null;
 }
@@ -152,6 +153,9 @@ export class LocalView implements LocalNode {
   }
 
   info(sections: readonly string[]): string {
+    if (sections.length === 1 && sections[0]?.toLowerCase() === 'replication') {
+      this.#server.demotion.roleChecked();
+    }
     return infoText(this.#server, sections);
   }
 

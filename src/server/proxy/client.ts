@@ -1,253 +1,217 @@
-import { NO_NODE, NO_TERM, type NodeId, type Term } from '../../base/ids.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { NO_NODE, type UnixMs } from '../../base/ids.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
-import type { Settings } from '../../config/settings.ts';
 import {
-  FRAME_PROXY_CLOCK,
   FRAME_PROXY_CLOSE,
   FRAME_PROXY_COMMAND,
-  FRAME_PROXY_EVENT,
-  FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
   FRAME_PROXY_USER,
   type Frame,
   frameHead,
 } from '../../replica/links/frame.ts';
-import { PeerLink } from '../../replica/links/peer-link.ts';
+import { interruptedAt, interruption } from '../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { EncodedReply, ErrorReply } from '../../resp/reply.ts';
-import type { Timer, World } from '../../world/world.ts';
-import type { ServerEvents } from '../node/events.ts';
+import { EncodedReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { NOT_COMMITTED } from '../errors.ts';
+import { holdHasEnded } from '../node/hold-time.ts';
+import type { Shared } from '../node/shared.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
-import { type Lane, laneOf, type Relay, Way } from './lane.ts';
+import { Fates } from './fates.ts';
+import { InDoubt, type Verdict } from './in-doubt.ts';
+import { type Lane, laneOf, Relay, type Way } from './lane.ts';
+import { LeaderLink } from './leader-link.ts';
 import type { ProxyObservation } from './observation.ts';
 import {
   ANSWERED_LATE,
+  commandNumbers,
   NOT_LEADING,
   NOT_RUN,
-  packCommandHead,
-  packNumbers,
   UNBLOCK_WHYS,
   type UnblockWhy,
-  unpackNumbers,
   unpackReplyHead,
 } from './protocol.ts';
+import { reclaim, resumedAt, unblockedReply } from './resending.ts';
 
 const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
 const NO_REPLY_FROM_LEADER = new ErrorReply('TIMEOUT no reply from leader');
 const BAD_REPLY = new ErrorReply('ERR bad reply from leader');
 
-/** Relayed and unanswered commands, over all clients of this node; more are refused. */
+/** Proxied and unanswered commands, over all clients of this node; more are refused. */
 const MAX_PROXY_OUTSTANDING = 100_000;
+/** Times that a command is sent without being run, before it is refused. */
+const MAX_ATTEMPTS = 20;
 /** The first byte of an encoded error. */
 const MINUS = 45;
-const SWEEP_INTERVAL = 100;
-/** Of the election timeout: a node that leads no more answers within this, unless it stands still. */
-const LEFT_FRACTION = 0.4;
 
 export interface ProxyStats {
   requests: number;
   failedRequests: number;
   failedResponses: number;
+  /** Commands sent again, because the log showed that they had not run. */
+  resent: number;
+  /** Commands answered from this node's own log. */
+  recovered: number;
 }
 
-export interface ProxyClientSetup {
-  readonly world: World;
-  readonly events: ServerEvents;
-  readonly settings: Settings;
-  readonly observation: ProxyObservation;
-  readonly log: (text: string) => void;
-  /** Frames are queued: {@link ProxyClient.flush} must be called at the end of the turn. */
-  readonly touch: () => void;
-  /** Whether this node leads, and may append, right now. */
-  readonly leads: () => boolean;
-  /** This node leads: runs a command that no other node has run, in its place. */
-  readonly runHere: (pending: PendingReply, body: Buffer) => void;
-  /** The session's commands that wait for its relayed ones may go on. */
-  readonly resume: (session: Session) => void;
+export interface ProxyClientHost extends Shared {
+  readonly dispatcher: {
+    /** This node leads: runs a command that no other node has run, in its place. */
+    runHere(pending: PendingReply, body: Buffer): void;
+    readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply;
+  };
 }
 
 /**
- * Relays commands of this node's clients to the leader, over a link of its own. A command that was
- * not run, and never will be, goes on to the next leader, or runs here if that is this node. A
- * write whose fate is unknown is never sent again; its client is told so when no leader can run it
- * any more.
+ * Proxies commands of this node's clients to the leader, and runs each exactly once. A command that was not
+ * run, and never will be, goes on to the next leader, or runs here if that is this node. If no reply comes,
+ * this node's own log tells whether it ran, and with what reply ({@link InDoubt}).
  */
 export class ProxyClient {
-  readonly #setup: ProxyClientSetup;
-  #link: PeerLink | null = null;
-  /** Over {@link #link}; null while that is down. */
-  #way: Way | null = null;
-  /** Broken, or to a node that no longer leads; some commands sent over them are unanswered. */
-  #oldWays: Way[] = [];
-  #term: Term = NO_TERM;
-  /** Leader of {@link #term}; a node refuses commands until it knows that it was elected. */
-  #leader: NodeId = NO_NODE;
-  /** The leader of this term has refused: it no longer leads. */
-  #refusedTerm: Term = NO_TERM;
-  #nextRequest = 1;
-  /** In the order in which they were sent. */
-  readonly #outstanding: Map<number, Relay> = new Map();
+  readonly #host: ProxyClientHost;
+  readonly #observation: ProxyObservation;
+  readonly #link: LeaderLink;
+  readonly #inDoubt: InDoubt;
+  readonly fates: Fates;
+  /** Sent and not settled, by sequence number, in the order in which they were sent. */
+  readonly #unanswered: Map<number, Relay> = new Map();
   /** Lanes with commands that wait to be sent. */
   readonly #lanes: Set<Lane> = new Set();
   #waiting = 0;
-  #sweeper: Timer | null = null;
-  readonly stats: ProxyStats = { requests: 0, failedRequests: 0, failedResponses: 0 };
+  #isClosed = false;
+  readonly stats: ProxyStats = {
+    requests: 0,
+    failedRequests: 0,
+    failedResponses: 0,
+    resent: 0,
+    recovered: 0,
+  };
 
-  constructor(setup: ProxyClientSetup) {
-    this.#setup = setup;
-    const { events } = setup;
-    events.leadershipChanged.add((replica) => this.follow(replica));
-    events.memberTick.add((replica) => {
-      this.renewSilent(replica);
-      this.follow(replica);
+  constructor(host: ProxyClientHost, observation: ProxyObservation) {
+    this.#host = host;
+    this.#observation = observation;
+    this.fates = new Fates(this.#unanswered, (...read) => host.dispatcher.readHere(...read));
+    this.#inDoubt = new InDoubt({
+      decided: (relay, verdict, since) => this.#decided(relay, verdict, since),
+      expired: ({ pending }) => pending.session.transport.close(),
+      changed: (lane) => this.#send(lane),
+      holdHasEnded: (since) => this.#holdHasEnded(since),
     });
-    events.sessionClosed.add((session) => this.sessionClosed(session));
-    events.closing.add(() => this.close());
+    this.#link = new LeaderLink(host, observation, {
+      opened: () => this.#sendAll(),
+      reply: (frame) => this.#reply(frame),
+      ended: (way) => this.#wayEnded(way),
+      fenced: (term, index) => {
+        this.#inDoubt.fenced(term, index);
+        host.node.replica?.turns.request();
+      },
+    });
+    const { events } = host;
+    events.leadershipChanged.add((replica) => this.#follow(replica));
+    events.memberTick.add((replica) => this.#tick(replica));
+    events.turnEnded.add((replica) => this.#turnEnded(replica));
+    events.sessionClosed.add((session) => this.#sessionClosed(session));
+    events.closing.add(() => this.#close());
   }
 
   get outstanding(): number {
-    return this.#outstanding.size;
+    return this.#unanswered.size;
   }
 
-  #now(): number {
-    return this.#setup.world.clock.monotonic();
+  get inDoubt(): number {
+    return this.#inDoubt.count;
   }
 
-  /** Follows the leader: a link to it while this node follows, none while it leads. */
-  follow(replica: Replica): void {
-    const leader: NodeId = replica.isLeader ? NO_NODE : replica.leader;
-    const { term } = replica.raft;
-    this.#term = term;
-    this.#leader = leader;
-    const isElsewhere = leader !== NO_NODE && this.#link?.id !== leader;
-    if (this.#link !== null && (replica.isLeader || isElsewhere)) this.#leave(this.#link);
-    if (this.#link === null && leader !== NO_NODE) this.#open(replica, leader);
-    if (leader !== NO_NODE || this.#setup.leads()) {
-      // What an earlier leader still finds in a broken connection can never be committed.
-      this.#endWays((way) => way.isBroken && way.term < term);
-    }
-    for (const lane of this.#lanes) this.#send(lane);
+  #follow(replica: Replica): void {
+    this.#link.follow(replica);
+    this.#sendAll();
   }
 
-  /** Called periodically: reopens a link whose packets vanish, or that is not encrypted as it should be. */
-  renewSilent(replica: Replica): void {
-    const link = this.#link;
-    if (link === null) return;
-    if (this.#way !== null) this.#setup.observation.probe(this.#way);
-    // Whatever swallowed one link of a node has most likely swallowed the others too.
-    const isLost = replica.liveness.isSuspect(link) && this.#outstanding.size === 0;
-    if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
-    // With unanswered commands it stays: their clients would not learn what became of them.
-    else if (link.isOutdated && this.#outstanding.size === 0) {
-      link.renew('TLS setting changed');
-    }
+  #turnEnded(replica: Replica): void {
+    if (!this.#inDoubt.isEmpty) this.#inDoubt.resolve(replica);
+    if (replica.isLeader && (this.#waiting > 0 || this.#link.hasOldWays)) this.#follow(replica);
   }
 
-  #open(replica: Replica, leader: NodeId): void {
-    const member = replica.member(leader);
-    if (member === undefined) return;
-    const { world, settings, log } = this.#setup;
-    this.#link = new PeerLink({
-      id: leader,
-      purpose: 'proxy',
-      world,
-      settings,
-      address: { host: member.host, port: member.port },
-      hello: () => replica.hello(leader, 'proxy'),
-      keys: replica.keys,
-      events: {
-        log,
-        refused: log,
-        up: () => {},
-        refusedAsRemoved: () => {},
-        down: (link) => this.#broken(link),
-        frame: (link, frame) => this.#receive(link, frame),
-      },
-    });
-  }
-
-  /** Its node no longer leads, but can still tell what became of the commands sent to it. */
-  #leave(link: PeerLink): void {
-    const way = this.#way;
-    this.#link = null;
-    this.#way = null;
-    link.flush();
-    if (way === null) link.abort();
-    else this.#retire(way, this.#setup.settings.raftElectionTimeout * LEFT_FRACTION);
-  }
-
-  #retire(way: Way, patience: number): void {
-    way.endsAt = this.#now() + patience;
-    this.#oldWays.push(way);
-    this.#setup.observation.lost(way);
-    this.#armSweeper();
-  }
-
-  /** The connection has ended, but its node may still find commands in it, until it accepts a new one. */
-  #broken(link: PeerLink): void {
-    const way = this.#way;
-    if (link !== this.#link) this.#endWays((old) => old.link === link);
-    else if (way !== null) {
-      this.#way = null;
-      way.isBroken = true;
-      this.#retire(way, this.#setup.settings.raftProxyResponseTimeout);
-    }
-  }
-
-  /** Relays a command; its reply always comes, sooner or later. */
+  /** Proxies a command; its reply always comes, sooner or later. */
   forward(pending: PendingReply, body: Buffer): void {
     this.stats.requests++;
-    const { session } = pending;
     pending.state = REPLY_FROM_ELSEWHERE;
-    const now = this.#now();
-    const relay: Relay = {
-      pending,
-      lane: laneOf(session),
-      body,
-      since: now,
-      waitsSince: now,
-      way: null,
-      term: NO_TERM,
-    };
-    const isFull = this.#outstanding.size + this.#waiting >= MAX_PROXY_OUTSTANDING;
-    if (isFull || (this.#way === null && this.#setup.settings.raftElectionHold === 0)) {
-      this.#refuse(relay);
-      return;
+    const relay = new Relay(pending, body, this.#host.now());
+    const { lane } = relay;
+    const isFull = this.#unanswered.size + this.#waiting >= MAX_PROXY_OUTSTANDING;
+    const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
+    if (isFull || (this.#link.way === null && !mayWait)) this.#refuse(relay);
+    else if (lane.waiting.length > 0 || !this.#trySend(relay)) {
+      this.#wait(relay, relay.since);
+      this.#send(lane);
     }
-    this.#wait(relay);
-    this.#send(relay.lane);
   }
 
-  #wait(relay: Relay): void {
-    relay.waitsSince = this.#now();
+  /** Follows this node's own proposals after it has lost the lead, together with the reads between them. */
+  takeOver(proposals: readonly PendingReply[]): void {
+    const { replica } = this.#host.node;
+    if (replica === null) return;
+    const since = this.#host.now();
+    const writes = new Map<Session, PendingReply>();
+    const doubt = (relay: Relay, sequence: number, { term, index }: PendingReply): void => {
+      const { pending, lane } = relay;
+      pending.state = REPLY_FROM_ELSEWHERE;
+      relay.sequence = sequence;
+      lane.take(relay, null, term);
+      this.#unanswered.set(sequence, relay);
+      const keptUntil = pending.isPatient
+        ? since + this.#host.settings.raftProxyResponseTimeout
+        : 0;
+      this.#inDoubt.add(relay, { fence: index, since, keptUntil });
+    };
+    for (const pending of proposals) {
+      const sequence = pending.header?.sequence ?? 0;
+      const relay = new Relay(pending, reclaim(pending), since);
+      relay.effect = 'traced';
+      doubt(relay, sequence, pending);
+      if (pending.hasWaited) relay.fate = 'parked';
+      writes.set(pending.session, pending);
+    }
+    for (const [session, write] of writes) {
+      // The entry may be truncated: reads must not wait for the log to reach its index again.
+      session.lastWrite = replica.applied;
+      for (const read of session.movableReads()) {
+        if (read.sent === null) continue;
+        doubt(new Relay(read, read.sent, since), replica.outcomes.nextSequence(), write);
+      }
+    }
+  }
+
+  #wait(relay: Relay, since: number): void {
+    relay.since = since;
     relay.lane.wait(relay);
     this.#lanes.add(relay.lane);
     this.#waiting++;
-    this.#armSweeper();
+  }
+
+  #sendAll(): void {
+    for (const lane of this.#lanes) this.#send(lane);
   }
 
   /** Sends what may be sent now, or runs it here. */
   #send(lane: Lane): void {
-    const { waiting } = lane;
+    const { waiting, session } = lane;
+    const { node, dispatcher } = this.#host;
     for (let relay = waiting[0]; relay !== undefined; relay = waiting[0]) {
-      const way = this.#way;
-      if (this.#setup.leads()) {
-        if (lane.sent > 0) return;
+      if (node.replica?.servesReads === true && node.replica.raft.acceptsProposals) {
+        if (lane.sent > 0 || this.#isClosed) return;
         this.#unwait(lane);
-        this.#setup.runHere(relay.pending, relay.body);
-      } else if (relay.since <= this.#now() - this.#setup.settings.raftProxyResponseTimeout) {
-        this.#unwait(lane);
-        this.#refuse(relay);
-      } else {
-        const isOpen = this.#leader !== NO_NODE && this.#term > this.#refusedTerm;
-        if (way === null || !isOpen || !lane.mayTake(way, this.#term)) return;
-        this.#unwait(lane);
-        this.#sendOn(way, relay);
-      }
+        dispatcher.runHere(relay.pending, relay.body);
+      } else if (this.#trySend(relay)) this.#unwait(lane);
+      else return;
     }
-    this.#settled(lane);
+    if (lane.sent > 0) return;
+    if (session.gone) this.#tell(lane, FRAME_PROXY_CLOSE, [session.id]);
+    // Its commands that waited for the proxied ones may go on.
+    session.resumes = true;
+    session.host.dirty(session);
   }
 
   /** Removes the first waiting command of a lane. */
@@ -257,202 +221,232 @@ export class ProxyClient {
     if (lane.waiting.length === 0) this.#lanes.delete(lane);
   }
 
-  #settled(lane: Lane): void {
-    if (lane.isIdle) this.#setup.resume(lane.session);
-  }
-
-  #sendOn(way: Way, relay: Relay): void {
-    const { pending, lane, body, since } = relay;
+  #trySend(relay: Relay): boolean {
+    const { pending, lane, body } = relay;
+    const { way, term, isOpen } = this.#link;
+    const { node, settings } = this.#host;
+    const { replica } = node;
+    if (way === null || replica === null || !isOpen || !lane.mayTake(way, term)) return false;
     if (pending.user !== way.user) {
       way.user = pending.user;
       way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
     }
-    this.#setup.observation.announce(way, relay);
-    const request = this.#nextRequest++;
-    lane.take(relay, way, this.#term);
-    const now = this.#now();
-    const left = since + this.#setup.settings.raftProxyResponseTimeout - now;
-    const header = packCommandHead({
-      request,
+    this.#observation.announce(way, relay);
+    const { outcomes, applied: acknowledged } = replica;
+    const now = this.#host.now();
+    relay.since = now;
+    relay.attempts++;
+    relay.sequence = outcomes.nextSequence();
+    relay.effect = this.#effectOf(pending, replica);
+    lane.take(relay, way, term);
+    const { incarnation } = outcomes;
+    const waited = pending.waitedUntil(now);
+    const head = commandNumbers({
+      request: relay.sequence,
       session: pending.session.id,
       attempt: lane.attempt,
-      term: this.#term,
-      deadline: Math.max(0, Math.floor(way.leaderTime(now) + left)),
+      term,
+      deadline: Math.max(0, Math.floor(way.leaderTime(now) + settings.raftProxyResponseTimeout)),
       db: pending.db,
       protocol: pending.protocol,
+      origin: relay.effect === 'traced' ? { incarnation, acknowledged, waited } : null,
     });
-    way.link.send([frameHead(FRAME_PROXY_COMMAND, header, body.length), body]);
-    this.#outstanding.set(request, relay);
-    this.#setup.touch();
+    way.link.sendFrame(FRAME_PROXY_COMMAND, head, body);
+    this.#unanswered.set(relay.sequence, relay);
+    this.#host.touch();
+    return true;
   }
 
-  #receive(link: PeerLink, frame: Frame): void {
-    if (frame.type === FRAME_PROXY_REPLY) this.#reply(frame);
-    else if (frame.type === FRAME_PROXY_EVENT) this.#setup.observation.received(frame);
-    else if (frame.type === FRAME_PROXY_CLOCK && link === this.#link) {
-      const [leaderTime] = unpackNumbers(frame.header, 1) ?? [];
-      if (leaderTime !== undefined) this.#heard(link, leaderTime);
+  /** A message needs an entry to be published exactly once, which only `raft.follower-proxy` asks for. */
+  #effectOf({ command, isPatient }: PendingReply, { levels }: Replica): Relay['effect'] {
+    if (command.kind === 'read' && !isPatient) {
+      if (!publishes(command)) return 'none';
+      if (!this.#host.settings.raftFollowerProxy) return 'untraced';
     }
+    return levels.required > FIRST_LEVEL ? 'traced' : 'untraced';
   }
 
-  #heard(link: PeerLink, leaderTime: number): void {
-    if (this.#way !== null) {
-      this.#way.heard(leaderTime, this.#now());
-      return;
-    }
-    // To accept this connection the leader has closed the previous one: nothing comes out of that any more.
-    this.#endWays((way) => way.link === link);
-    this.#way = new Way(link, leaderTime, this.#now());
-    for (const lane of this.#lanes) this.#send(lane);
+  #settle(relay: Relay): void {
+    this.#unanswered.delete(relay.sequence);
+    relay.lane.settle(relay);
   }
 
   #reply(frame: Frame): void {
     const head = unpackReplyHead(frame.header);
-    const relay = head === null ? undefined : this.#outstanding.get(head.request);
-    if (head === null || relay === undefined) return;
+    const relay = head === null ? undefined : this.#unanswered.get(head.request);
+    if (head === null || relay === undefined || relay.way === null) return;
     const { pending, lane } = relay;
-    this.#outstanding.delete(head.request);
-    lane.sent--;
+    this.#settle(relay);
     if (head.status === NOT_LEADING || head.status === NOT_RUN) {
       lane.isRefused = true;
-      if (head.status === NOT_LEADING) this.#refusedTerm = relay.term;
-      // The next leader would never learn that its client has gone.
-      if (pending.session.gone) this.#refuse(relay);
-      else this.#wait(relay);
+      if (head.status === NOT_LEADING) this.#link.refusedTerm = relay.term;
+      this.#retry(relay, this.#host.now());
     } else {
       pending.hasWaited = head.status === ANSWERED_LATE;
       pending.session.hasSeen(head.applied);
       if (frame.body.length === 0) this.stats.failedResponses++;
-      const reply = frame.body.length === 0 ? BAD_REPLY : new EncodedReply(frame.body);
-      if (frame.body[0] === MINUS) pending.session.host.countError(decoded(reply));
-      pending.session.finish(pending, reply);
+      this.#answer(relay, frame.body.length === 0 ? BAD_REPLY : new EncodedReply(frame.body));
     }
     this.#send(lane);
   }
 
+  #answer(relay: Relay, reply: Reply): void {
+    const { pending } = relay;
+    const position = pending.isPatient ? interruptedAt(reply) : null;
+    if (position !== null) {
+      relay.body = resumedAt(relay.body, position);
+      relay.attempts = 0;
+      this.#retry(relay, this.#host.now());
+      return;
+    }
+    const isEncodedError = reply instanceof EncodedReply && reply.bytes[0] === MINUS;
+    if (isEncodedError) pending.session.host.countError(decoded(reply));
+    pending.session.finish(pending, reply);
+  }
+
+  /** The command has had no effect. `since`: when it began to wait for a leader. */
+  #retry(relay: Relay, since: number): void {
+    const { pending, unblocked } = relay;
+    pending.hasWaited = false;
+    if (unblocked !== null) pending.session.finish(pending, unblockedReply(pending, unblocked));
+    // The next leader would never learn that its client has gone.
+    else if (pending.isGone || relay.attempts >= MAX_ATTEMPTS) this.#refuse(relay);
+    else this.#wait(relay, since);
+  }
+
+  /** No node has run it. A blocked client is disconnected instead, since workers exit on errors. */
   #refuse({ pending }: Relay): void {
     this.stats.failedRequests++;
-    pending.session.finish(pending, NOT_SENT);
+    pending.session.finish(pending, pending.isPatient ? interruption() : NOT_SENT);
   }
 
-  /** Commands sent over these connections get no answer. If no leader has run them yet, none will. */
-  #endWays(isOver: (way: Way) => boolean): void {
-    if (this.#oldWays.length === 0) return;
-    const over = this.#oldWays.filter(isOver);
-    this.#oldWays = this.#oldWays.filter((way) => !over.includes(way));
-    for (const way of over) {
-      // Its clients are told that these commands are given up: none may arrive after that.
-      if (way.link !== this.#link) way.link.abort();
-      this.#giveUp((relay) => relay.way === way);
+  #wayEnded(way: Way): void {
+    const { node, settings } = this.#host;
+    const since = way.lostAt;
+    const keptUntil = since + settings.raftProxyResponseTimeout;
+    for (const relay of this.#unanswered.values()) {
+      if (relay.way !== way) continue;
+      relay.way = null;
+      this.#inDoubt.add(relay, { fence: Number.POSITIVE_INFINITY, since, keptUntil });
     }
+    node.replica?.turns.request();
   }
 
-  /**
-   * Their replies will not come. A read may be sent again, unless a later write of its session was
-   * sent too, which the read might then see.
-   */
-  #giveUp(isLost: (relay: Relay) => boolean): void {
-    const lost = [...this.#outstanding].filter(([, relay]) => isLost(relay));
-    const unknown: Relay[] = [];
-    const lanes = new Set<Lane>();
-    const withWrites = new Set<Lane>();
-    for (const [request, relay] of lost.reverse()) {
-      const { pending, lane } = relay;
-      this.#outstanding.delete(request);
-      lane.sent--;
-      lanes.add(lane);
-      const { command, isPatient } = pending;
-      const isRead = command.kind === 'read' && !publishes(command) && !isPatient;
-      const isRecent = relay.since + this.#setup.settings.raftProxyResponseTimeout > this.#now();
-      if (isRead && isRecent && !withWrites.has(lane) && !pending.session.gone) this.#wait(relay);
-      else {
-        withWrites.add(lane);
-        unknown.push(relay);
-      }
-    }
-    for (const { pending } of unknown.reverse()) {
-      this.stats.failedResponses++;
-      pending.session.finish(pending, NO_REPLY_FROM_LEADER);
-    }
-    for (const lane of lanes) this.#send(lane);
+  #decided(relay: Relay, verdict: Exclude<Verdict, 'blocked'>, since: number): void {
+    const { pending, lane, body } = relay;
+    const { session, command } = pending;
+    const { replica } = this.#host.node;
+    this.#settle(relay);
+    if (verdict === 'answer') {
+      this.stats.recovered++;
+      session.hasSeen(replica?.applied ?? 0);
+      this.#answer(relay, relay.reply);
+    } else if (verdict === 'resend') {
+      this.stats.resent++;
+      this.#retry(relay, replica?.leader === NO_NODE ? since : this.#host.now());
+    } else if (verdict === 'refused') {
+      const request = command.kind === 'local' ? null : command.parse(decodeCommand(body));
+      if (isError(request)) session.finish(pending, request);
+      else this.#refuse(relay);
+    } else this.#giveUp(relay, lane.way === null ? NOT_COMMITTED : NO_REPLY_FROM_LEADER);
   }
 
-  /** A client of this node is gone: the leader may forget it, and its waiting commands are dropped. */
-  sessionClosed(session: Session): void {
+  #giveUp({ pending }: Relay, error: ErrorReply): void {
+    this.stats.failedResponses++;
+    pending.session.finish(pending, pending.isPatient ? interruption() : error);
+  }
+
+  /** A client of this node is gone: its waiting commands are dropped, and the leader may forget it. */
+  #sessionClosed(session: Session): void {
     if (session.lane === null) return;
     const lane = laneOf(session);
     while (lane.waiting.length > 0) this.#unwait(lane);
-    this.#tell(lane, FRAME_PROXY_CLOSE, [session.id]);
+    // What a blocking command has taken is put back from here, so its reply must still come.
+    if (lane.blocked?.effect === 'traced' && lane.blocked.sequence !== 0) {
+      this.unblock(session, 'hung-up');
+    } else this.#tell(lane, FRAME_PROXY_CLOSE, [session.id]);
   }
 
   /** Ends a client's blocking command; false: none is on its way to a leader. */
   unblock(session: Session, why: UnblockWhy): boolean {
-    const { id, blockedOn: blocked } = session;
-    if (session.lane === null || blocked === null) return false;
+    if (session.lane === null) return false;
     const lane = laneOf(session);
-    const relay = lane.waiting.find(({ pending }) => pending === blocked);
-    if (relay === undefined) {
-      return this.#tell(lane, FRAME_PROXY_UNBLOCK, [id, UNBLOCK_WHYS.indexOf(why)]);
+    const relay = lane.blocked;
+    if (relay === null || relay.pending !== session.blockedOn) return false;
+    relay.unblocked = why;
+    if (relay.sequence !== 0) {
+      // Without a link it ends when it would be sent again.
+      this.#tell(lane, FRAME_PROXY_UNBLOCK, [session.id, UNBLOCK_WHYS.indexOf(why)]);
+    } else if (lane.waiting.at(-1) === relay) {
+      lane.waiting.pop();
+      this.#waiting--;
+      if (lane.waiting.length === 0) this.#lanes.delete(lane);
+      session.finish(relay.pending, unblockedReply(relay.pending, why));
     }
-    // Nothing is sent behind a blocking command, so it is the only one.
-    this.#unwait(lane);
-    const { command } = blocked;
-    const timedOut = command.kind === 'local' ? null : (command.blocking?.timedOut ?? null);
-    blocked.session.finish(blocked, timedOut);
     return true;
   }
 
   /** Sent at once: the client may be blocked, and an element would be lost. */
-  #tell(lane: Lane, type: number, numbers: readonly number[]): boolean {
+  #tell(lane: Lane, type: number, numbers: readonly number[]): void {
     const link = lane.way?.link;
-    if (link?.send([frameHead(type, packNumbers(numbers), 0)]) !== true) return false;
-    link.flush();
-    return true;
+    if (link?.sendFrame(type, numbers) === true) link.flush();
   }
 
   flush(): void {
-    this.#link?.flush();
+    this.#link.flush();
   }
 
-  #armSweeper(): void {
-    this.#sweeper ??= this.#setup.world.timers.after(SWEEP_INTERVAL, () => this.#sweep());
+  #holdHasEnded(since: number): boolean {
+    const { node, settings } = this.#host;
+    return holdHasEnded(node.replica, settings, this.#host.now() - since);
   }
 
-  #sweep(): void {
-    this.#sweeper = null;
-    const now = this.#now();
-    const { raftProxyResponseTimeout, raftElectionHold } = this.#setup.settings;
-    this.#endWays((way) => way.endsAt <= now);
-    const [first] = this.#outstanding.values();
-    const limit = now - raftProxyResponseTimeout;
-    if (first !== undefined && first.since <= limit) {
-      this.#giveUp(({ since, pending }) => since <= limit && !pending.isPatient);
+  #tick(replica: Replica): void {
+    this.#link.check(replica, this.#unanswered.size === 0);
+    this.#follow(replica);
+    const now = this.#host.now();
+    const limit = now - this.#host.settings.raftProxyResponseTimeout;
+    this.#expireUnanswered(limit);
+    this.#inDoubt.resolve(replica);
+    this.#inDoubt.expire(now);
+    this.#refuseWaiting(
+      ({ since, pending }) => this.#holdHasEnded(since) && (!pending.isPatient || since <= limit),
+    );
+  }
+
+  /** Gives up commands that a connected leader has left unanswered since before `limit`. */
+  #expireUnanswered(limit: number): void {
+    const { way } = this.#link;
+    for (const relay of this.#unanswered.values()) {
+      if (relay.since > limit) return;
+      if (way === null || relay.way !== way || relay.pending.isPatient) continue;
+      this.#settle(relay);
+      if (relay.fate === 'ended') this.#answer(relay, relay.reply);
+      else this.#giveUp(relay, NO_REPLY_FROM_LEADER);
+      this.#send(relay.lane);
     }
-    this.#refuseWaiting(now - raftElectionHold);
-    if (this.#outstanding.size + this.#waiting + this.#oldWays.length > 0) this.#armSweeper();
   }
 
-  /** Gives up commands that have waited for a leader since before `limit`; none has run them. */
-  #refuseWaiting(limit: number): void {
+  /** Gives up commands that no node has run, unless they only wait for earlier ones to be settled. */
+  #refuseWaiting(isOver: (relay: Relay) => boolean): void {
     for (const lane of this.#lanes) {
-      for (let relay = lane.waiting[0]; relay !== undefined; relay = lane.waiting[0]) {
-        if (relay.waitsSince > limit) break;
+      if (lane.sent > 0) continue;
+      for (
+        let relay = lane.waiting[0];
+        relay !== undefined && isOver(relay);
+        relay = lane.waiting[0]
+      ) {
         this.#unwait(lane);
         this.#refuse(relay);
       }
-      this.#settled(lane);
+      this.#send(lane);
     }
   }
 
-  close(): void {
-    this.#refuseWaiting(Number.POSITIVE_INFINITY);
-    this.#link?.abort();
-    this.#link = null;
-    this.#way = null;
-    this.#endWays(() => true);
-    this.#giveUp(() => true);
-    this.#refuseWaiting(Number.POSITIVE_INFINITY);
-    this.#sweeper?.cancel();
-    this.#sweeper = null;
+  #close(): void {
+    this.#isClosed = true;
+    this.#link.close();
+    this.#inDoubt.close();
+    this.#refuseWaiting(() => true);
   }
 }

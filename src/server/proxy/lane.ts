@@ -1,7 +1,11 @@
 import { NO_TERM, type Term } from '../../base/ids.ts';
+import { Queue } from '../../base/queue.ts';
+import { publishes } from '../../commands/pubsub/publish.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
+import type { Reply } from '../../resp/reply.ts';
 import type { RelayLane } from '../session/flow-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
+import type { UnblockWhy } from './protocol.ts';
 
 /** One connection to a leader, from its first sign of life on. */
 export class Way {
@@ -17,6 +21,8 @@ export class Way {
   hasTracked = false;
   /** The connection is gone, but what is still in it may arrive. */
   isBroken = false;
+  /** Since when no reply is expected over it, by this node's clock. */
+  lostAt: number = Number.POSITIVE_INFINITY;
   /** When commands sent over it are given up, by this node's clock. */
   endsAt: number = Number.POSITIVE_INFINITY;
   #leaderTime: number;
@@ -42,20 +48,44 @@ export class Way {
   }
 }
 
+/**
+ * What running a command twice would do. `none`: nothing. `traced`: its entry names this node as its
+ * origin, so the log tells whether it ran. `untraced`: only the leader's reply tells.
+ */
+type Effect = 'none' | 'traced' | 'untraced';
+
+/** What this node has seen of a command in its own log. `unknown`: it may have run, unseen. */
+type Fate = 'unseen' | 'parked' | 'ended' | 'unknown';
+
 /** A command for another node to run. */
-export interface Relay {
+export class Relay {
   readonly pending: PendingReply;
   readonly lane: Lane;
   /** The command in RESP. */
-  readonly body: Buffer;
-  /** When this node received it. */
-  readonly since: number;
-  /** Since when it has been waiting to be sent. */
-  waitsSince: number;
-  /** The connection it was sent over; null: it waits. */
-  way: Way | null;
+  body: Buffer;
+  /** When it was sent, or began to wait for that. */
+  since: number;
+  /** The connection it was sent over; null: it waits, or this node appended it. */
+  way: Way | null = null;
   /** The term whose leader it was sent to. */
-  term: Term;
+  term: Term = NO_TERM;
+  /** Of its present attempt; 0 while it waits, and when it is settled. */
+  sequence = 0;
+  attempts = 0;
+  effect: Effect = 'none';
+  fate: Fate = 'unseen';
+  /** Once its fate is `ended`. */
+  reply: Reply = null;
+  /** Set once its client wants a blocking command to end. */
+  unblocked: UnblockWhy | null = null;
+
+  constructor(pending: PendingReply, body: Buffer, now: number) {
+    this.pending = pending;
+    this.lane = laneOf(pending.session);
+    this.body = body;
+    this.since = now;
+    if (pending.isPatient) this.lane.blocked = this;
+  }
 }
 
 /**
@@ -69,6 +99,10 @@ export class Lane implements RelayLane {
   readonly waiting: Relay[] = [];
   /** Commands sent and not answered. */
   sent = 0;
+  /** The reads among them, in order; a settled one stays until it is the first. */
+  readonly reads: Queue<Relay> = new Queue();
+  /** Its latest blocking command. No other command follows one until it has ended. */
+  blocked: Relay | null = null;
   /** The connection used now, or last. */
   way: Way | null = null;
   attempt = 0;
@@ -89,8 +123,8 @@ export class Lane implements RelayLane {
     return this.way === way && this.#term === term && !this.isRefused;
   }
 
-  /** Notes that a command is sent. */
-  take(relay: Relay, way: Way, term: Term): void {
+  /** Notes that a command is sent; without a `way`, that it was under way on this node. */
+  take(relay: Relay, way: Way | null, term: Term): void {
     if (this.sent === 0) {
       this.attempt++;
       this.isRefused = false;
@@ -100,7 +134,16 @@ export class Lane implements RelayLane {
     this.sent++;
     relay.way = way;
     relay.term = term;
-    way.term = term;
+    relay.fate = 'unseen';
+    if (way !== null) way.term = term;
+    if (relay.effect === 'none' && !publishes(relay.pending.command)) this.reads.push(relay);
+  }
+
+  /** A command that was sent is answered, refused or given up. */
+  settle(relay: Relay): void {
+    relay.sequence = 0;
+    this.sent--;
+    while (this.reads.first?.sequence === 0) this.reads.shift();
   }
 
   /** Puts a command, new or refused, at its place in the session's order. */

@@ -16,6 +16,8 @@ const SILENT_ELECTIONS = 3;
  */
 export class ProxyLinks {
   readonly #links: Map<ProxyServer, NodeId> = new Map();
+  /** By member, whether open or not. */
+  readonly #latest: Map<NodeId, ProxyServer> = new Map();
   readonly #host: ProxyServerHost;
   #clocksToldAt = 0;
 
@@ -25,15 +27,24 @@ export class ProxyLinks {
       for (const link of this.#links.keys()) link.acknowledge();
       this.#closeSilent(replica);
       this.#tellClocks(host.now());
+      for (const id of this.#latest.keys()) if (replica.roster.isGone(id)) this.#latest.delete(id);
     });
   }
 
   /** A node opens a new link only after it has given up the old one. */
   open(socket: Socket, from: NodeId): ProxyServer {
-    for (const [old, node] of this.#links) if (node === from) old.socket.destroy();
-    const link = new ProxyServer(this.#host, socket, () => this.#links.delete(link));
+    const old = this.#latest.get(from);
+    if (old !== undefined) old.isReplaced = true;
+    old?.close();
+    const link = new ProxyServer(this.#host, socket, from, () => this.#links.delete(link));
     this.#links.set(link, from);
+    this.#latest.set(from, link);
     return link;
+  }
+
+  /** Sends the replies of this turn. */
+  flush(): void {
+    if (this.#links.size > 0) for (const link of this.#links.keys()) link.flush();
   }
 
   #tellClocks(now: number): void {
@@ -48,7 +59,7 @@ export class ProxyLinks {
     const limit = replica.now - SILENT_ELECTIONS * replica.settings.raftElectionTimeout;
     for (const { id, lastContact } of replica.raft.progress()) {
       if (lastContact >= limit) continue;
-      for (const [link, node] of this.#links) if (node === id) link.socket.destroy();
+      for (const [link, node] of this.#links) if (node === id) link.close();
     }
   }
 }

@@ -1,5 +1,6 @@
 import { Packr } from 'msgpackr';
-import { asTerm, type Term } from '../../base/ids.ts';
+import { asLogIndex, asTerm, type Term } from '../../base/ids.ts';
+import type { EntryHeader } from '../../replica/entry-header.ts';
 import { readNumbers } from '../../replica/links/packed-numbers.ts';
 
 /**
@@ -21,18 +22,45 @@ export interface ProxyCommandHead {
   readonly deadline: number;
   readonly db: number;
   readonly protocol: 2 | 3;
+  /** From level 2 on, for a write: its entry names this origin, with `request` as its sequence number. */
+  readonly origin: Pick<EntryHeader, 'incarnation' | 'acknowledged' | 'waited'> | null;
 }
 
-export function packCommandHead(head: ProxyCommandHead): Buffer {
-  const { session, request, attempt, term, deadline, db, protocol } = head;
-  return packr.pack([session, request, attempt, term, deadline, db, protocol]);
+const HEAD_NUMBERS = 7;
+
+export function commandNumbers(head: ProxyCommandHead): number[] {
+  const { session, request, attempt, term, deadline, db, protocol, origin } = head;
+  if (origin === null) return [session, request, attempt, term, deadline, db, protocol];
+  const { incarnation, acknowledged, waited } = origin;
+  return [
+    session,
+    request,
+    attempt,
+    term,
+    deadline,
+    db,
+    protocol,
+    incarnation,
+    acknowledged,
+    waited,
+  ];
 }
 
 export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
-  const numbers = unpackNumbers(bytes, 7);
-  if (numbers === null) return null;
-  const [session = 0, request = 0, attempt = 0, term = 0, deadline = 0, db = 0, protocol = 2] =
-    numbers;
+  const numbers = readNumbers(bytes);
+  if (numbers === null || numbers.length < HEAD_NUMBERS) return null;
+  const [
+    session = 0,
+    request = 0,
+    attempt = 0,
+    term = 0,
+    deadline = 0,
+    db = 0,
+    protocol = 2,
+    incarnation,
+    acknowledged = 0,
+    waited = 0,
+  ] = numbers;
   return {
     session,
     request,
@@ -41,6 +69,10 @@ export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
     db,
     term: asTerm(term),
     protocol: protocol === 3 ? 3 : 2,
+    origin:
+      incarnation === undefined
+        ? null
+        : { incarnation, acknowledged: asLogIndex(acknowledged), waited },
   };
 }
 
@@ -62,10 +94,6 @@ export interface ProxyReplyHead {
   readonly status: typeof ANSWERED | typeof ANSWERED_LATE | typeof NOT_LEADING | typeof NOT_RUN;
   /** The leader's applied index: the client must not read anything older from now on. */
   readonly applied: number;
-}
-
-export function packReplyHead({ request, status, applied }: ProxyReplyHead): Buffer {
-  return packr.pack([request, status, applied]);
 }
 
 export function unpackReplyHead(bytes: Buffer): ProxyReplyHead | null {

@@ -1,11 +1,19 @@
-import { type LogIndex, type MonotonicMs, NO_TERM, type Term } from '../../base/ids.ts';
+import {
+  type LogIndex,
+  type MonotonicMs,
+  NO_TERM,
+  type NodeId,
+  type Term,
+} from '../../base/ids.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { UnblockHow } from '../../replica/entry.ts';
+import { EntryHeader } from '../../replica/entry-header.ts';
 import {
   FRAME_ALIVE,
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_CLOSE,
   FRAME_PROXY_COMMAND,
+  FRAME_PROXY_FENCE,
   FRAME_PROXY_OBSERVE,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
@@ -13,6 +21,8 @@ import {
   FrameReader,
   frameHead,
 } from '../../replica/links/frame.ts';
+import { COPIED_BYTES, FrameWriter } from '../../replica/links/frame-writer.ts';
+import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply } from '../../resp/reply.ts';
@@ -30,7 +40,6 @@ import {
   type ProxyCommandHead,
   type ProxyReplyHead,
   packNumbers,
-  packReplyHead,
   UNBLOCK_WHYS,
   unpackCommandHead,
   unpackNumbers,
@@ -47,11 +56,22 @@ export interface ProxyServerHost {
   /** The last entry applied here. */
   readonly applied: LogIndex;
   now(): MonotonicMs;
+  readonly node: { readonly replica: Replica | null };
 }
 
 /** The link that a relayed client shares with others. */
 interface ProxyLink {
   readonly socket: Socket;
+  /** The node at its other end. */
+  readonly from: NodeId;
+  /** Collects the replies of all its clients for one write. */
+  readonly writer: FrameWriter;
+  /** Nothing that came over it runs any more, and nothing is sent. */
+  readonly isClosed: boolean;
+  /** A later link of its node was told the fence. */
+  readonly isReplaced: boolean;
+  flush(): void;
+  close(): void;
   /** Stops reading from the link until {@link ProxyLink.resume}. */
   pause(): void;
   resume(): void;
@@ -69,6 +89,7 @@ class ProxiedClient implements Transport, RemoteClient {
   readonly session: Session;
   observation = 0;
   slowFrom: number = Number.POSITIVE_INFINITY;
+  header: EntryHeader | null = null;
   /** Its id at the other node. */
   readonly #id: number;
   /** Frames that leave before the next replies, and their bytes. */
@@ -93,6 +114,10 @@ class ProxiedClient implements Transport, RemoteClient {
     this.session = host.newSession(this);
     this.session.authenticated = true;
     this.session.remote = this;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#link.isClosed && !this.#link.isReplaced;
   }
 
   dispatch(args: Args): void {
@@ -137,7 +162,7 @@ class ProxiedClient implements Transport, RemoteClient {
   release(): void {
     const args = this.#held;
     this.#held = null;
-    if (args === null) return;
+    if (args === null || this.#link.isClosed) return;
     if (!this.#host.leads(this.#term)) this.session.reply(NOT_RUN_HERE);
     else if (!this.session.gone) this.dispatch(args);
     if (this.#held === null) this.#link.resume();
@@ -146,36 +171,39 @@ class ProxiedClient implements Transport, RemoteClient {
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
   flush(session: Session): void {
     const { out } = session;
-    const ends = session.takeReplyEnds();
-    const pieces = this.#reports;
-    this.#reports = [];
-    this.#reportBytes = 0;
-    const view = out.view();
+    const { writer } = this.#link;
+    const { length } = out;
+    if (this.#reports.length > 0) {
+      for (const report of this.#reports) writer.add(report);
+      this.#reports = [];
+      this.#reportBytes = 0;
+    }
     let start = 0;
-    for (const end of ends) {
+    for (const end of session.takeReplyEnds()) {
       const request = this.#requests.shift();
       if (request === undefined) break;
-      const body = view.subarray(start, end);
       // NOT_RUN_HERE has no bytes.
       const answered = session.hasWaited ? ANSWERED_LATE : ANSWERED;
-      const status = body.length === 0 ? NOT_LEADING : answered;
+      const status = end === start ? NOT_LEADING : answered;
       session.hasWaited = false;
-      if (body.length === 0) this.#refusedAttempt = this.#attempt;
-      const header = packReplyHead({ request, status, applied: this.#host.applied });
-      pieces.push(frameHead(FRAME_PROXY_REPLY, header, body.length), body);
+      if (end === start) this.#refusedAttempt = this.#attempt;
+      writer.head(FRAME_PROXY_REPLY, [request, status, this.#host.applied], end - start);
+      writer.addPart(out.buffer, start, end);
       start = end;
     }
-    if (this.#invalidations.length > 0) pieces.push(Buffer.concat(this.#invalidations.splice(0)));
-    const { length } = out;
-    if (pieces.length === 0 || this.#link.socket.writev(pieces)) out.reset();
-    else out.release();
+    if (this.#invalidations.length > 0) writer.add(Buffer.concat(this.#invalidations.splice(0)));
+    if (length <= COPIED_BYTES) out.reset();
+    else {
+      out.release();
+      this.#link.flush();
+    }
     session.unread = this.#link.socket.buffered;
     session.unsent = null;
     if (length > MAX_UNREAD_REPLY_BYTES) session.drain();
   }
 
   close(): void {
-    this.#link.socket.destroy();
+    this.#link.close();
   }
 }
 
@@ -183,6 +211,10 @@ class ProxiedClient implements Transport, RemoteClient {
 export class ProxyServer implements ProxyLink {
   readonly #host: ProxyServerHost;
   readonly socket: Socket;
+  readonly from: NodeId;
+  readonly writer: FrameWriter = new FrameWriter();
+  isClosed = false;
+  isReplaced = false;
   readonly #onClosed: () => void;
   #paused = false;
   /** Data has arrived that the other side does not know to have arrived. */
@@ -196,11 +228,25 @@ export class ProxyServer implements ProxyLink {
   #observation = 0;
   #slowFrom: number = Number.POSITIVE_INFINITY;
 
-  constructor(host: ProxyServerHost, socket: Socket, onClosed: () => void) {
+  constructor(host: ProxyServerHost, socket: Socket, from: NodeId, onClosed: () => void) {
     this.#host = host;
     this.socket = socket;
+    this.from = from;
     this.#onClosed = onClosed;
     this.tellClock();
+    const raft = host.node.replica?.raft;
+    if (raft?.role === 'leader') {
+      this.socket.write(frameHead(FRAME_PROXY_FENCE, packNumbers([raft.term, raft.last]), 0));
+    }
+  }
+
+  flush(): void {
+    if (!this.isClosed) this.writer.flush(this.socket);
+  }
+
+  close(): void {
+    if (!this.isClosed) this.socket.destroy();
+    this.isClosed = true;
   }
 
   /** Commands carry a deadline by this node's clock. */
@@ -211,8 +257,8 @@ export class ProxyServer implements ProxyLink {
   refuse(request: number, status: ProxyReplyHead['status']): void {
     // The command may be late only because the other node's idea of this clock was out of date.
     if (status === NOT_RUN) this.tellClock();
-    const header = packReplyHead({ request, status, applied: this.#host.applied });
-    this.socket.write(frameHead(FRAME_PROXY_REPLY, header, 0));
+    this.writer.head(FRAME_PROXY_REPLY, [request, status, this.#host.applied], 0);
+    this.flush();
   }
 
   data(chunk: Buffer): void {
@@ -240,11 +286,11 @@ export class ProxyServer implements ProxyLink {
   }
 
   #process(): void {
-    while (!this.#paused) {
+    while (!this.#paused && !this.isClosed) {
       const frame = this.#reader.next();
       if (frame === null) return;
       if (frame === 'malformed') {
-        this.socket.destroy();
+        this.close();
         return;
       }
       if (frame.type === FRAME_PROXY_COMMAND) this.#command(frame.header, frame.body);
@@ -264,7 +310,7 @@ export class ProxyServer implements ProxyLink {
   #command(header: Buffer, body: Buffer): void {
     const head = unpackCommandHead(header);
     if (head === null) {
-      this.socket.destroy();
+      this.close();
       return;
     }
     let client = this.#clients.get(head.session);
@@ -277,6 +323,7 @@ export class ProxyServer implements ProxyLink {
     const { session } = client;
     session.isNode = this.#user === '';
     if (!session.isNode) session.user = this.#user;
+    client.header = headerOf(this.from, head);
     client.observation = this.#observation;
     client.slowFrom = this.#slowFrom;
     session.db = head.db;
@@ -312,6 +359,7 @@ export class ProxyServer implements ProxyLink {
   }
 
   closed(): void {
+    this.isClosed = true;
     this.#onClosed();
     for (const { session } of this.#clients.values()) {
       session.gone = true;
@@ -319,4 +367,19 @@ export class ProxyServer implements ProxyLink {
     }
     this.#clients.clear();
   }
+}
+
+function headerOf(
+  node: NodeId,
+  { origin, request, protocol }: ProxyCommandHead,
+): EntryHeader | null {
+  if (origin === null) return null;
+  const header = new EntryHeader();
+  header.node = node;
+  header.incarnation = origin.incarnation;
+  header.sequence = request;
+  header.protocol = protocol;
+  header.acknowledged = origin.acknowledged;
+  header.waited = origin.waited;
+  return header;
 }

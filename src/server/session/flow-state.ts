@@ -30,6 +30,8 @@ export class FlowState extends ClientState {
   remote: RemoteClient | null = null;
   /** Its entry is being applied: its later reads must see all of that, woken commands included. */
   isApplying = false;
+  /** This node has run a dataset command for it as the leader. */
+  isServed = false;
   /** Its last blocking command had to wait. */
   hasWaited = false;
   /** The client has stopped sending and may be dead: none of its commands may block. */

@@ -1,5 +1,6 @@
 import type { DataCommand } from '../../commands/command.ts';
 import { Deferred } from '../../commands/local.ts';
+import { interruptedAt } from '../../replica/outcomes/interruption.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, NO_REPLY, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import type { Receiver } from './receiver.ts';
@@ -28,6 +29,13 @@ export class BlockReceiver implements Receiver {
     const { hasWaited } = this.#pending;
     this.#session.hasWaited = hasWaited;
     if (isError(reply)) return reply;
+    // The client's node sees this reply in its log too, and knows best whether the client is still there.
+    if (this.#session.remote !== null && this.#pending.header !== null) {
+      if (this.#session.gone) this.#session.host.putBack(this.#pending, reply);
+      else this.#session.unsent = { pending: this.#pending, reply };
+      return reply;
+    }
+    if (this.#pending.isPatient && interruptedAt(reply) !== null) return this.#hangUp();
     // A client that only stopped sending may still read an element that was there at once. If
     // another node ran the command, this one cannot tell whether the client has died instead.
     const isLate = hasWaited || this.#pending.state === REPLY_FROM_ELSEWHERE;
@@ -38,7 +46,11 @@ export class BlockReceiver implements Receiver {
     }
     this.#session.host.putBack(this.#pending, reply);
     if (this.#session.transport.kind !== 'socket') return NULL_ARRAY;
-    // No reply, as in Redis, and commands behind it do not run.
+    return this.#hangUp();
+  }
+
+  /** No reply, as in Redis, and commands behind it do not run. */
+  #hangUp(): Reply {
     this.#session.closeAfterReply();
     return NO_REPLY;
   }

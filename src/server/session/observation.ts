@@ -1,3 +1,5 @@
+import type { EntryHeader } from '../../replica/entry-header.ts';
+
 // The bits of `PendingReply.observation`. They are fixed when a command arrives, because its client
 // may change modes before it runs, and they travel with a proxied command.
 
@@ -33,5 +35,9 @@ export interface RemoteClient {
   readonly observation: number;
   /** The follower's slow log threshold in microseconds. */
   readonly slowFrom: number;
+  /** For the entry of the command that is being dispatched; null: it names no origin. */
+  readonly header: EntryHeader | null;
+  /** Its node's link is closed, and that node has not opened another: it may be dead. */
+  readonly isAbandoned: boolean;
   report(event: ClientEvent): void;
 }

@@ -17,6 +17,7 @@ import type { Proposal } from '../../replica/proposals.ts';
 import type { Args } from '../../resp/args.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
+import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { FlowState } from './flow-state.ts';
 import type { Holder } from './holder.ts';
@@ -325,8 +326,6 @@ export class Session extends FlowState implements LocalSession {
   }
 }
 
-const NOT_COMMITTED = new ErrorReply('TIMEOUT not committed yet');
-
 /**
  * Holds the place of one command's reply in its connection's order. One object per command that is
  * not answered at once; no promise, no closure.
@@ -341,6 +340,10 @@ export class PendingReply implements Proposal {
   readonly user: string;
   /** Set if its entry needs more than the database. */
   header: EntryHeader | null = null;
+  record: Buffer | null = null;
+  recordStart = 0;
+  /** Read: its barrier is a read index that this follower has asked the leader for. */
+  isFollowerRead = false;
   /** Read: it runs other commands, with the permissions of {@link user}. */
   isRestricted = false;
   /** A later HELLO does not change how this reply is encoded. */
@@ -370,6 +373,8 @@ export class PendingReply implements Proposal {
   readonly silent: boolean;
   /** It may wait long for its answer: time limits do not apply. */
   isPatient = false;
+  /** Blocking command: when it arrived, by the monotonic clock. */
+  arrivedAt = 0;
   /** It did not find what it wanted at once. */
   hasWaited = false;
   /** Turns the reply into what the client gets; null: the client gets the reply itself. */
@@ -399,6 +404,11 @@ export class PendingReply implements Proposal {
     return this.receiver === null ? reply : this.receiver.receive(reply);
   }
 
+  /** Milliseconds of its timeout that a blocking command has used up. */
+  waitedUntil(now: number): number {
+    return this.isPatient ? Math.floor(now - this.arrivedAt) : 0;
+  }
+
   get isGone(): boolean {
     return this.session.gone || (this.session.hasHungUp && this.isPatient);
   }
@@ -423,6 +433,8 @@ export class PendingReply implements Proposal {
   }
 
   outcomeUnknown(): void {
+    // Without its link, the client's node turns to its own log.
+    if (this.session.remote !== null && this.header?.node) this.session.transport.close();
     // The entry may be truncated: reads must not wait for the log to reach its index again.
     if (this.session.lastWrite === this.index) this.session.lastWrite = NO_INDEX;
     this.session.runReadsBefore(this, NOT_COMMITTED);

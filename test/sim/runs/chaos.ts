@@ -226,11 +226,12 @@ export function chaos(seed: number, faults = 12, variant: ChaosVariant = {}): Ch
   const simulation = new Simulation({ seed });
   const { random } = simulation;
   const options = [
-    ...['--raft.follower-proxy', random.chance(0.4) ? 'yes' : 'no'],
+    ...['--raft.follower-proxy', random.chance(0.6) ? 'yes' : 'no'],
     ...['--raft.append-req-max-count', String(1 + random.below(4))],
     ...['--raft.append-req-max-size', random.chance(0.3) ? '300' : '2mb'],
     ...['--raft.log-max-cache-size', random.chance(0.3) ? '2000' : '64mb'],
     ...['--raft.election-hold', random.chance(0.3) ? '0' : '3000'],
+    ...['--raft.follower-reads', random.chance(0.4) ? 'yes' : 'no'],
     ...(variant.options?.(random) ?? []),
   ];
   const kinds = [...FAULTS, ...(variant.faults ?? [])];

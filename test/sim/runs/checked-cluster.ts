@@ -1,3 +1,4 @@
+import { LOG_HANGS } from '../../../src/replica/log-space.ts';
 import { isError, type Reply } from '../../../src/resp/reply.ts';
 import type { SimClient, Words } from '../sim-client.ts';
 import { SimCluster } from '../sim-cluster.ts';
@@ -7,6 +8,8 @@ const FROM_FAULTS =
   /^(EXECABORT Transaction discarded because of: )?(MOVED|TIMEOUT|CLUSTERDOWN|NOTLEADER|LOADING|UNBLOCKED) /;
 /** During a transfer, if commands are not held or have been for too long. */
 const TRANSFERRING = 'ERR leader transfer is in progress';
+/** From a leader whose disk hangs for longer than commands are held, until it has handed over. */
+const HANGS = LOG_HANGS.text;
 /** The error that caused it was checked when its command was queued. */
 const ABORTED = 'EXECABORT Transaction discarded because of previous errors.';
 const MAX_PROBLEMS = 10;
@@ -41,7 +44,7 @@ export class CheckedCluster extends SimCluster {
     if (!isError(reply)) return;
     const { text } = reply;
     if (FROM_FAULTS.test(text) || text === ABORTED || this.expects(text, words)) return;
-    if (text === TRANSFERRING || isRefusedFault(text, words)) return;
+    if (text === TRANSFERRING || text.endsWith(HANGS) || isRefusedFault(text, words)) return;
     this.#note(
       `unexpected error: ${text}, for ${words.join(' ').replace(/\s+/g, ' ').slice(0, 200)}`,
     );

@@ -46,24 +46,26 @@ for (const way of ['direct', 'relayed'] as const) {
     t.strictSame([waits.reply, behind.reply, ping.reply], [['q', 'x'], 'OK', 'PONG']);
   });
 
-  t.test(`who waits is told when the leader dies, and no element is lost, ${way}`, async (t) => {
+  t.test(`no element is lost when the leader dies under a wait, ${way}`, async (t) => {
     const { cluster, leader, [way]: client } = scene(5);
     const waits = new Pending(client, 'BLPOP', 'q', '0');
     pass(cluster, 50);
     leader.crash('kill');
     cluster.until('another node leads', () => cluster.leader() !== undefined);
     const other = cluster.client([cluster.leader()?.address ?? cluster.node(0).address]);
-    cluster.until('the client is told', () => waits.outcome !== null);
-    t.notSame(waits.reply, ['q', 'a']);
     t.equal(cluster.ask(other, ['RPUSH', 'q', 'a']), 1);
-    t.equal(cluster.ask(other, ['LLEN', 'q']), 1);
+    cluster.until('the wait ends', () => waits.outcome !== null);
+    t.same(
+      [waits.reply, cluster.ask(other, ['LLEN', 'q'])],
+      way === 'direct' ? ['unknown', 1] : [['q', 'a'], 0],
+    );
     leader.restart();
     t.equal(new Set(cluster.converge()).size, 1);
   });
 }
 
-t.test('a leader that steps down answers those who wait', async (t) => {
-  const { cluster, direct } = scene(6);
+t.test('a leader that steps down answers those who wait at feature level 1', async (t) => {
+  const { cluster, direct } = scene(6, ['--raft.max-feature-level', '1']);
   const waits = new Pending(direct, 'BLPOP', 'q', '0');
   pass(cluster, 50);
   cluster.ask(cluster.client([cluster.leader()?.address ?? cluster.node(0).address]), [

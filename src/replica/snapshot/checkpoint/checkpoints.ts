@@ -211,6 +211,7 @@ export class Checkpoints {
       keyspace: state,
       chain: store.chainAt(index),
       waiters: [...this.#setup.waiters.all()].map(savedWaiter),
+      outcomes: this.#setup.outcomes.save(),
       time: world.clock.wall(),
     };
     const startedAt = world.clock.monotonic();

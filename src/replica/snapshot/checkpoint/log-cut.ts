@@ -19,7 +19,10 @@ const SYNC_BYTES: number = 1024 * 1024;
 
 /** Drops entries from the log that are in the newest snapshot. */
 export class LogCut {
-  readonly #setup: Omit<CheckpointSetup, 'keyspace' | 'waiters' | 'applied' | 'membership'>;
+  readonly #setup: Omit<
+    CheckpointSetup,
+    'keyspace' | 'waiters' | 'outcomes' | 'applied' | 'membership'
+  >;
   #compaction: Compaction | null = null;
   #timer: Timer | null = null;
   #unsynced = 0;

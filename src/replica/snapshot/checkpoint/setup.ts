@@ -4,7 +4,8 @@ import type { Raft } from '../../../raft/raft.ts';
 import type { ConfigurationAt } from '../../../raft/setup.ts';
 import type { World } from '../../../world/world.ts';
 import type { LogStore } from '../../log-store.ts';
-import type { Waiters } from '../../waiters.ts';
+import type { Outcomes } from '../../outcomes/outcomes.ts';
+import type { Waiter, Waiters } from '../../waiters.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { SavedWaiter } from '../store/meta.ts';
 
@@ -24,6 +25,7 @@ export interface CheckpointSetup {
   readonly store: LogStore;
   readonly keyspace: Keyspace;
   readonly waiters: Waiters;
+  readonly outcomes: Outcomes;
   readonly settings: CheckpointSettings;
   readonly clusterId: string;
   readonly applied: () => LogIndex;
@@ -78,13 +80,7 @@ function shareOfLimits({ configuration, self }: Raft): number {
 }
 
 /** A blocked command, as stored in a snapshot. */
-export function savedWaiter(waiter: {
-  readonly id: LogIndex;
-  readonly db: number;
-  readonly command: { readonly name: string };
-  readonly request: unknown;
-  readonly deadline: number;
-}): SavedWaiter {
-  const { id, db, command, request, deadline } = waiter;
-  return { id, db, command: command.name, request, deadline };
+export function savedWaiter(waiter: Waiter): SavedWaiter {
+  const { id, db, command, request, deadline, origin } = waiter;
+  return { id, db, command: command.name, request, deadline, origin };
 }

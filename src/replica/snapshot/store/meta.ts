@@ -8,6 +8,17 @@ import type { SnapshotFacts } from '../../../keyspace/snapshot-loading.ts';
 import type { StreamLimits } from '../../../keyspace/stream/limits.ts';
 import type { ConfigurationAt } from '../../../raft/setup.ts';
 import { packConfiguration, unpackConfiguration } from '../../entry.ts';
+import type { Origin } from '../../entry-header.ts';
+import {
+  areSound,
+  type PackedOrigin,
+  type PackedOutcomes,
+  packOrigin,
+  packOutcomes,
+  type SavedOutcomes,
+  unpackOrigin,
+  unpackOutcomes,
+} from '../../outcomes/saved.ts';
 import { SnapshotError } from './errors.ts';
 
 /** Key of the head of the snapshot that counts. Written last, in a batch of its own. */
@@ -28,6 +39,8 @@ export interface SavedWaiter {
   readonly request: unknown;
   /** In the log's time; Infinity: no timeout. */
   readonly deadline: number;
+  /** From level 2 on. */
+  readonly origin?: Origin | null;
 }
 
 /** The head of a snapshot: what it is of, and everything that has no record of its own. */
@@ -42,6 +55,8 @@ export interface SnapshotMeta {
   /** All node ids ever used, in the order in which they joined. */
   readonly usedIds: readonly number[];
   readonly waiters: readonly SavedWaiter[];
+  /** From level 2 on. Absent: there are none. */
+  readonly outcomes?: readonly SavedOutcomes[];
   readonly keyspace: SavedKeyspace;
   readonly facts: SnapshotFacts;
   /** When it was made, in ms of the epoch, by the clock of the node that made it. */
@@ -55,7 +70,7 @@ export interface StoredMeta {
 }
 
 export function packMeta({ generation, meta }: StoredMeta): Buffer {
-  const { keyspace, facts, configuration } = meta;
+  const { keyspace, facts, configuration, outcomes = [] } = meta;
   const body = packr.pack([
     keyspace.level ?? FIRST_LEVEL,
     generation,
@@ -63,7 +78,7 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [meta.index, meta.term, meta.chain, meta.time],
     [configuration.index, packConfiguration(configuration.configuration)],
     meta.usedIds,
-    meta.waiters.map((w) => [w.id, w.db, w.command, w.request, w.deadline]),
+    meta.waiters.map(packWaiter),
     [
       ...[keyspace.clock, keyspace.index, keyspace.expired, keyspace.expiredFields],
       ...[keyspace.deletions, keyspace.entryBytes ?? null],
@@ -72,7 +87,8 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [facts.snapshot, facts.nextId, facts.totals.records, facts.totals.sum, facts.totals.bytes],
     keyspace.streamLimits ? [keyspace.streamLimits.entries, keyspace.streamLimits.bytes] : null,
     keyspace.programs ? packDatabase(keyspace.programs) : null,
-    ...(keyspace.checksum === undefined ? [] : [keyspace.checksum]),
+    ...(keyspace.checksum === undefined && outcomes.length === 0 ? [] : [keyspace.checksum ?? 0]),
+    ...(outcomes.length === 0 ? [] : [outcomes.map(packOutcomes)]),
   ]);
   const bytes = Buffer.allocUnsafe(4 + body.length);
   bytes.writeUInt32LE(crc32c(body, 0, body.length, 0) >>> 0, 0);
@@ -82,6 +98,12 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
 
 /** Throws an error with the reason if {@link packMeta} did not write these bytes. */
 export function unpackMeta(bytes: Buffer): StoredMeta {
+  if (bytes.length < 4 || bytes.readUInt32LE(0) !== crc32c(bytes, 4, bytes.length, 0) >>> 0) {
+    throw new SnapshotError(
+      'SNAPSHOT_DAMAGED',
+      'the snapshot metadata is damaged: its checksum does not match',
+    );
+  }
   const stored = unpackStored(bytes);
   const wrong = nonsenseIn(stored.meta);
   if (wrong !== null)
@@ -90,12 +112,6 @@ export function unpackMeta(bytes: Buffer): StoredMeta {
 }
 
 function unpackStored(bytes: Buffer): StoredMeta {
-  if (bytes.length < 4 || bytes.readUInt32LE(0) !== crc32c(bytes, 4, bytes.length, 0) >>> 0) {
-    throw new SnapshotError(
-      'SNAPSHOT_DAMAGED',
-      'the snapshot metadata is damaged: its checksum does not match',
-    );
-  }
   const [
     level,
     generation,
@@ -110,6 +126,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
     streamLimits,
     programs,
     checksum = 0,
+    outcomes,
   ] = unpackr.unpack(bytes.subarray(4)) as Packed;
   if (!(level >= FIRST_LEVEL && level <= NEWEST_LEVEL)) {
     throw new SnapshotError('SNAPSHOT_FORMAT', unsupportedLevel('the snapshot', level));
@@ -128,6 +145,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
       },
       usedIds,
       waiters: waiters.map(unpackWaiter),
+      ...(outcomes !== undefined && { outcomes: outcomes.map(unpackOutcomes) }),
       keyspace: {
         clock: asUnixMs(state[0]),
         index: asLogIndex(state[1]),
@@ -161,8 +179,14 @@ function unpackDatabase([id, keys, clearedAt, swappedAt]: PackedDatabase): Saved
   return { id, keys, clearedAt: asLogIndex(clearedAt), swappedAt: asLogIndex(swappedAt) };
 }
 
-function unpackWaiter([id, db, command, request, deadline]: PackedWaiter): SavedWaiter {
-  return { id: asLogIndex(id), db, command, request, deadline };
+function packWaiter({ id, db, command, request, deadline, origin }: SavedWaiter): PackedWaiter {
+  if (!origin) return [id, db, command, request, deadline];
+  return [id, db, command, request, deadline, packOrigin(origin)];
+}
+
+function unpackWaiter([id, db, command, request, deadline, origin]: PackedWaiter): SavedWaiter {
+  const waiter = { id: asLogIndex(id), db, command, request, deadline };
+  return origin === undefined ? waiter : { ...waiter, origin: unpackOrigin(origin) };
 }
 
 /** No log is as long, and no date as late. */
@@ -200,6 +224,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
   if (databases.length > MAX_DATABASES) return `${databases.length} databases`;
   const keysAreRight = databases.every(({ keys }) => Number.isInteger(keys) && keys >= 0);
   if (!keysAreRight) return 'its number of keys';
+  if (meta.outcomes?.every(areSound) === false) return 'the outcome of a command';
   const waitersAreRight = waiters.every(
     ({ id, db, command }) =>
       Number.isInteger(id) && Number.isInteger(db) && typeof command === 'string',
@@ -208,7 +233,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
 }
 
 type PackedDatabase = [number, number, number, number];
-type PackedWaiter = [number, number, string, unknown, number];
+type PackedWaiter = [number, number, string, unknown, number, PackedOrigin?];
 
 /** What {@link packMeta} packs; protected by the checksum. */
 type Packed = [
@@ -225,4 +250,5 @@ type Packed = [
   ([number, number] | null)?,
   (PackedDatabase | null)?,
   number?,
+  PackedOutcomes[]?,
 ];

@@ -1,6 +1,6 @@
-import type { MonotonicMs } from '../base/ids.ts';
-import type { Raft } from '../raft/raft.ts';
-import type { Clock } from '../world/world.ts';
+import type { MonotonicMs } from '../../base/ids.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { Clock } from '../../world/world.ts';
 
 /** Ms by which the distance between the two clocks may change between two looks. */
 const MAX_LEAP = 10;

@@ -1,0 +1,141 @@
+import { asLogIndex, type LogIndex, maxIndex, type NodeId, type Term } from '../../base/ids.ts';
+import { Queue } from '../../base/queue.ts';
+import type { Raft } from '../../raft/raft.ts';
+import {
+  FRAME_READ_INDEX,
+  FRAME_READ_INDEX_REQUEST,
+  numbersFrame,
+  readNumbers,
+} from '../links/frame.ts';
+import type { Peers } from '../links/peers.ts';
+import type { ReplicaSettings } from '../replica-setup.ts';
+import type { Lease } from './lease.ts';
+
+/** Requests that a leader keeps while it has no quorum, and answers that a lagging follower keeps. */
+const MAX_READ_INDEXES = 4096;
+/** Of the election timeout: after this a request counts as lost. */
+const RETRY_FRACTION = 0.25;
+
+interface ReadIndexesSetup {
+  readonly raft: Raft;
+  readonly peers: Peers;
+  readonly lease: Lease;
+  readonly settings: Pick<ReplicaSettings, 'raftQuorumReads' | 'raftElectionTimeout'>;
+  /** Tells this process's requests from those of an earlier one, whose answers may still arrive. */
+  readonly incarnation: number;
+}
+
+interface Request {
+  readonly from: NodeId;
+  readonly incarnation: number;
+  readonly sequence: number;
+  readonly term: Term;
+  readonly barrier: number;
+  readonly index: LogIndex;
+}
+
+/**
+ * Read indexes for followers (section 6.4 of the Raft dissertation). The leader notes its commit index,
+ * confirms that it still leads, and answers. A follower that has applied that far has every write that was
+ * acknowledged before it asked.
+ */
+export class ReadIndexes {
+  readonly #setup: ReadIndexesSetup;
+  /** On the leader, until their barriers are confirmed. */
+  readonly #requests: Queue<Request> = new Queue();
+  /** On a follower, until their indexes are applied. */
+  readonly #answers: Queue<{ readonly sequence: number; readonly index: LogIndex }> = new Queue();
+  #wanted = 0;
+  #sent = 0;
+  #sentAt = 0;
+  #sentTo: Term | null = null;
+  #answered = 0;
+  #progressAt = 0;
+  /** The reads of all requests up to this one may run. */
+  reached = 0;
+
+  constructor(setup: ReadIndexesSetup) {
+    this.#setup = setup;
+  }
+
+  /** For a read that arrives now: the request that it must wait for, which has not been sent yet. */
+  request(now: number): number {
+    if (this.reached >= this.#wanted) this.#progressAt = now;
+    this.#wanted = this.#sent + 1;
+    return this.#wanted;
+  }
+
+  /** Whether reads have waited for an election timeout, because this node lags or the leader is silent. */
+  get isStalled(): boolean {
+    const { raft, settings } = this.#setup;
+    return (
+      this.reached < this.#wanted && raft.now > this.#progressAt + settings.raftElectionTimeout
+    );
+  }
+
+  /** False if the frame is malformed. */
+  requested(from: NodeId, header: Buffer): boolean {
+    const [incarnation, sequence] = readNumbers(header);
+    if (incarnation === undefined || sequence === undefined) return false;
+    const { raft, lease, settings } = this.#setup;
+    if (raft.role !== 'leader' || this.#requests.length >= MAX_READ_INDEXES) return true;
+    const how = settings.raftQuorumReads;
+    const barrier = how === 'no' || (how === 'lease' && lease.isHeld) ? 0 : raft.readIndex();
+    // A new leader knows what is committed only with the first entry of its term.
+    const index = maxIndex(raft.commit, raft.leadershipStart);
+    this.#requests.push({ from, incarnation, sequence, term: raft.term, barrier, index });
+    return true;
+  }
+
+  /** False if the frame is malformed. */
+  answered(header: Buffer): boolean {
+    const [incarnation, sequence, index] = readNumbers(header);
+    if (sequence === undefined || index === undefined) return false;
+    if (incarnation !== this.#setup.incarnation || sequence <= this.#answered) return true;
+    this.#answered = sequence;
+    if (this.#answers.length >= MAX_READ_INDEXES) this.#answers.shift();
+    this.#answers.push({ sequence, index: asLogIndex(index) });
+    return true;
+  }
+
+  /** Called in each turn, before its messages leave. */
+  send(): void {
+    if (this.#requests.length > 0) this.#answerConfirmed();
+    if (this.#answered < this.#wanted) this.#ask();
+  }
+
+  /** Everything up to `index` is applied, and can be read. */
+  applied(index: LogIndex): void {
+    const answers = this.#answers;
+    for (; answers.first !== undefined && answers.first.index <= index; answers.shift()) {
+      this.reached = answers.first.sequence;
+      this.#progressAt = this.#setup.raft.now;
+    }
+  }
+
+  #answerConfirmed(): void {
+    const { raft, peers } = this.#setup;
+    const requests = this.#requests;
+    for (; requests.first !== undefined; requests.shift()) {
+      const { from, incarnation, sequence, term, barrier, index } = requests.first;
+      // A barrier of a lost leadership proves nothing.
+      if (raft.role !== 'leader' || term !== raft.term) continue;
+      if (barrier > raft.readConfirmed) return;
+      peers.link(from)?.send([numbersFrame(FRAME_READ_INDEX, [incarnation, sequence, index])]);
+    }
+  }
+
+  /** One request is in flight at a time; reads that arrive meanwhile share the next. */
+  #ask(): void {
+    const { raft, peers, settings, incarnation } = this.#setup;
+    const isInFlight =
+      this.#answered < this.#sent &&
+      this.#sentTo === raft.term &&
+      raft.now < this.#sentAt + settings.raftElectionTimeout * RETRY_FRACTION;
+    const link = peers.link(raft.leader);
+    if (isInFlight || link?.connected !== true) return;
+    this.#sentAt = raft.now;
+    this.#sentTo = raft.term;
+    link.send([numbersFrame(FRAME_READ_INDEX_REQUEST, [incarnation, ++this.#sent])]);
+  }
+}

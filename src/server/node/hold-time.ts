@@ -1,0 +1,21 @@
+import type { Settings } from '../../config/settings.ts';
+import type { Replica } from '../../replica/replica.ts';
+
+/** Election timeouts that a majority which is back in time gets to elect a leader, split votes included. */
+const ELECTION_GRACE = 4;
+
+/** Whether a command that has waited this many ms for a leader is given up. */
+export function holdHasEnded(replica: Replica | null, settings: Settings, waited: number): boolean {
+  const { raftElectionHold, raftElectionTimeout, raftFollowerProxy } = settings;
+  if (waited < raftElectionHold) return false;
+  // A client that follows redirects has other nodes to try.
+  if (replica === null || raftElectionHold === 0 || !raftFollowerProxy) return true;
+  const isTooLong = waited >= raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
+  return isTooLong || !reachesMajority(replica);
+}
+
+function reachesMajority({ raft, peers, self }: Replica): boolean {
+  const voters = raft.configuration.members.filter(({ voting }) => voting);
+  const reached = voters.filter(({ id }) => id === self || peers.link(id)?.connected === true);
+  return reached.length > voters.length / 2;
+}

@@ -1,0 +1,57 @@
+import type { UnixMs } from '../../base/ids.ts';
+import { FRAME_ALIVE } from '../../replica/links/frame.ts';
+import type { OutcomeListener } from '../../replica/outcomes/outcomes.ts';
+import type { Reply } from '../../resp/reply.ts';
+import type { PendingReply } from '../session/session.ts';
+import type { Relay } from './lane.ts';
+
+/** Runs a read on this node's data as it is now, at this time of the log. */
+type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply;
+
+/** Notes what this node's own log says about its unanswered commands, in case no leader answers them. */
+export class Fates implements OutcomeListener {
+  /** By sequence number, in the order in which they were sent. */
+  readonly #unanswered: ReadonlyMap<number, Relay>;
+  readonly #readHere: ReadHere;
+
+  constructor(unanswered: ReadonlyMap<number, Relay>, readHere: ReadHere) {
+    this.#unanswered = unanswered;
+    this.#readHere = readHere;
+  }
+
+  /** Reads that precede the write in its pipeline must not see it, so this is their last chance. */
+  applying(sequence: number, time: UnixMs): void {
+    const write = this.#unanswered.get(sequence);
+    if (write === undefined) return;
+    const { reads } = write.lane;
+    for (; reads.first !== undefined; reads.shift()) {
+      const read = reads.first;
+      if (read.pending.order > write.pending.order) return;
+      if (read.sequence === 0) continue;
+      read.reply = this.#readHere(read.pending, read.body, time);
+      read.fate = 'ended';
+    }
+  }
+
+  parked(sequence: number): void {
+    const relay = this.#unanswered.get(sequence);
+    if (relay !== undefined) relay.fate = 'parked';
+  }
+
+  ended(sequence: number, reply: Reply | undefined): void {
+    const relay = this.#unanswered.get(sequence);
+    if (relay === undefined) return;
+    // The link of a waiting client is idle, and only traffic shows whether it still carries replies.
+    if (relay.fate === 'parked') relay.way?.link.sendFrame(FRAME_ALIVE, []);
+    relay.fate = reply === undefined ? 'unknown' : 'ended';
+    relay.reply = reply ?? null;
+  }
+
+  skipped(isComplete: boolean): void {
+    if (isComplete) return;
+    for (const relay of this.#unanswered.values()) {
+      const isFinal = relay.fate === 'ended' && !relay.pending.isPatient;
+      if (relay.effect === 'traced' && !isFinal) relay.fate = 'unknown';
+    }
+  }
+}

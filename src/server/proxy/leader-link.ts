@@ -1,0 +1,215 @@
+import {
+  asLogIndex,
+  asTerm,
+  type LogIndex,
+  NO_NODE,
+  NO_TERM,
+  type NodeId,
+  type Term,
+} from '../../base/ids.ts';
+import type { Logger } from '../../base/logger.ts';
+import type { Settings } from '../../config/settings.ts';
+import {
+  FRAME_ALIVE,
+  FRAME_PROXY_CLOCK,
+  FRAME_PROXY_EVENT,
+  FRAME_PROXY_FENCE,
+  FRAME_PROXY_REPLY,
+  type Frame,
+} from '../../replica/links/frame.ts';
+import { PeerLink } from '../../replica/links/peer-link.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { World } from '../../world/world.ts';
+import { Way } from './lane.ts';
+import type { ProxyObservation } from './observation.ts';
+import { unpackNumbers } from './protocol.ts';
+
+/** Of the election timeout: a node that leads no more answers within this, unless it stands still. */
+const LEFT_FRACTION = 0.4;
+
+interface LeaderLinkHost {
+  readonly world: World;
+  readonly settings: Settings;
+  readonly logger: Logger;
+}
+
+interface LeaderLinkEvents {
+  /** Commands can be sent. */
+  opened(): void;
+  reply(frame: Frame): void;
+  /** No more replies come over this connection. */
+  ended(way: Way): void;
+  /** No command of an earlier connection follows this entry in this term. */
+  fenced(term: Term, index: LogIndex): void;
+}
+
+/** This node's proxy link to the leader, and earlier connections that may still bring replies. */
+export class LeaderLink {
+  readonly #host: LeaderLinkHost;
+  readonly #observation: ProxyObservation;
+  readonly #events: LeaderLinkEvents;
+  #link: PeerLink | null = null;
+  /** Over {@link #link}; null while that is down. */
+  #way: Way | null = null;
+  /** Broken, or to a node that no longer leads; some commands sent over them are unanswered. */
+  #oldWays: Way[] = [];
+  term: Term = NO_TERM;
+  /** Leader of {@link term}; a node refuses commands until it knows that it was elected. */
+  #leader: NodeId = NO_NODE;
+  /** The leader of this term has refused: it no longer leads. */
+  refusedTerm: Term = NO_TERM;
+
+  constructor(host: LeaderLinkHost, observation: ProxyObservation, events: LeaderLinkEvents) {
+    this.#host = host;
+    this.#observation = observation;
+    this.#events = events;
+  }
+
+  get way(): Way | null {
+    return this.#way;
+  }
+
+  /** Whether the node at the end of {@link way} takes commands, as far as is known. */
+  get isOpen(): boolean {
+    return this.#leader !== NO_NODE && this.term > this.refusedTerm;
+  }
+
+  get hasOldWays(): boolean {
+    return this.#oldWays.length > 0;
+  }
+
+  /** Follows the leader: a link to it while this node follows, none while it leads. */
+  follow(replica: Replica): void {
+    const leader: NodeId = replica.isLeader ? NO_NODE : replica.leader;
+    const { term } = replica.raft;
+    this.term = term;
+    this.#leader = leader;
+    const isElsewhere = leader !== NO_NODE && this.#link?.id !== leader;
+    if (this.#link !== null && (replica.isLeader || isElsewhere)) this.#leave(this.#link);
+    if (this.#link === null && leader !== NO_NODE) this.#open(replica, leader);
+    if (leader !== NO_NODE || replica.servesReads) {
+      // What an earlier leader still finds in a broken connection can never be committed.
+      this.#end((way) => way.isBroken && way.term < term);
+    }
+  }
+
+  /**
+   * Called periodically: ends old connections, and reopens a link whose packets vanish, or that is not
+   * encrypted as it should be. `isIdle`: no command awaits its reply.
+   */
+  check(replica: Replica, isIdle: boolean): void {
+    const now = this.#host.world.clock.monotonic();
+    this.#end((way) => way.endsAt <= now);
+    const link = this.#link;
+    if (link === null) return;
+    if (this.#way !== null) this.#observation.probe(this.#way);
+    // The link of waiting clients is idle, and only traffic shows whether it is lost as well.
+    if (!isIdle && this.#leader === NO_NODE) link.sendFrame(FRAME_ALIVE, []);
+    link.flush();
+    // Whatever swallowed one link of a node has most likely swallowed the others too.
+    const isLost = replica.liveness.isSuspect(link) && isIdle;
+    if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
+    else if (link.isOutdated && isIdle) link.renew('TLS setting changed');
+  }
+
+  #open(replica: Replica, leader: NodeId): void {
+    const member = replica.member(leader);
+    if (member === undefined) return;
+    const { world, settings, logger } = this.#host;
+    const log = (text: string): void => logger.verbose(text);
+    this.#link = new PeerLink({
+      id: leader,
+      purpose: 'proxy',
+      world,
+      settings,
+      address: { host: member.host, port: member.port },
+      hello: () => replica.hello(leader, 'proxy'),
+      keys: replica.keys,
+      events: {
+        log,
+        refused: log,
+        up: () => {},
+        refusedAsRemoved: () => {},
+        down: (link) => this.#broken(link),
+        frame: (link, frame) => this.#receive(link, frame),
+      },
+    });
+  }
+
+  /** Its node no longer leads, but can still tell what became of the commands sent to it. */
+  #leave(link: PeerLink): void {
+    const way = this.#way;
+    this.#link = null;
+    this.#way = null;
+    link.flush();
+    if (way === null) link.abort();
+    else this.#retire(way, this.#host.settings.raftElectionTimeout * LEFT_FRACTION);
+  }
+
+  #retire(way: Way, timeout: number): void {
+    way.lostAt = this.#host.world.clock.monotonic();
+    way.endsAt = way.lostAt + timeout;
+    this.#oldWays.push(way);
+    this.#observation.lost(way);
+  }
+
+  /** The connection has ended, but its node may still find commands in it, until it accepts a new one. */
+  #broken(link: PeerLink): void {
+    const way = this.#way;
+    if (link !== this.#link) this.#end((old) => old.link === link);
+    else if (way !== null) {
+      this.#way = null;
+      way.isBroken = true;
+      this.#retire(way, this.#host.settings.raftProxyResponseTimeout);
+    }
+  }
+
+  #receive(link: PeerLink, frame: Frame): void {
+    if (frame.type === FRAME_PROXY_REPLY) this.#events.reply(frame);
+    else if (frame.type === FRAME_PROXY_EVENT) this.#observation.received(frame);
+    else if (frame.type === FRAME_PROXY_CLOCK && link === this.#link) {
+      const [leaderTime] = unpackNumbers(frame.header, 1) ?? [];
+      if (leaderTime !== undefined) this.#heard(link, leaderTime);
+    } else if (frame.type === FRAME_PROXY_FENCE && link === this.#link) {
+      const [term, index] = unpackNumbers(frame.header, 2) ?? [];
+      if (term !== undefined && index !== undefined) {
+        this.#events.fenced(asTerm(term), asLogIndex(index));
+      }
+    }
+  }
+
+  #heard(link: PeerLink, leaderTime: number): void {
+    const now = this.#host.world.clock.monotonic();
+    if (this.#way !== null) {
+      this.#way.heard(leaderTime, now);
+      return;
+    }
+    // To accept this connection the leader has closed the previous one: nothing comes out of that any more.
+    this.#end((way) => way.link === link);
+    this.#way = new Way(link, leaderTime, now);
+    this.#events.opened();
+  }
+
+  #end(isOver: (way: Way) => boolean): void {
+    if (this.#oldWays.length === 0) return;
+    const over = this.#oldWays.filter(isOver);
+    this.#oldWays = this.#oldWays.filter((way) => !over.includes(way));
+    for (const way of over) {
+      // Its commands may be given up: none may arrive after that.
+      if (way.link !== this.#link) way.link.abort();
+      this.#events.ended(way);
+    }
+  }
+
+  flush(): void {
+    this.#link?.flush();
+  }
+
+  close(): void {
+    this.#link?.abort();
+    if (this.#way !== null) this.#retire(this.#way, 0);
+    this.#link = null;
+    this.#way = null;
+    this.#end(() => true);
+  }
+}
