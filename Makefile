@@ -27,14 +27,14 @@ FROM ?= 472b76a
 BENCH ?= resp commands keyspace-memory sim cluster families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
-  sim/upgrades/divergence sim/bootstrap/first-starts
+  sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES CLIENTS EVERY HOSTS SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES CLIENTS EVERY HOSTS PROXY SYSTEM SERVERS REPORT PLANTED
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js \
   $(foreach name,$(JEPSEN_NAMES),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z a-z)='$($(name))')))
 

@@ -32,6 +32,8 @@ export const LONG: readonly string[] = [
   'sim/data/limits',
   'sim/disks/',
   '!sim/disks/damaged-log',
+  'sim/failover/planted',
+  'sim/failover/seamless',
   'sim/runs/',
   '!sim/runs/queue',
   'sim/scenes/busy',

@@ -83,6 +83,8 @@ const ENTRY_POINTS: readonly string[] = [
   'test/jepsen/planted/early-answer.ts',
   'test/jepsen/planted/forgotten-vote.ts',
   'test/jepsen/planted/no-barrier.ts',
+  'test/jepsen/planted/resent-twice.ts',
+  'test/jepsen/planted/stale-follower.ts',
   'test/sim/call-reports.ts',
   'test/support/suite.ts',
   'test/support/suite-child.ts',

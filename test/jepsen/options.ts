@@ -21,6 +21,7 @@ export interface Options {
   readonly every: number | null;
   readonly report: string;
   readonly planted: string | null;
+  readonly proxy: 'some' | 'all' | 'reads';
   /** What to type to repeat the run of one workload. */
   command(workload: string): string;
 }
@@ -39,6 +40,7 @@ violation, or 3 if one proved nothing.
   NODES=5 CLIENTS=10   how many
   EVERY=10             seconds from one fault to the next; without it as chance has it
   HOSTS=auto           namespaces (root, Linux) or proxies
+  PROXY=some           every other node proxies; all; reads: all, and followers answer reads
   SERVERS=host:port,…  tests servers that run already; faults are up to you
   SYSTEM=balsa         redis: a primary with replicas, and a promotion
   REPORT=.jepsen       folder for the pages
@@ -93,6 +95,7 @@ export function readOptions(args: readonly string[]): Options | null {
       system: { ...TEXT, default: 'balsa' },
       servers: { ...TEXT, default: '' },
       report: { ...TEXT, default: '.jepsen' },
+      proxy: { ...TEXT, default: '' },
       planted: { ...TEXT, default: '' },
     },
   });
@@ -121,6 +124,7 @@ export function readOptions(args: readonly string[]): Options | null {
     servers: servers.length > 0 ? servers : null,
     report: values.report,
     planted: values.planted === '' ? null : plantedFile(values.planted),
+    proxy: oneOf('PROXY', values.proxy || 'some', ['some', 'all', 'reads']),
     command: (workload) => {
       const given = Object.entries({ ...values, workload }).filter(
         ([name, value]) => value !== '' && name !== 'report',

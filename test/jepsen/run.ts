@@ -67,6 +67,8 @@ function systemFor(
   if (hosts === null) return new Given(options.servers ?? []);
   if (options.system === 'redis') return new Redis(hosts, folder);
   const words = ['--raft.log-max-file-size', LOG_BYTES];
+  if (options.proxy !== 'some') words.push('--raft.follower-proxy', 'yes');
+  if (options.proxy === 'reads') words.push('--raft.follower-reads', 'yes');
   return new Balsa({ hosts, folder, words, environment, planted: options.planted });
 }
 

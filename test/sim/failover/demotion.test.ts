@@ -1,0 +1,41 @@
+import t from 'tap';
+import { handOver, pass, pipeline, scene } from '../scene.ts';
+
+/** A cluster that does not proxy, and clients of its leader that do not follow MOVED. */
+function plainScene(seed) {
+  const s = scene(seed, ['--raft.follower-proxy', 'no']);
+  const connect = (...first) => {
+    const client = s.cluster.client([s.leader.address], 0, false);
+    s.cluster.ask(client, first);
+    return client;
+  };
+  return { ...s, connect };
+}
+
+t.test('a deposed leader disconnects a plain client after redirecting it', async (t) => {
+  const s = plainScene(1);
+  const clients = [s.connect('SET', 'k', 'v'), s.connect('PING'), s.connect('CLUSTER', 'SLOTS')];
+  s.cluster.ask(clients[2], ['GET', 'k']);
+  handOver(s.cluster, s.followers[0]);
+  pass(s.cluster, 11_000);
+  for (const client of clients) t.same(pipeline(s.cluster, client, ['GET', 'k']), ['MOVED']);
+  pass(s.cluster, 1000);
+  t.same(
+    clients.map(({ connection }) => connection),
+    [2, 1, 1],
+    'only the one that it had served',
+  );
+});
+
+t.test('behind a role check it proxies until the balancer has noticed', async (t) => {
+  const s = plainScene(2);
+  const old = s.connect('SET', 'k', 'v');
+  for (const _ of [1, 2]) s.connect('INFO', 'replication').close();
+  handOver(s.cluster, s.followers[0]);
+  pass(s.cluster, 6000);
+  const late = s.connect('INCR', 'n');
+  t.same(pipeline(s.cluster, old, ['INCR', 'n']), [2]);
+  pass(s.cluster, 5000);
+  t.same([old.connection, late.connection], [2, 2], 'then they have to connect again');
+  t.same(pipeline(s.cluster, old, ['INCR', 'n']), ['MOVED']);
+});

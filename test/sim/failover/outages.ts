@@ -1,0 +1,46 @@
+import { pass } from '../scene.ts';
+import { cutOff, deafen } from './in-doubt.ts';
+
+/** An outage of up to three seconds that spares the process of `home`. It is over when this returns. */
+export function outage(cluster, home) {
+  const { random, network } = cluster.simulation;
+  const leader = cluster.leader() ?? home;
+  const others = cluster.nodes.filter((node) => node !== home);
+  const victim = leader === home ? others[random.below(others.length)] : leader;
+  const duration = 50 + random.below(3000);
+  const kinds = Object.values(OUTAGES);
+  kinds[random.below(kinds.length)]({ cluster, network, home, leader, victim, others, duration });
+  pass(cluster, duration);
+  network.healAll();
+  for (const node of cluster.nodes) if (!node.machine.running) node.restart();
+}
+
+function transfer(cluster, from, to) {
+  const client = cluster.client([from.address], 5000, false);
+  const id = String(to.server?.node.replica?.self ?? 0);
+  client.send(['RAFT.TRANSFER_LEADER', id], () => client.close());
+}
+
+const OUTAGES = {
+  kill: ({ victim }) => victim.crash('kill'),
+  powerCut: ({ victim }) => victim.crash('power'),
+  majorityDown: ({ others }) => {
+    for (const node of others) node.crash('kill');
+  },
+  pause: ({ leader, duration }) => leader.machine.pause(duration),
+  leaderCutOff: (s) => cutOff(s, s.leader),
+  homeCutOff: (s) => cutOff(s, s.home),
+  // Commands arrive and run, but neither replies nor entries come back.
+  homeDeaf: deafen,
+  reset: ({ network, home, victim }) =>
+    network.breakConnections(home.machine.name, victim.machine.name),
+  swallow: ({ network, home, victim }) =>
+    network.swallowConnections(home.machine.name, victim.machine.name),
+  transferAway: ({ cluster, leader, others }) =>
+    transfer(
+      cluster,
+      leader,
+      others.find((node) => node !== leader),
+    ),
+  transferHome: ({ cluster, leader, home }) => transfer(cluster, leader, home),
+};
