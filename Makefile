@@ -24,7 +24,7 @@ DIR ?= .cluster
 TLS ?= no
 ONLY ?=
 FROM ?= 472b76a
-BENCH ?= resp commands keyspace-memory sim cluster families memory
+BENCH ?= resp commands keyspace-memory sim cluster proxy families memory
 FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
   sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts

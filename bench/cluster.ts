@@ -4,7 +4,7 @@ import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { TestCertificates } from '../test/support/test-certificates.ts';
-import { type Benchmark, cpuSeconds, requestsPerSecond } from './peers.ts';
+import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './peers.ts';
 import { canCount, systemCalls } from './system-calls.ts';
 
 /**
@@ -97,11 +97,6 @@ async function sideOf(cluster: RealCluster): Promise<Side> {
     pid: leader.process?.pid ?? 0,
     others: others.map((node) => node.process?.pid ?? 0),
   };
-}
-
-function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[sorted.length >> 1] ?? 0;
 }
 
 interface Row {

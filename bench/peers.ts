@@ -114,3 +114,8 @@ export function requestsPerSecond(
   if (!(rate > 0)) throw new Error(`redis-benchmark printed ${output}`);
   return rate;
 }
+
+export function median(values: readonly number[]): number {
+  const sorted = [...values].sort((a, b) => a - b);
+  return sorted[sorted.length >> 1] ?? 0;
+}

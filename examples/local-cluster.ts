@@ -36,24 +36,20 @@ function table(nodes: readonly LocalNode[], infos: readonly Info[]): string {
 }
 
 function howToConnect(nodes: readonly LocalNode[]): string {
-  const ports = nodes.map(({ port }) => `{ host: '127.0.0.1', port: ${port} }`);
   const [first] = nodes;
   const folder = first?.certificates ?? null;
   if (folder !== null) {
     return `Connect with a certificate of this cluster
 
-  redis-cli -c -p ${first?.port} --tls --cacert ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key
+  redis-cli -p ${first?.port} --tls --cacert ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key
 
 Ctrl-C stops the cluster; started again it has its data.`;
   }
-  return `Connect with redis-cli, or with any client that knows Redis Cluster
+  return `Connect any Redis client to any node
 
-  redis-cli -c -p ${first?.port}
+  redis-cli -p ${first?.port}
 
-  import { Cluster } from 'ioredis';
-  const redis = new Cluster([
-    ${ports.join(',\n    ')},
-  ]);
+  ${nodes.map(({ port }) => `redis://127.0.0.1:${port}`).join('\n  ')}
 
 Ctrl-C stops the cluster; started again it has its data.`;
 }

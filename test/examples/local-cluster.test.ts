@@ -125,7 +125,7 @@ t.test('a local cluster keeps its data from one start to the next', async (t) =>
   const values = await Promise.all(
     [0, 1, 2].map((i) => ask(port + i, 'GET', 'a').catch((error: Error) => error.message)),
   );
-  t.same(values.filter((value) => value === '1').length, 1, 'the leader has it');
+  t.same(values, ['1', '1', '1'], 'every node answers a plain client');
 
   const [, pid] = /process_id:(\d+)/.exec(`${await ask(port, 'INFO', 'server')}`) ?? [];
   process.kill(Number(pid), 'SIGKILL');
