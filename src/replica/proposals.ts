@@ -20,7 +20,7 @@ export interface Proposal {
   readonly db: number;
   /** Null: its entry needs only the database. */
   readonly header: EntryHeader | null;
-  /** Set if this node is its origin: the buffer that holds its record, and where that begins. */
+  /** Set if this node is its origin: the buffer with its record, empty once it blocks; and its start. */
   record: Buffer | null;
   recordStart: number;
   /** The client no longer waits for the outcome. */
@@ -40,6 +40,8 @@ export interface Proposal {
 
 /** The blocked command may still take an element: the entry that feeds it may be on its way. */
 const LEADER_LOST = new ErrorReply('TIMEOUT the leader changed while the command was blocked');
+
+const NO_RECORD: Buffer = Buffer.alloc(0);
 
 /** Proposals in the order of their entries. */
 export class Proposals {
@@ -122,6 +124,8 @@ export class Proposals {
   park(proposal: Proposal): void {
     this.#parked.set(proposal.index, proposal);
     proposal.hasWaited = true;
+    // It may wait for days, and must not keep a whole chunk of the log alive.
+    if (proposal.record !== null) proposal.record = NO_RECORD;
   }
 
   /** The proposal of a blocked command, if its client is on this node. */

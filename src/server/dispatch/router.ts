@@ -158,7 +158,11 @@ export class Router {
    * slots.
    */
   cannotQueue(command: DataCommand | LocalCommand): ErrorReply | null {
-    return command.kind === 'local' || this.#host.node.replica !== null ? null : this.#noCluster;
+    const { replica, state } = this.#host.node;
+    // A node that is opening its files holds the EXEC.
+    return command.kind === 'local' || replica !== null || state === 'loading'
+      ? null
+      : this.#noCluster;
   }
 
   get #noCluster(): ErrorReply {

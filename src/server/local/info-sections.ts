@@ -142,9 +142,13 @@ export function stats(source: InfoSource): Fields {
 
 export function replication({ node, settings }: InfoSource): Fields {
   const { replica } = node;
+  // A load balancer must not take a node without a cluster for the leader.
   if (replica === null) {
     return [
-      ['role', 'master'],
+      ['role', 'slave'],
+      ['master_host', '?'],
+      ['master_port', 0],
+      ['master_link_status', 'down'],
       ['connected_slaves', 0],
       ['master_repl_offset', 0],
     ];

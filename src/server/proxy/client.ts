@@ -295,6 +295,7 @@ export class ProxyClient {
     const position = pending.isPatient ? interruptedAt(reply) : null;
     if (position !== null) {
       relay.body = resumedAt(relay.body, position);
+      pending.sent = relay.body;
       relay.attempts = 0;
       this.#retry(relay, this.#host.now());
       return;

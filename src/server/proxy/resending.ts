@@ -13,16 +13,17 @@ const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK'
 
 /** Turns a proposal of this node back into its client's command, which it returns in RESP. */
 export function reclaim(pending: PendingReply): Buffer {
-  const { record, recordStart, bytes, command, request } = pending;
+  const { record, recordStart, bytes, command, request, sent } = pending;
   assert(
     record !== null && command.kind !== 'local',
     'a node keeps the entries of its own clients',
   );
-  const start = new EntryHeader().read(record, payloadStart(recordStart));
   // The next leader adds its own answers and limits.
   pending.command = unwrappedCommand(command, request);
   pending.header = null;
   pending.record = null;
+  if (sent !== null) return sent;
+  const start = new EntryHeader().read(record, payloadStart(recordStart));
   return encodeArgs(unwrapped(decodeCommand(record.subarray(start, recordStart + bytes))));
 }
 

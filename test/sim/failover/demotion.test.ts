@@ -1,5 +1,7 @@
 import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
 import { handOver, pass, pipeline, scene } from '../scene.ts';
+import { SimCluster } from '../sim-cluster.ts';
 
 /** A cluster that does not proxy, and clients of its leader that do not follow MOVED. */
 function plainScene(seed) {
@@ -25,6 +27,11 @@ t.test('a deposed leader disconnects a plain client after redirecting it', async
     [2, 1, 1],
     'only the one that it had served',
   );
+});
+
+t.test('a node without a cluster fails the role check', async (t) => {
+  const cluster = new SimCluster(new Simulation({ seed: 1 }), 1);
+  t.match(cluster.ask(cluster.client(), ['INFO', 'replication']), /^role:slave\r$/m);
 });
 
 t.test('behind a role check it proxies until the balancer has noticed', async (t) => {

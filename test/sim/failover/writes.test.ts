@@ -182,6 +182,19 @@ t.test('without a majority the outcome stays unknown, and unsent commands fail',
   t.equal(s.cluster.ask(s.relayed, ['GET', 'n']), '1');
 });
 
+t.test('a transaction waits for a node that is opening its files', async (t) => {
+  const s = failoverScene(13);
+  compact(s, s.home);
+  s.home.crash('kill');
+  s.home.machine.disk.slowSyncs(200);
+  s.home.restart();
+  const client = s.cluster.client([s.home.address]);
+  const sent = [['MULTI'], ['INCR', 'n'], ['EXEC']].map((words) => new Pending(client, ...words));
+  t.same(repliesOf(s, sent[1]), ['QUEUED']);
+  t.equal(s.home.server.node.replica, null);
+  t.same(repliesOf(s, sent[2]), [[1]]);
+});
+
 t.test('only outcomes that their node has not seen are kept', async (t) => {
   const s = failoverScene(12);
   for (const leader of [s.third, s.home]) {
