@@ -64,10 +64,19 @@ export class BlockedCommands {
     const { proposals, raft } = this.#setup;
     const ended = this.#ended;
     this.#ended = new Map();
-    for (const id of proposals.gone()) {
+    for (const id of [...proposals.gone(), ...this.#orphans()]) {
       if (ended.get(id) === raft.term || this.end(id, 'interrupted'))
         this.#ended.set(id, raft.term);
     }
+  }
+
+  /** Commands whose proposals this leader has given up, as it does while its disk hangs. */
+  #orphans(): LogIndex[] {
+    const { raft, waiters, proposals } = this.#setup;
+    if (raft.role !== 'leader' || waiters.count === proposals.parkedCount) return [];
+    return [...waiters.all()]
+      .map(({ id }) => id)
+      .filter((id) => id > raft.leadershipStart && proposals.parked(id) === undefined);
   }
 }
 

@@ -64,6 +64,10 @@ export class Proposals {
     return this.#items.length;
   }
 
+  get parkedCount(): number {
+    return this.#parked.size;
+  }
+
   add(proposal: Proposal, at: { index: LogIndex; term: Term }, bytes: number): void {
     proposal.index = at.index;
     proposal.term = at.term;

@@ -7,6 +7,7 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import { Internal } from '../session/internal.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
@@ -22,6 +23,7 @@ export interface ReturnsHost extends OwnSessionHost {
   readonly world: World;
   readonly logger: Logger;
   readonly node: Node;
+  readonly events: ServerEvents;
 }
 
 interface Return {
@@ -42,6 +44,7 @@ export class Returns {
   constructor(host: ReturnsHost) {
     this.#host = host;
     this.#own = new OwnSession(host, (reply) => this.#answered(reply));
+    host.events.memberTick.add(({ blocked }) => blocked.endGone());
   }
 
   /** Elements that are not back yet. */

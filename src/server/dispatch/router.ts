@@ -43,6 +43,7 @@ export interface RouterHost {
   readonly settings: Settings;
   readonly facts: GateFacts;
   readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
+  readonly proxy: { isFullFor(session: Session): boolean };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean };
 }
@@ -105,7 +106,8 @@ export class Router {
     if (this.#readsOnFollower(session, replica, task)) return FOLLOWER_READ;
     // The read waits for this node to catch up, or for a write's fate, and must not see later commands.
     if (session.hasWaitingRead) return HOLD_FOR_SESSION;
-    return mayProxy ? PROXY : REDIRECT;
+    if (!mayProxy) return REDIRECT;
+    return this.#host.proxy.isFullFor(session) ? HOLD_FOR_SESSION : PROXY;
   }
 
   /**

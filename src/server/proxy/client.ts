@@ -39,8 +39,10 @@ const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
 const NO_REPLY_FROM_LEADER = new ErrorReply('TIMEOUT no reply from leader');
 const BAD_REPLY = new ErrorReply('ERR bad reply from leader');
 
-/** Proxied and unanswered commands, over all clients of this node; more are refused. */
+/** Proxied and unanswered commands, over all clients of this node. Beyond this each has one at a time. */
 const MAX_PROXY_OUTSTANDING = 100_000;
+/** Bytes that a client may send before its pipeline has to run empty once. */
+const MAX_LANE_BYTES: number = 32 * 1024 * 1024;
 /** Times that a command is sent without being run, before it is refused. */
 const MAX_ATTEMPTS = 20;
 /** The first byte of an encoded error. */
@@ -134,15 +136,22 @@ export class ProxyClient {
     if (replica.isLeader && (this.#waiting > 0 || this.#link.hasOldWays)) this.#follow(replica);
   }
 
+  /** Whether the session's next command must wait until its proxied ones are answered. */
+  isFullFor(session: Session): boolean {
+    if (session.lane?.isIdle !== false) return false;
+    const count = this.#unanswered.size + this.#waiting;
+    return count >= MAX_PROXY_OUTSTANDING || laneOf(session).bytes > MAX_LANE_BYTES;
+  }
+
   /** Proxies a command; its reply always comes, sooner or later. */
   forward(pending: PendingReply, body: Buffer): void {
     this.stats.requests++;
     pending.state = REPLY_FROM_ELSEWHERE;
     const relay = new Relay(pending, body, this.#host.now());
     const { lane } = relay;
-    const isFull = this.#unanswered.size + this.#waiting >= MAX_PROXY_OUTSTANDING;
+    lane.bytes = (lane.isIdle ? 0 : lane.bytes) + body.length;
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
-    if (isFull || (this.#link.way === null && !mayWait)) this.#refuse(relay);
+    if (this.#link.way === null && !mayWait) this.#refuse(relay);
     else if (lane.waiting.length > 0 || !this.#trySend(relay)) {
       this.#wait(relay, relay.since);
       this.#send(lane);
@@ -417,10 +426,12 @@ export class ProxyClient {
 
   /** Gives up commands that a connected leader has left unanswered since before `limit`. */
   #expireUnanswered(limit: number): void {
-    const { way } = this.#link;
+    const { way, term, isOpen } = this.#link;
     for (const relay of this.#unanswered.values()) {
       if (relay.since > limit) return;
       if (way === null || relay.way !== way || relay.pending.isPatient) continue;
+      const isElection = !isOpen || relay.term !== term;
+      if (isElection && !this.#holdHasEnded(relay.since)) continue;
       this.#settle(relay);
       if (relay.fate === 'ended') this.#answer(relay, relay.reply);
       else this.#giveUp(relay, NO_REPLY_FROM_LEADER);

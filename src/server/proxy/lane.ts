@@ -99,6 +99,8 @@ export class Lane implements RelayLane {
   readonly waiting: Relay[] = [];
   /** Commands sent and not answered. */
   sent = 0;
+  /** Of the commands that were added since it was last idle. */
+  bytes = 0;
   /** The reads among them, in order; a settled one stays until it is the first. */
   readonly reads: Queue<Relay> = new Queue();
   /** Its latest blocking command. No other command follows one until it has ended. */

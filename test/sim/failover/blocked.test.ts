@@ -125,6 +125,26 @@ for (const dies of [true, false]) {
   );
 }
 
+t.test('waits outlast disks that hang under a leader which stays', async (t) => {
+  const s = failoverScene(11, ['--raft.election-hold', '0']);
+  const waits = [s.relayed, s.direct].map((client) => new Pending(client, 'BLPOP', 'q', '0'));
+  new Pending(s.other, 'BLPOP', 'q', '0');
+  pass(s.cluster, 100);
+  const { term } = s.leader.server.node.replica.raft;
+  for (const { machine } of s.cluster.nodes) machine.disk.slowSyncs(4800);
+  const producer = s.cluster.client([s.leader.address]);
+  t.same(repliesOf(s, new Pending(producer, 'INCR', 'n')), ['TIMEOUT']);
+  s.other.close();
+  for (const { machine } of s.cluster.nodes) machine.disk.slowSyncs(0);
+  pass(s.cluster, 6000);
+  t.same([waiters(s), s.leader.server.node.replica.raft.term], [2, term]);
+  s.cluster.ask(producer, ['RPUSH', 'q', 'x', 'x']);
+  t.same(repliesOf(s, ...waits), [
+    ['q', 'x'],
+    ['q', 'x'],
+  ]);
+});
+
 t.test('CLIENT UNBLOCK works during an election', async (t) => {
   const s = failoverScene(7);
   const id = s.cluster.ask(s.relayed, ['CLIENT', 'ID']);

@@ -1,5 +1,7 @@
 import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
 import { handOver, Pending, pass, pipeline } from '../scene.ts';
+import { SimCluster } from '../sim-cluster.ts';
 import {
   compact,
   cutOff,
@@ -193,6 +195,33 @@ t.test('a transaction waits for a node that is opening its files', async (t) => 
   t.same(repliesOf(s, sent[1]), ['QUEUED']);
   t.equal(s.home.server.node.replica, null);
   t.same(repliesOf(s, sent[2]), [[1]]);
+});
+
+t.test(
+  'a follower holds back a client whose pipeline is too large, and refuses nothing',
+  async (t) => {
+    const s = failoverScene(14);
+    s.cluster.ask(s.direct, ['CLIENT', 'PAUSE', '3000', 'WRITE']);
+    const value = Buffer.alloc(12 * 1024 * 1024);
+    const sent = [1, 2, 3, 4, 5].map(() => new Pending(s.relayed, 'SET', 'k', value));
+    pass(s.cluster, 2500);
+    t.equal(s.home.server.proxy.outstanding, 3);
+    t.same(repliesOf(s, ...sent), ['OK', 'OK', 'OK', 'OK', 'OK']);
+  },
+);
+
+t.test('a long hold time also covers a leader that is left with a minority', async (t) => {
+  const options = ['--raft.follower-proxy', 'yes', '--raft.election-hold', '20000'];
+  const cluster = new SimCluster(new Simulation({ seed: 15 }), 5, options);
+  cluster.form();
+  const [home, ...majority] = cluster.nodes.filter((node) => !node.leads);
+  const client = cluster.client([home.address]);
+  cluster.ask(client, ['INCR', 'n']);
+  for (const node of majority) node.crash('kill');
+  const sent = new Pending(client, 'INCR', 'n');
+  pass(cluster, 15_000);
+  for (const node of majority) node.restart();
+  t.same(repliesOf({ cluster }, sent), [2]);
 });
 
 t.test('only outcomes that their node has not seen are kept', async (t) => {
