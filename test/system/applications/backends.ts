@@ -1,8 +1,6 @@
-import { spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import type { Test } from 'tap';
 import { RedisServer } from '../../commands/redis-server.ts';
-import { temporaryFolder } from '../../support/real-cluster.ts';
+import { Daemon, workFolder } from '../daemon.ts';
 import { killLeader, startCluster } from '../libraries/clients.ts';
 
 /** The server that an application uses. */
@@ -71,23 +69,9 @@ export function daemon(
   program: string,
   prepare: (dir: string) => readonly string[],
 ): () => string {
-  const dir = temporaryFolder('application');
-  // Without the environment, whose variables could name another server.
-  const child = spawn(program, prepare(dir), { cwd: dir, env: { PATH: process.env['PATH'] } });
-  const closed = new Promise((resolve) => child.once('close', resolve));
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => {
-      output += chunk.toString();
-    });
-  }
-  t.teardown(async () => {
-    if (!t.passing()) console.error(output.slice(-3000));
-    child.kill('SIGTERM');
-    await closed;
-    rmSync(dir, { recursive: true, force: true });
-  });
-  return () => output;
+  const dir = workFolder(t);
+  const started = new Daemon(t, [program, ...prepare(dir)], dir);
+  return () => started.output;
 }
 
 /** The body of the response; any status but 2xx rejects. */
