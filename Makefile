@@ -42,7 +42,7 @@ SUITE := node dist/test/support/suite.js $(if $(JOBS),--jobs $(JOBS))
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
 
 .PHONY: help cluster cluster-clean build lint test bench sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-matrix
-.PHONY: programs typecheck test-long upgrade applications examples example-clients example-raftlog clean
+.PHONY: programs typecheck test-long upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -119,9 +119,11 @@ upgrade: build  ## a rolling upgrade under load from an earlier commit, which is
 	  fi; \
 	  BALSA_PREVIOUS="$$previous" $(SUITE) dist/test/system/upgrade.test.js
 
-applications: build  ## BullMQ, rspamd, redis_exporter and Nchan through a failover, without a network (Linux)
-	@unshare --net $$([ "$$(id -u)" = 0 ] || echo --map-current-user --keep-caps) \
-	  sh -c 'ip link set lo up && $(SUITE) $(filter dist/test/system/applications/%,$(TESTS))'
+apps: build  ## Sidekiq, Celery, RQ, BullMQ, HAProxy and more through failovers (Linux; FAILOVERS=5 ONLY=)
+	@FULL=yes FAILOVERS=$(or $(FAILOVERS),5) unshare --net $$([ "$$(id -u)" = 0 ] || echo --map-current-user --keep-caps) \
+	  sh -c 'ip link set lo up && $(SUITE) --jobs 1 -t 0 $(filter dist/test/system/applications/% dist/test/system/failover/%,$(TESTS))'
+
+applications: apps
 
 jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= FAULTS= SEED=; HELP=yes tells all)
 	@$(JEPSEN) $(if $(HELP),--help)

@@ -127,7 +127,7 @@ async function scenario(t: Test, backend: Backend): Promise<unknown> {
 const isIsolated = Object.keys(networkInterfaces()).join() === 'lo';
 const skip = isIsolated
   ? skipWithout('rspamd') || skipWithoutRedis()
-  : 'rspamd runs only without a network: make applications';
+  : 'rspamd runs only without a network: make apps';
 t.test('rspamd learns, classifies and expires tokens through a failover', { skip }, (t) =>
   sameAsOnRedis(t, scenario),
 );

@@ -1,0 +1,61 @@
+import { spawnSync } from 'node:child_process';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { ROOT } from '../../../support/real-cluster.ts';
+
+const SOURCES = path.join(ROOT, 'test/system/applications/queues');
+const BULLMQ = fileURLToPath(new URL('./bullmq-jobs.js', import.meta.url));
+const SIDEKIQ = path.join(SOURCES, 'sidekiq_jobs.rb');
+/** The one that sees Debian's packages. */
+const PYTHON = process.env['PYTHON'] ?? '/usr/bin/python3';
+
+/** The command lines of a job queue. None changes a default setting. */
+export interface Programs {
+  readonly name: string;
+  readonly worker: readonly string[];
+  readonly producer: readonly string[];
+  /** For `t.test`'s `skip`. */
+  readonly skip: string | false;
+}
+
+export function environment(url: string): Record<string, string> {
+  return { REDIS_URL: url, RQ_REDIS_URL: url, PYTHONPATH: SOURCES, PYTHONDONTWRITEBYTECODE: '1' };
+}
+
+function skipUnless([program = '', ...args]: readonly string[], debian: string): string | false {
+  const { status } = spawnSync(program, args, { stdio: 'ignore' });
+  return status !== 0 && `not installed (Debian: ${debian})`;
+}
+
+function hasModule(name: string): string[] {
+  return [PYTHON, '-c', `import importlib.util as u; assert u.find_spec('${name}')`];
+}
+
+export const QUEUES: readonly Programs[] = [
+  {
+    name: 'Sidekiq',
+    worker: ['sidekiq', '--require', SIDEKIQ],
+    producer: ['ruby', SIDEKIQ],
+    skip: skipUnless(['sh', '-c', 'command -v sidekiq'], 'ruby-sidekiq'),
+  },
+  {
+    name: 'Celery',
+    worker: [PYTHON, '-m', 'celery', '--app', 'celery_jobs', 'worker'],
+    producer: [PYTHON, '-m', 'celery_jobs'],
+    skip:
+      skipUnless(hasModule('celery'), 'python3-celery') ||
+      skipUnless(hasModule('redis'), 'python3-redis'),
+  },
+  {
+    name: 'RQ',
+    worker: [PYTHON, '-c', 'from rq.cli import main; main()', 'worker'],
+    producer: [PYTHON, '-m', 'rq_jobs'],
+    skip: skipUnless(hasModule('rq'), 'python3-rq'),
+  },
+  {
+    name: 'BullMQ',
+    worker: [process.execPath, BULLMQ],
+    producer: [process.execPath, BULLMQ, 'produce'],
+    skip: false,
+  },
+];

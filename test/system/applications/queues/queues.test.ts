@@ -1,0 +1,130 @@
+import t, { type Test } from 'tap';
+import { eventually } from '../../../support/real-cluster.ts';
+import {
+  FAILOVERS,
+  Faults,
+  ONLY_IN_FULL,
+  progress,
+  report,
+  threeNodes,
+} from '../../failover/faults.ts';
+import { exampleText, startHaproxy, WITHOUT_HAPROXY } from '../../failover/haproxy.ts';
+import { JobQueue } from './job-queue.ts';
+import { QUEUES } from './programs.ts';
+
+const timeout = 300_000 + FAILOVERS * 120_000;
+/** BullMQ finds a job whose reply was lost after two checks for stalled jobs, 30 seconds apart. */
+const DRAIN_MS = 120_000;
+const skipBalanced = ONLY_IN_FULL || WITHOUT_HAPROXY;
+
+t.setTimeout(3 * timeout);
+
+/** All installed job queues, side by side on one URL. */
+function startQueues(t: Test, port: number): JobQueue[] {
+  for (const { name, skip } of QUEUES) if (skip) t.pass(name, { skip });
+  return QUEUES.filter(({ skip }) => !skip).map((programs) => new JobQueue(t, programs, port));
+}
+
+async function working(queues: readonly JobQueue[]): Promise<void> {
+  for (const queue of queues) queue.isProducing = true;
+  await Promise.all(
+    queues.map((queue) => progress(queue.name, () => [queue.completed().length], 6)),
+  );
+}
+
+/** Stops the producers, and gives the workers time for the rest. The verdict names what is left. */
+async function drain(
+  queues: readonly JobQueue[],
+  due = (queue: JobQueue): number[] => queue.missing(),
+): Promise<void> {
+  for (const queue of queues) queue.isProducing = false;
+  const areDone = () => queues.every((queue) => queue.isProducerIdle && due(queue).length === 0);
+  await eventually('all jobs', () => areDone() || undefined, DRAIN_MS).catch(() => {});
+}
+
+/** Prints the figures, also when the test has failed before. */
+async function reporting(
+  t: Test,
+  faults: Faults,
+  queues: readonly JobQueue[],
+  scenario: () => Promise<void>,
+): Promise<void> {
+  await t.resolves(scenario(), 'jobs complete after every fault');
+  report(t, faults, queues.map(String));
+}
+
+function noticedNothing(t: Test, queue: JobQueue): void {
+  t.equal(queue.workerExits, 0, `${queue.name}: no worker exits`);
+  t.same(queue.missing(), [], `${queue.name}: no job is lost`);
+  t.same(queue.producerErrors, [], `${queue.name}: no error in the producer`);
+}
+
+t.test('the URL names a node that survives', { timeout }, async (t) => {
+  const cluster = await threeNodes(t, 'yes');
+  const node = await cluster.follower();
+  const faults = new Faults(cluster, [node]);
+  const queues = startQueues(t, node.port);
+  await reporting(t, faults, queues, async () => {
+    await working(queues);
+    for (let round = 0; round < FAILOVERS; round++) {
+      await faults.kill();
+      await working(queues);
+      await faults.transfer();
+      await working(queues);
+    }
+    await drain(queues);
+  });
+  for (const queue of queues) noticedNothing(t, queue);
+});
+
+t.test('HAProxy, and leaders die between jobs', { timeout, skip: skipBalanced }, async (t) => {
+  const cluster = await threeNodes(t, 'yes');
+  const faults = new Faults(cluster);
+  const queues = startQueues(
+    t,
+    (await startHaproxy(t, exampleText('any-node'), cluster.ports)).port,
+  );
+  await reporting(t, faults, queues, async () => {
+    await working(queues);
+    for (let round = 0; round < FAILOVERS; round++) {
+      await faults.transfer();
+      await working(queues);
+      await drain(queues);
+      // Workers record a job's result after it has completed.
+      await cluster.converged();
+      await faults.kill();
+      await working(queues);
+    }
+    await drain(queues);
+  });
+  for (const queue of queues) noticedNothing(t, queue);
+});
+
+t.test('HAProxy, and leaders die under load', { timeout, skip: skipBalanced }, async (t) => {
+  const cluster = await threeNodes(t, 'yes');
+  const faults = new Faults(cluster);
+  const queues = startQueues(
+    t,
+    (await startHaproxy(t, exampleText('any-node'), cluster.ports)).port,
+  );
+  const inFlight = new Map(queues.map((queue) => [queue, [] as number[]]));
+  // The others take a job with a plain BRPOP or BLPOP, so it is gone if the node dies before it replies.
+  const due = (queue: JobQueue): number[] =>
+    queue.missing().filter((job) => queue.name === 'BullMQ' || !inFlight.get(queue)?.includes(job));
+  await reporting(t, faults, queues, async () => {
+    await working(queues);
+    for (let round = 0; round < FAILOVERS; round++) {
+      await faults.kill(() => {
+        for (const [queue, jobs] of inFlight) jobs.push(...queue.outstanding());
+      });
+      await working(queues);
+      await faults.transfer();
+      await working(queues);
+    }
+    await drain(queues, due);
+  });
+  for (const queue of queues) {
+    if (queue.name === 'BullMQ') noticedNothing(t, queue);
+    else t.same(due(queue), [], `${queue.name}: only a job in flight at a kill can be lost`);
+  }
+});
