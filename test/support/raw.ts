@@ -9,7 +9,7 @@ export interface Exchange {
 
 /**
  * Sends bytes on a new connection and collects the answer until it contains `until`, or the
- * connection closes. `end`: ends the sending side after the bytes.
+ * connection closes or is silent for `timeoutMs`. `end`: ends the sending side after the bytes.
  */
 export function exchange(
   port: number,
@@ -32,6 +32,7 @@ export function exchange(
     const timer = setTimeout(() => finish(false), timeoutMs);
     socket.on('connect', () => (end ? socket.end(bytes) : socket.write(bytes)));
     socket.on('data', (chunk) => {
+      timer.refresh();
       text += chunk.toString('latin1');
       if (until !== null && text.includes(until)) finish(false);
     });

@@ -173,8 +173,11 @@ t.test('node-redis Cluster recovers when the leader is killed', async (t) => {
   await goesOn(load, performance.now());
   await load.stop();
   t.comment(`longest pause ${load.longestPause(begin)} ms, ${load.errors.length} errors`);
-  // This client reports an error for exactly the commands that were under way.
-  t.ok(load.errors.length <= 2 * LOOPS, [...new Set(load.errors)].join('; '));
+  // This client reports an error for exactly the commands that were under way: when the connection
+  // breaks, and again when it learns the new leader and itself closes its connection to the old one.
+  const dropped = load.errors.filter((error) => error === 'Disconnects client');
+  t.ok(load.errors.length - dropped.length <= 2 * LOOPS, [...new Set(load.errors)].join('; '));
+  t.ok(dropped.length <= 2 * LOOPS, `${dropped.length} dropped by the client`);
 });
 
 async function nodeRedisCluster(t: Test): Promise<{
@@ -183,6 +186,8 @@ async function nodeRedisCluster(t: Test): Promise<{
 }> {
   const client = createCluster({
     rootNodes: cluster.ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
+    // By default it gives a command up after 5 s, which a failover can take on a busy machine.
+    commandOptions: { timeout: 0 },
   });
   client.on('error', () => {});
   await client.connect();

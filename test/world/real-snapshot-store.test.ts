@@ -218,10 +218,14 @@ t.test('a deletion that was stopped half-way is ended when the store is opened',
 t.test('the size is that of the files, and looked up now and then', async (t) => {
   const at = driver(t as Tap);
   const store = await open(at);
+  // On the real clock a busy machine makes the look-up slow, and the next one is then put off.
+  let now = performance.now() + 1e6;
+  performance.now = () => now;
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'));
   const before = store.size();
   await write(at, store, { a: 'v'.repeat(100_000) });
   t.equal(store.size(), before);
-  await new Promise((resolve) => setTimeout(resolve, 1100));
+  now += 1100;
   t.ok(store.size() >= before + 1000);
   await good(at, (done) => store.close((error) => done(error, null)));
 });
