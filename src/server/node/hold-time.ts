@@ -10,8 +10,14 @@ export function holdHasEnded(replica: Replica | null, settings: Settings, waited
   if (waited < raftElectionHold) return false;
   // A client that follows redirects has other nodes to try.
   if (replica === null || raftElectionHold === 0 || !raftFollowerProxy) return true;
+  if (isReplaying(replica)) return waited >= raftElectionHold + settings.raftBusyTimeout;
   const isTooLong = waited >= raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
   return isTooLong || !reachesMajority(replica);
+}
+
+/** Elected and followed, but still applying its log, as after a restart. */
+function isReplaying({ raft, isLeader, applied }: Replica): boolean {
+  return isLeader && applied < raft.leadershipStart && raft.commit >= raft.leadershipStart;
 }
 
 function reachesMajority({ raft, peers, self }: Replica): boolean {

@@ -224,6 +224,18 @@ t.test('a long hold time also covers a leader that is left with a minority', asy
   t.same(repliesOf({ cluster }, sent), [2]);
 });
 
+t.test('commands wait for a new leader that still has a long log to apply', async (t) => {
+  const s = failoverScene(16);
+  const { config } = s.third.server;
+  const client = s.cluster.client([s.third.address]);
+  config.assign('raft.log-disable-apply', 'yes');
+  handOver(s.cluster, s.third);
+  const sent = [client, s.relayed].map((one, i) => new Pending(one, 'INCR', `n${i}`));
+  pass(s.cluster, 9000);
+  config.assign('raft.log-disable-apply', 'no');
+  t.same(repliesOf(s, ...sent), [1, 1]);
+});
+
 t.test('only outcomes that their node has not seen are kept', async (t) => {
   const s = failoverScene(12);
   for (const leader of [s.third, s.home]) {
