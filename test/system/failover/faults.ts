@@ -21,7 +21,8 @@ const ELECTION_HOLD = process.env['ELECTION_HOLD'] ?? '20000';
 /** Three nodes until the end of `t`. */
 export async function threeNodes(t: Test, proxy: 'yes' | 'no'): Promise<RealCluster> {
   const options = ['--raft.follower-proxy', proxy, '--raft.election-hold', ELECTION_HOLD];
-  const cluster = await RealCluster.start(3, options);
+  // Frequent snapshots keep restarts short, and failovers meet them.
+  const cluster = await RealCluster.start(3, [...options, '--raft.log-max-file-size', '256kb']);
   t.teardown(() => cluster.stop());
   return cluster;
 }
