@@ -47,6 +47,10 @@ export class Demotion {
     this.#lastCheck = this.#host.now();
   }
 
+  get #isChecked(): boolean {
+    return this.#checkBefore >= this.#host.now() - CHECK_WINDOW;
+  }
+
   #leadershipChanged(replica: Replica): void {
     if (replica.isLeader) {
       this.#hasLed = true;
@@ -59,7 +63,7 @@ export class Demotion {
     if (settings.raftFollowerProxy) return;
     this.#deposedAt = this.#host.now();
     if (settings.raftSentinelPort > 0) this.#dismissAll();
-    else if (this.#checkBefore >= this.#deposedAt - CHECK_WINDOW) {
+    else if (this.#isChecked) {
       this.#grace = world.timers.after(BALANCER_GRACE, () => {
         this.#grace = null;
         this.#dismissAll();
@@ -70,7 +74,8 @@ export class Demotion {
   /** The client is told MOVED. If it has taken this node for the leader, it is disconnected soon. */
   redirected(session: Session): void {
     const { isServed, knowsCluster, readOnly, transport } = session;
-    const mayBeMisled = isServed || this.#host.now() < this.#deposedAt + BALANCER_GRACE;
+    const mayBeMisled =
+      isServed || this.#isChecked || this.#host.now() < this.#deposedAt + BALANCER_GRACE;
     if (!mayBeMisled || knowsCluster || readOnly || transport.kind !== 'socket') return;
     this.#closeSoon([session]);
   }

@@ -29,6 +29,18 @@ t.test('a deposed leader disconnects a plain client after redirecting it', async
   );
 });
 
+t.test(
+  'a follower behind a role check disconnects a client that the balancer misled',
+  async (t) => {
+    const s = plainScene(3);
+    const client = s.cluster.client([s.followers[0].address], 0, false);
+    for (const _ of [1, 2]) s.cluster.ask(client, ['INFO', 'replication']);
+    t.same(pipeline(s.cluster, client, ['GET', 'k']), ['MOVED']);
+    pass(s.cluster, 1000);
+    t.equal(client.connection, 2);
+  },
+);
+
 t.test('a node without a cluster fails the role check', async (t) => {
   const cluster = new SimCluster(new Simulation({ seed: 1 }), 1);
   t.match(cluster.ask(cluster.client(), ['INFO', 'replication']), /^role:slave\r$/m);
