@@ -9,6 +9,8 @@ export interface LogOptions {
   readonly fsync: boolean;
   /** A monotonic clock, for `Log.fsyncStats`. */
   readonly microseconds: () => number;
+  /** Gets the duration of each sync that `Log.fsyncStats` counts. */
+  readonly synced?: ((microseconds: number) => void) | undefined;
   /**
    * Bytes of zeros written ahead of the log while appends are small, so that a sync need not store
    * a new file size each time. Default 256 KiB; 0 for none.

@@ -77,6 +77,7 @@ export class Log {
       fsync: options.fsync,
       preallocate: options.preallocate ?? 256 * 1024,
       microseconds: options.microseconds,
+      synced: options.synced,
       written: (last, hardState) => {
         this.#writtenLast = last;
         this.#writtenHardState = hardState;

@@ -10,6 +10,7 @@ export interface GroupCommitOptions extends GroupWriterOptions {
   readonly path: string;
   readonly fsync: boolean;
   readonly microseconds: () => number;
+  readonly synced?: ((microseconds: number) => void) | undefined;
   /** Called after a write; `last` is the last entry in the file that no waiting batch truncates. */
   readonly written: (last: number, hardState: HardState) => void;
   /** What was last {@link written} can be acknowledged: it is synced, or fsync is off. */
@@ -244,6 +245,7 @@ export class GroupCommit {
     this.#syncs++;
     this.#syncTotal += took;
     if (took > this.#syncMax) this.#syncMax = took;
+    this.#options.synced?.(took);
     if (error !== null) {
       this.#fail(ioError(this.#options.path, 'syncing', error));
     } else if (this.#failure === null) {

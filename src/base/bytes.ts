@@ -1,6 +1,9 @@
 /** Up to this many chars, a loop is faster than a call into the engine. */
 const LOOP_CHARS = 24;
 
+/** The same for bytes that are copied four at a time. */
+const LOOP_BYTES = 256;
+
 /** Writes latin1 chars as bytes. The caller has made room. */
 export function putText(buffer: Buffer, at: number, text: string): void {
   const size = text.length;
@@ -29,10 +32,15 @@ export class Block {
   }
 
   /**
-   * Copies `length` bytes from `start` to `at` of `target`; the two ranges must not overlap. For up to some
-   * hundred bytes: `Buffer.copy` makes an object first, which takes longer than that.
+   * Copies `length` bytes from `start` to `at` of `target`; the two ranges must not overlap. The engine's
+   * copy needs an object first, which takes longer than a loop over some hundred bytes.
    */
   copy(start: number, length: number, target: Block, at: number): void {
+    if (length > LOOP_BYTES) {
+      const { buffer, byteOffset } = this.view;
+      target.bytes.set(new Uint8Array(buffer, byteOffset + start, length), at);
+      return;
+    }
     const from = this.view;
     const to = target.view;
     let i = 0;
