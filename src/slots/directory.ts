@@ -1,0 +1,130 @@
+import { learn } from './hand-over.ts';
+import { formatRanges, overlap, type SlotRange, segments, within } from './ranges.ts';
+import {
+  type GroupNode,
+  type GroupRecord,
+  groupOf,
+  type HeldRange,
+  heldBy,
+  type News,
+  newest,
+  type SlotState,
+} from './state.ts';
+
+/** Far above any epoch that the lost group can have reached unseen. */
+const SEIZE_STEP = 1_000_000;
+
+/** Takes in what another group knows. */
+export function merge(state: SlotState, news: News): SlotState {
+  const byId = new Map(state.groups.map((group) => [group.id, group]));
+  for (const heard of news.groups) {
+    const known = byId.get(heard.id);
+    if (known === undefined || isNewer(heard, known)) byId.set(heard.id, heard);
+  }
+  const all = [...byId.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const members = all.flatMap(({ status, nodes }) => (status === 'active' ? nodes : []));
+  const groups = all.map((group) => (hasJoined(group, members) ? forgotten(group) : group));
+  return learn({ ...state, groups }, news.ranges);
+}
+
+function isNewer(heard: GroupRecord, known: GroupRecord): boolean {
+  if (heard.version !== known.version) return heard.version > known.version;
+  // Any rule will do that all groups share: the record's own group then corrects it.
+  return JSON.stringify(heard) > JSON.stringify(known);
+}
+
+/** A guest that has joined a group has another name there. */
+function hasJoined({ status, nodes }: GroupRecord, members: readonly GroupNode[]): boolean {
+  return status === 'guest' && isAmong(nodes, members);
+}
+
+/** Whether the group is forgotten, and its server is a member of another: nothing answers for it any more. */
+export function isAbsorbed(state: SlotState, id: string): boolean {
+  const group = groupOf(state, id);
+  if (group?.status !== 'forgotten' || group.nodes.length !== 1) return false;
+  return state.groups.some(
+    ({ status, nodes }) => status === 'active' && isAmong(group.nodes, nodes),
+  );
+}
+
+function isAmong(nodes: readonly GroupNode[], members: readonly GroupNode[]): boolean {
+  return members.some(({ host, port }) => host === nodes[0]?.host && port === nodes[0].port);
+}
+
+/** It keeps its addresses, in case slots are still on their way to it. */
+export function forgotten(group: GroupRecord): GroupRecord {
+  return { ...group, version: group.version + 1, status: 'forgotten' };
+}
+
+/** Whether the group has slots, or may be about to get some. A forgotten one then announces itself again. */
+export function isInUse(state: SlotState, id: string): boolean {
+  if (heldBy(state, id).length > 0 || state.departure?.target === id) return true;
+  return id === state.self && state.arrivals.length > 0;
+}
+
+/**
+ * Why two sides must not be linked; null: they may. Different holders of a slot are only a matter of
+ * old news if the epochs differ and one side knows both groups.
+ */
+export function conflict(ours: News, theirs: News): string | null {
+  const knows = (news: News, group: string): boolean =>
+    groupOf(news, group) !== undefined || heldBy(news, group).length > 0;
+  const disputed = segments(ours.ranges, theirs.ranges).filter(({ a, b }) => {
+    if (a === undefined || b === undefined || a.group === b.group) return false;
+    return a.epoch === b.epoch || !(knows(ours, b.group) || knows(theirs, a.group));
+  });
+  const [first] = disputed;
+  if (first === undefined) return null;
+  const same = disputed.filter(
+    ({ a, b }) => a?.group === first.a?.group && b?.group === first.b?.group,
+  );
+  return (
+    `groups ${first.a?.group} and ${first.b?.group} both hold slots ${formatRanges(same)}. ` +
+    'Start a new group without slots, and move slots to it'
+  );
+}
+
+/** The other group, if the two maps differ only in slots that have moved between it and this one. */
+export function partnerOf(before: SlotState, after: SlotState): string | null {
+  if (before.groups !== after.groups) return null;
+  const changed = segments(before.ranges, after.ranges).filter(({ a, b }) => a?.epoch !== b?.epoch);
+  const involved = new Set(changed.flatMap(({ a, b }) => [a?.group, b?.group]));
+  if (involved.size !== 2 || !involved.delete(after.self)) return null;
+  return [...involved][0] ?? null;
+}
+
+/** Gives this group slots that nobody holds. Returns the first slot that somebody holds instead. */
+export function claim(state: SlotState, slots: readonly SlotRange[]): SlotState | number {
+  const [busy] = within(state.ranges, slots);
+  if (busy !== undefined) return busy.first;
+  const claimed = slots.map(({ first, last }) => ({ first, last, group: state.self, epoch: 1 }));
+  return { ...state, ranges: newest(state.ranges, claimed) };
+}
+
+/**
+ * Takes over the slots of a group that is lost for good, without its keys, and takes back those that were
+ * released to it. Null while keys of an unfinished move are still in the way.
+ */
+export function seize(state: SlotState, lost: string): SlotState | null {
+  const theirs = heldBy(state, lost);
+  const leftOvers = [state.stale, ...state.arrivals.map(({ slots }) => slots)];
+  if (leftOvers.some((slots) => overlap(slots, theirs))) return null;
+  const isOwed = state.departure?.target === lost;
+  const raised = (ranges: readonly HeldRange[]): HeldRange[] =>
+    ranges.map((range) => ({ ...range, group: state.self, epoch: range.epoch + SEIZE_STEP }));
+  const owed = isOwed ? within(state.ranges, state.departure?.slots ?? []) : [];
+  return {
+    ...state,
+    ranges: newest(newest(state.ranges, raised(theirs)), raised(owed)),
+    groups: state.groups.map((group) => (group.id === lost ? forgotten(group) : group)),
+    departure: isOwed ? null : state.departure,
+  };
+}
+
+/** A restored copy must not call the groups of the original: it waits until it is introduced. */
+export function restoredAs(state: SlotState, cluster: string): SlotState {
+  const groups = state.groups
+    .filter(({ status }) => status === 'active')
+    .map((group) => (group.id === state.self ? group : { ...group, version: 0, nodes: [] }));
+  return { ...state, cluster, groups };
+}

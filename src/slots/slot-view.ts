@@ -1,0 +1,54 @@
+import { SLOTS } from './key-slot.ts';
+import { rangeAt } from './ranges.ts';
+import { type GroupRecord, groupOf, type SlotState, served } from './state.ts';
+
+/** One version of a group's {@link SlotState}, prepared for the questions of every command. */
+export class SlotView {
+  readonly state: SlotState;
+  readonly #isServed: Uint8Array = new Uint8Array(SLOTS);
+
+  constructor(state: SlotState) {
+    this.state = state;
+    for (const { first, last } of served(state)) this.#isServed.fill(1, first, last + 1);
+    for (const { first, last, group } of state.external?.importing ?? [])
+      if (group === state.self) this.#isServed.fill(1, first, last + 1);
+  }
+
+  serves(slot: number): boolean {
+    return this.#isServed[slot] === 1;
+  }
+
+  /** Whether an orchestrator is moving the slot to or from this group, so that it has only some keys. */
+  isOpen(slot: number): boolean {
+    const { external, self } = this.state;
+    if (external === undefined) return false;
+    return [external.importing, external.migrating].some(
+      (ranges) => rangeAt(ranges, slot)?.group === self,
+    );
+  }
+
+  /** The id of the group that holds the slot or has released it; undefined: none does. */
+  holder(slot: number): string | undefined {
+    return rangeAt(this.state.ranges, slot)?.group;
+  }
+
+  /** Like {@link holder}, but the target for a slot that this group has released. */
+  destination(slot: number): string | undefined {
+    const { departure } = this.state;
+    const isLeaving = departure !== null && rangeAt(departure.slots, slot) !== undefined;
+    return isLeaving ? departure.target : this.holder(slot);
+  }
+
+  epoch(slot: number): number {
+    return rangeAt(this.state.ranges, slot)?.epoch ?? 0;
+  }
+
+  group(id: string): GroupRecord | undefined {
+    return groupOf(this.state, id);
+  }
+
+  /** Whether the dataset has keys that are on their way to or from another group. */
+  get isMoving(): boolean {
+    return this.state.departure !== null || this.state.arrivals.length > 0;
+  }
+}
