@@ -1,0 +1,271 @@
+/**
+ * What a node reports about itself. INFO, the metrics, the probes, the JSON API and balsa-admin are
+ * views of these types, and nodes of different releases exchange them: add fields, never change
+ * one. Sizes are in bytes, and times in milliseconds since the Unix epoch.
+ */
+export interface NodeStatus {
+  readonly time: number;
+  readonly server: ServerStatus;
+  readonly raft: RaftStatus;
+  readonly log: LogStatus;
+  readonly snapshot: SnapshotStatus;
+  readonly memory: MemoryStatus;
+  readonly clients: ClientsStatus;
+  readonly counters: Counters;
+  readonly proxy: ProxyStatus;
+  readonly databases: readonly DatabaseStatus[];
+  /** Null: the cluster is one group with all slots. */
+  readonly sharding: ShardingStatus | null;
+  /** Null: the cluster follows no Redis. */
+  readonly replication: ReplicationStatus | null;
+  readonly feed: FeedStatus;
+  /** Why the node should get no traffic; null: it is ready. */
+  readonly notReady: string | null;
+}
+
+export interface ServerStatus {
+  readonly version: string;
+  readonly redisVersion: string;
+  readonly runtime: string;
+  readonly os: string;
+  readonly pid: number;
+  readonly runId: string;
+  readonly address: string;
+  readonly port: number;
+  /** 0: none. */
+  readonly httpPort: number;
+  /** `availability-zone`, as a byte string. */
+  readonly zone: string;
+  readonly startedAt: number;
+  readonly uptimeSeconds: number;
+  readonly cpuUserSeconds: number;
+  readonly cpuSystemSeconds: number;
+  readonly certificates: readonly { readonly use: string; readonly expiresAt: number }[];
+  /** When a client last read a whole backup from this process. */
+  readonly lastBackupAt: number | null;
+}
+
+export interface RaftStatus {
+  /** Both are empty without a cluster. They differ only in a shard that was restored. */
+  readonly clusterId: string;
+  readonly groupId: string;
+  readonly nodeId: number;
+  readonly state: 'uninitialized' | 'joining' | 'loading' | 'up';
+  readonly role: 'leader' | 'follower' | 'pre-candidate' | 'candidate' | null;
+  readonly term: number;
+  readonly leaderId: number | null;
+  readonly votedFor: number | null;
+  /** This node included. */
+  readonly members: readonly MemberStatus[];
+  readonly featureLevel: number;
+  readonly supportedFeatureLevel: number;
+  /** Since the process started: elections that this node began, and leaders that it has known. */
+  readonly elections: number;
+  readonly leaderChanges: number;
+}
+
+export interface MemberStatus {
+  readonly id: number;
+  readonly host: string;
+  readonly port: number;
+  readonly voting: boolean;
+  readonly isWitness: boolean;
+  /** The reporting node's link to it; null for that node itself. */
+  readonly link: LinkStatus | null;
+  /** Only a leader knows: its last entry that is on this member's disk, and how long it is silent. */
+  readonly progress: { readonly match: number; readonly silentMs: number } | null;
+}
+
+export interface LinkStatus {
+  readonly state: string;
+  readonly connectedSecondsAgo: number | null;
+  readonly connects: number;
+  readonly errors: number;
+}
+
+export interface LogStatus {
+  readonly lastIndex: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  /** Those that are in no snapshot. */
+  readonly entries: number;
+  readonly bytes: number;
+  readonly compactAtBytes: number;
+  /** On the leader: writers wait for room in the log now, and for how long they have in all. */
+  readonly isFull: boolean;
+  readonly fullSeconds: number;
+  readonly durability: 'fsync' | 'no-fsync' | 'memory';
+  readonly disk: 'ok' | 'full' | 'hangs';
+  /** Of the log's file system; null: unknown. */
+  readonly space: { readonly free: number; readonly total: number } | null;
+  readonly clockSkewMs: number;
+  readonly checksum: 'ok' | 'unchecked' | 'disputed' | 'diverged';
+  readonly verifiedIndex: number;
+  readonly divergences: number;
+}
+
+export interface SnapshotStatus {
+  /** Of its last entry; 0: there is no snapshot. */
+  readonly index: number;
+  readonly term: number;
+  readonly bytes: number;
+  readonly savedAt: number | null;
+  /** Without a snapshot, the start of the process, as in LASTSAVE. */
+  readonly lastSaveSeconds: number;
+  readonly durationSeconds: number | null;
+  readonly changesSince: number;
+  readonly created: number;
+  readonly received: number;
+  readonly isRunning: boolean;
+  /** Why the last one failed. */
+  readonly failure: string | null;
+}
+
+export interface MemoryStatus {
+  /** The dataset, by an estimate: what `maxmemory` limits. */
+  readonly used: number;
+  readonly peak: number;
+  /** 0: no limit. */
+  readonly max: number;
+  readonly policy: string;
+  readonly resident: number;
+  readonly heap: number;
+  readonly heapLimit: number;
+  readonly heapAndBuffers: number;
+  readonly machine: number;
+  readonly refusesWrites: boolean;
+}
+
+export interface ClientsStatus {
+  readonly connected: number;
+  readonly max: number;
+  readonly blocked: number;
+  readonly subscribed: number;
+  readonly tracking: number;
+  /** Their commands wait for a leader. */
+  readonly held: number;
+  /** Their writes wait for room in the log, or for eviction. */
+  readonly slowed: number;
+  readonly maxInputBuffer: number;
+  readonly maxOutputBuffer: number;
+}
+
+/** Since the process started, or CONFIG RESETSTAT. */
+export interface Counters {
+  readonly commands: number;
+  readonly commandsPerSecond: number;
+  readonly connections: number;
+  readonly rejectedConnections: number;
+  readonly netInput: number;
+  readonly netOutput: number;
+  readonly errors: number;
+  readonly hits: number;
+  readonly misses: number;
+  readonly expiredKeys: number;
+  readonly evictedKeys: number;
+  readonly deniedLogins: number;
+}
+
+export interface ProxyStatus {
+  readonly requests: number;
+  readonly failedRequests: number;
+  readonly failedResponses: number;
+  readonly outstanding: number;
+  readonly inDoubt: number;
+  readonly resent: number;
+  readonly recovered: number;
+}
+
+export interface DatabaseStatus {
+  readonly index: number;
+  readonly keys: number;
+  readonly expiring: number;
+}
+
+/** Of the Redis that the cluster follows after REPLICAOF. */
+export interface ReplicationStatus {
+  readonly host: string;
+  readonly port: number;
+  readonly state: 'connecting' | 'loading' | 'following' | 'halted';
+  readonly offset: number | null;
+  /** Why it has halted, or on the leader why the link is down. */
+  readonly problem: string | null;
+  /** Only the leader has one. */
+  readonly link: {
+    readonly isUp: boolean;
+    readonly isSyncing: boolean;
+    readonly silentSeconds: number | null;
+  } | null;
+}
+
+/** Of the servers and tools that follow this node with PSYNC. */
+export interface FeedStatus {
+  /** Null: there is no stream. */
+  readonly offset: number | null;
+  readonly backlogBytes: number;
+  readonly fullSyncs: number;
+  readonly partialSyncs: number;
+  readonly refusedPartialSyncs: number;
+  /** How many there are, and those that are furthest behind. */
+  readonly replicaCount: number;
+  readonly replicas: readonly ReplicaStatus[];
+}
+
+export interface ReplicaStatus {
+  /** As it has announced them; port 0: it has not. */
+  readonly host: string;
+  readonly port: number;
+  readonly state: 'wait_bgsave' | 'send_bulk' | 'online';
+  /** What it has acknowledged, and how long ago. */
+  readonly offset: number;
+  readonly silentSeconds: number;
+  /** Null: it is still getting the dataset. */
+  readonly lagBytes: number | null;
+}
+
+export interface ShardingStatus {
+  readonly groups: number;
+  /** Only a leader tries to reach them. */
+  readonly unreachableGroups: number;
+  /** To any group. */
+  readonly assignedSlots: number;
+  readonly servedSlots: number;
+  /** Handed to another group that has not confirmed it: their commands wait. */
+  readonly releasedSlots: number;
+  /** Handed over by this process. */
+  readonly movedSlots: number;
+  /** On the leader: the moves from this group that run or wait, and the first few of them. */
+  readonly openMoves: number;
+  readonly moves: readonly MoveStatus[];
+}
+
+export type SlotRange = readonly [first: number, last: number];
+
+export interface MoveStatus {
+  readonly source: string;
+  readonly target: string;
+  readonly slots: readonly SlotRange[];
+  readonly isRunning: boolean;
+  readonly movedSlots: number;
+  readonly movedKeys: number;
+}
+
+/** What the members of a group say. The first report is that of the node that has collected them. */
+export interface GroupReports {
+  readonly reports: readonly [NodeStatus, ...NodeStatus[]];
+  /** A node without `http-port` asks nobody. */
+  readonly hasAskedAll: boolean;
+}
+
+/** A line of the timeline. */
+export interface ClusterEvent {
+  readonly time: number;
+  readonly kind: 'election' | 'membership' | 'node' | 'snapshot' | 'slots' | 'command' | 'login';
+  readonly isWarning: boolean;
+  readonly text: string;
+  readonly cause: string | null;
+  /** The user and the address of the client that asked for it. */
+  readonly author: string | null;
+  /** Address of the node that recorded it. */
+  readonly node: string;
+}
