@@ -54,6 +54,9 @@ export class Lua {
   /** Like {@link work}, for work that is free at feature level 1. */
   surcharge(_steps: number): void {}
 
+  /** JavaScript must announce what it writes to {@link memory}, except to what it has allocated. */
+  writes(_start: number, _bytes: number): void {}
+
   /** All memory of Lua. Valid until Lua allocates again. */
   get memory(): Buffer {
     // Views of memory that has grown since are empty.
@@ -139,6 +142,7 @@ export class Lua {
   #pushText(text: string): void {
     const { length } = text;
     const place = length <= SCRATCH_BYTES ? this.#scratch : this.allocate(length);
+    this.writes(place, length);
     putText(this.memory, text, place);
     this.#x.lua_pushlstring(this.state, place, length);
     if (place !== this.#scratch) this.#x.free(place);
@@ -165,6 +169,7 @@ export class Lua {
   allocate(bytes: number): number {
     const place = this.#x.malloc(Math.max(bytes, 1));
     if (place === 0) this.fail('not enough memory');
+    this.writes(place, bytes);
     return place;
   }
 
@@ -261,8 +266,9 @@ export class Lua {
   }
 }
 
-/** Up to this length a loop is quicker than a call out of JavaScript. */
+/** Up to these lengths a loop is quicker than a call out of JavaScript. */
 const SHORT_TEXT = 12;
+const SHORT_WRITE = 32;
 
 function textAt(memory: Buffer, start: number, length: number): string {
   if (length > SHORT_TEXT) return memory.latin1Slice(start, start + length);
@@ -272,6 +278,6 @@ function textAt(memory: Buffer, start: number, length: number): string {
 }
 
 function putText(memory: Buffer, text: string, start: number): void {
-  if (text.length > SHORT_TEXT) memory.latin1Write(text, start);
+  if (text.length > SHORT_WRITE) memory.latin1Write(text, start);
   else for (let i = 0; i < text.length; i++) memory[start + i] = text.charCodeAt(i);
 }

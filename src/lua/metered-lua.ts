@@ -1,8 +1,11 @@
 import {
   CACHE_TAGS,
+  CARD_BITS,
+  CARD_MARKS,
   CELL,
   FIELD,
   FUEL_PER_STEP,
+  HAS_CACHE_TAGS,
   HOOKS,
   type Hook,
   READ_ONLY_BIT,
@@ -81,7 +84,20 @@ export class MeteredLua extends Lua {
     this.#nextReentry = FIRST_REENTRY;
     this.words[CELL.fuel >> 2] = PORTION;
     this.words[CELL.reenter >> 2] = 0;
-    this.words.fill(0, CACHE_TAGS.at >> 2, (CACHE_TAGS.at + CACHE_TAGS.count) >> 2);
+    if (this.words[HAS_CACHE_TAGS >> 2] === 0) return;
+    this.words.fill(0, CACHE_TAGS.at >> 2, (HAS_CACHE_TAGS >> 2) + 1);
+  }
+
+  override writes(start: number, bytes: number): void {
+    const { memory } = this;
+    const last = (start + bytes) >> CARD_BITS;
+    for (let card = start >> CARD_BITS; card <= last; card++) memory[CARD_MARKS + card] = 1;
+  }
+
+  /** Sets a 32-bit field of one of Lua's structures. */
+  setWord(at: number, value: number): void {
+    this.words[at >> 2] = value;
+    this.memory[CARD_MARKS + (at >> CARD_BITS)] = 1;
   }
 
   /** Charges what has been spent so far, and `more`. Returns all steps since {@link meter}. */
@@ -113,6 +129,7 @@ export class MeteredLua extends Lua {
   setReadOnly(index: number, isReadOnly: boolean): void {
     const at = this.exports.lua_topointer(this.state, index) + FIELD.marked;
     const others = (this.memory[at] as number) & ~READ_ONLY_BIT;
+    this.writes(at, 1);
     this.memory[at] = isReadOnly ? others | READ_ONLY_BIT : others;
   }
 
@@ -135,7 +152,7 @@ export class MeteredLua extends Lua {
   }
 
   override pop(count = 1): void {
-    this.words[(this.state + FIELD.top) >> 2] = this.#field(FIELD.top) - count * VALUE_BYTES;
+    this.setWord(this.state + FIELD.top, this.#field(FIELD.top) - count * VALUE_BYTES);
   }
 
   override type(index: number): number {
@@ -163,8 +180,9 @@ export class MeteredLua extends Lua {
       return;
     }
     const top = this.#field(FIELD.top);
+    this.writes(top, VALUE_BYTES);
     this.#doubles[top >> 3] = value;
     this.#words[(top + FIELD.type) >> 2] = LUA_NUMBER;
-    this.#words[(this.state + FIELD.top) >> 2] = top + VALUE_BYTES;
+    this.setWord(this.state + FIELD.top, top + VALUE_BYTES);
   }
 }

@@ -7,7 +7,7 @@ import { GLOBALS, type LuaLibrary } from './library.ts';
 import { repeatString } from './long-strings.ts';
 import { type LuaFunction, LuaRaise } from './lua.ts';
 import { LIBRARY_NAME, LuaMachine, SCRIPT_NAME } from './machine.ts';
-import { LuaMemory } from './memory.ts';
+import { MarkedMemory } from './marked-memory.ts';
 import { messagePackLibrary } from './message-pack.ts';
 import { MeteredLua } from './metered-lua.ts';
 import { PRELUDE } from './prelude.ts';
@@ -41,7 +41,7 @@ const MAX_REPLY_BYTES: number = 256 * 1024 * 1024;
 
 /** Lua from feature level 2 on: a patched binary that counts its own instructions. */
 export class MeteredMachine extends LuaMachine<MeteredLua> {
-  readonly #memory: LuaMemory<Functions | null>;
+  readonly #memory: MarkedMemory<Functions | null>;
   readonly #seenOnce: Set<string> = new Set();
   readonly #charge = (steps: number): void => {
     this.#hastenCollection();
@@ -67,7 +67,7 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
     this.open(libraries, PRELUDE);
     lua.exports.lua_gc(this.state, COLLECT_ALL, 0);
     this.#postponeCollection();
-    this.#memory = new LuaMemory(lua.exports);
+    this.#memory = new MarkedMemory(lua);
   }
 
   /** The clock shows the work that the script has done, so it is the same on every node. */
@@ -98,6 +98,10 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
         lua.state = caller;
       }
     };
+  }
+
+  override get heapBytes(): number {
+    return this.lua.words[(this.globalState + FIELD.totalBytes) >> 2] as number;
   }
 
   override get cacheBytes(): number {
@@ -183,15 +187,15 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
 
   #postponeCollection(): void {
     const threshold = 2 * this.heapBytes + UNCOLLECTED_BYTES;
-    this.lua.memory.writeUInt32LE(threshold, this.globalState + FIELD.gcThreshold);
+    this.lua.setWord(this.globalState + FIELD.gcThreshold, threshold);
   }
 
   /** Lua 5.1 does not collect when memory runs out, so garbage alone could end a script. */
   #hastenCollection(): void {
-    const { memory } = this.lua;
+    const { words } = this.lua;
     const at = this.globalState + FIELD.gcThreshold;
     const latest = Math.max(CROWDED_BYTES, this.heapBytes + CROWDED_GROWTH_BYTES);
-    if (memory.readUInt32LE(at) > latest) memory.writeUInt32LE(latest, at);
+    if ((words[at >> 2] as number) >>> 0 > latest) this.lua.setWord(at, latest);
   }
 
   override setList(name: string, items: readonly string[]): void {

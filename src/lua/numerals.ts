@@ -47,7 +47,7 @@ export function parseUnsigned(lua: Lua, start: number, base: number, result: num
   if (high >= HALF) value = HALF * HALF;
   else if (isNegative && value > 0) value = (HALF - high) * HALF - low;
   lua.work(CALL_STEPS + (at - start) * BYTE_STEPS);
-  memory.writeDoubleLE(value, result);
+  store(lua, value, result);
   return at === first ? start : at;
 }
 
@@ -71,7 +71,7 @@ export function parseNumber(lua: Lua, start: number, result: number): boolean {
   if (digits === 0) return false;
   if (memory[at] === 0) {
     // Both are exact, so the quotient is rounded correctly.
-    memory.writeDoubleLE((memory[start] === MINUS ? -value : value) / (divisor || 1), result);
+    store(lua, (memory[start] === MINUS ? -value : value) / (divisor || 1), result);
     return true;
   }
   if (memory[start] === ZERO && memory[start + 1] === LETTER_X) {
@@ -82,6 +82,11 @@ export function parseNumber(lua: Lua, start: number, result: number): boolean {
   while (memory[at] !== 0 && at < start + MAX_DECIMAL_BYTES) at++;
   const text = memory.latin1Slice(start, at);
   if (memory[at] !== 0 || !DECIMAL.test(text)) return false;
-  memory.writeDoubleLE(Number(text), result);
+  store(lua, Number(text), result);
   return true;
+}
+
+function store(lua: Lua, value: number, at: number): void {
+  lua.writes(at, Float64Array.BYTES_PER_ELEMENT);
+  lua.memory.writeDoubleLE(value, at);
 }

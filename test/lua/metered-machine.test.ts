@@ -14,6 +14,7 @@ t.test('replies and steps depend neither on the cache nor on what is left in mem
   const machine = new MeteredMachine(readLuaProgram(), sha1);
   const scripts = new Scripts(machine);
   const run = (source: string, isFunction: boolean, litter: number): unknown => {
+    machine.lua.writes(4_100_000, 900_000);
     machine.lua.memory.fill(litter, 4_100_000, 5_000_000);
     const seen: unknown[] = [];
     const see = (event: unknown): void => void seen.push(event);

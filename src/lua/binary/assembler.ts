@@ -23,12 +23,24 @@ const RUNS: readonly (readonly [number, string])[] = [
   [0xbd, 'i64.reinterpret_f64 f32.reinterpret_i32 f64.reinterpret_i64'],
   // Types, which follow `block`, `loop` and `if`.
   [0x40, 'void'],
-  [0x7c, 'f64 f32 i64 i32'],
+  [0x7b, 'v128 f64 f32 i64 i32'],
 ];
 const CODES: ReadonlyMap<string, number> = new Map(
   RUNS.flatMap(([first, names]) => names.split(' ').map((name, i) => [name, first + i] as const)),
 );
-const MEMORY_COPY: readonly number[] = [0xfc, 10, 0, 0];
+/** Instructions of several bytes. */
+const PREFIXED: ReadonlyMap<string, readonly number[]> = new Map([
+  ['memory.copy', [0xfc, 10, 0, 0]],
+  ['memory.fill', [0xfc, 11, 0]],
+  ['v128.load', [0xfd, 0x00]],
+  ['v128.store', [0xfd, 0x0b]],
+  ['i8x16.swizzle', [0xfd, 0x0e]],
+  ['i32x4.splat', [0xfd, 0x11]],
+  ['v128.and', [0xfd, 0x4e]],
+  ['v128.or', [0xfd, 0x50]],
+  ['i8x16.max_u', [0xfd, 0x79]],
+  ['i32x4.shl', [0xfd, 0xab, 0x01]],
+]);
 
 /** The byte of an instruction or a type. */
 export function opcode(name: string): number {
@@ -44,10 +56,9 @@ export function assemble(text: string): number[] {
   let instruction = '';
   for (const word of text.match(/\S+/g) ?? []) {
     if (/^[-\d]/.test(word)) bytes.push(...immediate(instruction, word));
-    else if (word === 'memory.copy') bytes.push(...MEMORY_COPY);
     else {
       instruction = word;
-      bytes.push(opcode(word));
+      bytes.push(...(PREFIXED.get(word) ?? [opcode(word)]));
     }
   }
   return bytes;

@@ -3,7 +3,16 @@
  * first reach an object or a slot pass a simulated direct-mapped cache, and pay for its misses.
  */
 import { assemble } from './assembler.ts';
-import { C, CACHE_TAGS, FUEL_PER_STEP, getCell, HEAP_END, spend } from './layout.ts';
+import {
+  C,
+  CACHE_TAGS,
+  FUEL_PER_STEP,
+  getCell,
+  HAS_CACHE_TAGS,
+  HEAP_END,
+  setCell,
+  spend,
+} from './layout.ts';
 import type { WasmModule } from './module.ts';
 
 /** Lower addresses count as cached: C's stack, and the first 2 MB of the heap. */
@@ -59,7 +68,7 @@ export function defineCacheLookup(module: WasmModule): number {
   return module.define(
     'i32 ->',
     `${isCached(0)} br_if 0
-    ${slot(0)} ${tag} i32.store8 ${CACHE_TAGS.at}
+    ${slot(0)} ${tag} i32.store8 ${CACHE_TAGS.at} ${setCell(HAS_CACHE_TAGS, 'i32.const 1')}
     ${isCached(-1)} ${isCached(1)} i32.or
     if i32 i32.const ${MISS_STEPS} else
       ${getCell(HEAP_END)} i32.const 20 i32.shr_u i32.const ${MISS_STEPS_PER_MEGABYTE} i32.mul

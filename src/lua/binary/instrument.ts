@@ -2,12 +2,14 @@
  * Rewrites every function of the binary, so that
  * - it pays for the instructions that it executes: no loop in C, however it is reached, is free;
  * - it returns at once while an error unwinds the stack, which is far quicker than an exception;
- * - it sees the same bits in every NaN, whose sign and payload depend on the processor and on V8.
+ * - it sees the same bits in every NaN, whose sign and payload depend on the processor and on V8;
+ * - it marks the memory that it writes.
  */
 import { assemble, opcode, unsigned } from './assembler.ts';
 import { defineCacheLookup, FIRST_UNCACHED, LOAD_BYTES, modelledLoads } from './cache-model.ts';
 import { C, CELL, getCell, spend } from './layout.ts';
 import { Reader, type WasmFunction, type WasmModule } from './module.ts';
+import { BARRIER_LOCALS, isWrite, WriteBarrier } from './write-barrier.ts';
 
 const BLOCK: number = opcode('block');
 const LOOP: number = opcode('loop');
@@ -67,26 +69,27 @@ export function instrument(module: WasmModule): void {
   const functions = [...module.functions];
   const lookup = defineCacheLookup(module);
   for (const [index, edited] of functions) {
-    // Its path depends on how far earlier scripts have grown the memory.
-    if (index === C.sbrk_region) continue;
     const counter = edited.signature.params.length + edited.locals.length;
     const own = snippets.get(counter) ?? snippetsFor(counter, lookup);
     snippets.set(counter, own);
-    edited.locals.push(...assemble('i32 f64 i32'));
-    edited.code = rewrite(edited, own, index);
+    edited.locals.push(...assemble('i32 f64 i32'), ...BARRIER_LOCALS);
+    // Its path depends on how far earlier scripts have grown the memory, so it pays nothing.
+    const isFree = index === C.sbrk_region;
+    edited.code = isFree ? withMarks(edited.code, own.barrier) : rewrite(edited, own, index);
   }
 }
 
 type Snippets = Readonly<
   Record<'count' | 'pay' | 'payInLoop' | 'oneNan' | 'load', readonly number[]>
->;
+> & { readonly barrier: WriteBarrier };
 
-/** `counter` is the first of the three added locals. */
+/** `counter` is the first of the added locals. */
 function snippetsFor(counter: number, lookup: number): Snippets {
   const pay = spend(`local.get ${counter}`);
   const value = counter + 1;
   const address = counter + 2;
   return {
+    barrier: new WriteBarrier(counter + 3),
     load: assemble(`local.tee ${address} local.get ${address} i32.const ${FIRST_UNCACHED} i32.gt_u
       if void local.get ${address} call ${lookup}
       local.get ${counter} i32.const ${LOOKUP_FUEL} i32.add local.set ${counter} end`),
@@ -126,6 +129,7 @@ function rewrite({ code, signature }: WasmFunction, snippets: Snippets, index: n
       out.push(...snippets.load);
     }
     if (op === RETURN) out.push(BR, ...unsigned(depth));
+    else if (isWrite(op)) out.push(...snippets.barrier.around(code.subarray(start, reader.at)));
     else for (let at = start; at < reader.at; at++) out.push(code[at] as number);
     if (op >= BLOCK && op <= IF) depth++;
     else if (op === END) depth--;
@@ -136,6 +140,18 @@ function rewrite({ code, signature }: WasmFunction, snippets: Snippets, index: n
   }
   count();
   out.push(END, ...snippets.pay, RETURN, END, ...snippets.pay, ...zeroOf(result));
+  return Buffer.from(out);
+}
+
+function withMarks(code: Buffer, barrier: WriteBarrier): Buffer {
+  const out: number[] = [];
+  for (const reader = new Reader(code); reader.at < code.length; ) {
+    const start = reader.at;
+    const op = code[reader.at++] as number;
+    skipImmediates(reader, op);
+    const instruction = code.subarray(start, reader.at);
+    out.push(...(isWrite(op) ? barrier.around(instruction) : instruction));
+  }
   return Buffer.from(out);
 }
 

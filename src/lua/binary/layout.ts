@@ -108,6 +108,11 @@ export const CELL = {
 } as const;
 /** One byte for each line of the simulated cache, at the far end of C's stack, which is never reached. */
 export const CACHE_TAGS = { at: 65_536, count: 8192 } as const;
+/** Not 0 if any of them has been set. */
+export const HAS_CACHE_TAGS: number = CACHE_TAGS.at + CACHE_TAGS.count;
+/** Also there: one byte for each card of 2^CARD_BITS bytes of memory, not 0 if it has been written. */
+export const CARD_MARKS = 131_072;
+export const CARD_BITS = 9;
 /** Fuel is counted in simple instructions. So many take about a nanosecond. */
 export const FUEL_PER_STEP = 4;
 

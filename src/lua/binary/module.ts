@@ -5,9 +5,11 @@ const HEADER_BYTES = 8;
 const TYPES = 1;
 const IMPORTS = 2;
 const FUNCTIONS = 3;
+const MEMORIES = 5;
 const EXPORTS = 7;
 const CODE = 10;
 const FUNCTION_TYPE = 0x60;
+const MEMORY_EXPORT = 2;
 
 /** Value types of parameters and results. */
 export interface Signature {
@@ -86,6 +88,20 @@ export class WasmModule {
     this.#section(CODE).list((reader, i) =>
       this.#add(readFunction(reader.bytes(), types[i] as Signature)),
     );
+  }
+
+  /** A module without functions, which exports one page as `memory`. */
+  static empty(): WasmModule {
+    const sections: [id: number, items: Buffer[]][] = [
+      [TYPES, []],
+      [IMPORTS, []],
+      [FUNCTIONS, []],
+      [MEMORIES, [join([1, 1, 1])]],
+      [EXPORTS, [join(sized(Buffer.from('memory')), [MEMORY_EXPORT, 0])]],
+      [CODE, []],
+    ];
+    const parts = sections.map(([id, items]) => join([id], sized(list(items))));
+    return new WasmModule(join(Buffer.from('\0asm'), [1, 0, 0, 0], ...parts));
   }
 
   #section(id: number): Reader {
