@@ -7,11 +7,16 @@ export interface Member {
   readonly port: number;
   /** false: a learner, which receives the log but counts in no quorum. */
   readonly voting: boolean;
+  /** It stores the log and votes, but has no state and serves no clients. Fixed when it joins. */
+  readonly isWitness?: true;
+  /** A witness that runs inside a server of another group, whose address it shares. */
+  readonly isHosted?: true;
 }
 
 /** What an entry of kind `configuration` changed, for INFO, logs and bookkeeping. */
 export type ConfigurationChange =
-  | { readonly kind: 'bootstrap'; readonly id: NodeId }
+  /** `importer`: the founder whose Redis files the cluster starts with. */
+  | { readonly kind: 'bootstrap'; readonly id: NodeId; readonly importer?: NodeId }
   | { readonly kind: 'add-learner'; readonly id: NodeId }
   | { readonly kind: 'promote'; readonly id: NodeId }
   | { readonly kind: 'remove'; readonly id: NodeId }
@@ -45,6 +50,19 @@ export function voterIds(configuration: Configuration): NodeId[] {
   const ids: NodeId[] = [];
   for (const member of configuration.members) if (member.voting) ids.push(member.id);
   return ids;
+}
+
+/** The members that hold the dataset: all but the witnesses. */
+export function dataMembers(configuration: Configuration): Member[] {
+  return configuration.members.filter((member) => member.isWitness !== true);
+}
+
+export function dataVoterIds(configuration: Configuration): NodeId[] {
+  return dataMembers(configuration).flatMap(({ id, voting }) => (voting ? [id] : []));
+}
+
+export function witnessesOf(configuration: Configuration): Member[] {
+  return configuration.members.filter((member) => member.isWitness === true);
 }
 
 export function withLearner(configuration: Configuration, member: Member): Configuration {

@@ -5,6 +5,7 @@ import {
   EMPTY_CONFIGURATION,
   findMember,
   isVoter,
+  witnessesOf,
 } from './configuration.ts';
 import type { ConfigurationAt } from './setup.ts';
 
@@ -14,9 +15,21 @@ import type { ConfigurationAt } from './setup.ts';
  */
 export class Configurations {
   #list: ConfigurationAt[];
+  #witnesses: ReadonlySet<NodeId> = new Set();
 
   constructor(restored: readonly ConfigurationAt[]) {
     this.#list = [...restored];
+    this.#findWitnesses();
+  }
+
+  /** Whether `id` is a witness. One that is being removed still is: it may campaign (SPEC, C6). */
+  isWitness(id: NodeId): boolean {
+    return this.#witnesses.has(id);
+  }
+
+  #findWitnesses(): void {
+    const witnesses = this.#list.flatMap(({ configuration }) => witnessesOf(configuration));
+    this.#witnesses = new Set(witnesses.map(({ id }) => id));
   }
 
   get newest(): Configuration {
@@ -42,11 +55,13 @@ export class Configurations {
 
   append(entry: ConfigurationAt): void {
     this.#list.push(entry);
+    this.#findWitnesses();
   }
 
   /** Entries from `from` on were removed. */
   truncate(from: LogIndex): void {
     while (this.newestIndex >= from && this.#list.length > 0) this.#list.pop();
+    this.#findWitnesses();
   }
 
   /** Entries up to `base` were removed; only the configuration in force there is kept. */
@@ -58,6 +73,7 @@ export class Configurations {
   /** The log restarts after a snapshot with this configuration. */
   reset(configuration: ConfigurationAt): void {
     this.#list = [configuration];
+    this.#findWitnesses();
   }
 
   /** Whether any configuration after `commit` changes the voters. */

@@ -17,7 +17,7 @@ import { quorumValue } from './quorum.ts';
 import { becomeFollower } from './roles.ts';
 import { replicateTo } from './sending.ts';
 import type { RaftState } from './state.ts';
-import { bestSuccessor, maybeSendTimeoutNow } from './transfer.ts';
+import { bestSuccessor, handOverIfWitness, maybeSendTimeoutNow } from './transfer.ts';
 
 /** Common to all answers: a newer term ends leadership; otherwise the sender is alive. */
 function contact(raft: RaftState, message: AppendResponse | HeartbeatResponse): Progress | null {
@@ -50,6 +50,7 @@ export function onAppendResponse(raft: RaftState, message: AppendResponse): void
   onCatchUp(raft, progress);
   replicateTo(raft, progress);
   maybeSendTimeoutNow(raft);
+  handOverIfWitness(raft);
 }
 
 function onRefusal(raft: RaftState, progress: Progress, message: AppendResponse): void {
@@ -98,6 +99,7 @@ export function onHeartbeatResponse(raft: RaftState, message: HeartbeatResponse)
   if (message.lastIndex < progress.match) lacksEntries(raft, progress, message);
   onCatchUp(raft, progress);
   replicateTo(raft, progress);
+  handOverIfWitness(raft);
 }
 
 function probeAgain(raft: RaftState, progress: Progress): void {
@@ -132,6 +134,7 @@ export function advanceCommit(raft: RaftState): void {
   raft.gathering.committed(raft.now, before, quorum, raft.log.last);
   onConfigurationCommitted(raft, before);
   maybeSendTimeoutNow(raft);
+  handOverIfWitness(raft);
 }
 
 /** After a committed removal, tells the removed node; a leader that removed itself steps down. */

@@ -31,6 +31,7 @@ export function linkIsDown(raft: RaftState, id: NodeId): void {
 function leaderIsUnreachable(raft: RaftState): void {
   raft.leaderLost = true;
   raft.leader = NO_NODE;
+  if (raft.isWitness) return;
   const wait = raft.options.electionTimeout * LEADER_LOST_FRACTION;
   const soon = after(raft.now, wait / 2 + raft.random.float() * wait);
   if (soon < raft.electionDeadline) raft.electionDeadline = soon;

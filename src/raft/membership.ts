@@ -1,6 +1,13 @@
 import { assert } from '../base/assert.ts';
 import { advance, NO_NODE, type NodeId } from '../base/ids.ts';
-import { type Configuration, changesVoters, findMember, voterChanges } from './configuration.ts';
+import {
+  type Configuration,
+  changesVoters,
+  dataVoterIds,
+  findMember,
+  voterChanges,
+  witnessesOf,
+} from './configuration.ts';
 import type { Progress } from './progress.ts';
 import { replicateToAll } from './sending.ts';
 import { spareNobody } from './spares.ts';
@@ -10,7 +17,8 @@ export type Refusal =
   | 'not leader'
   | 'one voting change only'
   | 'leader transfer is in progress'
-  | 'try again';
+  | 'try again'
+  | 'only witnesses would remain: remove them first';
 
 /** Why a change cannot be appended now; null if it can. */
 export function refuseConfiguration(raft: RaftState, next: Configuration): Refusal | null {
@@ -18,7 +26,10 @@ export function refuseConfiguration(raft: RaftState, next: Configuration): Refus
   if (raft.transferTarget !== NO_NODE) return 'leader transfer is in progress';
   // Without a committed entry of their own, two leaders of different terms could each append a
   // change and find disjoint majorities (the 2015 correction of the dissertation; SPEC, C3).
-  if (raft.commit < raft.leadershipStart) return 'try again';
+  if (raft.commit < raft.leadershipStart || raft.isWitness) return 'try again';
+  if (dataVoterIds(next).length === 0 && witnessesOf(next).length > 0) {
+    return 'only witnesses would remain: remove them first';
+  }
   if (changesVoters(raft.configuration, next) && hasUncommittedVoterChange(raft)) {
     return 'one voting change only';
   }
@@ -71,7 +82,7 @@ export function onCatchUp(raft: RaftState, progress: Progress): void {
 
 /** A learner to promote to voter now; 0 if there is none or the rules forbid it. */
 export function promotable(raft: RaftState): NodeId {
-  if (raft.role !== 'leader' || raft.transferTarget !== NO_NODE) return NO_NODE;
+  if (raft.role !== 'leader' || raft.transferTarget !== NO_NODE || raft.isWitness) return NO_NODE;
   for (const progress of raft.progress.values()) {
     if (!progress.caughtUp || !progress.connected) continue;
     // One that has died since would count in majorities and never answer.

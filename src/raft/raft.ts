@@ -156,6 +156,11 @@ export class Raft {
     distrustClock(this.#raft);
   }
 
+  /** Whether `id` is a witness, as far as this log tells. */
+  isWitness(id: NodeId): boolean {
+    return this.#raft.configurations.isWitness(id);
+  }
+
   termAt(index: LogIndex): Term | undefined {
     return this.#raft.log.term(index);
   }
@@ -163,6 +168,11 @@ export class Raft {
   /** The leader's view of the other nodes. */
   progress(): IterableIterator<Progress> {
     return this.#raft.progress.values();
+  }
+
+  /** The same without the witnesses. */
+  dataProgress(): Progress[] {
+    return [...this.progress()].filter(({ id }) => !this.isWitness(id));
   }
 
   advanceTo(now: MonotonicMs): void {
@@ -188,7 +198,8 @@ export class Raft {
     return (
       raft.role === 'leader' &&
       raft.transferTarget === NO_NODE &&
-      raft.log.last >= raft.leadershipStart
+      raft.log.last >= raft.leadershipStart &&
+      !raft.isWitness
     );
   }
 
@@ -278,7 +289,7 @@ export class Raft {
     resign(this.#raft, cause);
   }
 
-  /** The connected voter with the longest log, this node excluded; 0: none. */
+  /** The connected voter with the longest log, this node and witnesses excluded; 0: none. */
   get bestSuccessor(): NodeId {
     return bestSuccessor(this.#raft);
   }

@@ -45,9 +45,12 @@ function isPresent(raft: RaftState, { id, state, connected, lastContact }: Progr
 }
 
 /** Smaller is better. Small differences change nothing. */
-function rank(raft: RaftState, { answerTime, isSpared, inflightCount, sentAt }: Progress): number {
+function rank(raft: RaftState, progress: Progress): number {
+  const { id, answerTime, isSpared, inflightCount, sentAt } = progress;
   // A node whose disk hangs answers heartbeats as quickly as ever.
   const unanswered = inflightCount > 0 ? raft.now - sentAt : 0;
   const time = unanswered > raft.options.heartbeatInterval ? unanswered : answerTime;
-  return isSpared ? 2 * time + CLEARLY_QUICKER : time;
+  // The node that could take over should have the newest entries, unless waiting for it costs more.
+  const handicap = raft.configurations.isWitness(id) ? SPARE_DELAY : 0;
+  return (isSpared ? 2 * time + CLEARLY_QUICKER : time) + handicap;
 }

@@ -23,6 +23,9 @@ import type { TermIndex } from './term-index.ts';
 /** Who wants an election although there is a leader. */
 export type Requester = 'leader' | 'operator';
 
+/** Election timeouts by which a witness waits longer for a leader, so that others campaign first. */
+const WITNESS_PATIENCE = 2;
+
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 /**
@@ -162,6 +165,10 @@ export class RaftState {
     return this.configurations.isVoterSince(this.commit, this.self);
   }
 
+  get isWitness(): boolean {
+    return this.configurations.isWitness(this.self);
+  }
+
   get isOnlyVoter(): boolean {
     const voters = voterIds(this.configuration);
     return voters.length === 1 && voters[0] === this.self;
@@ -169,7 +176,8 @@ export class RaftState {
 
   resetElectionTimer(): void {
     const timeout = this.options.electionTimeout;
-    this.electionDeadline = after(this.now, timeout + this.random.below(timeout));
+    const least = this.isWitness ? (1 + WITNESS_PATIENCE) * timeout : timeout;
+    this.electionDeadline = after(this.now, least + this.random.below(timeout));
   }
 
   /** Elects nobody for this many ms. */

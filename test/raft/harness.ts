@@ -62,7 +62,7 @@ export class Cluster {
       nodes,
       options: this.options,
     });
-    const configuration = votersUpTo(options.voters);
+    const configuration = votersUpTo(options.voters, options.witnesses);
     this.#first = options.voters > 0 ? { term: asTerm(1), payload: 1, configuration } : null;
     for (let id = 1; id <= options.voters; id++) this.addNode(id, this.#first);
   }

@@ -4,7 +4,7 @@ import { voterIds } from '../../../src/raft/configuration.ts';
 import { Cluster } from '../harness.ts';
 import { makePlan, type Plan } from './plan.ts';
 import { Recovery } from './recovery.ts';
-import type { Sabotage, SimNode } from './sim-node.ts';
+import type { ClusterOptions, SimNode } from './sim-node.ts';
 
 export interface Outcome {
   readonly turns: number;
@@ -32,7 +32,7 @@ export class Chaos {
 
   constructor(
     seed: number,
-    options: { readonly sabotage?: Sabotage; readonly trace?: (line: string) => void } = {},
+    options: Pick<ClusterOptions, 'sabotage' | 'trace' | 'witnesses'> = {},
   ) {
     this.#random = new Prng(seed, 7);
     const plan = makePlan(seed, this.#random);

@@ -72,6 +72,10 @@ export class Checker {
     if (raft.role === 'leader' && node.seen.ledTerm !== raft.term) this.#checkElection(node, raft);
     this.#checkCommit(node, raft);
     if (raft.role === 'leader') this.#checkProgress(node, raft);
+    if (raft.role === 'leader' && raft.isWitness(raft.self)) {
+      require(raft.last <= raft.leadershipStart, 'W2 a witness appends only its no-op', () =>
+        `node ${node.id}`);
+    }
     this.#checkReads(node, raft);
     this.snapshots.afterTurn(node, raft);
     node.seen.term = raft.term;

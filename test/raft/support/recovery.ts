@@ -107,7 +107,7 @@ export class Recovery {
 
   #settledLeader(): SimNode | null {
     const leader = this.#cluster.leader();
-    if (leader?.raft == null) return null;
+    if (leader?.raft == null || leader.raft.isWitness(leader.raft.self)) return null;
     return leader.raft.commit >= leader.raft.leadershipStart ? leader : null;
   }
 

@@ -64,6 +64,8 @@ export interface ClusterOptions {
   readonly seed: number;
   /** Nodes 1 to `voters` begin as voters, with one configuration entry that they all have. */
   readonly voters: number;
+  /** Those of the first voters that are witnesses. */
+  readonly witnesses?: readonly number[];
   readonly raft?: Partial<RaftOptions>;
   readonly network?: Partial<NetworkOptions>;
   readonly diskDelay?: readonly [number, number];
@@ -138,9 +140,12 @@ export function member(id: number, voting: boolean): Member {
   return { id: asNodeId(id), host: `node${id}`, port: 5000 + id, voting };
 }
 
-export function votersUpTo(count: number): Configuration {
+export function votersUpTo(count: number, witnesses: readonly number[] = []): Configuration {
   const members: Member[] = [];
-  for (let id = 1; id <= count; id++) members.push(member(id, true));
+  for (let id = 1; id <= count; id++) {
+    const voter = member(id, true);
+    members.push(witnesses.includes(id) ? { ...voter, isWitness: true } : voter);
+  }
   return { change: null, members };
 }
 
