@@ -4,6 +4,8 @@ import { CR, digitsOf, LF, putHeader } from './put.ts';
 
 const STAR = 42;
 const DOLLAR = 36;
+/** Up to this many bytes, a loop is faster than making a view. */
+const LOOP_BYTES = 96;
 
 /** Number of bytes that {@link writeCommand} writes. */
 export function commandBytes(args: Args, from: number): number {
@@ -30,10 +32,17 @@ export function writeCommand(args: Args, from: number, target: Buffer, at: numbe
 
 /** The arguments as an encoded command, in its own memory. */
 export function encodeArgs(args: Args): Buffer {
-  if (args.rawStart >= 0) return Buffer.from(args.buffer.subarray(args.rawStart, args.rawEnd));
+  if (args.rawStart >= 0) return copyOf(args.buffer, args.rawStart, args.rawEnd);
   const encoded = Buffer.allocUnsafe(commandBytes(args, 0));
   writeCommand(args, 0, encoded, 0);
   return encoded;
+}
+
+function copyOf(from: Buffer, start: number, end: number): Buffer {
+  const copy = Buffer.allocUnsafe(end - start);
+  if (end - start > LOOP_BYTES) from.copy(copy, 0, start, end);
+  else for (let at = start; at < end; at++) copy[at - start] = from[at] as number;
+  return copy;
 }
 
 /** A command as clients send it. Strings are latin1; pass any other text as bytes. */

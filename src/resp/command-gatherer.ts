@@ -17,6 +17,9 @@ const MAX_COUNT = 0x7fffffff;
 const FIRST_COPY_BYTES = 256;
 /** Bytes of memory kept between commands. */
 const IDLE_BYTES = 4096;
+/** Once so many bytes have arrived, an argument that ends within so many gets all its room at once. */
+const EARNEST_BYTES = 32 * 1024;
+const AT_ONCE_BYTES = 2 * 1024 * 1024;
 const FIRST_BOUNDS = 32;
 
 const STAR = 42;
@@ -140,7 +143,9 @@ export class CommandGatherer {
   #grow(needed: number): void {
     let capacity = Math.max(needed, this.#length * 2, FIRST_COPY_BYTES);
     const end = this.#position + this.#bulk + 2;
-    if (this.#bulk > end / 2 && needed <= end) capacity = Math.min(capacity, end);
+    if (this.#bulk > end / 2 && needed <= end) {
+      capacity = needed >= EARNEST_BYTES && end <= AT_ONCE_BYTES ? end : Math.min(capacity, end);
+    }
     const grown = Buffer.allocUnsafeSlow(Math.min(capacity, this.#maxBytes()));
     this.#own.copy(grown, 0, 0, this.#length);
     this.#own = grown;

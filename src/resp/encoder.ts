@@ -257,7 +257,8 @@ const TOO_SHORT = new Error('the reply is a large one');
 
 /** Upper estimate of a reply's bytes. Counting may stop once it exceeds {@link MAX_REPLY_BYTES}. */
 export function replyBytes(reply: Reply): number {
-  if (typeof reply === 'string' || reply instanceof Uint8Array) return reply.length + FRAME_BYTES;
+  if (typeof reply === 'string') return reply.length + FRAME_BYTES;
+  if (reply instanceof Uint8Array) return reply.byteLength + FRAME_BYTES;
   if (typeof reply !== 'object' || reply === null) return SCALAR_BYTES;
   if (isList(reply)) return replyBytesOfAll(reply);
   switch (reply.kind) {
