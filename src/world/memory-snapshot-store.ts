@@ -131,7 +131,7 @@ export class CollectedBatch implements SnapshotBatch {
 
   put(key: Buffer, value: Buffer): void {
     assert(!this.#written, 'a batch is used once');
-    this.#changes.push({ key, value });
+    this.#changes.push({ key, value: Buffer.from(value) });
   }
 
   delete(key: Buffer): void {

@@ -1,8 +1,9 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
-import type { ClassicLevel, ChainedBatch as LevelBatch } from 'classic-level';
+import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { assert } from '../base/assert.ts';
+import { LevelBatches, type NativeBatch } from './level-batches.ts';
 import { snapshotStoreError } from './level-errors.ts';
 import {
   checkLevel,
@@ -11,6 +12,7 @@ import {
   makeSafeFolder,
   removeFolder,
 } from './level-folder.ts';
+import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
 import type {
   SnapshotBatch,
@@ -30,7 +32,8 @@ const NativeLevel: typeof ClassicLevel = Level as unknown as typeof ClassicLevel
  * anyway, and a snapshot is read from start to end, when a node starts or sends it, so a larger
  * cache would hold blocks that are not read again. Larger write buffers would save some compaction,
  * but their log is read at every start. Blocks are compressed: that takes less time than writing
- * them.
+ * them. Open tables are mapped into memory, where a load would leave a second copy of the dataset, so
+ * as few stay open as LevelDB allows.
  */
 const OPTIONS = {
   keyEncoding: 'buffer',
@@ -39,10 +42,14 @@ const OPTIONS = {
   writeBufferSize: 4 * 1024 * 1024,
   cacheSize: 4 * 1024 * 1024,
   compression: true,
+  maxOpenFiles: 74,
 } as const;
 
 /** Maximum age of a size in ms, unless computing it takes longer than 10 ms. */
 const SIZE_AGE = 1000;
+
+/** No key ends in these bytes. */
+const NO_KEY: Buffer = Buffer.from('\0the end of a slice to compact', 'latin1');
 
 const syncDescriptor: (descriptor: number) => Promise<void> = promisify(fs.fsync);
 
@@ -102,13 +109,15 @@ function nameOf(file: string): FileName {
 }
 
 interface Write {
-  readonly batch: LevelBatch<Database, Buffer, Buffer>;
+  readonly batch: NativeBatch;
+  readonly bytes: number;
   readonly done: (error: Error | null) => void;
 }
 
 class RealSnapshotStore implements SnapshotStore {
   readonly #path: string;
   readonly #database: Database;
+  readonly #batches: LevelBatches;
   /** Its descriptor. */
   readonly #folder: number;
   /** In order; the first one is being written. */
@@ -123,12 +132,13 @@ class RealSnapshotStore implements SnapshotStore {
   constructor(path: string, database: Database, folder: number) {
     this.#path = path;
     this.#database = database;
+    this.#batches = new LevelBatches(database);
     this.#folder = folder;
   }
 
   batch(): SnapshotBatch {
     this.#use();
-    return new RealSnapshotBatch(this.#database.batch(), (write) => this.#enqueue(write));
+    return new RealSnapshotBatch(this.#batches.take(), (write) => this.#enqueue(write));
   }
 
   get(key: Buffer, done: (error: Error | null, value: Buffer | null) => void): void {
@@ -144,9 +154,9 @@ class RealSnapshotStore implements SnapshotStore {
     });
   }
 
-  size(): number {
+  size({ isFresh } = { isFresh: false }): number {
     const now = performance.now();
-    if (now >= this.#sizeUntil) {
+    if (isFresh || now >= this.#sizeUntil) {
       this.#size = folderSize(this.#path);
       const end = performance.now();
       this.#sizeUntil = end + Math.max(SIZE_AGE, (end - now) * SIZE_SHARE);
@@ -180,9 +190,27 @@ class RealSnapshotStore implements SnapshotStore {
     return [...needed].filter((name) => !there.has(name));
   }
 
-  reclaim({ from, to }: SnapshotRange, done: (error: Error | null) => void): void {
+  reclaim(range: SnapshotRange, done: (error: Error | null) => void): void {
     this.#use();
-    this.#answer(this.#database.compactRange(from, to), done);
+    this.#answer(this.#reclaim(range), done);
+  }
+
+  /** Slice by slice, since closing the store has to wait for a compaction. */
+  async #reclaim(range: SnapshotRange): Promise<void> {
+    let { from } = range;
+    while (!this.#closed && from !== range.to) {
+      const to = await endOfSlice(this.#database, { from, to: range.to });
+      if (this.#closed) return;
+      // LevelDB rewrites a table of its last level only if something above overlaps it. Deletions that got
+      // there while a view was open would stay for ever, with what they have deleted.
+      const end = Buffer.concat([to, NO_KEY]);
+      const batch = this.batch();
+      batch.delete(Buffer.concat([from, NO_KEY]));
+      batch.delete(end);
+      await promisify(batch.write.bind(batch))();
+      if (!this.#closed) await this.#database.compactRange(from, end);
+      from = to;
+    }
   }
 
   close(done: (error: Error | null) => void): void {
@@ -217,12 +245,13 @@ class RealSnapshotStore implements SnapshotStore {
     });
   }
 
-  async #write({ batch }: Write): Promise<void> {
+  async #write({ batch, bytes }: Write): Promise<void> {
     if (this.#failure !== null) {
       await batch.close();
       throw this.#failure;
     }
-    await batch.write({ sync: true });
+    await batch._write({ sync: true });
+    await this.#batches.give(batch, bytes);
     // LevelDB may have started another log for this batch, and does not make its name durable.
     await syncDescriptor(this.#folder);
   }
@@ -240,33 +269,35 @@ class RealSnapshotStore implements SnapshotStore {
 }
 
 class RealSnapshotBatch implements SnapshotBatch {
-  readonly #batch: LevelBatch<Database, Buffer, Buffer>;
+  readonly #batch: NativeBatch;
   readonly #write: (write: Write) => void;
   #written = false;
+  #bytes = 0;
+  length = 0;
 
-  constructor(batch: LevelBatch<Database, Buffer, Buffer>, write: (write: Write) => void) {
+  constructor(batch: NativeBatch, write: (write: Write) => void) {
     this.#batch = batch;
     this.#write = write;
   }
 
-  get length(): number {
-    return this.#batch.length;
-  }
-
   put(key: Buffer, value: Buffer): void {
     assert(!this.#written, 'a batch is used once');
-    this.#batch.put(key, value);
+    this.#batch._put(key, value);
+    this.#bytes += key.length + value.length;
+    this.length++;
   }
 
   delete(key: Buffer): void {
     assert(!this.#written, 'a batch is used once');
-    this.#batch.del(key);
+    this.#batch._del(key);
+    this.#bytes += key.length;
+    this.length++;
   }
 
   write(done: (error: Error | null) => void): void {
     assert(!this.#written, 'a batch is used once');
     this.#written = true;
-    this.#write({ batch: this.#batch, done });
+    this.#write({ batch: this.#batch, bytes: this.#bytes, done });
   }
 }
 

@@ -1,6 +1,7 @@
 import { randomFillSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
+import { DiskSpace } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
 import { sharedScripts } from './lua-scripts.ts';
@@ -71,6 +72,7 @@ class RealProcess implements ProcessFacts {
   readonly limits: MemoryLimits;
   readonly #output: LogOutput;
   readonly #pulse: Int32Array | null;
+  readonly #diskSpace = new DiskSpace();
   readonly #garbage = new Garbage();
   readonly maxOpenFiles: number = openFilesLimit();
 
@@ -91,6 +93,10 @@ class RealProcess implements ProcessFacts {
 
   resident(): number {
     return process.memoryUsage.rss();
+  }
+
+  diskSpace(path: string): ReturnType<DiskSpace['of']> {
+    return this.#diskSpace.of(path);
   }
 
   collectGarbage(): void {

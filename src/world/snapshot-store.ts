@@ -21,8 +21,8 @@ export interface SnapshotStore {
   get(key: Buffer, done: (error: Error | null, value: Buffer | null) => void): void;
   /** The current content, unaffected by later writes. Must be closed. */
   view(): StoreView;
-  /** Approximate bytes on disk. */
-  size(): number;
+  /** Approximate bytes on disk; as of a while ago, unless `isFresh`. */
+  size(options?: { readonly isFresh: boolean }): number;
   /** Whether the folder that was opened is still in place, with everything in it. */
   isInPlace(): boolean;
   /** Frees the disk space of what was deleted in this range. */
@@ -31,8 +31,9 @@ export interface SnapshotStore {
   close(done: (error: Error | null) => void): void;
 }
 
-/** For one use. Keys and values must not change afterwards. */
+/** For one use. Keys must not change afterwards. */
 export interface SnapshotBatch {
+  /** Copies the value. */
   put(key: Buffer, value: Buffer): void;
   delete(key: Buffer): void;
   /** Number of changes so far. */

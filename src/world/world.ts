@@ -3,6 +3,7 @@ import type { MonotonicMs, UnixMs } from '../base/ids.ts';
 import type { TlsSettings } from '../base/tls-settings.ts';
 import type { Scripts } from '../lua/scripts.ts';
 import type { Directory } from './directory.ts';
+import type { Http } from './http/http.ts';
 import type { SnapshotStores } from './snapshot-store.ts';
 
 /**
@@ -21,6 +22,8 @@ export interface World {
   readonly process: ProcessFacts;
   /** Where accounts are that this cluster does not keep. */
   readonly directory: Directory;
+  /** Only where `http-port` is set. */
+  readonly http?: Http;
   /** Lua, for the commands that run it. */
   readonly scripts: (level: FeatureLevel) => Scripts;
 }
@@ -67,6 +70,8 @@ export interface Network {
    * is wrong with them, and keeps the old ones. `tell` gets what an operator should know.
    */
   useTls(settings: TlsSettings, tell: (text: string) => void): void;
+  /** When those in use expire, in milliseconds since the Unix epoch. */
+  certificates?(): readonly { readonly use: string; readonly expiresAt: number }[];
   /** Addresses of this machine other than loopback, IPv4 first. */
   localAddresses(): readonly string[];
 }
@@ -105,6 +110,8 @@ export interface Listener {
 }
 
 export interface SocketEvents {
+  /** The other machine has accepted an outgoing connection, whose TLS handshake begins. */
+  reached?(): void;
   /** An outgoing connection is established. Not called for accepted sockets. */
   connected?(): void;
   /** An accepted connection is encrypted from now on: {@link Socket.security} is known. */
@@ -206,6 +213,8 @@ export interface ProcessFacts {
   beat(): void;
   /** Maximum number of open files and sockets; infinite if unknown. */
   readonly maxOpenFiles: number;
+  /** Bytes of the file system that has `path`, as of the last few seconds; null: unknown. */
+  diskSpace?(path: string): { readonly free: number; readonly total: number } | null;
   /** CPU seconds used so far. */
   cpu(): { readonly user: number; readonly system: number };
   /** Appends text to the log (a file, or standard output). */

@@ -89,7 +89,8 @@ t.test('random numbers are 32 bits wide and differ', async (t) => {
 t.test('the process tells its memory, CPU time and name', async (t) => {
   const { heap, total } = world.process.memory();
   const resident = world.process.resident();
-  t.ok(resident > total && total > heap && heap > 1e6);
+  // Pages of the heap need not be resident.
+  t.ok(resident > 1e7 && total > heap && heap > 1e6);
   const { user, system } = world.process.cpu();
   t.ok(user > 0 && user < 1000 && system >= 0);
   t.equal(world.process.pid, process.pid);

@@ -99,6 +99,32 @@ export function testClosing(begin: Begin): void {
 }
 
 export function testReclaim(begin: Begin): void {
+  t.test('what a view has kept gives back its space when asked again', async (t) => {
+    const driver = begin(t as Tap);
+    const store = await open(driver);
+    const random = new Prng(0, 1);
+    const value = Buffer.from(Array.from({ length: 200_000 }, () => random.below(256)));
+    const change = (add: (batch: ReturnType<typeof store.batch>) => void): Promise<unknown> => {
+      const batch = store.batch();
+      add(batch);
+      return good(driver, (done) => batch.write((error) => done(error, null)));
+    };
+    const reclaim = (): Promise<unknown> =>
+      good(driver, (done) =>
+        store.reclaim({ from: bytes('k'), to: bytes('l') }, (error) => done(error, null)),
+      );
+    await change((batch) => batch.put(bytes('key'), value));
+    const view = store.view();
+    await change((batch) => batch.delete(bytes('key')));
+    await reclaim();
+    view.close();
+    await change((batch) => batch.put(bytes('other'), bytes('1')));
+    await reclaim();
+    t.ok(store.size({ isFresh: true }) < value.length / 2);
+    t.same(await all(driver, store), ['other=1']);
+    await close(driver, store);
+  });
+
   t.test('what is deleted gives back its space when asked to', async (t) => {
     const driver = begin(t as Tap);
     const store = await open(driver);

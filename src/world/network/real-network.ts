@@ -13,6 +13,7 @@ import { HostLookups } from './host-lookups.ts';
 import { ReadBuffer } from './read-buffer.ts';
 import { RealSocket, SendBuffer } from './real-socket.ts';
 import { RealTls } from './real-tls.ts';
+import type { Expiry } from './tls-material.ts';
 import { listenOnPath } from './unix-socket.ts';
 
 /** Connections that the system queues until they are accepted. */
@@ -33,6 +34,10 @@ export class RealNetwork implements Network {
 
   useTls(settings: TlsSettings, tell: (text: string) => void): void {
     this.#tls.use(settings, tell);
+  }
+
+  certificates(): readonly Expiry[] {
+    return this.#tls.expiries;
   }
 
   listen(at: Endpoint, events: ListenerEvents): Listener {

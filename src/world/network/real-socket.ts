@@ -104,6 +104,7 @@ export class RealSocket implements Socket {
     raw.on('connect', () => {
       if (this.#ending) return;
       this.#takeAddresses(raw);
+      events.reached?.();
       const secure = tls.open(raw);
       this.#watchErrors(secure);
       secure.on('secureConnect', () => {

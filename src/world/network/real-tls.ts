@@ -4,7 +4,7 @@ import * as tls from 'node:tls';
 import { messageOf } from '../../base/message-of.ts';
 import type { TlsSettings } from '../../base/tls-settings.ts';
 import { withReason } from '../with-reason.ts';
-import { readTls, type TlsMaterial } from './tls-material.ts';
+import { type Expiry, readTls, type TlsMaterial } from './tls-material.ts';
 
 /** Milliseconds between looks whether a certificate has been renewed. */
 const LOOK_INTERVAL = 5000;
@@ -15,6 +15,8 @@ const HANDSHAKE_PATIENCE = 10_000;
 export interface HandshakeEvents {
   secured(socket: tls.TLSSocket): void;
   failed(reason: string): void;
+  /** What a client with a refused certificate is told, in another protocol than RESP. */
+  refusal?(reason: string): string;
 }
 
 /** The certificates of this process, read again when their files change. */
@@ -32,6 +34,10 @@ export class RealTls {
   /** Whether encrypted connections can be accepted. */
   get accepts(): boolean {
     return this.#server !== null;
+  }
+
+  get expiries(): readonly Expiry[] {
+    return this.#material?.expiries ?? [];
   }
 
   /** Takes the files that `settings` name; throws what is wrong with them, and then changes nothing. */
@@ -81,7 +87,7 @@ export class RealTls {
       events?.failed(refusal);
       // The handshake is over, so a client or node can only be told as an answer to a command.
       socket.on('error', () => socket.destroy());
-      socket.write(`-ERR no encryption: ${refusal}\r\n`);
+      socket.write(events?.refusal?.(refusal) ?? `-ERR no encryption: ${refusal}\r\n`);
       socket.destroySoon();
     });
     server.on('tlsClientError', (error, socket) => this.#failed(socket, withReason(error).message));

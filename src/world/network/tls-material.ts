@@ -15,6 +15,13 @@ export interface TlsMaterial {
   readonly sources: readonly string[];
   /** What an operator should know. */
   readonly warnings: readonly string[];
+  readonly expiries: readonly Expiry[];
+}
+
+export interface Expiry {
+  readonly use: 'server' | 'client' | 'ca';
+  /** Milliseconds since the Unix epoch. */
+  readonly expiresAt: number;
 }
 
 const PROTOCOLS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
@@ -51,7 +58,25 @@ export function readTls(settings: TlsSettings): TlsMaterial {
   const accepting = own === null ? null : { ...rules, ...own, dhparam };
   const opening = { ...rules, ...client };
   for (const options of [accepting ?? {}, opening]) checkRules(options, settings);
-  return { accepting, opening, sources, warnings };
+  const expiries = [
+    ...expiryOf('server', own?.cert),
+    ...expiryOf('client', client === own ? undefined : client?.cert),
+    ...expiryOf('ca', authorities.join('\n')),
+  ];
+  return { accepting, opening, sources, warnings, expiries };
+}
+
+/** A chain ends with its first certificate to expire; a set of authorities with its last. */
+function expiryOf(use: Expiry['use'], pem: unknown): Expiry[] {
+  const ends = (String(pem ?? '').match(CERTIFICATE) ?? []).flatMap((text) => {
+    try {
+      return [Date.parse(new X509Certificate(text).validTo)];
+    } catch {
+      return [];
+    }
+  });
+  if (ends.length === 0) return [];
+  return [{ use, expiresAt: use === 'ca' ? Math.max(...ends) : Math.min(...ends) }];
 }
 
 type Identity = Pick<TlsSettings, 'tlsCertFile' | 'tlsKeyFile' | 'tlsKeyFilePass'>;
