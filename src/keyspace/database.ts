@@ -1,4 +1,5 @@
 import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
+import { slotOfKey } from '../slots/key-slot.ts';
 import { accessWord } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import { Expiry } from './expiry.ts';
@@ -6,17 +7,19 @@ import type { History } from './history.ts';
 import { KeyPages } from './key-pages.ts';
 import type { KeyChange } from './observer.ts';
 import { ReadableDatabase } from './readable-database.ts';
-import type { SavedEntry, SavedText } from './saved.ts';
+import type { SavedEntry } from './saved.ts';
+import { Restoring } from './snapshot/restoring.ts';
+import { TEXTS_APART_LEVEL } from './snapshot/text-parts.ts';
 import type { SharedState } from './state.ts';
 import { ACCESSED, DEADLINE, HASH, WEIGHT } from './tables/entries.ts';
-import { KeyEntries } from './tables/key-entries.ts';
 import type { KeyHash } from './tables/key-hash.ts';
 import { KeyTable } from './tables/key-table.ts';
+import { UnpackedValues } from './tables/unpacked-values.ts';
 import type { Journal } from './undo/journal.ts';
-import { KeyJournal } from './undo/key-journal.ts';
+import { KeyJournal, type RecordedKey } from './undo/key-journal.ts';
 import type { Value } from './value.ts';
 import { noteLost } from './value-codec.ts';
-import { keyBytes, textKeyBytes } from './weight.ts';
+import { keyBytes } from './weight.ts';
 
 /** If more keys are removed at once, they are not remembered one by one, to save time. */
 export const MAX_GONE_AT_ONCE = 100_000;
@@ -34,7 +37,10 @@ const EMPTY_TABLES_BYTES = 4000;
  * `changes` is the number of changes that INFO counts for a write, as in Redis.
  */
 export class Database extends ReadableDatabase {
+  /** Grows with every change, also by a rollback. For caches; it differs between nodes. */
+  revision = 0;
   #pages: KeyPages;
+  #unpacked: UnpackedValues;
   /** Its part of the state's weight. */
   #weight = 0;
   #journal: Journal | undefined = undefined;
@@ -45,6 +51,7 @@ export class Database extends ReadableDatabase {
   constructor(index: number, state: SharedState, hash: KeyHash, pagesId?: number) {
     super(index, state, hash);
     this.#pages = this.#newPages(pagesId);
+    this.#unpacked = new UnpackedValues(state, this.entries);
   }
 
   #newPages(id?: number): KeyPages {
@@ -127,7 +134,7 @@ export class Database extends ReadableDatabase {
    */
   evict(key: string, version: LogIndex): boolean {
     const id = this.#findLive(key);
-    if (id === -1 || this.entries.version(id) !== version) return false;
+    if (id === -1 || this.entries.version(id) !== version || this.isForeign(key)) return false;
     this.#remove(id, 'evicted');
     this.state.evicted++;
     return true;
@@ -158,18 +165,30 @@ export class Database extends ReadableDatabase {
     return true;
   }
 
+  /** Removes all keys but those on their way to or from another group. Returns how many. */
+  flush(): number {
+    if (this.state.slots?.isMoving !== true) return this.clear();
+    const keys: string[] = [];
+    this.forEachName((key) => keys.push(key));
+    for (const key of keys.reverse()) this.delete(key);
+    return keys.length;
+  }
+
   /** Removes all keys. Returns how many there were. */
   clear(): number {
     const count = this.size;
+    this.revision++;
     if (this.#journal === undefined) this.state.changes.emptied(this.#pages);
     else this.#recordClear(this.#journal);
     this.#noteAllGone();
     this.state.weight -= this.#weight;
     this.#weight = 0;
-    this.entries = new KeyEntries();
+    this.entries = this.newEntries();
     this.table = new KeyTable(this.hash, this.entries);
     this.expiry = new Expiry(this.state, this.entries);
+    this.slotIndex = null;
     this.#pages = this.#newPages();
+    this.#unpacked = new UnpackedValues(this.state, this.entries);
     this.state.interests.noteDatabase(this.index);
     this.state.observer?.replaced(this.index);
     this.state.dirty += count;
@@ -182,34 +201,28 @@ export class Database extends ReadableDatabase {
   }
 
   /** Restores keys as they were saved, with their old versions. None of them may exist yet. */
-  restore(page: readonly (SavedEntry | SavedText)[]): void {
+  restore(page: readonly SavedEntry[]): void {
+    this.restoreWith((restoring) => {
+      for (const { key, value, version, deadline } of page) {
+        restoring.date(restoring.value(key, value), version, deadline);
+      }
+    });
+  }
+
+  /** The same for the keys that `add` adds. */
+  restoreWith(add: (restoring: Restoring) => void): void {
     const first = this.size;
-    const accessed = accessWord(this.state.clock);
-    for (const saved of page) {
-      const id = 'text' in saved ? this.#restoreText(saved) : this.#restoreEntry(saved);
-      this.entries.setVersion(id, saved.version);
-      this.entries.setWord(id, ACCESSED, accessed);
-      if (saved.deadline !== undefined) this.expiry.set(id, saved.deadline);
-    }
+    this.revision++;
+    const { entries, expiry, hash, pages, state } = this;
+    const keys = { entries, expiry, hash, pages, unpacked: this.#unpacked };
+    add(new Restoring(keys, accessWord(state.clock), (id, bytes) => this.#setWeight(id, bytes)));
     this.table.linkFrom(first);
-  }
-
-  #restoreEntry({ key, value }: SavedEntry): number {
-    const id = this.entries.add(key, value);
-    this.entries.setWord(id, HASH, this.hash.of(key));
-    this.#follow(id, key, value);
-    return id;
-  }
-
-  #restoreText({ name, text }: SavedText): number {
-    const id = this.entries.addText(name, text);
-    this.entries.setWord(id, HASH, this.hash.ofBytes(name.block.bytes, name.start, name.length));
-    this.#setWeight(id, textKeyBytes(name.length, text.length));
-    return id;
+    this.slotIndex = null;
   }
 
   /** Sets the value of entry `id`, which was restored without it. */
   restoreValue(id: number, value: Value): void {
+    this.revision++;
     this.entries.setValue(id, value);
     this.#follow(id, this.entries.key(id), value);
   }
@@ -268,6 +281,7 @@ export class Database extends ReadableDatabase {
     this.#meet(id);
     if (this.#journal !== undefined) this.#recordKey(this.#journal, id, key);
     if (!this.expiry.isGone(id)) return id;
+    if (this.state.isFollowing) return -1;
     this.expiry.count(id);
     this.#remove(id, 'expired');
     // Looked up again so that the table remembers the key's hash if it is added now.
@@ -277,15 +291,39 @@ export class Database extends ReadableDatabase {
   /** Notes that a write may change the entry or its value. */
   #meet(id: number): void {
     this.#pages.beforeKey(id);
-    const value = this.entries.outline(id);
+    if (this.entries.hasText(id)) {
+      this.#separateTexts(id);
+      return;
+    }
+    const value = this.entries.isPacked(id) ? undefined : this.entries.value(id);
     if (typeof value === 'object') this.state.changes.found(value);
+    else if (value !== undefined) return;
+    this.#unpacked.open(id);
+  }
+
+  #separateTexts(id: number): void {
+    const isNeeded = this.entries.longTexts > (this.#pages.texts?.count ?? 0);
+    if (isNeeded && this.state.level >= TEXTS_APART_LEVEL) this.#pages.separateTexts(id);
+  }
+
+  /** Entry `id` has got another value. */
+  #placed(id: number, key: string, value: Value): void {
+    if (typeof value === 'object') this.#unpacked.open(id);
+    else this.#separateTexts(id);
+    this.#written(id, key, value);
+  }
+
+  /** The value as far as a journal needs it: a short text it has already. */
+  #lost(id: number): Value {
+    return this.entries.hasLongText(id) ? this.entries.value(id) : this.entries.outline(id);
   }
 
   #add(key: string, value: Value, changes: number): void {
     if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
     this.#pages.beforeKey(this.size);
     const id = this.table.add(key, value);
-    this.#written(id, key, value);
+    this.slotIndex?.add(id, slotOfKey(key));
+    this.#placed(id, key, value);
     this.#changed(id, key, changes, 'added');
   }
 
@@ -294,14 +332,20 @@ export class Database extends ReadableDatabase {
     observer?.changed(this.index, this.entries.key(id), how);
     this.#meet(id);
     this.#pages.beforeKey(this.size - 1);
-    this.#keyJournal?.beforeDrop(this.entries.key(id), this.entries.outline(id), this.#bytes(id));
+    this.#keyJournal?.beforeDrop(this.entries.key(id), this.#lost(id), this.#bytes(id));
     noteLost(this.entries.outline(id), changes);
     this.#setWeight(id, 0);
     if (!interests.isEmpty) interests.note(this.index, this.entries.key(id));
     this.#noteGone(id);
     this.state.checksum.deleted(this.entries.word(id, HASH));
     this.expiry.forget(id);
-    if (this.table.remove(id) !== -1) this.expiry.renumbered(id);
+    this.revision++;
+    this.slotIndex?.remove(id, this.size - 1);
+    this.#pages.texts?.remove(id);
+    if (this.table.remove(id) === -1) return;
+    this.expiry.renumbered(id);
+    this.#pages.texts?.renumbered(id);
+    this.#unpacked.renumbered(id);
   }
 
   #written(id: number, key: string, value: Value): void {
@@ -330,10 +374,11 @@ export class Database extends ReadableDatabase {
 
   #put(id: number, key: string, value: Value, changes: number): void {
     const old = this.entries.outline(id);
-    this.#keyJournal?.beforeSet(key, value, old, this.#bytes(id));
+    this.#keyJournal?.beforeSet(key, value, this.#lost(id), this.#bytes(id));
     if (typeof old === 'object' && old !== value) noteLost(old, this.state.changes);
+    this.#pages.texts?.remove(id);
     this.entries.setValue(id, value);
-    this.#written(id, key, value);
+    this.#placed(id, key, value);
     this.#changed(id, key, changes, 'changed');
   }
 
@@ -351,6 +396,7 @@ export class Database extends ReadableDatabase {
     this.entries.setVersion(id, state.index);
     this.used(id, state.clock);
     state.dirty += changes;
+    this.revision++;
   }
 
   // Rollback.
@@ -379,13 +425,13 @@ export class Database extends ReadableDatabase {
     const { entries, expiry } = this;
     keys.save({
       key,
-      value: expiry.value(id),
+      value: entries.hasLongText(id) ? undefined : expiry.value(id),
       deadline: expiry.of(id),
       version: entries.version(id),
     });
   }
 
-  #revert(key: string, saved?: SavedEntry): void {
+  #revert(key: string, saved?: RecordedKey): void {
     const found = this.table.find(key);
     if (found !== -1) this.#meet(found);
     if (saved === undefined) {
@@ -395,8 +441,9 @@ export class Database extends ReadableDatabase {
       this.#remove(found);
       return;
     }
-    if (found === -1) this.#add(key, saved.value, 0);
-    else this.#put(found, key, saved.value, 0);
+    const value = saved.value ?? this.entries.value(found);
+    if (found === -1) this.#add(key, value, 0);
+    else this.#put(found, key, value, 0);
     const id = this.table.find(key);
     this.entries.setVersion(id, saved.version);
     if (saved.deadline === undefined) this.expiry.clear(id);
@@ -406,16 +453,21 @@ export class Database extends ReadableDatabase {
   #recordClear(journal: Journal): void {
     const { state, entries, table, expiry, pages } = this;
     const weight = this.#weight;
+    const unpacked = this.#unpacked;
+    this.#keyJournal?.beforeClear();
     this.#recordCounters(journal);
     journal.defer(() => state.changes.emptied(pages));
     journal.record(EMPTY_TABLES_BYTES + weight * WEIGHT_UNIT, () => {
       state.changes.emptied(this.#pages);
       state.weight += weight - this.#weight;
       this.#weight = weight;
+      this.revision++;
       this.#pages = pages;
+      this.#unpacked = unpacked;
       this.entries = entries;
       this.table = table;
       this.expiry = expiry;
+      this.slotIndex = null;
       state.noteDeadline(expiry.next());
     });
   }

@@ -30,6 +30,11 @@ export class Expiry {
     return this.#keys.idAt(at);
   }
 
+  /** Number of hashes with fields that expire. */
+  get hashes(): number {
+    return this.#fields.size;
+  }
+
   get isEmpty(): boolean {
     return this.#keys.size === 0 && this.#fields.size === 0;
   }
@@ -84,15 +89,18 @@ export class Expiry {
   /** The value; a hash with fields that expire is told the time. */
   value(id: number): Value {
     const value = this.#entries.value(id);
-    if (this.hasFields(id) && value instanceof HashValue) value.asOf = this.#state.clock;
+    const state = this.#state;
+    // A source may give the first field a deadline before the time that a read here has left.
+    const isTimed = this.hasFields(id) || state.isForSource;
+    if (isTimed && value instanceof HashValue) value.asOf = state.goneBy;
     return value;
   }
 
   /** Whether the deadline of a key, or of all its fields, has passed. */
   isGone(id: number): boolean {
-    const { clock } = this.#state;
-    if (this.#entries.word(id, DEADLINE) !== 0 && this.#keys.of(id) <= clock) return true;
-    if (!this.hasFields(id) || this.#fields.of(id) > clock) return false;
+    const state = this.#state;
+    if (this.#entries.word(id, DEADLINE) !== 0 && this.#keys.of(id) <= state.goneBy) return true;
+    if (!this.hasFields(id) || this.#fields.of(id) > state.clock) return false;
     const value = this.value(id);
     return value instanceof HashValue && value.size === 0;
   }
@@ -117,7 +125,7 @@ export class Expiry {
     // Told the time, or the size that goes into the checksum would depend on this node's last read.
     const hash = this.value(id);
     assert(hash instanceof HashValue, 'only hashes have fields that expire');
-    const gone = hash.expire(this.#state.clock, limit);
+    const gone = hash.expire(this.#state.clock, limit, this.#state.expiredNames);
     assert(gone > 0, 'a deadline of a hash is that of a field');
     this.#state.expiredFields += gone;
     return { gone, isEmpty: hash.fields === 0 };

@@ -1,26 +1,36 @@
 import { assert } from '../base/assert.ts';
-import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
+import { SlotView } from '../slots/slot-view.ts';
+import type { SlotState } from '../slots/state.ts';
 import type { Accesses } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import type { ChangeChecksum } from './change-checksum.ts';
 import { Database } from './database.ts';
+import { both, type FeedRecorder, type FeedState, type SavedWithFeed } from './feed.ts';
 import type { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Outbox } from './outbox.ts';
-import type { SavedDatabase, SavedKeyspace } from './saved.ts';
+import type { SavedDatabase } from './saved.ts';
 import type { Changes } from './snapshot/changes.ts';
 import type { SlotPages } from './snapshot/slot-pages.ts';
 import { type RecordSink, SnapshotWriting } from './snapshot/writing.ts';
-import { EMPTY_BYTES, SharedState } from './state.ts';
+import { EMPTY_BYTES, PROGRAMS_INDEX, SharedState } from './state.ts';
 import { DEFAULT_STREAM_LIMITS, type StreamLimits } from './stream/limits.ts';
 import { type HashSeed, KeyHash } from './tables/key-hash.ts';
 
 export type { Database } from './database.ts';
+export { PROGRAMS_INDEX } from './state.ts';
 
 const DEFAULT_DATABASES = 16;
-/** Beyond every number that `databases` allows. */
-export const PROGRAMS_INDEX: number = 2 ** 31 - 1;
+/** In `programs`: the {@link SlotState} as JSON. */
+export const SLOTS_KEY = 'slots:state';
+/** The key of {@link Keyspace.programs} that exists while a dataset is being imported. */
+export const LOAD_STATE_KEY = 'load:state';
+/** The one that exists while the dataset follows another server. */
+export const FOLLOW_STATE_KEY = 'follow:state';
+/** While it does, no entry deletes what is due, so the clock is not moved more often than this to hide it. */
+const HIDING_MS = 100;
 /** Most keys and fields deleted by one {@link Keyspace.advance}, so that every log entry applies fast. */
 export const MAX_EXPIRED_PER_ENTRY = 1000;
 
@@ -49,10 +59,14 @@ export class Keyspace {
    * never set. Replicated, like everything else here.
    */
   entryBytes: number | undefined;
-  /** Whose rules apply to the next entry. Replicated; it only rises. */
-  level: FeatureLevel = NEWEST_LEVEL;
+  /** Whether {@link LOAD_STATE_KEY} exists, which every command asks. */
+  isImporting = false;
   /** Set through the log, so the same on every node. */
   streamLimits: StreamLimits = DEFAULT_STREAM_LIMITS;
+  /** Null: no replica is fed. */
+  feed: FeedState | null = null;
+  #recorder: FeedRecorder | null = null;
+  #observer: KeyObserver | null = null;
 
   constructor(databases: number = DEFAULT_DATABASES, seed: HashSeed = { high: 0, low: 0 }) {
     this.#hash = new KeyHash(seed);
@@ -70,11 +84,61 @@ export class Keyspace {
     }
   }
 
+  /** Whose rules apply to the next entry. Replicated; it only rises. */
+  get level(): FeatureLevel {
+    return this.#state.level;
+  }
+
+  set level(level: FeatureLevel) {
+    this.#state.level = level;
+  }
+
   /** The running checksum starts over, because each level may compute it differently. */
   raiseLevel(level: FeatureLevel): void {
     if (level <= this.level) return;
     this.level = level;
     this.#state.checksum.value = 0;
+  }
+
+  /** Which slots this group serves; null: it is not sharded, and serves all keys. */
+  get slots(): SlotView | null {
+    return this.#state.slots;
+  }
+
+  /** Never under a journal: a rollback would not restore {@link slots}. */
+  setSlots(state: SlotState): void {
+    this.programs.set(SLOTS_KEY, JSON.stringify(state), 0);
+    this.#state.slots = new SlotView(state);
+  }
+
+  /** A snapshot is loaded. */
+  restoreSlots(): void {
+    const text = this.programs.peek(SLOTS_KEY);
+    this.#state.slots = typeof text === 'string' ? new SlotView(JSON.parse(text)) : null;
+  }
+
+  /** Whether {@link FOLLOW_STATE_KEY} exists. Nothing expires then, and only the source may write. */
+  get isFollowing(): boolean {
+    return this.#state.isFollowing;
+  }
+
+  set isFollowing(isFollowing: boolean) {
+    this.#state.isFollowing = isFollowing;
+  }
+
+  /** The command that is running may not change the dataset. */
+  get isReadOnly(): boolean {
+    return this.#state.isFollowing && !this.#state.isForSource;
+  }
+
+  /** Runs commands of the server that is followed. They see what is due, which it may have renewed. */
+  asSource<T>(work: () => T): T {
+    this.#state.isForSource = true;
+    try {
+      return work();
+    } finally {
+      this.#state.isForSource = false;
+    }
   }
 
   /** Number of databases. */
@@ -85,6 +149,11 @@ export class Keyspace {
   /** The logical clock: the latest time of all applied entries. */
   get clock(): UnixMs {
     return this.#state.clock;
+  }
+
+  /** The entry that is being applied, or was last. */
+  get index(): LogIndex {
+    return this.#state.index;
   }
 
   /** Keys deleted because their deadline had passed; each counts once. */
@@ -156,7 +225,19 @@ export class Keyspace {
 
   /** Hears of every change to a key from now on. */
   set observer(observer: KeyObserver | null) {
-    this.#state.observer = observer;
+    this.#observer = observer;
+    this.#state.observer = both(this.#recorder, observer);
+  }
+
+  /** Set while this node derives the {@link feed}. */
+  get recorder(): FeedRecorder | null {
+    return this.#recorder;
+  }
+
+  set recorder(recorder: FeedRecorder | null) {
+    this.#recorder = recorder;
+    this.#state.expiredNames = recorder?.expiredNames ?? null;
+    this.#state.observer = both(recorder, this.#observer);
   }
 
   /**
@@ -190,7 +271,7 @@ export class Keyspace {
     const state = this.#state;
     state.index = index;
     if (time > state.clock) state.clock = time;
-    if (state.earliestDeadline <= state.clock) this.#expire();
+    if (state.earliestDeadline <= state.clock && !state.isFollowing) this.#expire();
   }
 
   /**
@@ -199,7 +280,7 @@ export class Keyspace {
    */
   beginSnapshot(sink: RecordSink): {
     readonly writing: SnapshotWriting;
-    readonly state: SavedKeyspace;
+    readonly state: SavedWithFeed;
   } {
     const state = this.#state;
     const writing = new SnapshotWriting(state.changes, sink);
@@ -216,6 +297,7 @@ export class Keyspace {
         programs: savedFacts(this.programs),
         streamLimits: this.streamLimits,
         ...(this.level > FIRST_LEVEL && { level: this.level, checksum: state.checksum.value }),
+        ...(this.feed !== null && { feed: { ...this.feed } }),
       },
     };
   }
@@ -231,7 +313,7 @@ export class Keyspace {
   }
 
   /** Clears everything and prepares to be filled from a snapshot. */
-  reset(saved: SavedKeyspace, changes: Changes): void {
+  reset(saved: SavedWithFeed, changes: Changes): void {
     const state = this.#state;
     state.reset(changes, saved.deletions);
     state.clock = saved.clock;
@@ -241,6 +323,8 @@ export class Keyspace {
     this.level = saved.level ?? FIRST_LEVEL;
     state.checksum.value = saved.checksum ?? 0;
     this.entryBytes = saved.entryBytes;
+    this.feed = saved.feed === undefined ? null : { ...saved.feed };
+    this.recorder = null;
     this.streamLimits = saved.streamLimits ?? DEFAULT_STREAM_LIMITS;
     this.#databases.length = 0;
     saved.databases.forEach(({ id, clearedAt, swappedAt }, index) => {
@@ -274,6 +358,7 @@ export class Keyspace {
   /** Whether a time entry at `now` would delete anything. */
   hasDue(now: UnixMs): boolean {
     const at = now > this.clock ? now : this.clock;
+    if (this.#state.isFollowing && at - this.clock < HIDING_MS) return false;
     return this.#state.earliestDeadline <= at && (this.nextDeadline() ?? at + 1) <= at;
   }
 
@@ -289,10 +374,10 @@ export class Keyspace {
     this.#state.dirty++;
   }
 
-  /** Removes all keys of all databases. Returns how many there were. */
+  /** Flushes all databases. Returns how many keys were removed. */
   clear(): number {
     let count = 0;
-    for (const database of this.#databases) count += database.clear();
+    for (const database of this.#databases) count += database.flush();
     return count;
   }
 

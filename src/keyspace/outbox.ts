@@ -4,6 +4,8 @@ export interface Message {
   readonly kind: 'channel' | 'shard';
   readonly channel: string;
   readonly text: string | Uint8Array;
+  /** A keyspace notification, which stays in its group. */
+  readonly isNotification?: true;
 }
 
 /** Approximate bytes of a message besides its channel and text. */

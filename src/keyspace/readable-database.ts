@@ -1,16 +1,20 @@
 import { NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
+import { SLOTS, slotOfKey } from '../slots/key-slot.ts';
 import { idleSeconds } from './accesses.ts';
 import { Candidates } from './candidates.ts';
 import type { TypeName } from './collection.ts';
 import { Expiry } from './expiry.ts';
 import { History, NEVER_EQUAL } from './history.ts';
 import type { SharedState } from './state.ts';
+import { PROGRAMS_INDEX } from './state.ts';
 import { ACCESSED } from './tables/entries.ts';
-import { KeyEntries } from './tables/key-entries.ts';
+import { KeyEntries, MAX_CELL_CHARS, MAX_LONG_CHARS } from './tables/key-entries.ts';
 import type { KeyHash } from './tables/key-hash.ts';
 import { KeyTable } from './tables/key-table.ts';
 import { sampleId } from './tables/sample.ts';
+import { SlotIndex } from './tables/slot-index.ts';
+import { SlotKeys } from './tables/slot-keys.ts';
 import { typeName, type Value } from './value.ts';
 
 type Visit = (key: string, value: Value, deadline: number | undefined) => void;
@@ -28,14 +32,22 @@ export abstract class ReadableDatabase {
   protected table: KeyTable<Value>;
   protected entries: KeyEntries;
   protected expiry: Expiry;
+  /** Built when it is first needed. */
+  protected slotIndex: SlotIndex | null = null;
 
   constructor(index: number, state: SharedState, hash: KeyHash) {
     this.index = index;
     this.hash = hash;
     this.state = state;
-    this.entries = new KeyEntries();
+    this.entries = this.newEntries();
     this.table = new KeyTable(hash, this.entries);
     this.expiry = new Expiry(state, this.entries);
+  }
+
+  /** Programs are few and read very often, so their long texts stay where a read need not copy them. */
+  protected newEntries(): KeyEntries {
+    const maxChars = this.index === PROGRAMS_INDEX ? MAX_CELL_CHARS : MAX_LONG_CHARS;
+    return new KeyEntries(this.hash, maxChars);
   }
 
   /** Number of keys, including those that are due and will be deleted by the next time entries. */
@@ -43,12 +55,49 @@ export abstract class ReadableDatabase {
     return this.entries.count;
   }
 
+  /** The same without the keys of slots that this group does not serve. */
+  get servedSize(): number {
+    const { slots } = this.state;
+    if (slots === null || this.size === 0) return this.size;
+    const index = this.#bySlot();
+    let size = 0;
+    for (let slot = 0; slot < SLOTS; slot++) if (slots.serves(slot)) size += index.count(slot);
+    return size;
+  }
+
+  get slotKeys(): SlotKeys {
+    return new SlotKeys(this.#bySlot(), this.entries);
+  }
+
+  #bySlot(): SlotIndex {
+    this.slotIndex ??= new SlotIndex(this.entries);
+    return this.slotIndex;
+  }
+
+  /** Whether the key is in a slot that this group does not serve: no command may see it. */
+  isForeign(key: string): boolean {
+    const { slots } = this.state;
+    return slots !== null && this.index !== PROGRAMS_INDEX && !slots.serves(slotOfKey(key));
+  }
+
+  #isHidden(id: number): boolean {
+    const { slots } = this.state;
+    if (this.expiry.isGone(id)) return true;
+    return (
+      slots !== null && this.index !== PROGRAMS_INDEX && !slots.serves(this.#bySlot().slotOf(id))
+    );
+  }
+
   /** Number of keys with a deadline. */
   get deadlines(): number {
     return this.expiry.keys;
   }
 
-  /** Memory that names and short texts take outside the heap. */
+  get hasFieldDeadlines(): boolean {
+    return this.expiry.hashes > 0;
+  }
+
+  /** Memory that names, texts and packed collections take outside the heap. */
   get cellBytes(): number {
     return this.entries.cellBytes;
   }
@@ -146,7 +195,7 @@ export abstract class ReadableDatabase {
 
   /** A random key, all equally likely; undefined if there is none. */
   randomKey(random: Prng): string | undefined {
-    const id = sampleId(random, this.size, (at) => this.expiry.isGone(at));
+    const id = sampleId(random, this.size, (at) => this.#isHidden(at));
     return id === -1 ? undefined : this.entries.key(id);
   }
 
@@ -158,7 +207,7 @@ export abstract class ReadableDatabase {
     }
   }
 
-  /** The same without reading the values. */
+  /** The same for the keys of served slots, without reading the values. */
   forEachName(visit: NameVisit): void {
     for (let id = 0; id < this.size; id++) this.#visit(id, visit);
   }
@@ -189,6 +238,6 @@ export abstract class ReadableDatabase {
   }
 
   #visit(id: number, visit: NameVisit): void {
-    if (!this.expiry.isGone(id)) visit(this.entries.key(id), typeName(this.entries.outline(id)));
+    if (!this.#isHidden(id)) visit(this.entries.key(id), typeName(this.entries.outline(id)));
   }
 }

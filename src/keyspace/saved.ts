@@ -1,4 +1,3 @@
-import type { Span } from '../base/bytes.ts';
 import type { FeatureLevel } from '../base/feature-level.ts';
 import type { LogIndex, UnixMs } from '../base/ids.ts';
 import type { StreamLimits } from './stream/limits.ts';
@@ -11,12 +10,6 @@ export interface SavedEntry {
   /** Milliseconds since the epoch. */
   readonly deadline: number | undefined;
   readonly version: LogIndex;
-}
-
-/** The same for a key whose name and text fit a cell, and so need never be strings. */
-export interface SavedText extends Pick<SavedEntry, 'deadline' | 'version'> {
-  readonly name: Span;
-  readonly text: Span;
 }
 
 /** What a snapshot holds of a keyspace, besides keys and large values. */

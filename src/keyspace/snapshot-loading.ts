@@ -1,16 +1,17 @@
 import { textIn } from '../base/bytes.ts';
 import type { LogIndex } from '../base/ids.ts';
 import { type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
-import type { Database, Keyspace } from './keyspace.ts';
-import type { SavedEntry, SavedKeyspace, SavedText } from './saved.ts';
+import { type Database, FOLLOW_STATE_KEY, type Keyspace, LOAD_STATE_KEY } from './keyspace.ts';
+import type { SavedKeyspace } from './saved.ts';
 import { ByteReader, Malformed } from './snapshot/byte-reader.ts';
 import { Changes, type SnapshotTotals } from './snapshot/changes.ts';
 import type { Parts } from './snapshot/parts.ts';
+import type { Restoring } from './snapshot/restoring.ts';
+import type { TextParts } from './snapshot/text-parts.ts';
 import type { LoadContext, ValueLoader } from './snapshot/value-form.ts';
 import type { RecordPlace } from './snapshot/writing.ts';
-import { MAX_CELL_CHARS } from './tables/key-entries.ts';
 import type { Value } from './value.ts';
-import { decodeValue, Reference, TAG_TEXT } from './value-codec.ts';
+import { decodeValue, Reference } from './value-codec.ts';
 
 /** What a snapshot says about itself, besides the keyspace's state. */
 export interface SnapshotFacts {
@@ -48,6 +49,8 @@ export class SnapshotLoading {
   /** By the ids of their keys. */
   readonly #targets: Map<number, Target> = new Map();
   readonly #owners: Map<number, Owner> = new Map();
+  /** The long texts of databases, by their ids. */
+  readonly #texts: Map<number, TextParts> = new Map();
   #value: { readonly id: number; readonly owner: Owner; readonly loader: ValueLoader } | null =
     null;
   #records = 0;
@@ -102,6 +105,8 @@ export class SnapshotLoading {
       if (!this.#keyspace.deletions.load(part, from)) return null;
       return this.#keyspace.deletions;
     }
+    const texts = this.#texts.get(id);
+    if (texts !== undefined) return texts.load(part, from) ? texts : null;
     if (this.#value?.id !== id) this.#nextValue(id);
     const { loader } = this.#value ?? { loader: null };
     return loader?.part(part, from) === true ? loader.parts : null;
@@ -112,28 +117,28 @@ export class SnapshotLoading {
     if (database.size !== page << PAGE_BITS)
       throw new Malformed(`keys are missing before page ${page}`);
     const count = Math.min(PAGE_KEYS, keys - database.size);
-    const saved: (SavedEntry | SavedText)[] = [];
-    for (let i = 0; i < count; i++) saved.push(this.#key(database, database.size + i, from));
+    database.restoreWith((restoring) => {
+      for (let i = 0; i < count; i++) this.#key(database, restoring, from);
+    });
     from.end();
-    database.restore(saved);
+    const { texts } = database.pages;
+    if (texts !== null) this.#texts.set(texts.id, texts);
     this.keys += count;
     return database.pages;
   }
 
-  #key(database: Database, entry: number, from: ByteReader): SavedEntry | SavedText {
+  #key(database: Database, restoring: Restoring, from: ByteReader): void {
     const name = from.span();
     const version = from.varint() as LogIndex;
     const deadline = from.byte() === 0 ? undefined : from.double();
-    const text = from.skip(TAG_TEXT) ? from.span() : null;
-    if (text !== null && Math.max(name.length, text.length) <= MAX_CELL_CHARS) {
-      return { name, text, deadline, version };
+    let entry = restoring.bytes(name, from);
+    if (entry === -1) {
+      const value = decodeValue(from, this.#context);
+      const isWhole = !(value instanceof Reference);
+      entry = restoring.value(textIn(name), isWhole ? value : 0);
+      if (!isWhole) this.#owners.set(value.id, { database, entry, reference: value });
     }
-    const value = text !== null ? textIn(text) : decodeValue(from, this.#context);
-    const isWhole = !(value instanceof Reference);
-    if (!isWhole) {
-      this.#owners.set(value.id, { database, entry, reference: value });
-    }
-    return { key: textIn(name), value: isWhole ? value : 0, deadline, version };
+    restoring.date(entry, version, deadline);
   }
 
   #nextValue(id: number): void {
@@ -164,6 +169,7 @@ export class SnapshotLoading {
       this.#value = { id, owner, loader: owner.reference.loader(this.#context) };
       this.#finishValue();
     }
+    for (const texts of this.#texts.values()) texts.loaded();
     const { records, sum } = this.#facts.totals;
     if (this.#records !== records || this.#sum !== sum) {
       throw new Malformed(
@@ -175,7 +181,10 @@ export class SnapshotLoading {
       if (size !== keys) throw new Malformed(`database ${index} has ${size} keys of ${keys}`);
     }
     this.#context.changes.totals = this.#facts.totals;
+    this.#keyspace.isImporting = this.#keyspace.programs.has(LOAD_STATE_KEY);
+    this.#keyspace.isFollowing = this.#keyspace.programs.has(FOLLOW_STATE_KEY);
     // Who looked before has seen only some of them.
     this.#keyspace.usersVersion++;
+    this.#keyspace.restoreSlots();
   }
 }

@@ -1,4 +1,6 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { asUnixMs, type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
+import type { SlotView } from '../slots/slot-view.ts';
 import { Accesses } from './accesses.ts';
 import { ChangeChecksum } from './change-checksum.ts';
 import { Interests } from './interests.ts';
@@ -11,17 +13,25 @@ const DELETION_SLOTS = 16384;
 /** Bytes of a keyspace without keys: mostly what it remembers of deleted ones. */
 export const EMPTY_BYTES: number = DELETION_SLOTS * 8;
 
+/** Beyond every number that `databases` allows. */
+export const PROGRAMS_INDEX: number = 2 ** 31 - 1;
+
 /** What all databases of a keyspace share. Only {@link Keyspace} and {@link Database} change it. */
 export class SharedState {
   /** The logical clock: the latest time of all applied entries. */
   clock: UnixMs = asUnixMs(0);
   /** The log position being applied: the version of anything that changes now. */
   index: LogIndex = NO_INDEX;
+  level: FeatureLevel = NEWEST_LEVEL;
   /**
    * No key has a deadline before this. May be too early, never too late. Saves most entries from
    * asking each database what is due.
    */
   earliestDeadline: number = Number.POSITIVE_INFINITY;
+  /** The dataset follows another server, which alone deletes what is due. Here that is only hidden. */
+  isFollowing = false;
+  /** That server's command is running, for which no deadline has passed. */
+  isForSource = false;
   /** Keys deleted because their deadline had passed. */
   expired = 0;
   /** Hash fields deleted because their deadline had passed. */
@@ -36,9 +46,13 @@ export class SharedState {
   readonly accesses: Accesses = new Accesses();
   /** Keys that blocked commands wait for. */
   readonly interests: Interests = new Interests();
+  /** Which slots this group serves; null: it is not sharded. Keys of other slots are hidden. */
+  slots: SlotView | null = null;
   /** Null, nearly always: then a change costs one comparison. */
   observer: KeyObserver | null = null;
   narrator: CommandObserver | null = null;
+  /** Takes the names of hash fields as they expire, before the observer hears of it; null: nobody does. */
+  expiredNames: string[] | null = null;
   /** Reads on this node that found their key, and reads that did not. */
   hits = 0;
   misses = 0;
@@ -59,9 +73,16 @@ export class SharedState {
     this.expired = 0;
     this.expiredFields = 0;
     this.weight = 0;
+    this.slots = null;
+    this.isFollowing = false;
     this.#deletions.fill(0);
     this.changes = changes;
     this.deletions = new SlotPages(changes, this.#deletions, deletionsId);
+  }
+
+  /** Keys and fields with a deadline up to this count as gone. */
+  get goneBy(): number {
+    return this.isForSource ? 0 : this.clock;
   }
 
   noteDeadline(deadline: number): void {

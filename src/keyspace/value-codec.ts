@@ -23,11 +23,12 @@ export type ObjectValue = Exclude<Value, number | bigint | string>;
 const TAG_INTEGER = 1;
 export const TAG_TEXT = 2;
 const TAG_RAW_STRING = 3;
-const TAG_HASH = 4;
+export const TAG_HASH = 4;
 const TAG_LIST = 5;
 const TAG_SET = 6;
 const TAG_SORTED_SET = 7;
 const TAG_STREAM = 8;
+// 14 is in snapshot/text-reference.ts.
 /** A value stored in parts. Their id, kind, the tag of the type, and the parts' header follow. */
 const TAG_PARTS = 15;
 
@@ -84,6 +85,13 @@ function encodeObject(
   held.header(scratch);
   into.varint(scratch.length);
   into.raw(scratch.view());
+}
+
+/** Writes a small value into the record of its key, however many bytes that takes. */
+export function encodeInline(value: ObjectValue, into: ByteWriter): void {
+  const tag = tagOf(value);
+  into.byte(tag);
+  formOf(tag).encode(value, into);
 }
 
 function wholeOf(value: ObjectValue, changes: Changes, id?: number): WholeParts {

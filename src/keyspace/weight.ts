@@ -1,5 +1,6 @@
-import type { StringValue } from './string/value.ts';
-import { cellBytesFor, fitsCell, keyCellBytes } from './tables/key-entries.ts';
+import { packedMemory } from './hash/memory.ts';
+import { lengthOf, type StringValue } from './string/value.ts';
+import { cellBytesFor, fitsCell, keyCellBytes, MAX_CELL_CHARS } from './tables/key-entries.ts';
 import { isString, type Value } from './value.ts';
 
 /** Approximate bytes of a key besides its name and value: its columns, and its share of the table. */
@@ -19,9 +20,15 @@ export function keyBytes(key: string, value: Value): number {
   return KEY_BYTES + keyCellBytes(key, value) + heapBytes(key) + heapBytes(value);
 }
 
-/** The same for a name and a text of these lengths, which fit a cell. */
+/** The same for a short name and a text of these lengths. */
 export function textKeyBytes(name: number, text: number): number {
-  return KEY_BYTES + cellBytesFor(name, text);
+  if (text <= MAX_CELL_CHARS) return KEY_BYTES + cellBytesFor(name, text);
+  return KEY_BYTES + cellBytesFor(name, 0) + WORD_BYTES + textBytes(text);
+}
+
+/** The same for a hash that is packed into a text of this length. */
+export function packedHashKeyBytes(name: number, text: number): number {
+  return KEY_BYTES + cellBytesFor(name, 0) + WORD_BYTES + packedMemory(text);
 }
 
 function heapBytes(value: Value): number {
@@ -38,7 +45,7 @@ function stringBytes(value: StringValue): number {
     case 'string':
       return textBytes(value.length);
     default:
-      return RAW_BYTES + value.length;
+      return RAW_BYTES + lengthOf(value);
   }
 }
 

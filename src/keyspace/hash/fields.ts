@@ -88,10 +88,17 @@ export function visitAt(store: FieldStore, at: number, asOf: number, visit: Visi
 }
 
 /** Deletes up to `limit` fields whose deadline ≤ `clock`, in order. Returns how many. */
-export function expireFields(store: FieldStore, clock: number, limit: number): number {
+export function expireFields(
+  store: FieldStore,
+  clock: number,
+  limit: number,
+  names: string[] | null = null,
+): number {
   let count = 0;
   while (count < limit && store.minDeadline() <= clock) {
-    store.remove(store.minDeadlineAt());
+    const at = store.minDeadlineAt();
+    names?.push(store.field(at));
+    store.remove(at);
     count++;
   }
   return count;

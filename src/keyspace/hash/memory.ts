@@ -10,8 +10,8 @@ const TABLE_FIELD_BYTES = 48;
 /** With more, a hash that has shrunk is still a table, so it is counted between the two forms. */
 const SURELY_FLAT_FIELDS = 56;
 
-export function packedMemory(packed: string): number {
-  return PACKED_BYTES + packed.length;
+export function packedMemory(chars: number): number {
+  return PACKED_BYTES + chars;
 }
 
 /** Goes by the form that the fields get when a snapshot is loaded, so that all nodes agree. */

@@ -4,6 +4,7 @@ import { DeadlineHeap } from '../tables/deadline-heap.ts';
 import { DEADLINE, Entries, EXPIRING_MEMBER_WORDS } from '../tables/entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { KeyTable } from '../tables/key-table.ts';
+import type { MemberListener } from '../transfer/listeners.ts';
 import { type FieldStore, isShort, NEVER } from './fields.ts';
 
 /**
@@ -17,6 +18,8 @@ export class TableFields implements FieldStore {
   longNames = 0;
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined = undefined;
+  /** Set while the table is copied to another group. */
+  listener: MemberListener | undefined = undefined;
   readonly #hash: KeyHash;
   readonly #table: KeyTable<string>;
   #deadlines: DeadlineHeap | undefined = undefined;
@@ -70,12 +73,14 @@ export class TableFields implements FieldStore {
 
   setValue(at: number, value: string): void {
     this.parts?.beforeEntry(at);
+    this.listener?.beforeChange(at);
     this.stringBytes += stringMemory(value) - stringMemory(this.value(at));
     this.#table.entries.setValue(at, value);
   }
 
   setDeadline(at: number, deadline: number): void {
     this.parts?.beforeEntry(at);
+    this.listener?.beforeChange(at);
     this.#countedUntil = Number.NaN;
     if (deadline === NEVER) {
       this.#deadlines?.clear(at);
@@ -87,6 +92,7 @@ export class TableFields implements FieldStore {
 
   remove(at: number): void {
     this.parts?.beforeRemoval(at);
+    this.listener?.beforeRemoval(at);
     this.stringBytes -= stringMemory(this.field(at)) + stringMemory(this.value(at));
     if (!isShort(this.field(at))) this.longNames--;
     this.#countedUntil = Number.NaN;

@@ -54,6 +54,19 @@ export class HashValue implements Collection {
     this.#form = store ?? '';
   }
 
+  /** A hash with the {@link packed} text of one that has `size` fields. */
+  static ofPacked(hash: KeyHash, packed: string, size: number): HashValue {
+    const value = new HashValue(hash);
+    value.#form = packed;
+    value.#packed = size;
+    return value;
+  }
+
+  /** All of a small hash. */
+  get packed(): string | undefined {
+    return typeof this.#form === 'string' ? this.#form : undefined;
+  }
+
   /** The fields of a large hash, for snapshots. */
   get table(): TableFields | undefined {
     return this.#form instanceof TableFields ? this.#form : undefined;
@@ -89,10 +102,10 @@ export class HashValue implements Collection {
   }
 
   /** Deletes up to `limit` fields whose deadline ≤ `clock`, in order. Returns how many. */
-  expire(clock: number, limit: number): number {
+  expire(clock: number, limit: number, names: string[] | null = null): number {
     const form = this.#form;
     if (typeof form === 'string') return 0;
-    const count = expireFields(form, clock, limit);
+    const count = expireFields(form, clock, limit, names);
     this.#shrink(form);
     return count;
   }
@@ -102,7 +115,8 @@ export class HashValue implements Collection {
   }
 
   memory(): number {
-    return typeof this.#form === 'string' ? packedMemory(this.#form) : storeMemory(this.#form);
+    const form = this.#form;
+    return typeof form === 'string' ? packedMemory(form.length) : storeMemory(form);
   }
 
   track(log: UndoLog): () => HashValue {

@@ -1,3 +1,4 @@
+import type { ListListener } from '../transfer/listeners.ts';
 import type { UndoLog } from '../undo/undoable.ts';
 import { ListNode } from './node.ts';
 import { ListNodes, type ListWatch, OPEN_NODES } from './nodes.ts';
@@ -16,6 +17,8 @@ interface Place {
  * so a list of a million short elements is about a thousand strings.
  */
 export class Quicklist {
+  /** Set while the list is copied to another group. */
+  listener: ListListener | undefined = undefined;
   readonly #nodes: ListNodes;
   #size = 0;
 
@@ -60,6 +63,7 @@ export class Quicklist {
   }
 
   pushHead(element: string): void {
+    this.listener?.inserted(0, element);
     this.#size++;
     if (this.#hasRoom(0, element)) {
       this.#nodes.edit(0).pushHead(element);
@@ -70,6 +74,7 @@ export class Quicklist {
   }
 
   pushTail(element: string): void {
+    this.listener?.inserted(this.#size, element);
     this.#size++;
     const last = this.#nodes.size - 1;
     if (this.#hasRoom(last, element)) {
@@ -82,6 +87,7 @@ export class Quicklist {
 
   /** The list must not be empty. */
   popHead(): string {
+    this.listener?.removed(0, 1);
     const node = this.#nodes.edit(0);
     const element = node.popHead();
     if (node.count === 0) this.#nodes.popHead();
@@ -91,6 +97,7 @@ export class Quicklist {
 
   /** The list must not be empty. */
   popTail(): string {
+    this.listener?.removed(this.#size - 1, 1);
     const node = this.#nodes.edit(this.#nodes.size - 1);
     const element = node.popTail();
     if (node.count === 0) this.#nodes.popTail();
@@ -106,6 +113,7 @@ export class Quicklist {
 
   /** Replaces element `i`, which must exist. A large element gets its own node. */
   set(i: number, element: string): void {
+    this.listener?.replaced(i, element);
     const place = this.#locate(i);
     const node = this.#nodes.at(place.node);
     const large = isLarge(element);
@@ -128,12 +136,25 @@ export class Quicklist {
 
   /** Inserts an element before or after number `i`, which must exist. */
   insert(i: number, element: string, where: 'before' | 'after'): void {
+    this.listener?.inserted(where === 'after' ? i + 1 : i, element);
     this.#insert(this.#locate(i), element, where === 'after');
     this.#size++;
   }
 
+  /** Removes element `i`, which must exist. */
+  removeAt(i: number): void {
+    this.listener?.removed(i, 1);
+    const place = this.#locate(i);
+    const node = this.#nodes.edit(place.node);
+    node.drop([place.offset]);
+    if (node.count === 0) this.#nodes.remove(place.node);
+    this.#size--;
+  }
+
   /** Keeps only elements number `from` to `to` - 1; `from` < `to`. */
   keep(from: number, to: number): void {
+    this.listener?.removed(to, this.#size - to);
+    this.listener?.removed(0, from);
     const nodes = this.#nodes;
     let last = nodes.at(nodes.size - 1);
     let drop = this.#size - to;
@@ -157,12 +178,19 @@ export class Quicklist {
     const nodes = this.#nodes;
     let removed = 0;
     let empty = 0;
+    // Elements of the nodes searched so far, including those removed.
+    let passed = 0;
     for (let k = 0; k < nodes.size && removed < limit; k++) {
       const i = start === 'head' ? k : nodes.size - 1 - k;
       const found = nodes.at(i).matches(element, limit - removed, start);
+      passed += nodes.at(i).count;
       if (found.length === 0) continue;
-      removed += found.length;
       const node = nodes.edit(i);
+      this.#tellRemoved(
+        start === 'head' ? passed - node.count - removed : this.#size - passed,
+        found,
+      );
+      removed += found.length;
       node.drop(found);
       if (node.count === 0) empty++;
     }
@@ -239,6 +267,12 @@ export class Quicklist {
 
   copy(): Quicklist {
     return new Quicklist(this.#nodes.toArray().map((node) => node.copy()));
+  }
+
+  /** `offsets`: increasing, in the node whose first element has number `base`. */
+  #tellRemoved(base: number, offsets: readonly number[]): void {
+    if (this.listener === undefined) return;
+    for (const offset of offsets.toReversed()) this.listener?.removed(base + offset, 1);
   }
 
   #locate(i: number): Place {

@@ -39,10 +39,10 @@ export class ListValue implements Collection {
   #body: ListBody;
   #size: number;
 
-  /** An empty list, or one with the elements of `body`, which it takes over. */
-  constructor(body: ListBody = '') {
+  /** An empty list, or one with the elements of `body`, which it takes over. `size`: their number. */
+  constructor(body: ListBody = '', size?: number) {
     this.#body = body;
-    if (typeof body === 'string') this.#size = packedCount(body);
+    if (typeof body === 'string') this.#size = size ?? packedCount(body);
     else this.#size = body instanceof ListNode ? body.count : body.size;
   }
 
@@ -153,6 +153,21 @@ export class ListValue implements Collection {
       body.insert(i, element, where);
     }
     this.#size++;
+  }
+
+  /** Removes element `i`, which must exist. */
+  removeAt(i: number): void {
+    const body = this.#body;
+    if (typeof body === 'string') {
+      const at = packedSeek(body, i);
+      this.#body = packedSplice(body, at, packedNext(body, at), '');
+    } else if (body instanceof ListNode) {
+      body.drop([i]);
+    } else {
+      body.removeAt(i);
+    }
+    this.#size--;
+    this.#shrink();
   }
 
   /** Removes the first or last elements equal to `element`, at most `limit`. Returns how many. */

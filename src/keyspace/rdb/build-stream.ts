@@ -4,7 +4,11 @@ import type { RdbGroup, RdbStream } from './rdb-value.ts';
 
 /** Builds a stream with the same nodes: an approximate trim shows where they end. */
 export function buildStream(value: RdbStream): Stream {
-  const stream = new Stream();
+  return extendStream(new Stream(), value);
+}
+
+/** Adds later nodes to a stream without groups, which gets the groups and counters of `value`. */
+export function extendStream(stream: Stream, value: RdbStream): Stream {
   for (const node of value.nodes) stream.entries.restoreNode(node);
   stream.lastId = value.lastId;
   stream.maxDeletedId = value.maxDeletedId;

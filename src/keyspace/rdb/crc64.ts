@@ -44,14 +44,24 @@ export interface Crc64 {
   readonly high: number;
 }
 
-/** CRC-64 of bytes `start` to `end` with Redis's parameters: nothing inverted, initial value 0. */
-export function crc64(bytes: Uint8Array, start: number, end: number): Crc64 {
-  let low = 0;
-  let high = 0;
+export const NO_BYTES: Crc64 = { low: 0, high: 0 };
+
+/**
+ * CRC-64 of bytes `start` to `end` with Redis's parameters: nothing inverted, initial value 0.
+ * `before`: that of the bytes that precede them.
+ */
+export function crc64(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  before: Crc64 = NO_BYTES,
+): Crc64 {
+  let { low, high } = before;
   let at = start;
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (const last = end - SLICE; at <= last; at += SLICE) {
-    const a = low ^ word(bytes, at);
-    const b = high ^ word(bytes, at + 4);
+    const a = low ^ view.getInt32(at, true);
+    const b = high ^ view.getInt32(at + 4, true);
     const i0 = 1792 + (a & 0xff);
     const i1 = 1536 + ((a >>> 8) & 0xff);
     const i2 = 1280 + ((a >>> 16) & 0xff);
@@ -85,14 +95,4 @@ export function crc64(bytes: Uint8Array, start: number, end: number): Crc64 {
     high = (high >>> 8) ^ (HIGH[i] as number);
   }
   return { low, high };
-}
-
-/** Four bytes, little-endian. */
-function word(bytes: Uint8Array, at: number): number {
-  return (
-    (bytes[at] as number) |
-    ((bytes[at + 1] as number) << 8) |
-    ((bytes[at + 2] as number) << 16) |
-    ((bytes[at + 3] as number) << 24)
-  );
 }

@@ -10,21 +10,25 @@ import type { Reader } from './reader.ts';
  * 1: Redis 5; 2: Redis 7.0, adds entries ever added; 3: Redis 7.2, adds consumers' active times;
  * 4: Redis 8.6, adds idempotent producers; 5: Redis 8.8, adds entries released by XNACK.
  */
-type StreamForm = 1 | 2 | 3 | 4 | 5;
+export type StreamForm = 1 | 2 | 3 | 4 | 5;
 
 /** Counts are signed 64-bit integers. */
 const MAX_COUNT: bigint = 2n ** 63n - 1n;
 
-/** Reads a stream. Throws `Malformed` if it is not one. */
-export function decodeStream(reader: Reader, form: StreamForm): RdbStream {
+/**
+ * Reads a stream. Throws `Malformed` if it is not one. `isOfFile`: its stated length need not be
+ * that of its nodes, because these may be only the last ones, and because Redis 5 could miscount.
+ */
+export function decodeStream(reader: Reader, form: StreamForm, isOfFile = false): RdbStream {
   const nodes = readNodes(reader);
   const length = nodes.reduce((sum, { live }) => sum + live, 0);
-  demand(reader.length() === length, 'a stream of another length');
+  const stated = reader.length();
+  demand(isOfFile || stated === length, 'a stream of another length');
   const lastId = readId(reader);
   const last = nodes.at(-1)?.last ?? MIN_ID;
   demand(compareIds(last, lastId) <= 0, 'an entry after the last one');
   let maxDeletedId = MIN_ID;
-  let entriesAdded: Uint64 = length;
+  let entriesAdded: Uint64 = Math.max(length, stated);
   if (form >= 2) {
     // The id of the first entry, which is known already.
     readId(reader);
@@ -40,7 +44,8 @@ export function decodeStream(reader: Reader, form: StreamForm): RdbStream {
       estimate(id, {
         first: nodes.find((n) => n.firstLive !== undefined)?.firstLive,
         lastId,
-        length,
+        length: stated,
+        isWhole: stated === length,
       }),
     );
     demand(!names.has(group.name), 'a group twice');
@@ -87,12 +92,15 @@ interface Extent {
   readonly first: StreamId | undefined;
   readonly lastId: StreamId;
   readonly length: number;
+  /** `first` is certainly the first entry. */
+  readonly isWhole: boolean;
 }
 
 /** How far into the stream an id is. Before Redis 7.0, deletions were not saved and count as none. */
-function estimate(id: StreamId, { first, lastId, length }: Extent): number {
+function estimate(id: StreamId, { first, lastId, length, isWhole }: Extent): number {
   if (first === undefined) return 0;
   if (compareIds(id, lastId) === 0) return length;
+  if (!isWhole) return compareIds(id, MIN_ID) === 0 ? 0 : UNKNOWN_READ;
   const toFirst = compareIds(id, first);
   return toFirst > 0 ? UNKNOWN_READ : 1 + toFirst;
 }

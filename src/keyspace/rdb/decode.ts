@@ -1,5 +1,5 @@
 import { decodeDeadlineHash, decodeDeadlineListpack, decodeValkeyHash } from './decode-hash.ts';
-import { decodeStream } from './decode-stream.ts';
+import { decodeStream, type StreamForm } from './decode-stream.ts';
 import { readIntset } from './intset.ts';
 import { readListpack } from './listpack.ts';
 import { demand } from './malformed.ts';
@@ -48,14 +48,28 @@ export function decodeValue(
   if (version === RDB_VERSION_VALKEY_9) {
     if (type === RDB_VALKEY_HASH_DEADLINES) return decodeValkeyHash(reader);
     demand(type < RDB_VALKEY_HASH_DEADLINES, 'a value of an unknown type');
-  } else if (version > RDB_VERSION_7_4) {
-    if (type === RDB_STREAM_4) return decodeStream(reader, 4);
-    if (type === RDB_STREAM_5) return decodeStream(reader, 5);
   }
-  return decodeCommon(type, reader);
+  const form = streamForm(type, version);
+  return form === undefined ? decodeCommon(type, reader) : decodeStream(reader, form);
 }
 
-/** The types up to Redis 7.4. */
+/** Undefined: the type is not that of a stream. */
+export function streamForm(type: number, version: number): StreamForm | undefined {
+  if (type === RDB_STREAM) return 1;
+  if (type === RDB_STREAM_2) return 2;
+  if (type === RDB_STREAM_3) return 3;
+  if (version <= RDB_VERSION_7_4 || version === RDB_VERSION_VALKEY_9) return undefined;
+  if (type === RDB_STREAM_4) return 4;
+  return type === RDB_STREAM_5 ? 5 : undefined;
+}
+
+/** Like {@link decodeValue}, for a value of a file or a part of one. */
+export function decodeFileValue(type: number, reader: Reader, version: number): RdbValue {
+  const form = streamForm(type, version);
+  return form === undefined ? decodeValue(type, reader, version) : decodeStream(reader, form, true);
+}
+
+/** The other types up to Redis 7.4. */
 function decodeCommon(type: number, reader: Reader): RdbValue {
   switch (type) {
     case RDB_STRING:
@@ -94,12 +108,6 @@ function decodeCommon(type: number, reader: Reader): RdbValue {
     case RDB_HASH_DEADLINES_LISTPACK:
     case RDB_HASH_DEADLINES_LISTPACK_EARLY:
       return decodeDeadlineListpack(reader, type === RDB_HASH_DEADLINES_LISTPACK);
-    case RDB_STREAM:
-      return decodeStream(reader, 1);
-    case RDB_STREAM_2:
-      return decodeStream(reader, 2);
-    case RDB_STREAM_3:
-      return decodeStream(reader, 3);
     default:
       demand(false, 'a value of an unknown type');
   }

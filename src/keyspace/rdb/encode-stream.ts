@@ -18,11 +18,17 @@ import type { Writer } from './writer.ts';
 /** Writes a stream as Redis 7.0 does or, with `activity`, as 7.2 does, with consumers' active times. */
 export function encodeStream(stream: Stream, activity: boolean, writer: Writer): void {
   writer.length(stream.entries.nodeCount);
-  stream.entries.forEachNode((saved) => {
-    const { first } = saved;
-    writer.bytes(packId(first));
-    writer.bytes(encodeNode(saved));
-  });
+  stream.entries.forEachNode((saved) => encodeStreamNode(saved, writer));
+  encodeStreamEnd(stream, activity, writer);
+}
+
+export function encodeStreamNode(saved: SavedNode, writer: Writer): void {
+  writer.bytes(packId(saved.first));
+  writer.bytes(encodeNode(saved));
+}
+
+/** What follows the nodes. */
+export function encodeStreamEnd(stream: Stream, activity: boolean, writer: Writer): void {
   writer.length(stream.size);
   writeId(stream.lastId, writer);
   writeId(stream.entries.first, writer);

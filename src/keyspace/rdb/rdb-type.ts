@@ -31,6 +31,20 @@ export const RDB_ARRAY = 28;
 /** From 22 on, Valkey numbers its types independently of Redis. */
 export const RDB_VALKEY_HASH_DEADLINES = 22;
 
+/** In a file, the first byte of what is not a key. */
+export const RDB_SLOT_INFO = 244;
+export const RDB_FUNCTION = 245;
+export const RDB_FUNCTION_EARLY = 246;
+export const RDB_MODULE_DATA = 247;
+export const RDB_IDLE = 248;
+export const RDB_FREQUENCY = 249;
+export const RDB_AUX = 250;
+export const RDB_SIZES = 251;
+export const RDB_DEADLINE = 252;
+export const RDB_DEADLINE_SECONDS = 253;
+export const RDB_DATABASE = 254;
+export const RDB_END = 255;
+
 /** The RDB version that Redis 7.0 reads and writes. */
 export const RDB_VERSION_7_0 = 10;
 /** Adds when stream consumers were active: the version of Redis 7.2. */

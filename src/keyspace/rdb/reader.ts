@@ -129,6 +129,12 @@ export class Reader {
   value(): StringValue {
     const first = this.#peek();
     if (first >= INT8 && first !== LZF) return this.#integer();
+    if (first >>> 6 <= LENGTH_14) {
+      const start = this.#at;
+      const length = this.length();
+      if (length <= LARGE_STRING_BYTES) return stringOf(this.raw(length));
+      this.#at = start;
+    }
     const bytes = this.bytes();
     demand(bytes.length <= MAX_STRING_BYTES, 'a string too long');
     if (bytes.length <= LARGE_STRING_BYTES) return stringOf(bytes.latin1Slice());

@@ -3,6 +3,8 @@ import { RawString } from '../string/raw-string.ts';
 import { MAX_STRING_BYTES, type StringValue } from '../string/value.ts';
 
 const FIRST_BYTES = 256;
+/** A larger buffer is not reused. */
+const MAX_KEPT_BYTES: number = 4 * 1024 * 1024;
 const MAX_UINT32 = 0xffffffff;
 /** Most chars of a 32-bit integer. */
 const MAX_INT32_CHARS = 11;
@@ -20,10 +22,28 @@ export class TooLarge extends Error {
 export class Writer {
   #bytes: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #at = 0;
+  readonly #most: number;
+
+  /** Throws {@link TooLarge} if it is to hold more than `most` bytes. */
+  constructor(most: number = MAX_STRING_BYTES) {
+    this.#most = most;
+  }
 
   /** The output so far: a view that later writes may change. */
   written(): Buffer {
     return this.#bytes.subarray(0, this.#at);
+  }
+
+  get size(): number {
+    return this.#at;
+  }
+
+  /** The output so far, for the caller to keep. The writer starts over. */
+  take(): Buffer {
+    const taken = Buffer.from(this.written());
+    if (this.#bytes.length > MAX_KEPT_BYTES) this.#bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
+    this.#at = 0;
+    return taken;
   }
 
   byte(value: number): void {
@@ -63,6 +83,12 @@ export class Writer {
   rawBytes(bytes: Uint8Array): void {
     const start = this.#room(bytes.length);
     this.#bytes.set(bytes, start);
+  }
+
+  /** Writes bytes `start` to `end` of `from`. */
+  copy(from: Buffer, start: number, end: number): void {
+    const at = this.#room(end - start);
+    from.copy(this.#bytes, at, start, end);
   }
 
   /** Writes a length or another unsigned integer. */
@@ -135,8 +161,8 @@ export class Writer {
   }
 
   #grow(needed: number): void {
-    if (needed > MAX_STRING_BYTES) throw new TooLarge('the value is too large');
-    const capacity = Math.min(MAX_STRING_BYTES, Math.max(needed, this.#bytes.length * 2));
+    if (needed > this.#most) throw new TooLarge('the value is too large');
+    const capacity = Math.min(this.#most, Math.max(needed, this.#bytes.length * 2));
     const bytes = Buffer.allocUnsafeSlow(capacity);
     this.#bytes.copy(bytes, 0, 0, this.#at);
     this.#bytes = bytes;

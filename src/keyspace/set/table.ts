@@ -1,11 +1,14 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { MemberTable } from '../tables/member-table.ts';
+import type { MemberListener } from '../transfer/listeners.ts';
 
 /** The members of a large set. */
 export class SetTable extends MemberTable<null> {
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined = undefined;
+  /** Set while the table is copied to another group. */
+  listener: MemberListener | undefined = undefined;
 
   constructor(hash: KeyHash) {
     super(hash, null);
@@ -18,6 +21,7 @@ export class SetTable extends MemberTable<null> {
 
   override remove(id: number): number {
     this.parts?.beforeRemoval(id);
+    this.listener?.beforeRemoval(id);
     return super.remove(id);
   }
 

@@ -70,6 +70,24 @@ export class SetValue implements Collection {
     return set;
   }
 
+  /** A set with the {@link packed} text, the size and the {@link width} of another. */
+  static ofPacked(hash: KeyHash, packed: string, size: number, width: number): SetValue {
+    const set = new SetValue(hash);
+    set.#members = packed;
+    set.#width = width as Width;
+    set.#size = size;
+    return set;
+  }
+
+  /** The members of a small set. */
+  get packed(): string | undefined {
+    return typeof this.#members === 'string' ? this.#members : undefined;
+  }
+
+  get width(): number {
+    return this.#width;
+  }
+
   /** The members of a large set, for snapshots. */
   get table(): SetTable | undefined {
     return typeof this.#members === 'string' ? undefined : this.#members;

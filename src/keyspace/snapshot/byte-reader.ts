@@ -66,12 +66,25 @@ export class ByteReader {
 
   /** Like {@link text}, but leaves it where it is. */
   span(): Span {
-    const length = this.varint();
-    this.#demand(length);
+    return this.spanOf(this.varint());
+  }
+
+  /** The same for so many bytes. */
+  spanOf(length: number): Span {
     const start = this.#at;
-    this.#at += length;
+    this.pass(length);
     this.#block ??= new Block(this.#bytes);
     return { block: this.#block, start, length };
+  }
+
+  /** The byte that comes after so many others, without reading it; -1 beyond the end. */
+  peek(ahead: number): number {
+    return ahead < this.remaining ? (this.#bytes[this.#at + ahead] as number) : -1;
+  }
+
+  pass(length: number): void {
+    this.#demand(length);
+    this.#at += length;
   }
 
   /** Reads the next byte only if it is this one. */

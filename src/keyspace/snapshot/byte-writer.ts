@@ -67,9 +67,14 @@ export class ByteWriter {
     this.#length += length;
   }
 
-  /** The same for a short text that is at `start` of `source`. */
+  /** The same for a text that is at `start` of `source`. */
   textFrom(source: Block, start: number, length: number): void {
     this.varint(length);
+    this.rawFrom(source, start, length);
+  }
+
+  /** The same without its length. */
+  rawFrom(source: Block, start: number, length: number): void {
     this.#reserve(length);
     source.copy(start, length, this.#block, this.#length);
     this.#length += length;

@@ -9,6 +9,8 @@ export const KIND_SET_TABLE = 4;
 export const KIND_SORTED_SET = 5;
 export const KIND_QUICKLIST = 6;
 export const KIND_STREAM = 7;
+/** The long texts of a database. No record names this kind. */
+export const KIND_TEXTS = 8;
 
 export type ValueKind =
   | typeof KIND_WHOLE
@@ -17,7 +19,8 @@ export type ValueKind =
   | typeof KIND_SET_TABLE
   | typeof KIND_SORTED_SET
   | typeof KIND_QUICKLIST
-  | typeof KIND_STREAM;
+  | typeof KIND_STREAM
+  | typeof KIND_TEXTS;
 
 /** A large value in snapshots. Created when the first snapshot finds the value, or when it is loaded. */
 export abstract class ValueParts extends Parts {

@@ -1,6 +1,8 @@
 import type { TableParts } from '../snapshot/table-parts.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import { MemberTable } from '../tables/member-table.ts';
+import type { MemberListener } from '../transfer/listeners.ts';
+import type { Span } from './range.ts';
 import { newScores } from './ranked-nodes.ts';
 import { RankedTree } from './ranked-tree.ts';
 
@@ -10,10 +12,12 @@ export interface Large {
   readonly tree: RankedTree;
   /** Set once a snapshot holds the table. */
   parts: TableParts | undefined;
+  /** Set while the table is copied to another group. */
+  listener: MemberListener | undefined;
 }
 
 export function newLarge(hash: KeyHash): Large {
-  return { table: newTable(hash), tree: new RankedTree(), parts: undefined };
+  return { table: newTable(hash), tree: new RankedTree(), parts: undefined, listener: undefined };
 }
 
 function newTable(hash: KeyHash): MemberTable<number> {
@@ -35,7 +39,12 @@ export function largeOf(
     table.add(member, score);
     ordered.push(score);
   });
-  return { table, tree: RankedTree.ofSorted(members, ordered), parts: undefined };
+  return {
+    table,
+    tree: RankedTree.ofSorted(members, ordered),
+    parts: undefined,
+    listener: undefined,
+  };
 }
 
 /** Adds a new member. */
@@ -57,6 +66,7 @@ export function setLarge(large: Large, member: string, score: number): boolean {
   const old = entries.value(id);
   if (old !== score) {
     large.parts?.beforeEntry(id);
+    large.listener?.beforeChange(id);
     entries.setValue(id, score);
     tree.move(entries.key(id), old, score);
   }
@@ -64,13 +74,25 @@ export function setLarge(large: Large, member: string, score: number): boolean {
 }
 
 /** Returns whether the member existed. */
-export function deleteLarge({ table, tree, parts }: Large, member: string): boolean {
+export function deleteLarge({ table, tree, parts, listener }: Large, member: string): boolean {
   const id = table.find(member);
   if (id === -1) return false;
   parts?.beforeRemoval(id);
+  listener?.beforeRemoval(id);
   tree.remove(table.entries.value(id), member);
   table.remove(id);
   return true;
+}
+
+/** Removes existing elements by rank. The others get the numbers that single removals would give. */
+export function deleteLargeSpan({ table, tree, parts, listener }: Large, span: Span): void {
+  tree.ascend(span.first, span.count, (member) => {
+    const id = table.find(member);
+    parts?.beforeRemoval(id);
+    listener?.beforeRemoval(id);
+    table.remove(id);
+  });
+  tree.removeSpan(span.first, span.count);
 }
 
 /**
@@ -108,6 +130,11 @@ export class LargeBuilding {
       members.push(names[id] as string);
       scores.push(numbers[id] as number);
     }
-    return { table, tree: RankedTree.ofSorted(members, scores), parts: undefined };
+    return {
+      table,
+      tree: RankedTree.ofSorted(members, scores),
+      parts: undefined,
+      listener: undefined,
+    };
   }
 }

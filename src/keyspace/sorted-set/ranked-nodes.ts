@@ -202,6 +202,24 @@ export function removeFrom(node: Leaf | Branch, score: number, member: string): 
   if (itemsOf(child) < FEW_ITEMS) thinOut(node, i);
 }
 
+/** Removes up to `count` pairs from `rank` on, as far as one leaf holds them. Returns how many. */
+export function removeRun(node: Leaf | Branch, rank: number, count: number): number {
+  if (node instanceof Leaf) {
+    const removed = Math.min(count, node.members.length - rank);
+    removeSeveral(node.scores, rank, removed);
+    removeSeveral(node.members, rank, removed);
+    return removed;
+  }
+  let i = 0;
+  let at = rank;
+  for (; at >= (node.sizes[i] as number); i++) at -= node.sizes[i] as number;
+  const child = node.children[i] as Leaf | Branch;
+  const removed = removeRun(child, at, count);
+  node.sizes[i] = (node.sizes[i] as number) - removed;
+  if (itemsOf(child) < FEW_ITEMS) thinOut(node, i);
+  return removed;
+}
+
 /** Merges child `i` of a branch, which has few items, with a neighbour that has room, if any. */
 function thinOut(branch: Branch, i: number): void {
   const items = itemsOf(branch.children[i] as Leaf | Branch);
@@ -250,6 +268,11 @@ function insertAt<T>(items: T[], at: number, item: T): void {
 function removeAt<T>(items: T[], at: number): void {
   for (let i = at + 1; i < items.length; i++) items[i - 1] = items[i] as T;
   items.pop();
+}
+
+function removeSeveral<T>(items: T[], at: number, count: number): void {
+  if (count === 1) removeAt(items, at);
+  else items.splice(at, count);
 }
 
 function append<T>(items: T[], more: readonly T[]): void {

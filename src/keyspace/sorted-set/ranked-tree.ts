@@ -9,6 +9,7 @@ import {
   newScores,
   placeIn,
   removeFrom,
+  removeRun,
 } from './ranked-nodes.ts';
 
 /**
@@ -44,7 +45,17 @@ export class RankedTree {
   /** Removes an existing pair. */
   remove(score: number, member: string): void {
     removeFrom(this.#root, score, member);
-    this.#size--;
+    this.#shrink(1);
+  }
+
+  /** Removes `count` pairs from rank `first` on, a leaf at a time. They must exist. */
+  removeSpan(first: number, count: number): void {
+    const size = this.#size - count;
+    while (this.#size > size) this.#shrink(removeRun(this.#root, first, this.#size - size));
+  }
+
+  #shrink(removed: number): void {
+    this.#size -= removed;
     const root = this.#root;
     if (root instanceof Branch && root.children.length <= 1) {
       this.#root = root.children[0] ?? new Leaf(newScores(), []);

@@ -6,15 +6,18 @@ import {
   type PageSetting,
   pageBits,
   readLayout,
+  type TableFilling,
+  type TableLayout,
   TableLoader,
   TableParts,
 } from '../snapshot/table-parts.ts';
-import type { LoadContext, ValueForm } from '../snapshot/value-form.ts';
+import type { LoadContext, ValueForm, ValueLoader } from '../snapshot/value-form.ts';
 import { KIND_SORTED_SET } from '../snapshot/value-parts.ts';
 import type { KeyTable } from '../tables/key-table.ts';
 import { type Large, LargeBuilding } from './large.ts';
 import { newScores } from './ranked-nodes.ts';
 import { SortedSet } from './sorted-set.ts';
+import { UnsortedSet } from './unsorted-set.ts';
 
 /*
  * An element is its member, a text, and its score, a double. A whole set is a byte, SMALL or LARGE;
@@ -107,6 +110,20 @@ function decode(from: ByteReader, { hash }: LoadContext): SortedSet {
   return value;
 }
 
+class SortedSetLoader extends TableLoader {
+  readonly layout: TableLayout;
+
+  constructor(filling: TableFilling) {
+    super(filling);
+    this.layout = filling.layout;
+  }
+}
+
+/** In place of a loader whose value is only to be written elsewhere. */
+export function withoutSorting(loader: ValueLoader): ValueLoader | UnsortedSet {
+  return loader instanceof SortedSetLoader ? new UnsortedSet(loader.layout) : loader;
+}
+
 /** Sorted sets in snapshots: those with many elements are split into pages. */
 export const sortedSetForm: ValueForm<SortedSet> = {
   kind: KIND_SORTED_SET,
@@ -119,7 +136,7 @@ export const sortedSetForm: ValueForm<SortedSet> = {
     const building = new LargeBuilding(hash);
     const { table } = building;
     const parts = new SortedSetParts(changes, table, { bits: layout.bits, id });
-    return new TableLoader({
+    return new SortedSetLoader({
       layout,
       parts,
       fill: (from, count) => fillTable(table, from, count),

@@ -6,7 +6,15 @@ import type { KeyHash } from '../tables/key-hash.ts';
 import { apart, packedAt, packedSplice } from '../tables/packed.ts';
 import { everyScattered } from '../tables/scatter.ts';
 import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
-import { addLarge, deleteLarge, type Large, largeOf, newLarge, setLarge } from './large.ts';
+import {
+  addLarge,
+  deleteLarge,
+  deleteLargeSpan,
+  type Large,
+  largeOf,
+  newLarge,
+  setLarge,
+} from './large.ts';
 import {
   packScored,
   scoredCollect,
@@ -80,6 +88,19 @@ export class SortedSet implements Collection {
     set.#form = large;
     set.#size = large.table.entries.count;
     return set;
+  }
+
+  /** A set with the {@link packed} text of one that has `size` elements. */
+  static ofPacked(hash: KeyHash, packed: string, size: number): SortedSet {
+    const set = new SortedSet(hash);
+    set.#form = packed;
+    set.#size = size;
+    return set;
+  }
+
+  /** All of a small set. */
+  get packed(): string | undefined {
+    return typeof this.#form === 'string' ? this.#form : undefined;
   }
 
   /** The table and tree of a large set, for snapshots. */
@@ -175,10 +196,8 @@ export class SortedSet implements Collection {
       this.#form = newLarge(this.#hash);
       this.#size = 0;
     } else {
-      const members: string[] = [];
-      form.tree.ascend(first, count, (member) => members.push(member));
-      for (const member of members) deleteLarge(form, member);
-      this.#size -= members.length;
+      deleteLargeSpan(form, { first, count });
+      this.#size -= count;
     }
   }
 

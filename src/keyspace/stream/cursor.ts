@@ -150,8 +150,14 @@ export function placesUpTo(cursor: StreamCursor, to: StreamId, end: number): num
 /** Restores a saved node and counts its entries. */
 export function restoredNode(saved: SavedNode): StreamNode {
   const node = StreamNode.restore(saved);
+  countEntries(node, 0);
+  return node;
+}
+
+/** Counts the entries from position `from` on, which were added as bytes. */
+export function countEntries(node: StreamNode, from: number): void {
   const cursor = new StreamCursor(node);
-  for (let at = 0; at < node.used; at = cursor.end) {
+  for (let at = from; at < node.used; at = cursor.end) {
     cursor.read(at);
     if (cursor.dead) node.dead++;
     else node.live++;
@@ -159,5 +165,4 @@ export function restoredNode(saved: SavedNode): StreamNode {
   node.lastAt = cursor.at;
   node.lastMs = cursor.ms;
   node.lastSeq = cursor.seq;
-  return node;
 }

@@ -1,4 +1,4 @@
-import { placesUpTo, restoredNode, StreamCursor } from './cursor.ts';
+import { countEntries, placesUpTo, restoredNode, StreamCursor } from './cursor.ts';
 import type { StreamFields } from './fields.ts';
 import { compareIds, compareParts, MAX_ID, MIN_ID, type StreamId } from './id.ts';
 import { DEFAULT_STREAM_LIMITS, type StreamLimits, trimLimit } from './limits.ts';
@@ -109,6 +109,7 @@ export class StreamEntries {
     if (entry === undefined) return false;
     const i = this.nodes.of(id.ms, id.seq);
     const node = this.nodes.edit(i);
+    this.nodes.listener?.beforeKill(node, entry.at);
     node.kill(entry.at);
     if (node.live === 0) this.nodes.remove(i);
     this.#length--;
@@ -157,6 +158,7 @@ export class StreamEntries {
           : compareParts(cursor.ms, cursor.seq, bound.minId.ms, bound.minId.seq) >= 0;
       if (done) break;
       if (cursor.dead) continue;
+      this.nodes.listener?.beforeKill(node, at);
       node.kill(at);
       this.#length--;
       removed++;
@@ -231,7 +233,35 @@ export class StreamEntries {
   /** The same for a node that is already restored. */
   adopt(node: StreamNode): void {
     this.nodes.push(node);
-    this.#length += node.live;
+    this.#recount(node.live);
+  }
+
+  /** Adds entries, as another node stores them, to the last node. */
+  extendLast(entries: Uint8Array): void {
+    const node = this.nodes.edit(this.nodes.end - 1);
+    const { used, live } = node;
+    node.extend(entries);
+    countEntries(node, used);
+    this.nodes.usedBytes += entries.length;
+    this.#recount(node.live - live);
+  }
+
+  /** Marks the live entry at `at` in node `i` as deleted. The node stays. */
+  killAt(i: number, at: number): void {
+    const node = this.nodes.edit(i);
+    this.nodes.listener?.beforeKill(node, at);
+    node.kill(at);
+    this.#recount(-1);
+  }
+
+  /** Removes node `i` with its entries. */
+  removeNode(i: number): void {
+    this.#recount(-this.nodes.at(i).live);
+    this.nodes.remove(i);
+  }
+
+  #recount(more: number): void {
+    this.#length += more;
     this.#first = undefined;
     this.#last = undefined;
   }

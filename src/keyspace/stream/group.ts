@@ -106,11 +106,18 @@ export interface GroupUndo {
   beforePending(group: ConsumerGroup, id: StreamId): void;
 }
 
+/** A copy to another Raft group is told of the same, and of groups that come and go. */
+export interface GroupListener extends GroupUndo {
+  beforeAdd(group: ConsumerGroup): void;
+  beforeRemove(group: ConsumerGroup): void;
+}
+
 /** What a group needs of its stream. */
 export interface GroupOwner {
   /** Memory of all its groups, which these keep up to date. */
   groupBytes: number;
   readonly undo: GroupUndo | undefined;
+  readonly listener: GroupListener | undefined;
 }
 
 /** A consumer group: how far it has read, and what its consumers have not acknowledged. */
@@ -151,6 +158,7 @@ export class ConsumerGroup {
   set lastId(id: StreamId) {
     this.#parts?.beforeGroup();
     this.stream?.undo?.beforePosition(this);
+    this.stream?.listener?.beforePosition(this);
     this.#lastId = id;
   }
 
@@ -162,6 +170,7 @@ export class ConsumerGroup {
   set entriesRead(count: number | bigint) {
     this.#parts?.beforeGroup();
     this.stream?.undo?.beforePosition(this);
+    this.stream?.listener?.beforePosition(this);
     this.#entriesRead = count;
   }
 
@@ -192,6 +201,7 @@ export class ConsumerGroup {
   /** Adds a new consumer, last seen at `time`. */
   addConsumer(name: string, time: number): Consumer {
     this.stream?.undo?.beforeConsumer(this, name);
+    this.stream?.listener?.beforeConsumer(this, name);
     const free = this.#slots.indexOf(undefined);
     const slot = free === -1 ? this.#slots.length : free;
     const facts = { name: flat(name), slot, seenTime: time, activeTime: -1 };
@@ -204,6 +214,7 @@ export class ConsumerGroup {
   beforeConsumer({ slot, name }: Consumer): void {
     this.#parts?.beforeConsumer(slot);
     this.stream?.undo?.beforeConsumer(this, name);
+    this.stream?.listener?.beforeConsumer(this, name);
   }
 
   /** The consumer in a slot. */
@@ -233,6 +244,7 @@ export class ConsumerGroup {
     const { size } = consumer.pending;
     while (consumer.pending.size > 0) this.acknowledge(consumer.pending.last);
     this.stream?.undo?.beforeConsumer(this, consumer.name);
+    this.stream?.listener?.beforeConsumer(this, consumer.name);
     this.#consumerBytes -= consumerMemory(consumer);
     this.#grew(-consumerMemory(consumer));
     this.#parts?.beforeSlot(consumer.slot);
@@ -250,6 +262,7 @@ export class ConsumerGroup {
   put(id: StreamId, pending: Pending): void {
     const { consumer } = pending;
     this.stream?.undo?.beforePending(this, id);
+    this.stream?.listener?.beforePending(this, id);
     this.#oldest = Math.min(this.#oldest, pending.time);
     let place = this.#pending.edit(id.ms, id.seq);
     if (place === undefined) {
@@ -286,6 +299,7 @@ export class ConsumerGroup {
     const place = this.#pending.find(id.ms, id.seq);
     if (place === undefined) return false;
     this.stream?.undo?.beforePending(this, id);
+    this.stream?.listener?.beforePending(this, id);
     this.#grew(-PENDING_BYTES);
     this.#owner(place.words, place.at).pending.remove(id.ms, id.seq);
     return this.#pending.remove(id.ms, id.seq);

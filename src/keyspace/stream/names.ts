@@ -13,7 +13,8 @@ export function insertByName<T extends Named>(items: T[], item: T): void {
   items.splice(placeOfName(items, item.name), 0, item);
 }
 
-function placeOfName(items: readonly Named[], name: string): number {
+/** Index of the first item whose name is not before this one. */
+export function placeOfName(items: readonly Named[], name: string): number {
   let low = 0;
   let high = items.length;
   while (low < high) {

@@ -165,6 +165,13 @@ export class StreamNode {
     this.#count(this.live + 1, this.dead);
   }
 
+  /** Adds entries as another node stores them. The caller must count them. */
+  extend(entries: Uint8Array): void {
+    this.#makeRoom(entries.length);
+    this.bytes.set(entries, this.used);
+    this.used += entries.length;
+  }
+
   /** Marks the entry at `at` as deleted, which it must not be yet. */
   kill(at: number): void {
     this.bytes[at] = (this.bytes[at] as number) | DEAD;

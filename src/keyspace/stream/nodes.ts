@@ -1,5 +1,5 @@
 import { stringsMemory } from '../string-memory.ts';
-import type { Uint64 } from './id.ts';
+import { compareParts, type Uint64 } from './id.ts';
 import { IdList, want } from './id-list.ts';
 import { NODE_OVERHEAD_BYTES, type StreamNode } from './node.ts';
 import type { StreamNodesUndo } from './undo.ts';
@@ -10,6 +10,13 @@ export interface NodeWatch {
   before(part: number): void;
   add(node: StreamNode): void;
   remove(node: StreamNode): void;
+}
+
+/** A copy to another group is told of what is deleted. It finds new entries by itself. */
+export interface NodeListener {
+  /** The entry at `at` is about to be marked as deleted. */
+  beforeKill(node: StreamNode, at: number): void;
+  beforeRemove(node: StreamNode, previous: StreamNode | undefined): void;
 }
 
 /** Places at the front of the list of nodes that may stay empty before it is shortened. */
@@ -27,6 +34,8 @@ export class StreamNodes {
   parts: NodeWatch | undefined = undefined;
   /** Set while a transaction may be rolled back. */
   undo: StreamNodesUndo | undefined = undefined;
+  /** Set while the stream is copied to another group. */
+  listener: NodeListener | undefined = undefined;
   /** The sum of `used` over all nodes. Whoever appends to a node adds to it. */
   usedBytes = 0;
   #namesBytes = 0;
@@ -74,6 +83,21 @@ export class StreamNodes {
     return this.#firsts.count() - 1;
   }
 
+  /** Number of the node that starts at exactly this id; -1 if there is none. */
+  startingAt(ms: Uint64, seq: Uint64): number {
+    let low = this.start;
+    let high = this.end;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const { firstMs, firstSeq } = this.at(middle);
+      const order = compareParts(firstMs, firstSeq, ms, seq);
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    return -1;
+  }
+
   /** Appends a node. */
   push(node: StreamNode): void {
     this.parts?.add(node);
@@ -91,6 +115,7 @@ export class StreamNodes {
     this.undo?.beforeRemove(node);
     this.usedBytes -= node.used;
     const previous = i === 0 ? undefined : this.#nodes[i - 1];
+    this.listener?.beforeRemove(node, previous);
     const next = this.#nodes[i + 1];
     this.#namesBytes +=
       namesMemory(previous, next) - namesMemory(previous, node) - namesMemory(node, next);
@@ -100,7 +125,8 @@ export class StreamNodes {
       return;
     }
     this.#nodes[this.#head++] = undefined;
-    if (this.#head >= EMPTY_PLACES && this.#head * 2 >= this.#nodes.length) {
+    // After XSETID, an emptied stream may go on with ids below those of its removed nodes.
+    if (this.count === 0 || (this.#head >= EMPTY_PLACES && this.#head * 2 >= this.#nodes.length)) {
       this.#nodes = this.#nodes.slice(this.#head);
       this.#firsts.remove(0, this.#head);
       this.#head = 0;

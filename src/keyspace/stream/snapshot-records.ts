@@ -19,38 +19,38 @@ export const CHUNK = 4;
 const pair: Uint32Array = new Uint32Array(2);
 
 /** Writes a 64-bit integer as two varints, high word first. */
-function encodeUint64(value: Uint64, into: ByteWriter): void {
+export function encodeUint64(value: Uint64, into: ByteWriter): void {
   setUint64(pair, 0, value);
   into.varint(pair[0] as number);
   into.varint(pair[1] as number);
 }
 
-function decodeUint64(from: ByteReader): Uint64 {
+export function decodeUint64(from: ByteReader): Uint64 {
   pair[0] = from.varint();
   pair[1] = from.varint();
   return getUint64(pair, 0);
 }
 
 /** The same for a signed integer. */
-function encodeInt64(value: number | bigint, into: ByteWriter): void {
+export function encodeInt64(value: number | bigint, into: ByteWriter): void {
   encodeUint64(value >= 0 ? value : BigInt.asUintN(64, BigInt(value)), into);
 }
 
-function decodeInt64(from: ByteReader): number | bigint {
+export function decodeInt64(from: ByteReader): number | bigint {
   const value = decodeUint64(from);
   return typeof value === 'number' ? value : canonical(BigInt.asIntN(64, value));
 }
 
-function decodeTime(from: ByteReader): number {
+export function decodeTime(from: ByteReader): number {
   return Number(decodeInt64(from));
 }
 
-function encodeId({ ms, seq }: StreamId, into: ByteWriter): void {
+export function encodeId({ ms, seq }: StreamId, into: ByteWriter): void {
   encodeUint64(ms, into);
   encodeUint64(seq, into);
 }
 
-function decodeId(from: ByteReader): StreamId {
+export function decodeId(from: ByteReader): StreamId {
   return { ms: decodeUint64(from), seq: decodeUint64(from) };
 }
 

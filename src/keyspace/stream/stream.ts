@@ -2,7 +2,13 @@ import type { Collection, DigestSink } from '../collection.ts';
 import type { UndoLog } from '../undo/undoable.ts';
 import { StreamEntries, type StreamTrim } from './entries.ts';
 import type { StreamFields } from './fields.ts';
-import { type ConsumerGroup, countUp, type GroupOwner, UNKNOWN_READ } from './group.ts';
+import {
+  type ConsumerGroup,
+  countUp,
+  type GroupListener,
+  type GroupOwner,
+  UNKNOWN_READ,
+} from './group.ts';
 import {
   compareIds,
   differenceOf,
@@ -42,6 +48,8 @@ export class Stream implements Collection, GroupOwner {
   groupBytes = 0;
   /** Set while a transaction may be rolled back. */
   undo: StreamGroupsUndo | undefined = undefined;
+  /** Set while the stream is copied to another Raft group. */
+  listener: GroupListener | undefined = undefined;
   /** In name order. */
   readonly #groups: ConsumerGroup[] = [];
   #parts: StreamWatch | undefined = undefined;
@@ -101,6 +109,7 @@ export class Stream implements Collection, GroupOwner {
   addGroup(group: ConsumerGroup): void {
     this.parts?.addGroup(group);
     this.undo?.beforeAdd(group);
+    this.listener?.beforeAdd(group);
     group.stream = this;
     this.groupBytes += group.memory();
     insertByName(this.#groups, group);
@@ -113,6 +122,7 @@ export class Stream implements Collection, GroupOwner {
     const group = this.#groups[index] as ConsumerGroup;
     this.parts?.removeGroup(group);
     this.undo?.beforeRemove(group);
+    this.listener?.beforeRemove(group);
     this.groupBytes -= group.memory();
     this.#groups.splice(index, 1);
     return true;

@@ -6,6 +6,9 @@ import {
   forEachRun,
   HEAD_BYTES,
   REGISTERS,
+  runBytes,
+  runLength,
+  runRank,
   STALE_AT,
   STALE_BIT,
 } from './hyperloglog-format.ts';
@@ -26,12 +29,19 @@ export function mergeRegisters(bytes: Uint8Array, registers: Uint8Array): boolea
     mergeDense(bytes, registers);
     return true;
   }
-  return forEachRun(bytes, (rank, from, length) => {
-    if (rank === 0) return;
-    for (let i = from; i < from + length; i++) {
-      if ((registers[i] as number) < rank) registers[i] = rank;
-    }
-  });
+  let from = 0;
+  for (let at = HEAD_BYTES; at < bytes.length; ) {
+    const first = bytes[at] as number;
+    at += runBytes(first);
+    if (at > bytes.length) return false;
+    const end = from + runLength(first, bytes[at - 1] as number);
+    if (end > REGISTERS) return false;
+    const rank = runRank(first);
+    if (rank > 0)
+      for (let i = from; i < end; i++) registers[i] = greater(registers[i] as number, rank);
+    from = end;
+  }
+  return from === REGISTERS;
 }
 
 /** A dense HyperLogLog with these registers, which must be below 64, and the header of `head`. */
@@ -81,12 +91,26 @@ export function countElements(bytes: Uint8Array): number | bigint | undefined {
   return sound ? estimate(counts) : undefined;
 }
 
-/** The cardinality by registers of one byte each. */
+/** Four histograms, since the processor must wait if it raises the same counter twice in a row. */
+const histograms: Int32Array = new Int32Array(4 * RANKS);
+
+/** The cardinality by registers of one byte each, which begin at a multiple of four. */
 export function countRegisters(registers: Uint8Array): number | bigint {
-  const counts = new Int32Array(RANKS);
-  for (let i = 0; i < REGISTERS; i++) {
-    const rank = registers[i] as number;
-    counts[rank] = (counts[rank] as number) + 1;
+  const fours = new Int32Array(registers.buffer, registers.byteOffset, REGISTERS / 4);
+  const counts = histograms.fill(0);
+  for (let i = 0; i < fours.length; i++) {
+    const four = fours[i] as number;
+    const a = four & 63;
+    const b = RANKS + ((four >>> 8) & 63);
+    const c = 2 * RANKS + ((four >>> 16) & 63);
+    const d = 3 * RANKS + ((four >>> 24) & 63);
+    counts[a] = (counts[a] as number) + 1;
+    counts[b] = (counts[b] as number) + 1;
+    counts[c] = (counts[c] as number) + 1;
+    counts[d] = (counts[d] as number) + 1;
+  }
+  for (let i = RANKS; i < counts.length; i++) {
+    counts[i % RANKS] = (counts[i % RANKS] as number) + (counts[i] as number);
   }
   return estimate(counts);
 }

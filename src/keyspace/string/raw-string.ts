@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { DigestSink } from '../collection.ts';
+import type { BytesListener } from '../transfer/listeners.ts';
 import { trackByCopy, type UndoLog } from '../undo/undoable.ts';
 
 /** Snapshots that hold the string by ranges of bytes are told of changes in advance. */
@@ -7,6 +8,12 @@ export interface RawStringWatch {
   /** A snapshot being written still needs some of the bytes. */
   readonly hasPending: boolean;
   beforeBytes(start: number, end: number): void;
+}
+
+/** Those who are told of changes for a while. One object, so that other strings pay for one field. */
+interface Followers {
+  readonly undo: UndoLog | undefined;
+  readonly listener: BytesListener | undefined;
 }
 
 /** Texts up to this length stay JS strings when edited: rebuilding them is cheaper than a Buffer. */
@@ -28,7 +35,7 @@ export class RawString {
   #bytes: Buffer | undefined;
   #length: number;
   #shared = false;
-  #undo: UndoLog | undefined = undefined;
+  #followers: Followers | undefined = undefined;
   /**
    * A number derived from the content at some cost, cached by the code that needs it; undefined
    * after every change. Not part of the value.
@@ -58,6 +65,20 @@ export class RawString {
   /** Takes over `bytes`, however few. The caller may still fill them, but must not touch them later. */
   static ofBuffer(bytes: Buffer): RawString {
     return new RawString('', bytes, bytes.length);
+  }
+
+  /** `length` zeros, with room to grow. They take no memory until they are written. */
+  static ofZeros(length: number): RawString {
+    return new RawString('', Buffer.alloc(length + spareFor(length)), length);
+  }
+
+  /** Set while the string is copied to another group. */
+  get listener(): BytesListener | undefined {
+    return this.#followers?.listener;
+  }
+
+  set listener(listener: BytesListener | undefined) {
+    this.#followers = followersOf(this.#followers?.undo, listener);
   }
 
   get length(): number {
@@ -97,12 +118,12 @@ export class RawString {
   /** See `Undoable`. */
   track(log: UndoLog): () => RawString {
     if (this.#length <= TEXT_CHARS) return trackByCopy(log, this.copy(), this.#length);
-    this.#undo = log;
+    this.#followers = followersOf(log, this.listener);
     return () => this;
   }
 
   untrack(): void {
-    this.#undo = undefined;
+    this.#followers = followersOf(undefined, this.listener);
   }
 
   feed(sink: DigestSink): void {
@@ -157,13 +178,13 @@ export class RawString {
   }
 
   /**
-   * `length` bytes for reuse, from a value no longer needed; undefined if replies, a snapshot or a
-   * rollback may refer to them, or if they are too few or far too many. Their content is arbitrary.
+   * `length` bytes for reuse, from a value no longer needed; undefined if replies, a snapshot, a copy
+   * or a rollback may refer to them, or if they are too few or far too many. Their content is arbitrary.
    */
   recycle(length: number): Buffer | undefined {
     const bytes = this.#bytes;
     if (bytes === undefined || this.#shared || this.parts?.hasPending === true) return undefined;
-    if (this.#undo !== undefined || bytes.length < length || bytes.length > 2 * length)
+    if (this.#followers !== undefined || bytes.length < length || bytes.length > 2 * length)
       return undefined;
     this.#bytes = undefined;
     this.#length = 0;
@@ -190,10 +211,23 @@ export class RawString {
     this.#length = length;
   }
 
+  /** Cuts the string, or fills it with zeros, to this length. */
+  resize(length: number): void {
+    if (length === this.#length) return;
+    if (length < this.#length) this.#beforeBytes(length, this.#length);
+    // Also before a cut: it gives up shared bytes, which a later append would overwrite.
+    this.write(length, '');
+    this.#text = this.#text.slice(0, length);
+    this.#length = length;
+  }
+
   /** Bytes `start` to `end` - 1 are about to be changed, added or removed. */
   #beforeBytes(start: number, end: number): void {
     this.parts?.beforeBytes(start, end);
-    if (this.#undo !== undefined) this.#record(this.#undo, start, Math.min(end, this.#length));
+    if (this.#followers === undefined) return;
+    const { undo, listener } = this.#followers;
+    listener?.beforeBytes(start, end);
+    if (undo !== undefined) this.#record(undo, start, Math.min(end, this.#length));
   }
 
   #record(log: UndoLog, start: number, end: number): void {
@@ -217,8 +251,7 @@ export class RawString {
       if (offset > this.#length) old.fill(0, this.#length, offset);
       return old;
     }
-    const spare =
-      length > this.#length ? Math.min(length >>> 1, Math.max(SPARE_BYTES, length >>> 3)) : 0;
+    const spare = length > this.#length ? spareFor(length) : 0;
     const capacity = length + spare;
     // Zeroed pages take no memory until they are touched, and gaps may be wide.
     const gap = offset > this.#length;
@@ -230,6 +263,17 @@ export class RawString {
     this.#shared = false;
     return bytes;
   }
+}
+
+function followersOf(
+  undo: UndoLog | undefined,
+  listener: BytesListener | undefined,
+): Followers | undefined {
+  return undo === undefined && listener === undefined ? undefined : { undo, listener };
+}
+
+function spareFor(length: number): number {
+  return Math.min(length >>> 1, Math.max(SPARE_BYTES, length >>> 3));
 }
 
 const scratch: Buffer = Buffer.alloc(TEXT_CHARS);

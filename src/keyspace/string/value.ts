@@ -1,3 +1,4 @@
+import { flat } from '../flat.ts';
 import { MAX_INTEGER_CHARS, parseInteger } from '../integer-text.ts';
 import { RawString } from './raw-string.ts';
 
@@ -13,6 +14,9 @@ export type StringValue = number | bigint | string | RawString;
 
 /** Strings longer than this live outside V8's heap. */
 export const LARGE_STRING_BYTES = 8192;
+
+/** Most chars of a text that a slice keeps alive besides its own. */
+const MAX_UNSEEN_CHARS = 512;
 
 /** No string value may be longer: Redis's default `proto-max-bulk-len`. */
 export const MAX_STRING_BYTES: number = 512 * 1024 * 1024;
@@ -44,8 +48,17 @@ export function lengthOf(value: StringValue): number {
     case 'bigint':
       return String(value).length;
     default:
-      return value.length;
+      return rawLength(value);
   }
+}
+
+/**
+ * Never read `length` of one variable both as a string and as an object, if it may also be a number. The
+ * two reads share their type feedback, and Node 20's optimizer then moves the string's ahead of the type
+ * check, which crashes the process on a small integer.
+ */
+function rawLength(raw: RawString): number {
+  return raw.length;
 }
 
 /** The whole as latin1 text. Not for values that may be long: those do not fit in a JS string. */
@@ -77,5 +90,8 @@ export function replyOf(value: StringValue): string | Uint8Array {
 /** Bytes `start` to `end` (exclusive) as a bulk reply. */
 export function sliceOf(value: StringValue, start: number, end: number): string | Uint8Array {
   if (value instanceof RawString) return value.slice(start, end);
-  return textOf(value).slice(start, end);
+  const text = textOf(value);
+  const slice = text.slice(start, end);
+  // A view would keep alive the whole text, which may have been copied for this read.
+  return text.length - slice.length > MAX_UNSEEN_CHARS ? flat(slice) : slice;
 }

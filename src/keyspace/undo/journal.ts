@@ -7,6 +7,7 @@ const RECORD_BYTES = 128;
 export interface Journaled {
   readonly programs: { journal: Journal | undefined };
   readonly outbox: { readonly length: number; truncate(length: number): void };
+  readonly recorder: { mark(): () => void } | null;
   databases(): readonly { journal: Journal | undefined }[];
   swap(a: number, b: number): void;
 }
@@ -27,10 +28,12 @@ export class Journal implements UndoLog {
   readonly #deferred: (() => void)[] = [];
   readonly #tracked: Pick<Undoable<unknown>, 'untrack'>[] = [];
   readonly #messages: number;
+  readonly #forgetEffects: (() => void) | undefined;
 
   constructor(keyspace: Journaled) {
     this.keyspace = keyspace;
     this.#messages = keyspace.outbox.length;
+    this.#forgetEffects = keyspace.recorder?.mark();
     this.#attach(this);
   }
 
@@ -59,7 +62,7 @@ export class Journal implements UndoLog {
     for (const action of this.#deferred) action();
   }
 
-  /** Takes back all changes, with the messages and notifications that were to be published. */
+  /** Takes back all changes, with the messages, notifications and effects that were to be sent. */
   rollBack(): void {
     this.#end();
     for (let undo = this.#undos.pop(); undo !== undefined; undo = this.#undos.pop()) {
@@ -67,6 +70,7 @@ export class Journal implements UndoLog {
       this.keyspace.outbox.truncate(this.#messages);
     }
     this.keyspace.outbox.truncate(this.#messages);
+    this.#forgetEffects?.();
   }
 
   #end(): void {

@@ -9,8 +9,13 @@ const KEYS_PER_MAP: number = 2 ** 23;
 const KEY_BYTES = 64;
 const SAVED_BYTES = 200;
 
+/** A key as it was. A long text is not copied out of its cell unless the key loses it. */
+export interface RecordedKey extends Omit<SavedEntry, 'value'> {
+  value: Value | undefined;
+}
+
 /** Puts a key back as it was saved; without `saved`, deletes it. */
-export type RevertKey = (key: string, saved?: SavedEntry) => void;
+export type RevertKey = (key: string, saved?: RecordedKey) => void;
 
 /** The part of a {@link Journal} for one database: each key as it was before its first change. */
 export class KeyJournal {
@@ -19,6 +24,8 @@ export class KeyJournal {
   /** For each recorded key, whether it holds a value from before the journal began. */
   #keys: Map<string, boolean> = new Map();
   readonly #fullMaps: Map<string, boolean>[] = [];
+  /** The keys that were recorded without their long texts, and still have them. */
+  readonly #uncopied: Map<string, RecordedKey> = new Map();
 
   constructor(journal: Journal, revert: RevertKey) {
     this.#journal = journal;
@@ -30,15 +37,21 @@ export class KeyJournal {
   }
 
   /** A key that is not recorded yet may be about to change. */
-  save(saved: SavedEntry): void {
+  save(saved: RecordedKey): void {
     const { key, value } = saved;
     const restore = typeof value === 'object' ? this.#journal.track<Value>(value) : undefined;
     // A short string was copied out of its cell, so nothing more is retained when it is replaced.
     const isCopy = typeof value === 'string' && fitsCell(value);
     this.#add(key, !isCopy);
+    if (value === undefined) this.#uncopied.set(key, saved);
     this.#journal.record(SAVED_BYTES + (isCopy ? value.length : 0), () => {
-      this.#revert(key, { ...saved, value: restore?.() ?? value });
+      this.#revert(key, { ...saved, value: restore?.() ?? saved.value });
     });
+  }
+
+  /** The database is emptied. Its cells stay as they are, and a rollback returns to them. */
+  beforeClear(): void {
+    this.#uncopied.clear();
   }
 
   /** A key is about to lose its value, with which it takes `bytes`. */
@@ -46,6 +59,8 @@ export class KeyJournal {
     const keys = this.#mapOf(key);
     if (keys.get(key) !== true) return;
     keys.set(key, false);
+    const uncopied = this.#uncopied.get(key);
+    if (uncopied !== undefined) uncopied.value = value;
     this.#journal.retain(bytes);
     this.#journal.lastDropped = value;
     this.#journal.lastDroppedBytes = bytes;

@@ -3,12 +3,14 @@ import { Prng } from '../../../src/base/prng.ts';
 import {
   addLarge,
   deleteLarge,
+  deleteLargeSpan,
   type Large,
   LargeBuilding,
   newLarge,
   setLarge,
 } from '../../../src/keyspace/sorted-set/large.ts';
 import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
+import { SEED } from '../../support/seed.ts';
 
 const hash = new KeyHash({ high: 1, low: 2 });
 
@@ -62,4 +64,45 @@ t.test('nothing is built of nothing', async (t) => {
   t.same(inOrder(built), []);
   addLarge(built, 'a', 1);
   t.same(inOrder(built), [['a', 1]]);
+});
+
+function ranked({ tree }: Large, first = 0, count: number = tree.size): string[] {
+  const members: string[] = [];
+  tree.ascend(first, count, (member) => members.push(member));
+  return members;
+}
+
+function listened(heard: number[]): Large {
+  const large = newLarge(hash);
+  const { entries } = large.table;
+  large.listener = { beforeChange() {}, beforeRemoval: (at) => heard.push(at, entries.count) };
+  return large;
+}
+
+t.test('removing a span leaves the order, numbers and reports of single removals', async (t) => {
+  const random = new Prng(SEED, 1);
+  const heard: [number[], number[]] = [[], []];
+  const [whole, singly] = [listened(heard[0]), listened(heard[1])];
+  const view = (large: Large): string => {
+    const { table, tree } = large;
+    const facts = ranked(large).map((member) => {
+      const id = table.find(member);
+      return `${member} ${id} ${tree.rank(table.entries.value(id), member)}`;
+    });
+    return `${tree.size} ${table.entries.count} ${table.stringBytes} ${facts}`;
+  };
+  for (let round = 0; round < 40; round++) {
+    for (let i = round % 8 === 0 ? 8000 : random.below(200); i >= 0; i--) {
+      const score = random.below(500);
+      for (const large of [whole, singly]) addLarge(large, `${round}:${i}`, score);
+    }
+    const { size } = whole.tree;
+    const first = random.chance(0.3) ? 0 : random.below(size);
+    const most = random.chance(0.3) ? Math.min(3, size - first) : size - first;
+    const count = random.chance(0.3) ? most : 1 + random.below(most);
+    deleteLargeSpan(whole, { first, count });
+    for (const member of ranked(singly, first, count)) deleteLarge(singly, member);
+    t.ok(view(whole) === view(singly), `${count} of ${size} from ${first}`);
+  }
+  t.ok(heard[0].length > 0 && heard[0].join() === heard[1].join());
 });

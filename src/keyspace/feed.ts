@@ -1,0 +1,49 @@
+import type { KeyObserver } from './observer.ts';
+import type { SavedKeyspace } from './saved.ts';
+
+/** The stream of effects that replicas get. Replicated: every node derives the same bytes. */
+export interface FeedState {
+  /** The replication id. With an offset it names one byte for ever. */
+  readonly id: string;
+  /** Changes with every release that derives other bytes. */
+  readonly format: number;
+  /** A cluster that is restored from this one has another history. */
+  readonly cluster: string;
+  /** A node does not sync its log, so a new term may lack entries: the feed ends with the term. */
+  readonly isVolatile: boolean;
+  /** Bytes so far, and their CRC-32C. */
+  offset: number;
+  crc: number;
+  /** The offset after the last entry that needs deadlines of hash fields; 0: there was none. */
+  fieldsAt: number;
+  /** Log times of the last PING, and of the last sign that some node has a replica. */
+  pingedAt: number;
+  keptAt: number;
+}
+
+export interface SavedWithFeed extends SavedKeyspace {
+  readonly feed?: FeedState;
+}
+
+/** Turns changes into the feed while there is one. */
+export interface FeedRecorder extends KeyObserver {
+  /** Gets the names of hash fields ahead of the change that tells of their expiry. */
+  readonly expiredNames: string[];
+  /** Returns what forgets all that is recorded from now on. */
+  mark(): () => void;
+}
+
+/** One observer that tells two; null if there is none. */
+export function both(a: KeyObserver | null, b: KeyObserver | null): KeyObserver | null {
+  if (a === null || b === null) return a ?? b;
+  return {
+    changed(db, key, how) {
+      a.changed(db, key, how);
+      b.changed(db, key, how);
+    },
+    replaced(db) {
+      a.replaced(db);
+      b.replaced(db);
+    },
+  };
+}

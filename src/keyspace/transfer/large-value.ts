@@ -1,0 +1,171 @@
+import { assert } from '../../base/assert.ts';
+import type { Database } from '../database.ts';
+import { HashValue } from '../hash/value.ts';
+import type { DataLimits } from '../limits.ts';
+import { ListValue } from '../list/value.ts';
+import { SetValue } from '../set/value.ts';
+import { ByteReader, Malformed } from '../snapshot/byte-reader.ts';
+import { ByteWriter } from '../snapshot/byte-writer.ts';
+import { SortedSet } from '../sorted-set/sorted-set.ts';
+import { Stream } from '../stream/stream.ts';
+import { RawString } from '../string/raw-string.ts';
+import { lengthOf } from '../string/value.ts';
+import { isString, type Value } from '../value.ts';
+import { ListSender, patchList } from './list.ts';
+import { memberSender } from './member-senders.ts';
+import {
+  membersOfHash,
+  membersOfSet,
+  membersOfSortedSet,
+  patchHash,
+  patchSet,
+  patchSortedSet,
+} from './members.ts';
+import { PatchWriter, type Sender, type Target } from './patch.ts';
+import { patchStream, StreamSender } from './stream.ts';
+import { PlainStringSender, patchPlainString, patchRawString, RawStringSender } from './string.ts';
+
+const LARGE_BYTES: number = 256 * 1024;
+
+/** The first two bytes of a patch: see FORMAT.md. These numbers are in logs forever. */
+const PLAIN_STRING = 1;
+const RAW_STRING = 2;
+const LIST = 3;
+const HASH = 4;
+const SET = 5;
+const SORTED_SET = 6;
+const STREAM = 7;
+const CONTINUES = 0;
+const REPLACES = 1;
+
+/** Changes `old`, or makes a value if there is none. Throws `Malformed`. */
+type Patcher = (old: Value | undefined, from: ByteReader, target: Target) => Value;
+
+const PATCHERS: Readonly<Record<number, Patcher>> = {
+  [PLAIN_STRING]: patchPlainString,
+  [RAW_STRING]: patchRawString,
+  [LIST]: patchList,
+  [HASH]: patchHash,
+  [SET]: patchSet,
+  [SORTED_SET]: patchSortedSet,
+  [STREAM]: patchStream,
+};
+
+const scratch: ByteWriter = new ByteWriter();
+
+/** A copy of a value that may change while it is made. A value has one copy at a time. */
+export interface ValueCopy {
+  readonly value: Value;
+  /**
+   * The next patch, of about `maxBytes` at most or one element; null if the patches so far give the
+   * value as it is now. Patches of small elements are shorter, so that they take no longer to apply.
+   */
+  next(maxBytes: number): Buffer | null;
+  /** Estimate of what is still to send, counted like `maxBytes`. */
+  readonly backlog: number;
+  close(): void;
+}
+
+export interface PatchContext {
+  /** The keyspace's clock. */
+  readonly now: number;
+  readonly limits: DataLimits;
+}
+
+function bytesOf(value: Value): number {
+  return isString(value) ? lengthOf(value) : value.memory();
+}
+
+/** Whether a value should be copied in parts. */
+export function isLarge(value: Value): boolean {
+  return bytesOf(value) > LARGE_BYTES;
+}
+
+export function copyInParts(value: Value): ValueCopy {
+  return new PartialCopy(value);
+}
+
+/** One pass over a value, with the changes that follow. */
+interface Pass {
+  readonly type: number;
+  readonly sender: Sender;
+}
+
+function passOver(value: Value): Pass {
+  if (typeof value !== 'object')
+    return { type: PLAIN_STRING, sender: new PlainStringSender(value) };
+  if (value instanceof RawString) return { type: RAW_STRING, sender: new RawStringSender(value) };
+  if (value instanceof ListValue) return { type: LIST, sender: new ListSender(value) };
+  if (value instanceof Stream) return { type: STREAM, sender: new StreamSender(value) };
+  if (value instanceof HashValue) return { type: HASH, sender: memberSender(membersOfHash(value)) };
+  if (value instanceof SetValue) return { type: SET, sender: memberSender(membersOfSet(value)) };
+  assert(value instanceof SortedSet, 'every type can be copied in parts');
+  return { type: SORTED_SET, sender: memberSender(membersOfSortedSet(value)) };
+}
+
+class PartialCopy implements ValueCopy {
+  readonly value: Value;
+  #pass: Pass | undefined = undefined;
+
+  constructor(value: Value) {
+    this.value = value;
+  }
+
+  get backlog(): number {
+    const sender = this.#pass?.sender;
+    return sender?.isValid === true ? sender.backlog : Math.max(1, bytesOf(this.value));
+  }
+
+  next(maxBytes: number): Buffer | null {
+    if (this.#pass?.sender.isValid === false) this.close();
+    const isFirst = this.#pass === undefined;
+    this.#pass ??= passOver(this.value);
+    scratch.clear();
+    scratch.byte(this.#pass.type);
+    scratch.byte(isFirst ? REPLACES : CONTINUES);
+    const writer = new PatchWriter(scratch, maxBytes);
+    this.#pass.sender.write(writer);
+    const patch = isFirst || !writer.isEmpty ? Buffer.from(scratch.view()) : null;
+    scratch.clear();
+    return patch;
+  }
+
+  close(): void {
+    this.#pass?.sender.close();
+    this.#pass = undefined;
+  }
+}
+
+/**
+ * Applies a patch to a key. Returns false if it is malformed or does not fit the key's value; that may
+ * then have a part of it. Any patch may remove the key's deadline, so set that after the last one.
+ */
+export function applyPatch(
+  db: Database,
+  key: string,
+  patch: Buffer,
+  context: PatchContext,
+): boolean {
+  const [type = 0, mode] = patch;
+  const patcher = PATCHERS[type];
+  if (patcher === undefined || (mode !== REPLACES && mode !== CONTINUES)) return false;
+  const old = mode === REPLACES ? undefined : db.lookupWrite(key);
+  // Other types lose their key while the target has none of their elements.
+  const keepsKey = type === PLAIN_STRING || type === RAW_STRING || type === STREAM;
+  if (mode === CONTINUES && old === undefined && keepsKey) return false;
+  const target = { hash: db.hash, now: context.now, limits: context.limits };
+  try {
+    store(db, key, patcher(old, new ByteReader(patch, 2), target), old);
+    return true;
+  } catch (error) {
+    if (!(error instanceof Malformed)) throw error;
+    if (old !== undefined) store(db, key, old, old);
+    return false;
+  }
+}
+
+function store(db: Database, key: string, value: Value, old: Value | undefined): void {
+  if (!isString(value) && value.type !== 'stream' && value.size === 0) db.delete(key);
+  else if (value === old) db.touch(key);
+  else db.set(key, value);
+}

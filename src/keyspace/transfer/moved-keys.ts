@@ -1,0 +1,92 @@
+import type { Keyspace } from '../keyspace.ts';
+import type { DataLimits } from '../limits.ts';
+import { buildValue } from '../rdb/build.ts';
+import { decodeValue } from '../rdb/decode.ts';
+import { encodeValue } from '../rdb/encode.ts';
+import { Allowance, demand, Malformed } from '../rdb/malformed.ts';
+import { Reader } from '../rdb/reader.ts';
+import { Writer } from '../rdb/writer.ts';
+import type { Value } from '../value.ts';
+import { applyPatch } from './large-value.ts';
+
+/**
+ * The keys in a piece of a slot move: records of a kind (u8), a database and a key, as RDB writes lengths
+ * and strings. These numbers are in logs: never change them.
+ */
+const VALUE = 1;
+const DELETION = 2;
+/** The time follows (i64). */
+const DEADLINE = 3;
+/** A patch of a large value follows, as a string. */
+const PATCH = 4;
+
+/** Collects the records of one piece. */
+export class MovedKeys {
+  readonly #writer: Writer = new Writer();
+
+  get size(): number {
+    return this.#writer.size;
+  }
+
+  get bytes(): Buffer {
+    return this.#writer.written();
+  }
+
+  /** Replaces the key, and removes its deadline. The value follows in RDB form. */
+  value(db: number, key: string, value: Value): void {
+    this.#begin(VALUE, db, key);
+    encodeValue(value, 'newest', this.#writer);
+  }
+
+  deletion(db: number, key: string): void {
+    this.#begin(DELETION, db, key);
+  }
+
+  deadline(db: number, key: string, time: number): void {
+    this.#begin(DEADLINE, db, key);
+    this.#writer.int64(time);
+  }
+
+  patch(db: number, key: string, patch: Buffer): void {
+    this.#begin(PATCH, db, key);
+    this.#writer.bytes(patch);
+  }
+
+  #begin(kind: number, db: number, key: string): void {
+    this.#writer.byte(kind);
+    this.#writer.length(db);
+    this.#writer.text(key);
+  }
+}
+
+/** Applies the records. False if one is malformed or `accepts` refuses its key; earlier ones stay. */
+export function applyMovedKeys(
+  keyspace: Keyspace,
+  bytes: Buffer,
+  limits: DataLimits,
+  accepts: (key: string) => boolean,
+): boolean {
+  const reader = new Reader(bytes, 0, bytes.length, new Allowance());
+  const context = { hash: keyspace.hash, now: keyspace.clock, limits };
+  try {
+    while (reader.remaining > 0) {
+      const kind = reader.byte();
+      const index = reader.length();
+      const key = reader.text();
+      demand(index < keyspace.count && accepts(key), 'a key that does not belong here');
+      const db = keyspace.database(index);
+      if (kind === VALUE) {
+        const built = buildValue(decodeValue(reader.byte(), reader), context);
+        demand(built.kind !== 'malformed', 'an element twice');
+        if (built.kind === 'value') db.set(key, built.value);
+        else db.delete(key);
+      } else if (kind === DELETION) db.delete(key);
+      else if (kind === DEADLINE) db.expireAt(key, Number(reader.int64()), 0);
+      else demand(kind === PATCH && applyPatch(db, key, reader.bytes(), context), 'a bad patch');
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof Malformed) return false;
+    throw error;
+  }
+}
