@@ -92,11 +92,13 @@ function ruleOf(name: string, group: string): Rule {
 export class KeyEvents implements KeyObserver, CommandObserver {
   readonly #outbox: Outbox;
   readonly #classes: string;
+  readonly #isForeign: (key: string) => boolean;
   readonly #rules: Map<string, Rule> = new Map();
   #rule: Rule = ruleOf('', '');
 
-  /** `classes`: as `notify-keyspace-events` has them. */
-  constructor(outbox: Outbox, classes: string) {
+  /** `classes`: as `notify-keyspace-events` has them. Keys of other groups' slots cause no events. */
+  constructor(outbox: Outbox, classes: string, isForeign: (key: string) => boolean = () => false) {
+    this.#isForeign = isForeign;
     this.#outbox = outbox;
     this.#classes = classes.replace('A', ALL_EVENTS);
   }
@@ -146,13 +148,23 @@ export class KeyEvents implements KeyObserver, CommandObserver {
 
   told(db: number, key: string, event: string): void {
     const classes = this.#classes;
-    if (db === PROGRAMS_INDEX) return;
+    if (db === PROGRAMS_INDEX || this.#isForeign(key)) return;
     if (!classes.includes(OTHER_CLASSES.get(event) ?? this.#rule.kind)) return;
     if (classes.includes('K')) {
-      this.#outbox.add({ kind: 'channel', channel: `__keyspace@${db}__:${key}`, text: event });
+      this.#outbox.add({
+        kind: 'channel',
+        channel: `__keyspace@${db}__:${key}`,
+        text: event,
+        isNotification: true,
+      });
     }
     if (classes.includes('E')) {
-      this.#outbox.add({ kind: 'channel', channel: `__keyevent@${db}__:${event}`, text: key });
+      this.#outbox.add({
+        kind: 'channel',
+        channel: `__keyevent@${db}__:${event}`,
+        text: key,
+        isNotification: true,
+      });
     }
   }
 }

@@ -12,47 +12,20 @@ export interface Missing {
 /** The commands of Redis 7.0 that get an error here, and why. */
 export const MISSING: readonly Missing[] = [
   {
-    group: 'generic',
-    names: ['migrate'],
-    reason:
-      'Not yet: moving keys to another server. `DUMP` there and `RESTORE` here do it by hand.',
-  },
-  {
-    group: 'server',
-    names: ['bgrewriteaof'],
-    reason:
-      'Not applicable: there is no append only file. `BGSAVE` takes a snapshot and compacts the log.',
-  },
-  {
-    group: 'server',
-    names: ['psync', 'replconf', 'replicaof', 'slaveof', 'sync'],
-    reason: 'Not applicable: nodes follow the leader of their cluster, see `RAFT.CLUSTER`.',
-  },
-  {
-    group: 'server',
-    names: ['failover'],
-    reason: 'Not applicable: `RAFT.TRANSFER_LEADER` hands leadership over.',
-  },
-  {
     group: 'server',
     names: ['module|load', 'module|loadex', 'module|unload'],
     reason: 'Not applicable: balsa cannot load native Redis modules.',
   },
   {
     group: 'cluster',
-    names: [
-      ...['cluster|addslots', 'cluster|addslotsrange', 'cluster|delslots'],
-      ...['cluster|delslotsrange', 'cluster|flushslots', 'cluster|setslot'],
-    ],
-    reason: 'Not applicable: a cluster is one shard, which has all slots.',
+    names: ['cluster|delslotsrange', 'cluster|flushslots'],
+    reason: 'Not applicable: a slot leaves its group only by a move, see `CLUSTER MIGRATESLOTS`.',
   },
   {
     group: 'cluster',
-    names: [
-      ...['cluster|bumpepoch', 'cluster|count-failure-reports', 'cluster|saveconfig'],
-      'cluster|set-config-epoch',
-    ],
-    reason: 'Not applicable: nodes agree by Raft, without epochs and reports of failures.',
+    names: ['cluster|count-failure-reports'],
+    reason:
+      'Not applicable: the nodes of a group agree by Raft, without epochs and failure reports.',
   },
 ];
 

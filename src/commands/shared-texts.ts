@@ -1,5 +1,6 @@
+import { hashOfValue } from '../keyspace/change-checksum.ts';
 import { flat } from '../keyspace/flat.ts';
-import { MAX_CELL_CHARS } from '../keyspace/tables/key-entries.ts';
+import { MAX_CELL_CHARS, MAX_LONG_CHARS } from '../keyspace/tables/key-entries.ts';
 import type { Reply } from '../resp/reply.ts';
 
 /** Copies of this many bytes are kept as they are: looking for equal ones takes time. */
@@ -9,13 +10,15 @@ const MAX_SHARED_TEXTS = 2 ** 23;
 const STRING_BYTES = 16;
 
 /**
- * For whoever keeps much of what was read. Each read of a short name or text makes a copy, so a small
+ * For whoever keeps much of what was read. Each read of a name or text in a cell makes a copy, so a small
  * request that names one key very often could fill the heap. Equal copies become one string here; different
  * ones have room, since cells count against the heap's limit. No result depends on this.
  */
 export class SharedTexts {
   #bytes = 0;
   #texts: Map<string, string> | null = null;
+  /** The first long text with each sample of chars: hashing all of them would take longer than the read. */
+  #samples: Map<number, string> | null = null;
 
   /** An equal reply, to keep in its place. The first is never searched, however large. */
   keep<R extends Reply>(reply: R): R {
@@ -26,7 +29,17 @@ export class SharedTexts {
 
   #shared(reply: Reply): Reply {
     if (Array.isArray(reply)) return reply.map((item) => this.#shared(item));
-    if (typeof reply !== 'string' || reply.length > MAX_CELL_CHARS) return reply;
+    if (typeof reply !== 'string' || reply.length > MAX_LONG_CHARS) return reply;
+    if (reply.length > MAX_CELL_CHARS) {
+      this.#samples ??= new Map();
+      const sample = hashOfValue(reply);
+      const first = this.#samples.get(sample);
+      if (first === reply) return first;
+      if (first === undefined && this.#samples.size < MAX_SHARED_TEXTS) {
+        this.#samples.set(sample, reply);
+        return reply;
+      }
+    }
     this.#texts ??= new Map();
     const known = this.#texts.get(reply);
     if (known !== undefined) return known;
@@ -34,6 +47,21 @@ export class SharedTexts {
     const text = flat(reply);
     if (this.#texts.size < MAX_SHARED_TEXTS) this.#texts.set(text, text);
     return text;
+  }
+}
+
+/**
+ * For a command that reads many collections. Each read of a packed one makes a new object. A key named
+ * again gets the same object here, so that copies do not pile up and identity tells a repeated key.
+ */
+export class SharedValues<V> {
+  readonly #values: Map<string, V> = new Map();
+
+  keep(key: string, value: V): V {
+    const known = this.#values.get(key);
+    if (known !== undefined) return known;
+    if (value !== undefined && this.#values.size < MAX_SHARED_TEXTS) this.#values.set(key, value);
+    return value;
   }
 }
 
@@ -56,7 +84,7 @@ export function keptBytes(reply: Reply, bytes: number): number {
 
 function copiedBytes(reply: Reply): number {
   if (typeof reply === 'string')
-    return reply.length > MAX_CELL_CHARS ? 0 : STRING_BYTES + reply.length;
+    return reply.length > MAX_LONG_CHARS ? 0 : STRING_BYTES + reply.length;
   let bytes = 0;
   if (Array.isArray(reply)) for (const item of reply) bytes += copiedBytes(item);
   return bytes;

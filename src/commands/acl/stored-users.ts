@@ -4,12 +4,15 @@ import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { CommandLookup } from '../command.ts';
+import { noteChange } from '../definitions/stamps.ts';
 import { level1Stored } from '../level-1/acl-rules.ts';
 import { splitRules, User } from './user.ts';
 
 export const DEFAULT_USER = 'default';
 /** What the default user may do unless somebody has said otherwise. */
-const DEFAULT_RULES = 'on nopass ~* &* +@all';
+export const DEFAULT_RULES = 'on nopass ~* &* +@all';
+/** In `goneUsers`, where no name has a space: the cluster's default user has replaced a new group's. */
+export const REPLACED_DEFAULT = 'default of a new group';
 /** What keys of `keyspace.programs` begin with. */
 const PREFIX = 'user:';
 /** The same for what `user-sources.ts` remembers. */
@@ -94,6 +97,7 @@ export function hasUsers({ programs }: Keyspace): boolean {
 
 export function keepUser(keyspace: Keyspace, name: string, user: User): void {
   keepText(keyspace, PREFIX + name, user.describe());
+  noteChange(keyspace, PREFIX + name);
   keyspace.usersVersion++;
 }
 
@@ -101,6 +105,7 @@ export function keepUser(keyspace: Keyspace, name: string, user: User): void {
 export function dropUser(keyspace: Keyspace, name: string): boolean {
   if (!keyspace.programs.has(PREFIX + name)) return false;
   keyspace.programs.delete(PREFIX + name);
+  noteChange(keyspace, PREFIX + name, name !== DEFAULT_USER);
   // Without any, the cluster would look new, and take its first users from a file again.
   if (!keyspace.programs.has(PREFIX + DEFAULT_USER))
     keyspace.programs.set(PREFIX + DEFAULT_USER, DEFAULT_RULES);

@@ -3,10 +3,12 @@
  * level 2 on the cluster remembers a fingerprint of every line that a node has reported. That tells
  * an edited line, which takes effect, from an unchanged or outdated one, which does not.
  */
+
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { sha1 } from '../../base/sha1.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { CommandLookup } from '../command.ts';
+import { noteChange } from '../definitions/stamps.ts';
 import {
   dropRoles,
   dropUser,
@@ -102,6 +104,7 @@ function record(keyspace: Keyspace, source: UserSource): readonly string[] {
     if (!isNoted) continue;
     const lines = [...history.filter((old) => old !== line), line].slice(-MAX_HISTORY);
     keepText(keyspace, HISTORY + name, lines.join(' '));
+    noteChange(keyspace, HISTORY + name);
   }
   keepText(keyspace, NODE + node, JSON.stringify([...now]));
   return changed;

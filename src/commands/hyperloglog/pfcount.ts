@@ -2,17 +2,13 @@ import {
   countElements,
   countRegisters,
   keptCardinality,
-  mergeRegisters,
 } from '../../keyspace/string/hyperloglog.ts';
-import { REGISTERS } from '../../keyspace/string/hyperloglog-format.ts';
 import type { RawString } from '../../keyspace/string/raw-string.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { CORRUPT, readHyperloglog, STEPS_OF_A_MERGE } from './lookup.ts';
-
-/** The merged registers, one byte each. */
-const registers: Uint8Array = new Uint8Array(REGISTERS);
+import { emptyUnion } from './union.ts';
 
 function runPfcount(context: RunContext, keys: readonly string[]): Reply {
   const [key = ''] = keys;
@@ -21,13 +17,13 @@ function runPfcount(context: RunContext, keys: readonly string[]): Reply {
     return isError(only) ? only : only === undefined ? 0 : countOf(only);
   }
   context.budget.spendSteps(keys.length * STEPS_OF_A_MERGE);
-  registers.fill(0);
+  const union = emptyUnion();
   for (const key of keys) {
     const source = readHyperloglog(context, key);
     if (isError(source)) return source;
-    if (source !== undefined && !mergeRegisters(source.view(), registers)) return CORRUPT;
+    if (source !== undefined && !union.add(source.view())) return CORRUPT;
   }
-  return countRegisters(registers);
+  return countRegisters(union.registers);
 }
 
 /**

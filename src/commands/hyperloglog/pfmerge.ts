@@ -1,4 +1,3 @@
-import { mergeRegisters } from '../../keyspace/string/hyperloglog.ts';
 import { HyperloglogEdit } from '../../keyspace/string/hyperloglog-edit.ts';
 import { isDense, REGISTERS } from '../../keyspace/string/hyperloglog-format.ts';
 import type { Args } from '../../resp/args.ts';
@@ -7,6 +6,7 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_A_MERGE } from './lookup.ts';
+import { emptyUnion } from './union.ts';
 
 const STEPS_OF_A_RAISE = 2000;
 
@@ -14,9 +14,6 @@ interface PfmergeRequest {
   readonly destination: string;
   readonly sources: readonly string[];
 }
-
-/** The merged registers, one byte each. */
-const registers: Uint8Array = new Uint8Array(REGISTERS);
 
 function parsePfmerge(args: Args): PfmergeRequest {
   return { destination: args.string(1), sources: readStrings(args, 2) };
@@ -31,14 +28,15 @@ function runPfmerge(
   if (isError(target)) return target;
   budget.spendSteps((2 + sources.length) * STEPS_OF_A_MERGE);
   budget.raw(2 * REGISTERS);
-  registers.fill(0);
+  const union = emptyUnion();
+  const { registers } = union;
   let dense = false;
   for (const key of [destination, ...sources]) {
     const source = findHyperloglog(db, key);
     if (isError(source)) return source;
     if (source === undefined) continue;
     if (isDense(source)) dense = true;
-    if (!mergeRegisters(source.view(), registers)) return CORRUPT;
+    if (!union.add(source.view())) return CORRUPT;
   }
   // Each change goes through the whole sparse form.
   if (!dense) budget.spendSteps(registers.filter((rank) => rank > 0).length * STEPS_OF_A_RAISE);

@@ -4,6 +4,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, SAME_OBJECT, SYNTAX_ERROR } from '../errors.ts';
+import { NO_SWAPDB } from '../slots/errors.ts';
 import { copyKey, moveKey, spendCopy } from './move-key.ts';
 
 interface CopyRequest {
@@ -86,6 +87,7 @@ function parseSwapdb(args: Args): SwapRequest | ErrorReply {
 function runSwapdb(context: RunContext, request: SwapRequest): Reply {
   const { keyspace } = context;
   const { first, second } = request;
+  if (keyspace.slots !== null) return NO_SWAPDB;
   if (!isDatabase(first, keyspace.count) || !isDatabase(second, keyspace.count)) {
     return DATABASE_OUT_OF_RANGE;
   }

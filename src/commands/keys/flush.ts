@@ -20,7 +20,7 @@ function parseFlush(args: Args): FlushRequest | ErrorReply {
 
 function runFlushdb(context: RunContext, how: FlushRequest): Reply {
   context.budget.spendSteps(STEPS_OF_A_DATABASE);
-  const keys = context.db.clear();
+  const keys = context.db.flush();
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }
@@ -77,5 +77,5 @@ export const dbsize: DataCommand = dataCommand<undefined>({
   categories: ['keyspace'],
   tips: ['request_policy:all_shards', 'response_policy:agg_sum'],
   parse: () => undefined,
-  run: (context) => context.db.size,
+  run: (context) => context.db.servedSize,
 });

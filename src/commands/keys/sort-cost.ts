@@ -36,7 +36,7 @@ export function spendSorting(budget: Budget, elements: readonly string[]): void 
 /** Charges for comparing an element by `weight`. */
 export function spendWeight(budget: Budget, weight: StringValue | undefined): void {
   if (typeof weight !== 'string' && !(weight instanceof RawString)) return;
-  budget.spendSteps(weight.length * STEPS_OF_A_COMPARED_BYTE);
+  budget.spendSteps(lengthOf(weight) * STEPS_OF_A_COMPARED_BYTE);
   // Bytes are turned into text.
   if (weight instanceof RawString) budget.spendBytes(weight.length);
 }

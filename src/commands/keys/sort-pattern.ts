@@ -1,5 +1,6 @@
 import { HashValue } from '../../keyspace/hash/value.ts';
 import type { StringValue } from '../../keyspace/string/value.ts';
+import { apart } from '../../keyspace/tables/packed.ts';
 import { isString, type Value } from '../../keyspace/value.ts';
 
 /**
@@ -50,7 +51,9 @@ export function lookUpPattern(
       const value = lookup(pattern.prefix + element + pattern.suffix);
       if (value === undefined) return undefined;
       if (pattern.field === undefined) return isString(value) ? value : undefined;
-      return value instanceof HashValue ? value.get(pattern.field) : undefined;
+      const text = value instanceof HashValue ? value.get(pattern.field) : undefined;
+      // A view would keep the whole hash alive, which may have been copied for this read.
+      return text === undefined ? undefined : apart(text);
     }
   }
 }

@@ -5,12 +5,14 @@ import type { Value } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { MAX_BULK_BYTES } from '../../resp/parser-limits.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { slotOfKey } from '../../slots/key-slot.ts';
 import { readNumber } from '../args.ts';
 import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { STRING_TOO_LONG, SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
 import { chargesWholeValue } from '../level-1/data-rules.ts';
 import { spendSeek } from '../list/read.ts';
+import { deniedSortOption } from '../slots/errors.ts';
 import { answerOf } from '../string/lookup.ts';
 import { chargedLookup, spendSorting, spendStored, spendWeight } from './sort-cost.ts';
 import { sortElements } from './sort-order.ts';
@@ -78,8 +80,23 @@ function parseSort(args: Args, canStore: boolean): SortRequest | ErrorReply {
   return { key: args.string(1), by, asIs, gets, offset, count, descending, alpha, store };
 }
 
+/** In a sharded cluster, patterns must have the hash tag of the key. */
+function foreignPattern(
+  { keyspace }: RunContext,
+  { key, by, gets }: SortRequest,
+): ErrorReply | null {
+  if (keyspace.slots === null) return null;
+  const isForeign = (pattern: SortPattern | undefined): boolean =>
+    pattern?.kind === 'key' &&
+    !(/^[^{]*\{[^}]+\}/.test(pattern.prefix) && slotOfKey(pattern.prefix) === slotOfKey(key));
+  if (isForeign(by)) return deniedSortOption('BY');
+  return gets.some(isForeign) ? deniedSortOption('GET') : null;
+}
+
 function runSort(context: RunContext, request: SortRequest): Reply {
   const { db, budget } = context;
+  const refusal = foreignPattern(context, request);
+  if (refusal !== null) return refusal;
   const value = db.lookupWrite(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
   const lookup = chargedLookup(budget, (key) => db.peek(key));
@@ -95,6 +112,8 @@ function runSort(context: RunContext, request: SortRequest): Reply {
 
 function runSortReadOnly(context: RunContext, request: SortRequest): Reply {
   const { budget, db, now } = context;
+  const refusal = foreignPattern(context, request);
+  if (refusal !== null) return refusal;
   const lookup = chargedLookup(budget, (key) => db.lookupRead(key, now));
   const value = lookup(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;

@@ -1,10 +1,11 @@
 import { isForeignName } from '../acl/foreign-names.ts';
 import { filterRules, splitRules } from '../acl/user.ts';
-import { ADDED_AT_LEVEL_2 } from './names.ts';
+import { ADDED_AT_LEVEL_2, LOCAL_SINCE_LEVEL_2 } from './names.ts';
 
 function isKnown(rule: string): boolean {
   const name = rule.slice(1).toLowerCase();
-  return !(/^[+-]/.test(rule) && (isForeignName(name) || ADDED_AT_LEVEL_2.has(name)));
+  const isNew = ADDED_AT_LEVEL_2.has(name) || LOCAL_SINCE_LEVEL_2.has(name.split('|')[0] ?? '');
+  return !(/^[+-]/.test(rule) && (isForeignName(name) || isNew));
 }
 
 /** Leaves out the rules that balsa 0.1 rejects. They are about commands that level 1 does not have. */

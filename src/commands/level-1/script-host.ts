@@ -8,6 +8,7 @@ import { arityError } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { StepContext } from '../step.ts';
+import { LOCAL_SINCE_LEVEL_2 } from './names.ts';
 import { runWholeScan } from './script-scan.ts';
 import { runLevel1Step } from './step.ts';
 
@@ -55,6 +56,7 @@ export class Level1ScriptHost implements ScriptHost {
     if (isError(command)) {
       return args.count === 1 && this.#table.lookup(args) !== undefined ? WRONG_ARITY : UNKNOWN;
     }
+    if (LOCAL_SINCE_LEVEL_2.has(command.name)) return UNKNOWN;
     if (arityError(command, args) !== null) return WRONG_ARITY;
     if (command.flags.includes('noscript') || BLOCKING.test(command.name)) return NOT_ALLOWED;
     this.#context.stopwatch?.scriptCalls?.(command, args, this.#db);
@@ -114,6 +116,7 @@ export class Level1ScriptHost implements ScriptHost {
   allows(args: Args): boolean | null {
     const command = this.#table.resolve(args);
     if (isError(command) || arityError(command, args) !== null) return null;
+    if (LOCAL_SINCE_LEVEL_2.has(command.name)) return null;
     return (this.#context.rights?.check(command, args) ?? null) === null;
   }
 

@@ -1,6 +1,7 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, OK } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { ProgramMemo } from '../program-memo.ts';
 import { type Rename, Renames } from './renames.ts';
 
 /** Settings of one node that all nodes must know. They are empty by default, and always at level 1. */
@@ -10,9 +11,13 @@ export const NO_REPLICAS: ErrorReply = new ErrorReply(
   'NOREPLICAS Not enough good replicas to write.',
 );
 
-export function storedPolicy({ programs }: Keyspace, name: PolicyName): string {
+const policies: ProgramMemo<string, PolicyName> = new ProgramMemo(({ programs }, name) => {
   const value = programs.peek(`policy:${name}`);
   return typeof value === 'string' ? value : '';
+});
+
+export function storedPolicy(keyspace: Keyspace, name: PolicyName): string {
+  return policies.get(keyspace, name);
 }
 
 /** `canonical=name,...`, with the names in hex because they may hold any byte. */

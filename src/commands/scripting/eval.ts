@@ -37,13 +37,14 @@ export function readCall(args: Args): Call | ErrorReply {
   if (isError(count)) return count;
   if (count > args.count - 3) return TOO_MANY_KEYS;
   if (count < 0) return NEGATIVE_KEYS;
-  const words = readStrings(args, 3);
-  return { keys: words.slice(0, count), args: words.slice(count) };
+  const keys: string[] = [];
+  for (let i = 0; i < count; i++) keys.push(args.string(3 + i));
+  return { keys, args: readStrings(args, 3 + count) };
 }
 
 function parseEval(args: Args): EvalRequest | ErrorReply {
   const call = readCall(args);
-  return isError(call) ? call : { ...call, script: args.string(1) };
+  return isError(call) ? call : { keys: call.keys, args: call.args, script: args.string(1) };
 }
 
 interface Form {

@@ -1,3 +1,4 @@
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { hasGoodFooter } from '../../keyspace/rdb/dump.ts';
 import { functionKey } from '../../lua/functions.ts';
 import type { Args } from '../../resp/args.ts';
@@ -10,6 +11,7 @@ import {
   SetReply,
   SimpleString,
 } from '../../resp/reply.ts';
+import { storedText } from '../acl/stored-users.ts';
 import {
   type CommandFacts,
   type CommandFlag,
@@ -19,6 +21,12 @@ import {
   type LocalCommand,
   type RunContext,
 } from '../command.ts';
+import {
+  cameFromElsewhere,
+  FLUSH_LIBRARIES,
+  noteChange,
+  noteFlush,
+} from '../definitions/stamps.ts';
 import { Glob } from '../glob.ts';
 import { helpCommand } from '../help.ts';
 import { readLibrary } from './function-code.ts';
@@ -28,6 +36,7 @@ import {
   findFunction,
   hasLibrary,
   keepLibrary,
+  LIBRARY,
   type Library,
   listLibraries,
   spendLibrary,
@@ -60,6 +69,13 @@ function tooMany(args: Args): ErrorReply {
 /** What happens to libraries that exist: all go, those of the same names go, or that is an error. */
 type Policy = 'flush' | 'replace' | 'append';
 
+/** Whether another group has sent this very library, so that loading it here too is no error. */
+function hasArrived(keyspace: Keyspace, name: string, code: string): boolean {
+  return (
+    cameFromElsewhere(keyspace, LIBRARY + name) && storedText(keyspace, LIBRARY + name) === code
+  );
+}
+
 /** Adds libraries, or none of them if a name is taken by one that stays. */
 function addLibraries(
   { keyspace, budget }: RunContext,
@@ -67,8 +83,11 @@ function addLibraries(
   policy: Policy,
 ): ErrorReply | null {
   const same = libraries.map(({ name }) => name).filter((name) => hasLibrary(keyspace, name));
-  if (policy === 'append' && same[0] !== undefined) {
-    return new ErrorReply(`ERR Library ${same[0]} already exists`);
+  const taken = libraries.find(
+    ({ name, code }) => hasLibrary(keyspace, name) && !hasArrived(keyspace, name, code),
+  );
+  if (policy === 'append' && taken !== undefined) {
+    return new ErrorReply(`ERR Library ${taken.name} already exists`);
   }
   for (const library of libraries) {
     spendLibrary(library, budget);
@@ -81,7 +100,11 @@ function addLibraries(
   }
   if (policy === 'flush') dropLibraries(keyspace, null, budget);
   else if (same.length > 0) dropLibraries(keyspace, same, budget);
-  for (const library of libraries) keepLibrary(keyspace, library);
+  if (policy === 'flush') noteFlush(keyspace, FLUSH_LIBRARIES);
+  for (const library of libraries) {
+    keepLibrary(keyspace, library);
+    noteChange(keyspace, LIBRARY + library.name);
+  }
   return null;
 }
 
@@ -111,7 +134,10 @@ function load(engine: ScriptEngine): DataCommand {
       return { code: args.string(last), replaces: last > 2 };
     },
     run(context, { code, replaces }): Reply {
-      const isTaken = (name: string): boolean => !replaces && hasLibrary(context.keyspace, name);
+      const isTaken = (name: string): boolean =>
+        !replaces &&
+        hasLibrary(context.keyspace, name) &&
+        !hasArrived(context.keyspace, name, code);
       const library = readLibrary(engine, context, code, isTaken);
       if (isError(library)) return library;
       return addLibraries(context, [library], replaces ? 'replace' : 'append') ?? library.name;
@@ -131,8 +157,10 @@ const remove: DataCommand = dataCommand<string>({
   tips: ON_ALL,
   parse: (args) => args.string(2),
   run({ keyspace, budget }, name): Reply {
-    if (!hasLibrary(keyspace, name)) return NO_LIBRARY;
+    if (!hasLibrary(keyspace, name) && !cameFromElsewhere(keyspace, LIBRARY + name))
+      return NO_LIBRARY;
     dropLibraries(keyspace, [name], budget);
+    noteChange(keyspace, LIBRARY + name, true);
     return OK;
   },
 });
@@ -154,6 +182,7 @@ const flush: DataCommand = dataCommand<null>({
   },
   run({ keyspace, budget }): Reply {
     dropLibraries(keyspace, null, budget);
+    noteFlush(keyspace, FLUSH_LIBRARIES);
     return OK;
   },
 });

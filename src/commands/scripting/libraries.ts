@@ -4,6 +4,7 @@ import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString, type Value } from '../../keyspace/value.ts';
 import { type FunctionFacts, functionKey } from '../../lua/functions.ts';
 import type { Budget } from '../budget.ts';
+import { ProgramMemo } from '../program-memo.ts';
 
 /** What keys of `keyspace.programs` begin with; scripts are there too. */
 export const LIBRARY = 'library:';
@@ -27,7 +28,13 @@ const bodies: Map<string, { readonly stored: Value; readonly body: string }> = n
 const MAX_BODIES = 100;
 
 /** What Lua gets of the code of a library: all but its first line. */
-export function findBody({ programs }: Keyspace, library: string): string {
+export function findBody(keyspace: Keyspace, library: string): string {
+  return foundBodies.get(keyspace, library);
+}
+
+const foundBodies: ProgramMemo<string> = new ProgramMemo(readBody);
+
+function readBody({ programs }: Keyspace, library: string): string {
   const stored = programs.peek(LIBRARY + library);
   if (stored === undefined || !isString(stored)) return '';
   const known = bodies.get(library);
@@ -44,6 +51,12 @@ export function hasLibrary({ programs }: Keyspace, name: string): boolean {
 }
 
 export function findFunction(keyspace: Keyspace, name: string): StoredFunction | undefined {
+  return foundFunctions.get(keyspace, name);
+}
+
+const foundFunctions: ProgramMemo<StoredFunction | undefined> = new ProgramMemo(readFunction);
+
+function readFunction(keyspace: Keyspace, name: string): StoredFunction | undefined {
   const text = read(keyspace, FUNCTION + functionKey(name));
   return text === undefined ? undefined : (JSON.parse(text) as StoredFunction);
 }

@@ -1,10 +1,10 @@
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, PONG, type Reply } from '../../resp/reply.ts';
+import { keySlot } from '../../slots/key-slot.ts';
 import { readInt32, readNumber, readStrings, readTimeout } from '../args.ts';
 import type { Command, RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, wrongArity } from '../errors.ts';
 import { tooManyArguments } from '../help.ts';
-import { keySlot } from '../key-slot.ts';
 import type { SubscriptionKind } from '../pubsub/kinds.ts';
 import { nextScriptTime } from './script-time.ts';
 import { loggedCounts, subscribedNames, subscribersOf } from './subscribers.ts';
@@ -82,11 +82,10 @@ export const LOCAL_HANDLERS: ReadonlyMap<string, Handler> = new Map<string, Hand
   ['pubsub|numpat', ({ context }) => loggedCounts(context.keyspace, 'pattern')?.size ?? 0],
 ]);
 
-const CHANGES_CLUSTER = /^cluster\|(failover|forget|meet|replicate|reset)$/;
-
-export function isAllowedInScript({ name, kind, flags }: Command): boolean {
+export function isAllowedInScript({ name, kind, flags, standsAlone }: Command): boolean {
+  if (standsAlone === true) return false;
   if (kind !== 'local') return !flags.includes('noscript');
-  return LOCAL_HANDLERS.has(name) || !(flags.includes('noscript') || CHANGES_CLUSTER.test(name));
+  return LOCAL_HANDLERS.has(name) || !flags.includes('noscript');
 }
 
 /** Whether a script may call the command, and only a node can answer it. */

@@ -3,12 +3,13 @@ import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
 import { RawString } from '../../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, textOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
+import { ProgramMemo } from '../program-memo.ts';
 import { USE_ORDER, UseOrder } from './use-order.ts';
 
 /** Scripts that clients have only run, not loaded, kept for EVALSHA. */
 export const MAX_RUN_SCRIPTS = 500;
 /** What keys of `keyspace.programs` begin with. */
-const LOADED = 'loaded:';
+export const LOADED = 'loaded:';
 export const RUN = 'run:';
 
 /** Hashes of the last sources, because many clients send a script again and again. */
@@ -44,6 +45,12 @@ export function recentScript(hash: string): string | undefined {
 }
 
 export function findScript(keyspace: Keyspace, hash: string): string | undefined {
+  return foundScripts.get(keyspace, hash);
+}
+
+const foundScripts: ProgramMemo<string | undefined> = new ProgramMemo(readScript);
+
+function readScript(keyspace: Keyspace, hash: string): string | undefined {
   const known = sources.get(hash);
   if (known !== undefined) return hasScript(keyspace, hash) ? known : undefined;
   const { programs } = keyspace;
@@ -84,8 +91,14 @@ export function isEvictable({ programs }: Keyspace, hash: string): boolean {
 }
 
 export function noteUse(keyspace: Keyspace, hash: string): void {
-  if (isEvictable(keyspace, hash)) new UseOrder(keyspace.programs, RUN).touch(hash);
+  notedUses.get(keyspace, hash);
 }
+
+/** A use that has changed nothing would change nothing again. One that has, empties the memo. */
+const notedUses: ProgramMemo<true> = new ProgramMemo((keyspace, hash) => {
+  if (isEvictable(keyspace, hash)) new UseOrder(keyspace.programs, RUN).touch(hash);
+  return true;
+});
 
 /** What clients have run on this node while it followed, oldest first. No entry may look at it. */
 const followerScripts: WeakMap<Database, Map<string, string>> = new WeakMap();
@@ -107,13 +120,14 @@ export function isScriptKey(name: string): boolean {
   return name.startsWith(RUN) || name.startsWith(LOADED);
 }
 
-export function forgetScripts({ programs }: Keyspace): void {
+/** `stays`: asked with the key of each script. */
+export function forgetScripts({ programs }: Keyspace, stays?: (key: string) => boolean): void {
   followerScripts.delete(programs);
   const names: string[] = [];
   programs.forEachName((name) => {
     if (isScriptKey(name) || name.startsWith(USE_ORDER)) names.push(name);
   });
-  for (const name of names) programs.delete(name, 0);
+  for (const name of names) if (stays?.(name) !== true) programs.delete(name, 0);
 }
 
 export function kept(source: string): string | RawString {

@@ -7,9 +7,10 @@ import {
   dataCommand,
   type LocalCommand,
 } from '../command.ts';
+import { FLUSH_SCRIPTS, noteChange, noteFlush } from '../definitions/stamps.ts';
 import { helpCommand } from '../help.ts';
 import { visibleScript } from './eval.ts';
-import { forgetScripts, hashOf, loadScript } from './programs.ts';
+import { forgetScripts, hashOf, LOADED, loadScript } from './programs.ts';
 import type { ScriptEngine } from './script-run.ts';
 import { readShebang } from './shebang.ts';
 
@@ -43,6 +44,7 @@ function load(engine: ScriptEngine): DataCommand {
       if (problem !== null) return problem;
       const hash = hashOf(source);
       loadScript(context.keyspace, hash, source);
+      noteChange(context.keyspace, LOADED + hash);
       return hash;
     },
   });
@@ -90,6 +92,7 @@ const flush: DataCommand = dataCommand<null>({
   },
   run({ keyspace }): Reply {
     forgetScripts(keyspace);
+    noteFlush(keyspace, FLUSH_SCRIPTS);
     return OK;
   },
 });

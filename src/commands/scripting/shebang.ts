@@ -24,9 +24,25 @@ export interface Shebang extends ScriptFlags {
   readonly body: string;
 }
 
+/** By source: one body for each, so that caches keyed by it need not hash it at every call. */
+const shebangs: Map<string, Shebang | ErrorReply> = new Map();
+const MAX_SHEBANGS = 100;
+const MAX_REMEMBERED_CHARS = 65_536;
+
 export function readShebang(source: string): Shebang | ErrorReply {
   if (!source.startsWith('#!'))
     return { isDeclared: false, isReadOnly: false, allowsOom: false, body: source };
+  if (source.length > MAX_REMEMBERED_CHARS) return parseShebang(source);
+  let shebang = shebangs.get(source);
+  if (shebang === undefined) {
+    shebang = parseShebang(source);
+    if (shebangs.size >= MAX_SHEBANGS) shebangs.clear();
+    shebangs.set(source, shebang);
+  }
+  return shebang;
+}
+
+function parseShebang(source: string): Shebang | ErrorReply {
   const end = source.indexOf('\n');
   if (end < 0) return new ErrorReply('ERR Invalid script shebang');
   const [engine, ...options] = wordsOf(source.slice(0, end));

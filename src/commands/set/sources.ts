@@ -5,6 +5,7 @@ import { type ErrorReply, isError } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import type { RunContext } from '../command.ts';
 import { findAs, oweForm, readAs } from '../lookup.ts';
+import { SharedValues } from '../shared-texts.ts';
 import type { Sources } from './algebra.ts';
 
 /** A set operation whose result is stored at a key. */
@@ -40,10 +41,11 @@ function collect(
   lookUp: (key: string) => SetValue | undefined | ErrorReply,
 ): Sources | ErrorReply {
   const sources: (SetValue | undefined)[] = [];
+  const sets = new SharedValues<SetValue | undefined>();
   for (const key of keys) {
     const set = lookUp(key);
     if (isError(set)) return set;
-    sources.push(set);
+    sources.push(sets.keep(key, set));
   }
   return sources;
 }

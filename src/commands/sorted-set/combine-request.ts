@@ -7,6 +7,7 @@ import { ErrorReply, isError } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { Budget } from '../budget.ts';
 import { SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
+import { SharedValues } from '../shared-texts.ts';
 import { type Aggregate, type Source, sourceOf } from './combine.ts';
 
 /** A request of ZUNION, ZINTER, ZDIFF or one of their variants. */
@@ -114,8 +115,9 @@ export function resolveSources(
   const { keys, options } = request;
   const weights = isError(options) ? undefined : options.weights;
   const sources: Source[] = [];
+  const values = new SharedValues<Value | undefined>();
   for (const [i, key] of keys.entries()) {
-    const value = lookup(key);
+    const value = values.keep(key, lookup(key));
     const suits = value === undefined || value instanceof SortedSet || value instanceof SetValue;
     if (!suits) return WRONG_TYPE;
     sources.push(sourceOf(value, weights?.[i] ?? 1, budget));

@@ -1,0 +1,229 @@
+/** The internal commands behind RedisRaft's sharding interface: see FORMAT.md. */
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
+import { rangeAt, type SlotRange } from '../../slots/ranges.ts';
+import { firstState } from '../../slots/state.ts';
+import { keepText, storedText } from '../acl/stored-users.ts';
+import { readStrings } from '../args.ts';
+import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { namesWith, setStanding, standingOf } from '../definitions/stamps.ts';
+import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
+import { dump, restore } from '../keys/dump.ts';
+import { scanSome } from '../scan-options.ts';
+import { CROSS_SLOT } from '../slots/errors.ts';
+import { StepContext } from '../step.ts';
+import type { ShardGroup } from './arguments.ts';
+import { LOCK, lockName, ownRange } from './open-slots.ts';
+import { addGroup, replaceGroups } from './shard-map.ts';
+
+export const SET_SHARD_GROUPS = 'raft.shardgroup-entry';
+export const SCAN_SLOTS = 'raft.scan-slots';
+export const IMPORT_KEYS = 'raft.import-keys';
+export const LOCK_KEYS = 'raft.lock-keys';
+export const UNLOCK_KEYS = 'raft.unlock-keys';
+
+/** In the programs, with a slot: the session key and the highest term of its imports. */
+const IMPORT_TERM = 'import-term:';
+/** No DUMP payload begins with this byte. A deadline and a database follow it, then the payload. */
+const ENVELOPE = 0xfc;
+const ENVELOPE_BYTES = 13;
+
+export const NOT_IMPORTING: ErrorReply = new ErrorReply('ERR not an importing slot');
+const NOT_MIGRATING = new ErrorReply('ERR keys are not migratable');
+const COMMON = { kind: 'write', flags: ['write'], group: 'raft', since: '0.2.0' } as const;
+
+export interface ShardGroupChange {
+  /** The id of a group that is not sharded yet. */
+  readonly cluster: string;
+  readonly isExternal: boolean;
+  readonly change: { readonly add: ShardGroup } | { readonly replace: readonly ShardGroup[] };
+}
+
+const setShardGroups = dataCommand<ShardGroupChange>({
+  ...COMMON,
+  name: SET_SHARD_GROUPS,
+  arity: 2,
+  summary: 'Adds a group to the slot map, or replaces the map.',
+  complexity: 'O(N) with N slots',
+  syntax: 'change',
+  parse: (args) => JSON.parse(args.string(1)),
+  run({ keyspace }, { cluster, isExternal, change }): Reply {
+    const before = keyspace.slots?.state ?? firstState(cluster, [{ first: 0, last: SLOTS - 1 }]);
+    const isOrchestrated = isExternal || before.external !== undefined;
+    const state =
+      'add' in change
+        ? addGroup(before, change.add, isOrchestrated)
+        : replaceGroups(before, change.replace, isOrchestrated);
+    if (isError(state)) return state;
+    keyspace.setSlots(state);
+    if (standingOf(keyspace) === 'waiting') setStanding(keyspace, 'apart');
+    forgetEndedMigrations(keyspace);
+    return OK;
+  },
+});
+
+function forgetEndedMigrations(keyspace: Keyspace): void {
+  const { programs, slots } = keyspace;
+  for (const name of namesWith(keyspace, LOCK)) {
+    const slot = slotOfKey(name.slice(name.indexOf(':', LOCK.length) + 1));
+    if (ownRange(slots?.state, 'migrating', slot) === undefined) programs.delete(name, 0);
+  }
+  for (const name of namesWith(keyspace, IMPORT_TERM)) {
+    const slot = Number(name.slice(IMPORT_TERM.length));
+    if (ownRange(slots?.state, 'importing', slot) === undefined) programs.delete(name, 0);
+  }
+}
+
+interface ScanRequest {
+  readonly cursor: number;
+  readonly count: number;
+  readonly slots: readonly SlotRange[];
+}
+
+const scanSlots = dataCommand<ScanRequest>({
+  ...COMMON,
+  name: SCAN_SLOTS,
+  kind: 'read',
+  flags: ['readonly'],
+  arity: 2,
+  summary: 'Returns some keys of these slots.',
+  complexity: 'O(N) with N keys looked at',
+  syntax: 'request',
+  parse: (args) => JSON.parse(args.string(1)),
+  run({ db, budget }, request): Reply {
+    budget.find(Math.min(request.count, db.size));
+    const found: Reply[] = [];
+    const next = scanSome(db, request, (key) => {
+      const slot = slotOfKey(key);
+      if (rangeAt(request.slots, slot) !== undefined) found.push([key, slot]);
+    });
+    return [next, found];
+  },
+});
+
+interface ImportRequest {
+  readonly term: number;
+  readonly session: string;
+  /** `db` null: the selected one. `restoring`: a request of RESTORE. */
+  readonly keys: readonly {
+    readonly slot: number;
+    readonly db: number | null;
+    readonly restoring: unknown;
+  }[];
+}
+
+function parseImport(args: Args): ImportRequest | ErrorReply {
+  const keys: ImportRequest['keys'][number][] = [];
+  for (let i = 3; i + 1 < args.count; i += 2) {
+    const bytes = args.bytes(i + 1);
+    const isWrapped = bytes[0] === ENVELOPE && bytes.length > ENVELOPE_BYTES;
+    const deadline = isWrapped ? String(bytes.readDoubleLE(1)) : '0';
+    const payload = isWrapped ? bytes.subarray(ENVELOPE_BYTES) : bytes;
+    const key = args.string(i);
+    const restoring = restore.parse(
+      Args.of(['restore', key, deadline, payload, 'REPLACE', 'ABSTTL']),
+    );
+    if (isError(restoring)) return restoring;
+    keys.push({ slot: slotOfKey(key), db: isWrapped ? bytes.readUInt32LE(9) : null, restoring });
+  }
+  return { term: Number(args.string(1)), session: args.string(2), keys };
+}
+
+function runImport(context: RunContext, { term, session, keys }: ImportRequest): Reply {
+  const { keyspace } = context;
+  for (const { slot, db } of keys) {
+    const range = ownRange(keyspace.slots?.state, 'importing', slot);
+    if (range === undefined) return NOT_IMPORTING;
+    if (range.key !== session) return new ErrorReply('ERR invalid migration_session_key');
+    const [earlier, highest] = (storedText(keyspace, IMPORT_TERM + slot) ?? '').split(' ');
+    if (earlier === session && term < Number(highest)) return new ErrorReply('ERR invalid term');
+    if ((db ?? 0) >= keyspace.count) return DATABASE_OUT_OF_RANGE;
+  }
+  const inner = new StepContext(context);
+  for (const { slot, db, restoring } of keys) {
+    inner.db = db === null ? context.db : keyspace.database(db);
+    const reply = restore.run(inner, restoring);
+    if (isError(reply)) return reply;
+    keepText(keyspace, IMPORT_TERM + slot, `${session} ${term}`);
+  }
+  return OK;
+}
+
+const importKeys = dataCommand<ImportRequest>({
+  ...COMMON,
+  name: IMPORT_KEYS,
+  arity: -5,
+  summary: 'Stores keys of an importing slot.',
+  complexity: 'O(N) with N bytes of the values',
+  syntax: 'term session-key key payload [key payload ...]',
+  parse: parseImport,
+  run: runImport,
+});
+
+/** Returns the entry's index, the importing group, the session key, then keys and payloads in turns. */
+function runLock(context: RunContext, keys: readonly string[]): Reply {
+  const { keyspace, db } = context;
+  const [slot = 0, ...others] = keys.map((key) => slotOfKey(key));
+  if (others.some((other) => other !== slot)) return CROSS_SLOT;
+  const state = keyspace.slots?.state;
+  const range = rangeAt(state?.external?.migrating ?? [], slot);
+  const target = rangeAt(state?.external?.importing ?? [], slot)?.group;
+  if (range === undefined) return NOT_MIGRATING;
+  if (range.group !== state?.self)
+    return new ErrorReply("ERR This RedisRaft cluster doesn't own these keys");
+  if (target === undefined) return new ErrorReply('ERR no RedisRaft cluster to import keys into');
+  if (target === range.group)
+    return new ErrorReply('ERR trying to import keys into self RedisCluster');
+  const present = [...new Set(keys)].filter((key) => db.has(key));
+  const found: Reply[] = [];
+  for (const key of present) {
+    const payload = dump.run(context, key);
+    if (!(payload instanceof Uint8Array)) return payload;
+    const envelope = Buffer.alloc(ENVELOPE_BYTES, ENVELOPE);
+    envelope.writeDoubleLE(db.deadline(key) ?? 0, 1);
+    envelope.writeUInt32LE(db.index, 9);
+    found.push(key, Buffer.concat([envelope, payload]));
+  }
+  for (const key of present) keepText(keyspace, lockName(db.index, key), `at ${keyspace.index}`);
+  return [keyspace.index, target, range.key, ...found];
+}
+
+const lockKeys = dataCommand<readonly string[]>({
+  ...COMMON,
+  name: LOCK_KEYS,
+  arity: -2,
+  summary: 'Locks keys of a migrating slot, and returns their values.',
+  complexity: 'O(N) with N bytes of the values',
+  syntax: 'key [key ...]',
+  parse: (args) => readStrings(args, 1),
+  run: runLock,
+});
+
+const unlockKeys = dataCommand<readonly string[]>({
+  ...COMMON,
+  name: UNLOCK_KEYS,
+  arity: -3,
+  summary: 'Deletes the keys that the entry at this index has locked.',
+  complexity: 'O(N) with N keys',
+  syntax: 'index key [key ...]',
+  parse: (args) => readStrings(args, 1),
+  run({ keyspace, db }, [index, ...keys]): Reply {
+    if (keys.some((key) => storedText(keyspace, lockName(db.index, key)) !== `at ${index}`))
+      return new ErrorReply('ERR the migration has ended or begun again');
+    for (const key of keys) {
+      keyspace.programs.delete(lockName(db.index, key), 0);
+      if (db.delete(key)) db.tell(key, 'del');
+    }
+    return OK;
+  },
+});
+
+export const externalEntries: readonly DataCommand[] = [
+  setShardGroups,
+  scanSlots,
+  importKeys,
+  lockKeys,
+  unlockKeys,
+];

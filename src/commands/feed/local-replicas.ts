@@ -1,0 +1,46 @@
+import type { ErrorReply } from '../../resp/reply.ts';
+
+/** What a connection has said with REPLCONF. */
+export interface SyncWishes {
+  /** The file may end with a mark, instead of beginning with its length. */
+  takesEndMark: boolean;
+  /** It has announced a port or an address, as only replicas do. */
+  isReplica: boolean;
+  wantsKeys: boolean;
+  wantsFunctions: boolean;
+  /** Where it listens; empty and 0: it has not said. */
+  host: string;
+  port: number;
+  /** What its handshake shows it to be. `other` may lack deadlines of hash fields. */
+  server: 'balsa' | 'redis-8' | 'valkey-9' | 'other';
+}
+
+/** A replica's PSYNC. */
+export interface Resumption {
+  readonly id: string;
+  /** Bytes that it has. */
+  readonly offset: number;
+  /** It is the server that the cluster follows, and hands over. */
+  readonly isFailover: boolean;
+}
+
+/** A replica that is connected to this node. */
+export interface ReplicaFacts {
+  readonly host: string;
+  readonly port: number;
+  readonly state: 'wait_bgsave' | 'send_bulk' | 'online';
+  /** What it has acknowledged, and how many seconds ago. */
+  readonly offset: number;
+  readonly lag: number;
+}
+
+/** The servers and tools that follow this node with PSYNC. */
+export interface LocalReplicas {
+  /** Takes the connection over, and answers on it. Returns why not, or null. */
+  attach(session: { readonly id: number }, wishes: SyncWishes, from: Resumption): ErrorReply | null;
+  list(): readonly ReplicaFacts[];
+  /** What ROLE and INFO give as the offset of a log entry: the index itself while there is no feed. */
+  offsetOf(index: number): number;
+  /** Addresses of the nodes that serve the same feed. */
+  members(isSecure: boolean): readonly string[];
+}

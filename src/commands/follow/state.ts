@@ -1,0 +1,59 @@
+import { FOLLOW_STATE_KEY, type Keyspace } from '../../keyspace/keyspace.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+
+/** How far into a source's replication stream the dataset is. */
+export interface Position {
+  /** The source's replication id. */
+  readonly id: string;
+  readonly offset: number;
+  /** The database that the stream has selected there. */
+  readonly db: number;
+}
+
+/** The Redis that a cluster follows. It is a key of `keyspace.programs`, so snapshots have it. */
+export interface FollowState {
+  readonly host: string;
+  readonly port: number;
+  /** The entry of the last REPLICAOF. Entries that name another attempt do nothing. */
+  readonly attempt: number;
+  /** Null: a full synchronization must come first. */
+  readonly position: Position | null;
+  /** Why following has stopped until the next REPLICAOF; null: it has not. */
+  readonly halt: string | null;
+  /** The nodes of a source that is a balsa group, as `host:port`: they stand in for its address. */
+  readonly members?: readonly string[];
+}
+
+export const READ_ONLY: ErrorReply = new ErrorReply(
+  "READONLY You can't write against a read only replica.",
+);
+
+/** The `replicaof` line that a leader has last acted on. */
+const LINE_KEY = 'follow:line';
+
+/** Empty: there was none. */
+export function notedLine({ programs }: Keyspace): string {
+  const line = programs.peek(LINE_KEY);
+  return typeof line === 'string' ? line : '';
+}
+
+export function noteLine({ programs }: Keyspace, line: string): void {
+  if (line === '') programs.delete(LINE_KEY, 0);
+  else programs.set(LINE_KEY, line, 0);
+}
+
+export function followState({ programs, isFollowing }: Keyspace): FollowState | null {
+  const text = isFollowing ? programs.peek(FOLLOW_STATE_KEY) : undefined;
+  return typeof text === 'string' ? (JSON.parse(text) as FollowState) : null;
+}
+
+/** Null: the cluster takes writes again. */
+export function setFollowState(keyspace: Keyspace, state: FollowState | null): void {
+  keyspace.isFollowing = state !== null;
+  if (state === null) keyspace.programs.delete(FOLLOW_STATE_KEY, 0);
+  else keyspace.programs.set(FOLLOW_STATE_KEY, JSON.stringify(state), 0);
+}
+
+export function sourceName({ host, port }: Pick<FollowState, 'host' | 'port'>): string {
+  return `${host}:${port}`;
+}

@@ -1,0 +1,66 @@
+import { type Keyspace, LOAD_STATE_KEY } from '../../keyspace/keyspace.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+import type { DataCommand } from '../command.ts';
+
+/** A load that has begun and not ended. It is a key of `keyspace.programs`, so snapshots have it. */
+export interface LoadState {
+  /** Chosen by the sender; empty while a new cluster waits for its `founder` to begin. */
+  readonly id: string;
+  /** The number of the next piece. */
+  readonly next: number;
+  /** The node whose files a new cluster starts with; 0: a client sends the pieces. */
+  readonly founder: number;
+}
+
+/** The id of the last load that was completed. */
+const DONE_KEY = 'load:done';
+/** The large value whose parts are arriving. Here it is neither evicted nor seen. */
+export const PARTIAL_KEY = 'load:value';
+/** Internal commands without keys that act for a client. */
+const OF_CLIENTS: ReadonlySet<string> = new Set(['raft.answers', 'raft.sparing', 'raft.unmove']);
+
+const LOADING: ErrorReply = new ErrorReply(
+  'LOADING balsa is importing a dataset. If the import was interrupted, run balsa-admin import ' +
+    'with --replace or --abort',
+);
+
+export function loadState({ programs }: Keyspace): LoadState | null {
+  const text = programs.peek(LOAD_STATE_KEY);
+  return typeof text === 'string' ? (JSON.parse(text) as LoadState) : null;
+}
+
+/** Null: no load is under way any more. */
+export function setLoadState(keyspace: Keyspace, state: LoadState | null): void {
+  const { programs } = keyspace;
+  keyspace.isImporting = state !== null;
+  if (state === null) programs.delete(LOAD_STATE_KEY, 0);
+  else programs.set(LOAD_STATE_KEY, JSON.stringify(state), 0);
+}
+
+export function isLoadDone({ programs }: Keyspace, id: string): boolean {
+  return programs.peek(DONE_KEY) === id;
+}
+
+export function noteLoadDone({ programs }: Keyspace, id: string): void {
+  programs.set(DONE_KEY, id, 0);
+}
+
+/** If its first configuration names an importer, a cluster serves no data until that has loaded its files. */
+export function awaitImporter(
+  keyspace: Keyspace,
+  change: { readonly kind: string; readonly importer?: number } | null,
+): void {
+  const founder = change?.importer;
+  if (founder !== undefined) setLoadState(keyspace, { id: '', next: 0, founder });
+}
+
+/** While {@link Keyspace.isImporting}: the reply to a command that could see or change half a dataset. */
+export function loadingRefusal(command: DataCommand): ErrorReply | null {
+  const { name, keys, runsOthers, flags } = command;
+  if (flags.includes('loading')) return null;
+  // The other internal commands keep users and settings, which a load does not replace.
+  const usesData = name.startsWith('raft.')
+    ? OF_CLIENTS.has(name)
+    : flags.includes('write') || flags.includes('readonly');
+  return usesData || keys !== undefined || runsOthers === true ? LOADING : null;
+}

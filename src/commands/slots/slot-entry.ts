@@ -1,0 +1,175 @@
+import { unreachable } from '../../base/assert.ts';
+import { asUnixMs } from '../../base/ids.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { applyMovedKeys } from '../../keyspace/transfer/moved-keys.ts';
+import { Args } from '../../resp/args.ts';
+import { encodeCommand } from '../../resp/command-encoder.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
+import { claim, merge, restoredAs, seize } from '../../slots/directory.ts';
+import {
+  dropArrival,
+  learn,
+  type Piece,
+  receive,
+  release,
+  sweepable,
+} from '../../slots/hand-over.ts';
+import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
+import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
+import {
+  type Attempt,
+  type EpochRange,
+  type News,
+  type SlotState,
+  served,
+} from '../../slots/state.ts';
+import { type DataCommand, dataCommand } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
+
+/** What a leader appends to change its group's {@link SlotState}. Stored in logs as JSON. */
+export type SlotOperation =
+  | { readonly kind: 'found'; readonly state: SlotState }
+  | { readonly kind: 'news'; readonly news: News }
+  | { readonly kind: 'claim'; readonly slots: readonly SlotRange[] }
+  | { readonly kind: 'seize'; readonly group: string }
+  | { readonly kind: 'restored'; readonly cluster: string }
+  | { readonly kind: 'release'; readonly target: string; readonly slots: readonly EpochRange[] }
+  /** Its keys follow as another argument. */
+  | { readonly kind: 'piece'; readonly piece: Piece }
+  | { readonly kind: 'drop'; readonly source: string; readonly attempt: Attempt }
+  /** Deletes left-over keys. The leader names them, since nodes order the keys of a slot differently. */
+  | { readonly kind: 'sweep'; readonly db: number; readonly keys: readonly string[] }
+  /** Changes nothing: the entry only marks a place in the log. */
+  | { readonly kind: 'fence' };
+
+export interface SlotEntry {
+  readonly operation: SlotOperation;
+  readonly keys: Buffer;
+}
+
+const NAME = 'raft.slot-entry';
+const NOT_SHARDED = new ErrorReply('ERR this group is not sharded');
+const HAS_KEYS = new ErrorReply('ERR a group that has keys must begin with all slots');
+const NOT_RELEASED = new ErrorReply('ERR the slots are no longer served by this group');
+const FOLLOWING = new ErrorReply(
+  'ERR slots cannot move while a group follows a source: end that with REPLICAOF NO ONE',
+);
+const IMPORTING = new ErrorReply('ERR slots cannot move during an import');
+const IN_THE_WAY = new ErrorReply('TRYAGAIN keys of an unfinished move are still being deleted');
+const MALFORMED = new ErrorReply('ERR malformed keys in a slot move');
+
+export function slotEntryArgs({ operation, keys }: SlotEntry): Args {
+  const bytes = encodeCommand([NAME, JSON.stringify(operation), keys]);
+  const args = new Args();
+  parseCommand(bytes, 0, bytes.length, args);
+  return args;
+}
+
+/** Exists from level 2 on. It is never charged: a refusal would leave a move half done. */
+export const slotEntry: DataCommand = dataCommand<SlotEntry>({
+  name: NAME,
+  kind: 'write',
+  arity: 3,
+  flags: ['write', 'admin'],
+  group: 'raft',
+  since: '0.2.0',
+  summary: 'Changes which slots this group serves, or what it knows of other groups.',
+  complexity: 'O(N) with N keys in the entry',
+  syntax: 'operation keys',
+  parse: (args) => ({
+    operation: JSON.parse(args.string(1)),
+    keys: Buffer.from(args.buffer.subarray(args.start(2), args.end(2))),
+  }),
+  run: ({ keyspace }, entry) => runSlotEntry(keyspace, entry),
+});
+
+function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply {
+  const state = keyspace.slots?.state;
+  const change = (next: SlotState): Reply => {
+    if (next !== state) keyspace.setSlots(next);
+    return OK;
+  };
+  if (operation.kind === 'found') {
+    if (state !== undefined) return OK;
+    const isWhole = countSlots(served(operation.state)) === SLOTS;
+    return isWhole || keyspace.size === 0 ? change(operation.state) : HAS_KEYS;
+  }
+  if (state === undefined) return NOT_SHARDED;
+  switch (operation.kind) {
+    case 'news': {
+      const { groups, ranges } = operation.news;
+      return change(groups.length === 0 ? learn(state, ranges) : merge(state, operation.news));
+    }
+    case 'claim': {
+      const next = claim(state, operation.slots);
+      return typeof next === 'number' ? slotIsBusy(next) : change(next);
+    }
+    case 'seize': {
+      const next = seize(state, operation.group);
+      return next === null ? IN_THE_WAY : change(next);
+    }
+    case 'restored':
+      return change(restoredAs(state, operation.cluster));
+    case 'release': {
+      if (keyspace.isFollowing) return FOLLOWING;
+      // The target would serve half a load.
+      if (keyspace.isImporting) return IMPORTING;
+      const next = release(state, operation.target, operation.slots, keyspace.clock);
+      return next === null ? NOT_RELEASED : change(next);
+    }
+    case 'piece':
+      return runPiece(keyspace, state, operation.piece, keys);
+    case 'drop':
+      return change(dropArrival(state, operation));
+    case 'sweep':
+      return change(sweep(keyspace, state, operation));
+    case 'fence':
+      return OK;
+    default:
+      return unreachable(operation);
+  }
+}
+
+export function slotIsBusy(slot: number): ErrorReply {
+  return new ErrorReply(`ERR Slot ${slot} is already busy`);
+}
+
+/** The slots among these that have a key in any database. */
+function occupied(keyspace: Keyspace, slots: readonly SlotRange[]): SlotRange[] {
+  const all = keyspace.databases().flatMap((db) => (db.size > 0 ? [db.slotKeys] : []));
+  const found: SlotRange[] = [];
+  for (const slot of slotsOf(slots)) {
+    if (all.some((keys) => keys.count(slot) > 0)) found.push({ first: slot, last: slot });
+  }
+  return found;
+}
+
+function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buffer): Reply {
+  const hasKeys = (slots: readonly SlotRange[]): boolean => occupied(keyspace, slots).length > 0;
+  const { state, verdict, isNew } = receive(before, piece, hasKeys);
+  if (isNew) {
+    if (keyspace.isFollowing) return FOLLOWING;
+    const belongs = (key: string): boolean => rangeAt(piece.slots, slotOfKey(key)) !== undefined;
+    if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
+      const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);
+      keyspace.setSlots(dropArrival(begun, piece));
+      return MALFORMED;
+    }
+    // What has expired at the source must not come back.
+    if (piece.isLast) keyspace.advance(asUnixMs(piece.clock), keyspace.index);
+  }
+  if (state !== before) keyspace.setSlots(state);
+  return verdict;
+}
+
+function sweep(
+  keyspace: Keyspace,
+  state: SlotState,
+  { db, keys }: { readonly db: number; readonly keys: readonly string[] },
+): SlotState {
+  const slots = sweepable(state);
+  const database = keyspace.database(db);
+  for (const key of keys) if (rangeAt(slots, slotOfKey(key)) !== undefined) database.delete(key);
+  return { ...state, stale: normalized(occupied(keyspace, slots)) };
+}
