@@ -1,0 +1,199 @@
+import type { FeatureLevel } from '../base/feature-level.ts';
+import { PieceLoader } from '../commands/load/piece.ts';
+import type { Scripts } from '../lua/scripts.ts';
+import { beginsCommand } from './aof-reader.ts';
+import { type Contents, RdbCheck, type Target } from './check.ts';
+import type { InputFile } from './input.ts';
+import { type KeyCounts, ONE_GROUP, piecesOf, type RoutedPiece } from './pieces.ts';
+import { FileProblem, type Leniency, placeText, printable } from './problem.ts';
+import { isRdbHeader, RdbReader } from './rdb-reader.ts';
+import { Replay } from './replay.ts';
+import { NO_TIME, Scratch } from './scratch.ts';
+import { ScratchSource } from './scratch-source.ts';
+import { Window } from './window.ts';
+
+export interface ImportSetup extends Leniency, Target {
+  readonly scripts: (level: FeatureLevel) => Scripts;
+  /** An incomplete command at the very end is left out, instead of being refused. */
+  readonly dropsTornTail: boolean;
+  /** In seconds since the epoch: writes that are annotated with a later time are left out. */
+  readonly until?: number | undefined;
+}
+
+/** The times that files tell of, in seconds since the epoch; null: they tell none. */
+export interface Span {
+  /** When the RDB data was made. */
+  first: number | null;
+  /** The last annotation that was read: it is after `until` if writes were left out. */
+  last: number | null;
+}
+
+/** Work in steps of a few milliseconds. Each tells how far it is, from 0 to 1. */
+export type Steps<Result> = Generator<number, Result>;
+
+const GZIP = '\x1f\x8b';
+/** An RDB file ends with this byte and its checksum. */
+const RDB_END_MARK = '\xff';
+const RDB_END_BYTES = 9;
+
+/**
+ * Turns Redis's files into the pieces of a load. Nothing but {@link check} finds fault with them, so a
+ * cluster is changed only for files that are good. Commands are replayed on a private dataset, whose
+ * keys then become the pieces.
+ */
+export class Import {
+  /** Known after {@link check}. */
+  readonly span: Span = { first: null, last: null };
+  readonly #files: readonly InputFile[];
+  readonly #setup: ImportSetup;
+  /** For reading again what has been reported once. */
+  readonly #quiet: Leniency;
+  /** Null: the files hold no commands. */
+  #replayed: Scratch | null = null;
+  #counts: readonly KeyCounts[] = [];
+  #progress: () => number = () => 0;
+
+  constructor(files: readonly InputFile[], setup: ImportSetup) {
+    this.#files = files.filter(({ size }) => size > 0);
+    this.#setup = setup;
+    this.#quiet = { skipsUnsupported: setup.skipsUnsupported, warn: () => {} };
+  }
+
+  get bytes(): number {
+    return this.#files.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** How far {@link pieces} are, from 0 to 1. */
+  get progress(): number {
+    return this.#progress();
+  }
+
+  /** Reads everything. Throws a {@link FileProblem}. */
+  *check(): Steps<Contents> {
+    const [first, second] = this.#files;
+    if (first !== undefined && isRdb(first)) {
+      // Before a replay, the slots and deadlines of keys mean nothing yet.
+      const target = second === undefined ? this.#setup : { ...this.#setup, routing: ONE_GROUP };
+      const reader = new RdbReader(first.source(), this.#setup);
+      const contents = yield* this.#checkRdb(
+        reader,
+        target,
+        () => reader.window.offset / this.bytes,
+      );
+      this.span.first = reader.time;
+      const { offset } = reader.window;
+      const rest = first.text(offset, 1);
+      if (second === undefined && !beginsCommand(rest.charCodeAt(0))) {
+        const place = placeText({ file: first.path, offset });
+        if (rest !== '') this.#setup.warn(`${place}: ignored what follows the end of the RDB data`);
+        return contents;
+      }
+    }
+    const scratch = yield* this.#replayAll();
+    const reader = new RdbReader(this.#resultOf(scratch, false), this.#quiet);
+    return yield* this.#checkRdb(reader, this.#setup, () => 1);
+  }
+
+  /** After {@link check}, and only once. */
+  pieces(): Generator<RoutedPiece, void> {
+    const { routing } = this.#setup;
+    const scratch = this.#replayed;
+    if (scratch === null) {
+      const file = this.#files[0] as InputFile;
+      const reader = new RdbReader(file.source(), this.#quiet);
+      this.#progress = () => reader.window.offset / file.size;
+      return piecesOf(reader, routing, this.#counts);
+    }
+    const source = this.#resultOf(scratch, true);
+    const keys = Math.max(1, scratch.keyspace.size);
+    this.#progress = () => source.keys / keys;
+    return piecesOf(new RdbReader(source, this.#quiet), routing, this.#counts);
+  }
+
+  /**
+   * In place of {@link check} and {@link pieces}, for a cluster that has nothing to lose: both in one pass.
+   * `contents` grow with the pieces. Those throw a {@link FileProblem}, and return false if commands follow
+   * the RDB data. Null: the files are known to need two passes.
+   */
+  inOnePass(): { contents: Contents; pieces: Generator<RoutedPiece, boolean> } | null {
+    const [file, second] = this.#files;
+    const { routing, scripts, warn } = this.#setup;
+    if (file === undefined || second !== undefined || routing.groups > 1 || !isRdb(file))
+      return null;
+    if (file.text(Math.max(0, file.size - RDB_END_BYTES), 1) !== RDB_END_MARK) return null;
+    const reader = new RdbReader(file.source(), this.#setup);
+    const check = new RdbCheck(reader, this.#setup, new Scratch(1, scripts));
+    this.#progress = () => reader.window.offset / file.size;
+    function* pieces(path: string, size: number): Generator<RoutedPiece, boolean> {
+      yield* piecesOf(reader, routing, [], () => check.record());
+      const { offset } = reader.window;
+      if (offset === size) return true;
+      if (beginsCommand(file?.text(offset, 1).charCodeAt(0))) return false;
+      warn(`${placeText({ file: path, offset })}: ignored what follows the end of the RDB data`);
+      return true;
+    }
+    return { contents: check, pieces: pieces(file.path, file.size) };
+  }
+
+  #resultOf(scratch: Scratch, drains: boolean): ScratchSource {
+    return new ScratchSource('the result of the append-only file', scratch, drains);
+  }
+
+  *#checkRdb(reader: RdbReader, target: Target, progress: () => number): Steps<Contents> {
+    const check = new RdbCheck(reader, target, new Scratch(1, this.#setup.scripts));
+    while (check.step()) yield progress();
+    this.#counts = check.counts;
+    return check;
+  }
+
+  *#replayAll(): Steps<Scratch> {
+    const { databases, scripts, dropsTornTail, skipsUnsupported, warn, now } = this.#setup;
+    const { until = Number.POSITIVE_INFINITY } = this.#setup;
+    const scratch = new Scratch(databases, scripts);
+    this.#replayed = scratch;
+    let before = 0;
+    for (const file of this.#files) {
+      const hasBase = file === this.#files[0] && isRdb(file);
+      const window = hasBase ? yield* this.#loadBase(file, scratch) : commandsOf(file);
+      const mayBeTorn = dropsTornTail && file === this.#files.at(-1);
+      const setup = { file: file.path, mayBeTorn, skipsUnsupported, warn, now, until };
+      const replay = new Replay(window, scratch, setup);
+      while (replay.step()) yield (before + window.offset) / this.bytes;
+      this.span.last = replay.time ?? this.span.last;
+      if (replay.isCut) break;
+      before += file.size;
+    }
+    return scratch;
+  }
+
+  /** Returns the window behind the RDB data. */
+  *#loadBase(file: InputFile, scratch: Scratch): Steps<Window> {
+    const reader = new RdbReader(file.source(), this.#quiet);
+    for (const piece of piecesOf(reader, ONE_GROUP)) {
+      scratch.begin(0, NO_TIME);
+      const problem = new PieceLoader(scratch, scratch.table, piece).load();
+      if (problem !== null) throw new FileProblem(`${file.path} holds ${printable(problem)}`);
+      yield reader.window.offset / this.bytes;
+    }
+    return reader.window;
+  }
+}
+
+function isRdb(file: InputFile): boolean {
+  return isRdbHeader(file.text(0, 6));
+}
+
+function commandsOf(file: InputFile): Window {
+  const start = file.text(0, 5);
+  if (!beginsCommand(start.charCodeAt(0))) {
+    let hint = '';
+    if (start.startsWith(GZIP)) hint = '. It is compressed: unpack it first';
+    if (start.toLowerCase() === 'balsa') hint = '. For a backup, use balsa-admin restore';
+    throw new FileProblem(
+      `${file.path}, offset 0: neither an RDB file nor an append-only file${hint}`,
+    );
+  }
+  const window = new Window(file.source());
+  window.endChecksum();
+  return window;
+}

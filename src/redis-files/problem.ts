@@ -1,0 +1,62 @@
+import { Malformed } from '../keyspace/rdb/malformed.ts';
+import { Truncated } from './window.ts';
+
+const MAX_QUOTED_CHARS = 100;
+
+/** A file cannot be loaded. The message says where and why. */
+export class FileProblem extends Error {
+  override readonly name = 'FileProblem';
+  readonly code = 'BAD_REDIS_FILE';
+}
+
+/** How a reader deals with what it cannot load. */
+export interface Leniency {
+  /** Values and commands that balsa lacks are left out with a warning, instead of being refused. */
+  readonly skipsUnsupported: boolean;
+  readonly warn: (text: string) => void;
+}
+
+export interface Place {
+  readonly file: string;
+  readonly offset: number;
+  readonly key?: string | undefined;
+}
+
+export function placeText({ file, offset, key }: Place): string {
+  return `${file}, offset ${offset}${key === undefined ? '' : `, key ${quoted(key)}`}`;
+}
+
+/** A byte string, shortened, without anything that a terminal could interpret. */
+export function quoted(text: string): string {
+  const shown = printable(text.slice(0, MAX_QUOTED_CHARS).replace(/["\\]/g, '\\$&'));
+  return `"${shown}"${text.length > MAX_QUOTED_CHARS ? '...' : ''}`;
+}
+
+export function printable(text: string): string {
+  return text.replace(
+    /[^ -~]/g,
+    (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`,
+  );
+}
+
+/** What a parser has thrown, with its place. Errors that are not about the bytes stay as they are. */
+export function located(error: unknown, place: Place): unknown {
+  if (error instanceof Truncated) {
+    return new FileProblem(`${placeText(place)}: the file is truncated or damaged: it ends here`);
+  }
+  if (!(error instanceof Malformed)) return error;
+  return new FileProblem(
+    `${placeText(place)}: cannot be loaded: found ${printable(error.message)}`,
+  );
+}
+
+/** Refuses or reports something that balsa lacks. */
+export function unsupported(leniency: Leniency, place: Place, what: string): void {
+  if (!leniency.skipsUnsupported) {
+    throw new FileProblem(
+      `${placeText(place)}: balsa does not support ${what}. balsa-admin import ` +
+        '--skip-unsupported leaves it out',
+    );
+  }
+  leniency.warn(`${placeText(place)}: left out ${what}`);
+}

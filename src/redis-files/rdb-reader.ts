@@ -1,0 +1,373 @@
+import { WHOLE } from '../commands/load/piece.ts';
+import { streamForm } from '../keyspace/rdb/decode.ts';
+import type { StreamForm } from '../keyspace/rdb/decode-stream.ts';
+import { Allowance, demand, Malformed } from '../keyspace/rdb/malformed.ts';
+import * as rdb from '../keyspace/rdb/rdb-type.ts';
+import { Reader } from '../keyspace/rdb/reader.ts';
+import { MAX_STRING_BYTES } from '../keyspace/string/value.ts';
+import {
+  type Layout,
+  LZF,
+  layoutOf,
+  PAIRS,
+  readLength,
+  readModuleName,
+  skipArray,
+  skipModuleItems,
+  skipStreamEnd,
+  skipString,
+} from './framing.ts';
+import {
+  collectionParts,
+  type Parts,
+  STRING_PART_BYTES,
+  skipElements,
+  stringParts,
+} from './parts.ts';
+import {
+  FileProblem,
+  type Leniency,
+  located,
+  type Place,
+  placeText,
+  unsupported,
+} from './problem.ts';
+import { type ByteSource, Window } from './window.ts';
+
+const HEADER_BYTES = 9;
+/** Earlier versions end without a checksum. */
+const FIRST_WITH_CHECKSUM = 5;
+const MAX_AUX_BYTES = 64;
+const MIN_KEY_BYTES = 8;
+const LENGTH_32 = 0x80;
+
+/** Whether a file that begins with this text is an RDB file, or an AOF with such a preamble. */
+export function isRdbHeader(start: string): boolean {
+  return /^(REDIS|VALKEY)/.test(start);
+}
+
+/**
+ * Goes through an RDB file in bounded memory. After {@link next} its fields describe a record: a key, a
+ * part of a large one, or a function library. It finds where they end; decoding them checks the rest.
+ */
+export class RdbReader {
+  readonly version: number;
+  readonly window: Window;
+  /** The record: its type, then a key and its value, or the code of a library. */
+  bytes: Buffer;
+  start = 0;
+  end = 0;
+  /** Its size when unpacked. */
+  weight = 0;
+  part: number = WHOLE;
+  db = 0;
+  /** How many keys the file announces for this database, as far as it has room for them. */
+  announced: number | undefined = undefined;
+  /** In ms since the epoch. */
+  deadline: number | undefined = undefined;
+  idleSeconds: number | undefined = undefined;
+  frequency: number | undefined = undefined;
+  /** In a file for a replica: the database that the stream behind it has selected. */
+  streamDb = 0;
+  /** When the file was made, in seconds since the epoch. Known after the first {@link next}, if at all. */
+  time: number | null = null;
+  /** Redis or Valkey has written it. Known by then too. */
+  isFromRedis = false;
+  readonly #file: string;
+  readonly #size: number;
+  readonly #leniency: Leniency;
+  /** Where the record began in the file. */
+  #offset = 0;
+  /** Length of its type and key, which are at the window's mark; 0: not read, or not there any more. */
+  #headBytes = 0;
+  /** The key, once the mark has left it. */
+  #key: string | undefined = undefined;
+  #parts: Parts | null = null;
+
+  /** Throws a {@link FileProblem}, as does {@link next}. */
+  constructor(source: ByteSource, leniency: Leniency) {
+    this.#file = source.name;
+    this.#size = source.size;
+    this.#leniency = leniency;
+    this.window = new Window(source);
+    this.bytes = this.window.buffer;
+    this.version = this.#header();
+  }
+
+  get type(): number {
+    return this.bytes[this.start] as number;
+  }
+
+  /** Whether the key, or the string that follows it in a whole record, is compressed. */
+  get isCompressed(): boolean {
+    const { bytes, start } = this;
+    return (
+      bytes[start + 1] === LZF || (this.part === WHOLE && bytes[start + this.#headBytes] === LZF)
+    );
+  }
+
+  get place(): Place {
+    return { file: this.#file, offset: this.#offset, key: this.#key ?? this.#keyAtMark() };
+  }
+
+  /** Moves to the next record. False at the end, where the checksum is verified. */
+  next(): boolean {
+    try {
+      if (this.#parts !== null) return this.#nextPart(this.#parts);
+      this.deadline = undefined;
+      this.idleSeconds = undefined;
+      this.frequency = undefined;
+      this.part = WHOLE;
+      for (;;) {
+        const type = this.#begin();
+        if (type === rdb.RDB_END) return this.#finish();
+        if (type < rdb.RDB_SLOT_INFO ? this.#value(type) : this.#other(type)) return true;
+      }
+    } catch (error) {
+      throw located(error, this.place);
+    }
+  }
+
+  #header(): number {
+    const { window } = this;
+    const text = window.has(HEADER_BYTES) ? window.buffer.latin1Slice(0, HEADER_BYTES) : '';
+    const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(text) ?? [];
+    if (redis === undefined && valkey === undefined) {
+      throw new FileProblem(`${this.#file}, offset 0: not an RDB file`);
+    }
+    window.at = HEADER_BYTES;
+    const version = Number(redis ?? valkey);
+    const isKnown =
+      redis === undefined
+        ? version === rdb.RDB_VERSION_VALKEY_9
+        : version >= 1 && version <= rdb.RDB_VERSION_8_8;
+    if (isKnown) return version;
+    throw new FileProblem(
+      `${this.#file}, offset 0: RDB version ${version} is not supported: balsa reads up to ` +
+        `${rdb.RDB_VERSION_8_8} (Redis 8.8), and ${rdb.RDB_VERSION_VALKEY_9} (Valkey 9)`,
+    );
+  }
+
+  #begin(): number {
+    const { window } = this;
+    window.mark = window.at;
+    this.#offset = window.offset;
+    this.#headBytes = 0;
+    this.#key = undefined;
+    return window.byte();
+  }
+
+  #finish(): false {
+    const { window } = this;
+    const { low, high } = window.endChecksum();
+    if (this.version < FIRST_WITH_CHECKSUM) return false;
+    const at = window.take(8);
+    const stated = { low: window.buffer.readInt32LE(at), high: window.buffer.readInt32LE(at + 4) };
+    // With `rdbchecksum no` it is zero.
+    if (stated.low === 0 && stated.high === 0) return false;
+    if (stated.low === low && stated.high === high) return false;
+    const place = placeText({ file: this.#file, offset: this.#offset + 1 });
+    throw new FileProblem(`${place}: the file is damaged: its checksum does not match`);
+  }
+
+  /** What is not a key. Returns whether it is a record. */
+  #other(type: number): boolean {
+    const { window } = this;
+    switch (type) {
+      case rdb.RDB_FUNCTION:
+        return this.#whole(skipString(window));
+      case rdb.RDB_DATABASE:
+        this.db = readLength(window);
+        this.announced = undefined;
+        break;
+      case rdb.RDB_DEADLINE:
+      case rdb.RDB_DEADLINE_SECONDS:
+        this.deadline = this.#readDeadline(type);
+        break;
+      case rdb.RDB_IDLE:
+        this.idleSeconds = Math.min(readLength(window), 2 ** 32 - 1);
+        break;
+      case rdb.RDB_FREQUENCY:
+        this.frequency = window.byte();
+        break;
+      case rdb.RDB_AUX:
+        this.#aux();
+        break;
+      case rdb.RDB_SIZES:
+        this.announced = Math.min(readLength(window), Math.floor(this.#size / MIN_KEY_BYTES));
+        readLength(window);
+        break;
+      case rdb.RDB_SLOT_INFO:
+        for (let left = 3; left > 0; left--) readLength(window);
+        break;
+      case rdb.RDB_MODULE_DATA: {
+        const name = readModuleName(window);
+        skipModuleItems(window);
+        this.#warn(`left out data that the module ${name} keeps beside the keys`);
+        break;
+      }
+      default:
+        demand(false, 'a function library of a release candidate of Redis 7.0');
+    }
+    return false;
+  }
+
+  #aux(): void {
+    const { window } = this;
+    const isShort = skipString(window) + skipString(window) < MAX_AUX_BYTES;
+    const reader = new Reader(window.buffer, window.mark + 1, window.at, new Allowance());
+    if (!isShort) return;
+    const name = reader.text();
+    const number = Math.max(0, Number.parseInt(reader.text(), 10) || 0);
+    if (name === 'repl-stream-db') this.streamDb = number;
+    else if (name === 'ctime') this.time = number;
+    else if (name === 'redis-ver' || name === 'valkey-ver') this.isFromRedis = true;
+  }
+
+  #readDeadline(type: number): number | undefined {
+    const { window } = this;
+    const at = window.take(type === rdb.RDB_DEADLINE ? 8 : 4);
+    if (type !== rdb.RDB_DEADLINE) return window.buffer.readInt32LE(at) * 1000;
+    const deadline = Number(window.buffer.readBigInt64LE(at));
+    if (deadline === -1) return undefined;
+    return Math.max(0, Math.min(deadline, Number.MAX_SAFE_INTEGER));
+  }
+
+  /** Returns false if the key is left out. */
+  #value(type: number): boolean {
+    const { window, version } = this;
+    const form = type === rdb.RDB_STRING ? undefined : streamForm(type, version);
+    const layout = form === undefined ? layoutOf(type, version) : PAIRS;
+    const isArray = type === rdb.RDB_ARRAY && version === rdb.RDB_VERSION_8_8;
+    const isModule = type === rdb.RDB_MODULE || type === rdb.RDB_MODULE_EARLY;
+    if (type !== rdb.RDB_STRING && layout === undefined && !isArray && !isModule) {
+      throw new Malformed(`the unknown record type ${type}`);
+    }
+    const keyWeight = skipString(window);
+    this.#headBytes = window.at - window.mark;
+    if (type === rdb.RDB_STRING) return this.#string(keyWeight);
+    if (layout !== undefined) return this.#collection(layout, form, keyWeight);
+    this.#key = this.#keyAtMark();
+    demand(type !== rdb.RDB_MODULE_EARLY, 'a module value of a release candidate of Redis 4.0');
+    const what = isArray ? 'an array' : `a value of the module type ${readModuleName(window)}`;
+    unsupported(this.#leniency, this.place, what);
+    if (isArray) skipArray(window);
+    else skipModuleItems(window);
+    return this.#leaveOut();
+  }
+
+  #string(keyWeight: number): boolean {
+    const { window } = this;
+    window.need(1);
+    const form = window.buffer[window.at] as number;
+    if (form === LENGTH_32 || form === LENGTH_32 + 1) {
+      const length = readLength(window);
+      demand(length <= MAX_STRING_BYTES, 'a string of more than 512 MB');
+      if (length > STRING_PART_BYTES) return this.#longString(length);
+      window.take(length);
+      return this.#whole(keyWeight + length);
+    }
+    const length = skipString(window);
+    if (form !== LZF || length <= STRING_PART_BYTES) return this.#whole(keyWeight + length);
+    const start = window.mark + this.#headBytes;
+    let rest = new Reader(window.buffer, start, window.at, new Allowance()).bytes();
+    return this.#cut(
+      stringParts(this.#takeHead(0), length, (count) => {
+        const part = rest.subarray(0, count);
+        rest = rest.subarray(count);
+        return part;
+      }),
+    );
+  }
+
+  #longString(length: number): boolean {
+    const { window } = this;
+    return this.#cut(
+      stringParts(this.#takeHead(0), length, (count) => {
+        window.mark = window.at;
+        const at = window.take(count);
+        return window.buffer.subarray(at, at + count);
+      }),
+    );
+  }
+
+  #collection({ prefix, element }: Layout, form: StreamForm | undefined, weight: number): boolean {
+    const { window } = this;
+    window.take(prefix);
+    if (element === null) return this.#whole(weight + skipString(window));
+    const count = readLength(window);
+    if (count === 0 && form === undefined) {
+      this.#warn('left out an empty collection');
+      return this.#leaveOut();
+    }
+    const elementsAt = window.at - window.mark;
+    const first = skipElements(window, element, count);
+    const skipEnd = form === undefined ? null : () => this.#skipStreamEnd(form);
+    if (first.count === count) {
+      skipEnd?.();
+      return this.#whole(weight + first.weight);
+    }
+    const head = this.#takeHead(prefix);
+    window.mark += elementsAt;
+    return this.#cut(collectionParts(window, { head, count, element, skipEnd }, first));
+  }
+
+  #skipStreamEnd(form: StreamForm): void {
+    for (const change of skipStreamEnd(this.window, form)) this.#warn(change);
+  }
+
+  #whole(weight: number): true {
+    const { buffer, mark, at } = this.window;
+    this.bytes = buffer;
+    this.start = mark;
+    this.end = at;
+    this.weight = weight;
+    return true;
+  }
+
+  #leaveOut(): false {
+    this.deadline = undefined;
+    this.idleSeconds = undefined;
+    this.frequency = undefined;
+    return false;
+  }
+
+  /** A copy of the type, the key and `more` bytes, before the mark leaves them. */
+  #takeHead(more: number): Buffer {
+    const { buffer, mark } = this.window;
+    this.#key = this.#keyAtMark();
+    return Buffer.from(buffer.subarray(mark, mark + this.#headBytes + more));
+  }
+
+  #cut(parts: Parts): true {
+    this.#parts = parts;
+    return this.#nextPart(parts);
+  }
+
+  #nextPart(parts: Parts): true {
+    const { done, value } = parts.next();
+    if (done === true) this.#parts = null;
+    this.bytes = value.bytes;
+    this.start = 0;
+    this.end = value.bytes.length;
+    this.weight = value.weight;
+    this.part = value.part;
+    return true;
+  }
+
+  #keyAtMark(): string | undefined {
+    if (this.#headBytes === 0) return undefined;
+    const { buffer, mark } = this.window;
+    try {
+      return new Reader(buffer, mark + 1, mark + this.#headBytes, new Allowance()).text();
+    } catch (error) {
+      if (!(error instanceof Malformed)) throw error;
+      this.#headBytes = 0;
+      return undefined;
+    }
+  }
+
+  #warn(text: string): void {
+    this.#leniency.warn(`${placeText(this.place)}: ${text}`);
+  }
+}

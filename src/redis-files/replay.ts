@@ -1,0 +1,154 @@
+import { asUnixMs } from '../base/ids.ts';
+import { refusalOf } from '../commands/budget.ts';
+import { arityError } from '../commands/command-table.ts';
+import { namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
+import { demand } from '../keyspace/rdb/malformed.ts';
+import type { Args } from '../resp/args.ts';
+import { type ErrorReply, isError } from '../resp/reply.ts';
+import { AofReader } from './aof-reader.ts';
+import { noSuchDatabase } from './check.ts';
+import {
+  type Leniency,
+  located,
+  type Place,
+  placeText,
+  printable,
+  quoted,
+  unsupported,
+} from './problem.ts';
+import { NO_TIME, type Scratch } from './scratch.ts';
+import { Truncated, type Window } from './window.ts';
+
+/** Bytes of commands between two pauses. */
+const STEP_BYTES: number = 32 * 1024;
+const MAX_SHOWN_CHARS = 200;
+
+export interface ReplaySetup extends Leniency {
+  readonly file: string;
+  /** Its last command may be incomplete, as after a crash. */
+  readonly mayBeTorn: boolean;
+  /** For commands that count from the present. */
+  readonly now: number;
+  /** In seconds since the epoch: the replay ends at the first annotation with a later time. */
+  readonly until: number;
+}
+
+interface Queued {
+  readonly args: Args;
+  readonly offset: number;
+}
+
+/** Runs the commands of one append-only file. */
+export class Replay {
+  readonly #reader: AofReader;
+  readonly #scratch: Scratch;
+  readonly #setup: ReplaySetup;
+  #db = 0;
+  /** An open transaction: where it began, and its commands. */
+  #multi: { readonly offset: number; readonly queued: Queued[] } | null = null;
+
+  constructor(window: Window, scratch: Scratch, setup: ReplaySetup) {
+    this.#reader = new AofReader(window);
+    this.#scratch = scratch;
+    this.#setup = setup;
+  }
+
+  /** The time of the last annotation that was read, in seconds since the epoch. */
+  get time(): number | null {
+    return this.#reader.time;
+  }
+
+  /** It has ended before the first write that is later than wanted. */
+  get isCut(): boolean {
+    return (this.#reader.time ?? 0) > this.#setup.until;
+  }
+
+  /** Runs some more. False at the end. Throws a `FileProblem`. */
+  step(): boolean {
+    const reader = this.#reader;
+    const { file, mayBeTorn, warn } = this.#setup;
+    try {
+      for (const until = reader.offset + STEP_BYTES; reader.offset < until; ) {
+        const hasMore = reader.next();
+        if (this.isCut) return false;
+        if (hasMore) this.#take(reader.args, reader.offset);
+        else if (this.#multi === null) return false;
+        else throw new Truncated();
+      }
+      return true;
+    } catch (error) {
+      if (!(error instanceof Truncated)) throw located(error, { file, offset: reader.offset });
+      if (this.isCut) return false;
+      const place = { file, offset: this.#multi?.offset ?? reader.offset };
+      if (!mayBeTorn) throw located(error, place);
+      const what = this.#multi === null ? 'command' : 'transaction';
+      warn(`${placeText(place)}: the file ends inside this ${what}, which is left out`);
+      return false;
+    }
+  }
+
+  #take(args: Args, offset: number): void {
+    const multi = this.#multi;
+    if (args.is(0, 'MULTI')) {
+      demand(multi === null, 'MULTI inside a transaction');
+      this.#multi = { offset, queued: [] };
+    } else if (args.is(0, 'EXEC')) {
+      demand(multi !== null, 'EXEC without MULTI');
+      this.#multi = null;
+      for (const one of multi.queued) this.#run(one.args, one.offset);
+    } else if (multi !== null) multi.queued.push({ args: args.copy(), offset });
+    else this.#run(args, offset);
+  }
+
+  #run(given: Args, offset: number): void {
+    const scratch = this.#scratch;
+    const command = scratch.table.resolve(given);
+    if (isError(command)) {
+      this.#refuse(given, offset, null);
+      return;
+    }
+    const { name } = command;
+    const wrong = arityError(command, given);
+    if (wrong !== null) this.#refuse(given, offset, wrong);
+    else if (name === 'select') this.#select(given, offset);
+    else if (command.kind === 'local') {
+      if (name !== 'ping') this.#refuse(given, offset, null);
+    } else {
+      const args = withoutIdleLimit(name, given);
+      scratch.begin(this.#db, namesDeadline(name, args) ? NO_TIME : asUnixMs(this.#setup.now));
+      const request = command.parse(args);
+      let reply: unknown;
+      try {
+        reply = isError(request) ? request : command.run(scratch, request);
+      } catch (error) {
+        reply = refusalOf(error);
+      }
+      if (!isError(reply)) return;
+      // Redis before 7.0 logged a script also if it failed after a write.
+      if (command.runsOthers !== true) this.#refuse(args, offset, reply);
+      else this.#setup.warn(`${placeText(this.#place(offset))}: a script failed: ${shown(reply)}`);
+    }
+  }
+
+  #select(args: Args, offset: number): void {
+    demand(/^\d{1,10}$/.test(args.string(1)), 'SELECT without a number');
+    const { count } = this.#scratch.keyspace;
+    this.#db = Number(args.string(1));
+    if (this.#db >= count) throw noSuchDatabase(this.#place(offset), this.#db, count);
+  }
+
+  #refuse(args: Args, offset: number, error: ErrorReply | null): void {
+    const key = args.count > 1 ? args.string(1) : undefined;
+    const what = `the command ${quoted(args.string(0))}`;
+    const why = error === null ? what : `${what} in this form (${shown(error)})`;
+    unsupported(this.#setup, { ...this.#place(offset), key }, why);
+  }
+
+  #place(offset: number): Place {
+    return { file: this.#setup.file, offset };
+  }
+}
+
+function shown({ text }: ErrorReply): string {
+  return printable(text.slice(0, MAX_SHOWN_CHARS));
+}
