@@ -30,7 +30,7 @@ The stock and rewritten files of Redis 5 to 8 and Valkey start balsa. Add \`raft
 One start reports every bad line. Directives that balsa does not implement are [refused](#refused),
 [accepted with a warning](#accepted-with-a-warning) or [without effect](#without-effect).
 
-balsa does not load RDB or AOF files. A new node that finds them in \`dir\` logs a warning and leaves them untouched.
+A new cluster [loads the RDB or append-only file](migrating.md#start-on-rediss-files) that it finds in \`dir\`.
 
 | Directive | Meaning |
 |---|---|
@@ -88,7 +88,7 @@ const LAUNCH_NAMES: readonly (readonly [string, string])[] = [
 /** The text of docs/configuration.md. */
 export function configurationPage(): string {
   const visible = PARAMETERS.filter(
-    (p) => p.hidden !== true && !p.only && !p.ignored && !p.unsupported && !isNobody(p),
+    (p) => p.hidden !== true && !p.only && !p.ignored && !p.unsupported,
   );
   const raft = visible.filter((p) => p.name.startsWith('raft.'));
   const server = visible.filter((p) => !p.name.startsWith('raft.'));
@@ -162,16 +162,11 @@ function changed(parameter: Parameter): string {
   }
 }
 
-function isNobody(parameter: Parameter): boolean {
-  return parameter.type === 'string' && parameter.format === 'nobody';
-}
-
 function refusedSection(): string {
-  const refused = PARAMETERS.filter((p) => p.only !== undefined || isNobody(p));
+  const refused = PARAMETERS.filter((p) => p.only !== undefined);
   const lines = refused.map((p) => {
-    const reason = p.only?.reason ?? 'use raft.peers or RAFT.CLUSTER JOIN';
-    const allowed = defaultReading(p).text || (isNobody(p) ? 'no one' : '""');
-    return `| ${names(p)} | \`${allowed}\` | ${reason} |\n`;
+    const allowed = defaultReading(p).text || '""';
+    return `| ${names(p)} | \`${allowed}\` | ${p.only?.reason} |\n`;
   });
   const text =
     'balsa does not start with any other value for these, and `CONFIG SET` refuses it.\n\n';

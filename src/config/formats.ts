@@ -1,5 +1,7 @@
 import { ALL_EVENTS } from '../commands/events.ts';
 import { isUnspecified } from '../commands/raft/address.ts';
+import { SLOTS } from '../slots/key-slot.ts';
+import type { SlotRange } from '../slots/ranges.ts';
 import type { StringFormat } from './parameter.ts';
 
 export interface HostPort {
@@ -8,12 +10,6 @@ export interface HostPort {
 }
 
 /** Hash slots `first` to `last`, both included. */
-export interface SlotRange {
-  readonly first: number;
-  readonly last: number;
-}
-
-const SLOTS = 16384;
 /** In the order in which CONFIG GET shows them. */
 const EVENT_CLASSES = `${ALL_EVENTS}nKEm`;
 /** Maximum bytes of a DNS name. */
@@ -124,6 +120,13 @@ export interface SaveRule {
   readonly changes: number;
 }
 
+/** The value of `replicaof`: `host port`. */
+export function parseSource(text: string): { readonly host: string; readonly port: number } | null {
+  const [, host, digits] = /^([\w.:%-]{1,255}) (\d{1,5})$/.exec(text) ?? [];
+  const port = Number(digits);
+  return host !== undefined && port >= 1 && port <= 65_535 ? { host, port } : null;
+}
+
 /** Reads `seconds changes [seconds changes ...]`. Null if the form is wrong. */
 export function parseSaveRules(text: string): SaveRule[] | null {
   const words = text.match(/[^ ]+/g) ?? [];
@@ -219,8 +222,8 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
     accepts: (text) => /^((default|save|nosave|now|force|safe|failover)( |$))+$/i.test(text),
     reason: 'argument(s) must be one of the following: default, save, nosave, now, force',
   },
-  nobody: {
-    accepts: (text) => text === '',
-    reason: 'balsa does not follow a Redis master: use raft.peers or RAFT.CLUSTER JOIN',
+  source: {
+    accepts: (text) => text === '' || parseSource(text) !== null,
+    reason: 'argument must be a host and a port from 1 to 65535, or no one',
   },
 };

@@ -84,6 +84,7 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   );
   implyTlsLinks(launching);
   implyProxy(config);
+  implyInit(config);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
   problems.throwIfAny();
@@ -96,6 +97,13 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
 function implyProxy(config: Config): void {
   if (config.settings.raftPeers === '' || config.isChosen('raft.follower-proxy')) return;
   config.supply('raft.follower-proxy', 'yes');
+}
+
+/** A server with `replicaof` is a cluster of its own, unless it is told to form or join another. */
+function implyInit(config: Config): void {
+  const { raftPeers, raftWitness } = config.settings;
+  if (raftPeers !== '' || raftWitness || config.isChosen('raft.init')) return;
+  if (config.get(['replicaof'])[0]?.[1] !== '') config.supply('raft.init', 'yes');
 }
 
 /** Nodes with one launch line and no plaintext port can reach each other only with TLS. */

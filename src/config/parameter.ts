@@ -29,7 +29,7 @@ export type StringFormat =
   | 'save-rules'
   | 'oom-scores'
   | 'shutdown-flags'
-  | 'nobody';
+  | 'source';
 
 interface ParameterFacts {
   /** As in redis.conf: lower case, with the prefix `raft.` for those of Raft. */

@@ -34,6 +34,13 @@ export const RAFT_PARAMETERS: {
     change: 'launch',
     text: 'Create a cluster of this one node if it belongs to none. For a single node only: use `raft.peers` for more.',
   },
+  raftWitness: {
+    name: 'raft.witness',
+    type: 'bool',
+    default: false,
+    change: 'launch',
+    text: 'Join as a witness: a node that votes and stores the log, but holds no dataset in memory and serves no data commands. See [witness.md](witness.md).',
+  },
   raftPeers: {
     name: 'raft.peers',
     type: 'string',
@@ -63,7 +70,6 @@ export const RAFT_PARAMETERS: {
   },
   raftSlotConfig: {
     name: 'raft.slot-config',
-    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'string',
     default: '0:16383',
     format: 'slot-config',
@@ -73,12 +79,11 @@ export const RAFT_PARAMETERS: {
   },
   raftExternalSharding: {
     name: 'raft.external-sharding',
-    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'bool',
     default: false,
     change: 'before-cluster',
     legacy: ['external-sharding'],
-    text: 'Shard groups are managed from outside (RAFT.SHARDGROUP ADD and REPLACE) instead of being asked for their nodes.',
+    text: 'An orchestrator makes the slot map with RAFT.SHARDGROUP and moves keys with MIGRATE. Groups then share nothing, and move no slots by themselves.',
   },
   raftPeriodicInterval: {
     name: 'raft.periodic-interval',
@@ -191,7 +196,6 @@ export const RAFT_PARAMETERS: {
   },
   raftShardgroupUpdateInterval: {
     name: 'raft.shardgroup-update-interval',
-    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'int',
     default: 5000,
     min: 1,
@@ -199,7 +203,7 @@ export const RAFT_PARAMETERS: {
     unit: 'ms',
     change: 'any-time',
     legacy: ['shardgroup-update-interval'],
-    text: 'How often a leader asks the other shard groups for their nodes.',
+    text: 'How often a leader exchanges the slot map with each other group. Changes are sent at once.',
   },
   raftAppendReqMaxCount: {
     name: 'raft.append-req-max-count',
@@ -219,7 +223,7 @@ export const RAFT_PARAMETERS: {
     max: INT32_MAX,
     change: 'any-time',
     legacy: ['append-req-max-size'],
-    text: 'Bytes of entries in one append request; a larger entry travels alone.',
+    text: 'Bytes of entries in one append request; a larger entry travels alone. At most a sixteenth of raft.log-max-file-size applies.',
   },
   raftSnapshotReqMaxCount: {
     name: 'raft.snapshot-req-max-count',
@@ -259,7 +263,7 @@ export const RAFT_PARAMETERS: {
     max: INT64_MAX,
     change: 'any-time',
     legacy: ['raft-log-max-file-size', 'log-max-file-size'],
-    text: 'Size of the log at which a snapshot is taken and the log compacted; 0 is never.',
+    text: 'Size of the log at which a snapshot is taken and the log compacted; 0 is never. Writes wait before the log takes twice as much.',
   },
   raftSnapshotMaxDirty: {
     name: 'raft.snapshot-max-dirty',
@@ -277,18 +281,17 @@ export const RAFT_PARAMETERS: {
     min: 1,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Back-pressure: above this many bytes of entries that are proposed but not applied, further writes wait.',
+    text: 'Back-pressure: above this many bytes of entries that are proposed but not applied, further writes wait. At most a quarter of raft.log-max-file-size applies.',
   },
   raftScanSize: {
     name: 'raft.scan-size',
-    unsupported: 'use SCAN with COUNT',
     type: 'int',
     default: 1000,
     min: 1,
     max: INT64_MAX,
     change: 'any-time',
     legacy: ['scan-size'],
-    text: 'Approximate number of keys that one RAFT.SCAN returns.',
+    text: 'Approximate number of keys that one RAFT.SCAN looks at.',
   },
   raftLogFsync: {
     name: 'raft.log-fsync',
@@ -332,12 +335,11 @@ export const RAFT_PARAMETERS: {
   },
   raftSharding: {
     name: 'raft.sharding',
-    unsupported: 'a cluster always serves all slots. Run separate clusters and shard in the client',
     type: 'bool',
     default: false,
     change: 'any-time',
     legacy: ['sharding', 'cluster-mode'],
-    text: 'Allows RAFT.SHARDGROUP and keeps the shard groups up to date.',
+    text: 'Allows RAFT.SHARDGROUP, the sharding interface of RedisRaft.',
   },
   raftTlsEnabled: {
     name: 'raft.tls-enabled',

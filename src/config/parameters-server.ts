@@ -4,11 +4,11 @@ import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.
 import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TlsSetting } from './parameters-tls.ts';
-import type { ServiceSettings, Settings } from './settings.ts';
+import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
 
 export type ServerSetting = Exclude<
   keyof Settings,
-  RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings
+  RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings | keyof ReplicationSettings
 >;
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */
@@ -106,7 +106,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     type: 'string',
     default: '',
     change: 'any-time',
-    text: 'User name for `masterauth`. Empty: `raft.cluster-user`.',
+    text: 'User name for `masterauth`. Empty: `raft.cluster-user` among nodes, and the default user at a Redis.',
   },
   masterauth: {
     name: 'masterauth',
@@ -115,7 +115,21 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '',
     change: 'any-time',
     sensitive: true,
-    text: 'Password with which this node logs in to other nodes if `raft.cluster-password` is empty.',
+    text: 'Password with which this node logs in to a Redis that it [follows](migrating.md#follow-a-live-server), and to other nodes if `raft.cluster-password` is empty.',
+  },
+  clusterEnabled: {
+    name: 'cluster-enabled',
+    type: 'bool',
+    default: false,
+    change: 'launch',
+    text: 'A server without a cluster answers CLUSTER commands, and waits for `redis-cli --cluster`. A removed member restarts empty instead of stopping. Members serve cluster clients either way.',
+  },
+  availabilityZone: {
+    name: 'availability-zone',
+    type: 'string',
+    default: '',
+    change: 'any-time',
+    text: 'The zone or rack of this server, shown by INFO. `balsa-admin cluster` puts the members of a group into different ones.',
   },
   clusterAnnounceIp: {
     name: 'cluster-announce-ip',
@@ -256,7 +270,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     type: 'bool',
     default: true,
     change: 'any-time',
-    text: 'Let READONLY connections read from a node that knows no leader.',
+    text: 'Let READONLY connections read from a node that knows no leader, and clients from a cluster whose link to its source is down.',
   },
   dir: {
     name: 'dir',
@@ -272,7 +286,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: 'dump.rdb',
     format: 'file-name',
     change: 'protected',
-    text: 'Name of a Redis RDB file. balsa neither reads nor writes it, and warns if a new node finds it in `dir`.',
+    text: 'Name of the RDB file in `dir` that a new cluster [loads](migrating.md#start-on-rediss-files). With `save`, each node also [writes](migrating.md#export) it.',
   },
   logfile: {
     name: 'logfile',

@@ -69,6 +69,23 @@ export const SERVICE_PARAMETERS: {
     change: 'launch',
     text: 'Permissions of `unixsocket`, in octal; 0 admits only its owner.',
   },
+  httpPort: {
+    name: 'http-port',
+    type: 'int',
+    default: 0,
+    min: 0,
+    max: 65535,
+    change: 'launch',
+    text: 'TCP port for probes, metrics, the JSON API and the console, on the addresses of `bind`; 0 is none.',
+  },
+  httpAllowedHosts: {
+    name: 'http-allowed-hosts',
+    type: 'list',
+    default: [],
+    separator: ' ',
+    change: 'any-time',
+    text: 'Host names under which `http-port` may be reached, besides IP addresses, `localhost` and the host of `raft.addr`. `*.example.com` allows all names below that domain.',
+  },
   save: {
     name: 'save',
     type: 'string',
@@ -76,7 +93,7 @@ export const SERVICE_PARAMETERS: {
     format: 'save-rules',
     words: true,
     change: 'any-time',
-    text: 'Pairs of seconds and changes: take a snapshot once both are reached. Snapshots shorten restarts; the Raft log makes writes durable without them.',
+    text: 'Pairs of seconds and changes: once both are reached, take a snapshot and write `dbfilename`. Snapshots shorten restarts; the Raft log makes writes durable without them.',
   },
   minReplicasToWrite: {
     name: 'min-replicas-to-write',

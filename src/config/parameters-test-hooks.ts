@@ -68,7 +68,7 @@ export const TEST_HOOK_PARAMETERS: { readonly [K in TestHook]: ParameterOf<Setti
   },
   raftMigrationDebug: {
     name: 'raft.migration-debug',
-    unsupported: 'balsa has no MIGRATE. Use DUMP and RESTORE',
+    unsupported: 'no faults are injected into MIGRATE. Stop the importing group to try a failure',
     type: 'enum',
     default: 'none',
     values: ['none', 'fail-connect', 'fail-import', 'fail-unlock'],

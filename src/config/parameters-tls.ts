@@ -160,6 +160,6 @@ export const TLS_PARAMETERS: { readonly [K in TlsSetting]: ParameterOf<Settings[
     type: 'bool',
     default: false,
     change: 'any-time',
-    text: 'The same as `tls-cluster`.',
+    text: 'The same as `tls-cluster`; it also encrypts the link to a Redis that the cluster follows.',
   },
 };

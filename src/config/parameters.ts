@@ -1,6 +1,7 @@
 import type { Parameter } from './parameter.ts';
 import { LDAP_PARAMETERS } from './parameters-ldap.ts';
 import { RAFT_PARAMETERS } from './parameters-raft.ts';
+import { REPLICATION_PARAMETERS } from './parameters-replication.ts';
 import { SERVER_PARAMETERS } from './parameters-server.ts';
 import { SERVICE_PARAMETERS } from './parameters-service.ts';
 import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
@@ -15,6 +16,7 @@ export const PARAMETERS_BY_SETTING: Readonly<Record<keyof Settings, Parameter>> 
   ...TEST_HOOK_PARAMETERS,
   ...SERVER_PARAMETERS,
   ...SERVICE_PARAMETERS,
+  ...REPLICATION_PARAMETERS,
   ...TLS_PARAMETERS,
   ...LDAP_PARAMETERS,
 };

@@ -39,6 +39,7 @@ function directive(name: string, value: string): string {
   const parameter = findParameter(name);
   const several =
     name === 'save' ||
+    name === 'replicaof' ||
     parameter?.type === 'flags' ||
     parameter?.type === 'buffer-limits' ||
     (parameter?.type === 'list' && parameter.separator === ' ');

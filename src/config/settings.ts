@@ -39,11 +39,21 @@ export interface ServiceSettings {
   readonly syslogFacility: 'user' | 'daemon' | `local${number}`;
   readonly unixsocket: string;
   readonly unixsocketperm: string;
+  readonly httpPort: number;
+  readonly httpAllowedHosts: readonly string[];
   readonly save: string;
   readonly minReplicasToWrite: number;
   readonly minReplicasMaxLag: number;
   readonly replicaAnnounceIp: string;
   readonly replicaAnnouncePort: number;
+}
+
+export interface ReplicationSettings {
+  readonly replBacklogSize: number;
+  readonly replBacklogTtl: number;
+  readonly replPingReplicaPeriod: number;
+  readonly replTimeout: number;
+  readonly replicaFieldTtls: boolean;
 }
 
 /**
@@ -52,11 +62,17 @@ export interface ServiceSettings {
  * Sizes are in bytes, times in the unit given there. Limits beyond 2^53 are rounded. Strings hold
  * one byte per char, as on the wire, except for file names, which are text.
  */
-export interface Settings extends ServiceSettings, TlsSettings, LdapSettings, DataLimits {
+export interface Settings
+  extends ServiceSettings,
+    ReplicationSettings,
+    TlsSettings,
+    LdapSettings,
+    DataLimits {
   readonly raftId: number;
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;
   readonly raftInit: boolean;
+  readonly raftWitness: boolean;
   /** Addresses separated by commas; see {@link parsePeers}. */
   readonly raftPeers: string;
   /** 0: no limit. */
@@ -130,6 +146,8 @@ export interface Settings extends ServiceSettings, TlsSettings, LdapSettings, Da
   readonly aclPubsubDefault: 'resetchannels' | 'allchannels';
   readonly masteruser: string;
   readonly masterauth: string;
+  readonly clusterEnabled: boolean;
+  readonly availabilityZone: string;
   readonly clusterAnnounceIp: string;
   readonly clusterAnnounceHostname: string;
   readonly clusterAnnouncePort: number;

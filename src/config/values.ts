@@ -99,7 +99,7 @@ function readBool(text: string): Reading {
 
 function readString(format: string | undefined, text: string): Reading | Unreadable {
   switch (format) {
-    case 'nobody':
+    case 'source':
       return text.toLowerCase() === 'no one' ? { value: '', text: '' } : { value: text, text };
     case 'path':
     case 'some-path':

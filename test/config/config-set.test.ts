@@ -388,3 +388,16 @@ t.test('a fixed parameter accepts its present value, unless Redis refuses that t
   t.equal(config.set([['port', '5001']], { initialized: true }), null);
   t.equal(set(config, 'databases', '16'), failed('databases', "can't set immutable config"));
 });
+
+t.test('all that CONFIG GET shows can be written back, but for what Redis refuses', async (t) => {
+  const config = Config.of({ 'http-port': '8001' });
+  const refused = config
+    .get(['*'])
+    .filter((pair) => config.set([pair], { initialized: true }) !== null)
+    .map(([name]) => name);
+  const fixedInRedis = `aclfile cluster-enabled daemonize databases dbfilename dir enable-debug-command
+    logfile pidfile replicaof slaveof supervised syslog-enabled syslog-facility syslog-ident
+    tcp-backlog unixsocket unixsocketperm`;
+  t.same(refused.sort(), fixedInRedis.split(/\s+/));
+  t.equal(set(config, 'http-port', '8002'), failed('http-port', "can't set immutable config"));
+});

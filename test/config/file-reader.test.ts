@@ -1,6 +1,5 @@
 import t from 'tap';
 import { type Launch, launch } from '../../src/config/launch.ts';
-import { redisDataWarning } from '../../src/config/redis/data-files.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -64,13 +63,7 @@ t.test('aliases set the same parameter', async (t) => {
 });
 
 t.test('a feature that balsa lacks is named in a warning', async (t) => {
-  for (const line of [
-    'cluster-enabled yes',
-    'raft.sharding yes',
-    'raft.slot-config 0:100',
-    'replica-priority 0',
-    'loadmodule rejson.so',
-  ]) {
+  for (const line of ['replica-priority 0', 'loadmodule rejson.so']) {
     t.match(start(line).warnings, [new RegExp(`^${line} has no effect: `)]);
   }
 });
@@ -131,13 +124,4 @@ t.test('encodings and line ends do not change a value', async (t) => {
     launch(['--requirepass', Buffer.from([0xe9])], () => ''),
     { config: { settings: { requirepass: '\xe9' } } },
   );
-});
-
-t.test("Redis's data files are named while there is no Raft log", async (t) => {
-  const { config } = start('dbfilename a.rdb\nappenddirname aofs\nappendfilename a.aof');
-  const warning = (...names: string[]): string | null =>
-    redisDataWarning(config, (name) => names.includes(name));
-  t.match(warning('a.rdb', 'aofs', 'a.aof'), /NOT loaded: a.rdb, aofs, a.aof\./);
-  t.equal(warning('a.rdb', 'redisraft.db'), null);
-  t.equal(warning(), null);
 });

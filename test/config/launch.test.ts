@@ -166,7 +166,9 @@ t.test('text in another alphabet arrives as bytes, and as text where it names a 
 
 t.test('an option without effect is noted when it asks for something', (t) => {
   const { notices, config } = start('--save 900 1 --appendonly yes --hz 10');
-  t.same(notices, ['appendonly has no effect: the Raft log and its snapshots persist the data']);
+  t.same(notices, [
+    'appendonly has no effect: the Raft log persists the data; an AOF is only read, by a new cluster',
+  ]);
   t.same(config.get(['save']), [['save', '900 1']]);
   t.end();
 });
@@ -307,8 +309,8 @@ t.test('a wrong number of words is fatal', (t) => {
 
 t.test('what would weaken the promise is refused with a reason', (t) => {
   const refused: Files = {
-    '--replicaof 10.0.0.1 6379': 'balsa does not follow a Redis master',
-    '--slaveof 10.0.0.1 6379': 'balsa does not follow a Redis master',
+    '--replicaof 10.0.0.1': 'argument must be a host and a port',
+    '--slaveof 10.0.0.1 0': 'argument must be a host and a port',
     '--rename-command AUTH x': 'nodes need AUTH',
   };
   for (const [line, reason] of Object.entries(refused)) {

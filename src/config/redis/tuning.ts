@@ -5,15 +5,17 @@ const INT32_MIN = -2147483648;
 
 /** Parameters that only tune the internals of Redis or Valkey: validated and shown, without effect. */
 export const TUNING_PARAMETERS: readonly Parameter[] = [
-  ...because('the Raft log and its snapshots persist the data', [
+  ...because('the Raft log persists the data; an AOF is only read, by a new cluster', [
     no('appendonly'),
     text('appendfilename', 'appendonly.aof', 'file-name'),
     text('appenddirname', 'appendonlydir', 'file-name'),
+    yes('aof-load-truncated'),
+  ]),
+  ...because('the Raft log and its snapshots persist the data', [
     oneOf('appendfsync', 'everysec always no'),
     no('no-appendfsync-on-rewrite'),
     int('auto-aof-rewrite-percentage', 100),
     size('auto-aof-rewrite-min-size', 67108864),
-    yes('aof-load-truncated'),
     long('aof-load-corrupt-tail-max-size', 0),
     hidden(no('aof-load-broken')),
     hidden(size('aof-load-broken-max-size', 4194304)),
@@ -37,11 +39,7 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     int('repl-diskless-sync-delay', 5),
     int('repl-diskless-sync-max-replicas', 0),
     oneOf('repl-diskless-load', 'disabled on-empty-db swapdb flushdb flush-before-load'),
-    int('repl-ping-replica-period|repl-ping-slave-period', 10, 1),
-    int('repl-timeout', 60, 1),
     no('repl-disable-tcp-nodelay'),
-    size('repl-backlog-size', 1048576, 1),
-    long('repl-backlog-ttl', 3600),
     no('repl-mptcp'),
     hidden(yes('repl-rdb-channel')),
     no('dual-channel-replication-enabled'),

@@ -7,13 +7,6 @@ import { hidden, int, long, no, oneOf, text, yes } from './shapes.ts';
  * only warned of if balsa 0.1 accepted it or if it concerns diagnostics alone.
  */
 export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
-  {
-    ...warned(
-      no('cluster-enabled'),
-      'balsa always serves cluster clients, as one shard with all slots. Form the cluster with raft.peers, not with redis-cli --cluster',
-    ),
-    change: 'launch',
-  },
   warned(
     yes('replica-read-only|slave-read-only'),
     'followers keep no writes of their own. Set raft.follower-proxy to forward writes to the leader',
@@ -69,7 +62,6 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
     oneOf('log-timestamp-format', 'legacy iso8601 milliseconds'),
     'convert timestamps in your log collector',
   ),
-  refused(text('availability-zone'), 'choose nodes by address in the client'),
   refused(no('import-mode'), 'keys always expire. Set their TTLs after the import'),
   refused(int('rdma-port', 0, 0, 65535), 'use port or tls-port'),
   refused(text('unixsocketgroup'), 'put the socket into a setgid directory of that group'),
@@ -92,9 +84,9 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
     'rewrite the scripts that need it',
   ),
   {
-    ...text('replicaof|slaveof', '', 'nobody'),
+    ...text('replicaof|slaveof', '', 'source'),
     change: 'launch',
-    text: 'Redis replication; only `no one`.',
+    text: 'Host and port of a balsa, Redis or Valkey server that this cluster [follows](migrating.md#a-read-only-copy-or-a-standby-site). Without `raft.peers` it implies `raft.init`.',
   },
 ];
 
