@@ -20,21 +20,23 @@ endif
 PORT ?= 5001
 CLIENTS_PORT ?= 5101
 NODES ?= 3
+GROUPS ?= 1
 DIR ?= .cluster
 TLS ?= no
 ONLY ?=
 FROM ?= 472b76a
-BENCH ?= resp commands keyspace-memory sim cluster proxy families memory
-FUZZ := resp/fuzz server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
+BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk calls jobs etcd
+FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
-  sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts
-CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults
+  sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts raft/witness sim/witness/runs sim/witness/placement-runs \
+  sim/groups/moving-chaos sim/groups/plain-clients slots/hand-over
+CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES CLIENTS EVERY HOSTS PROXY SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY SYSTEM SERVERS REPORT PLANTED
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js \
   $(foreach name,$(JEPSEN_NAMES),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z a-z)='$($(name))')))
 
@@ -42,15 +44,15 @@ SUITE := node dist/test/support/suite.js $(if $(JOBS),--jobs $(JOBS))
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
 
 .PHONY: help cluster cluster-clean build lint test bench sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-matrix
-.PHONY: programs typecheck test-long upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: programs typecheck test-long test-deploy upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
 	@echo
 	@sed -n 's/^\([a-z-]*\):.*  ## /  \1: /p' Makefile | awk -F': ' '{ printf "  %-17s %s\n", $$1, $$2 }'
 
-cluster: programs  ## starts a cluster on this machine, until Ctrl-C (PORT=5001 NODES=3 DIR=.cluster TLS=no)
-	@bin/balsa-cluster --port $(PORT) --nodes $(NODES) --dir '$(DIR)' $(if $(filter yes,$(TLS)),--tls)
+cluster: programs  ## starts a cluster on this machine, until Ctrl-C (PORT=5001 NODES=3 GROUPS=1 DIR=.cluster TLS=no)
+	@bin/balsa-cluster --port $(PORT) --nodes $(NODES) --groups $(GROUPS) --dir '$(DIR)' $(if $(filter yes,$(TLS)),--tls)
 
 cluster-clean: programs  ## removes the data of `make cluster` (DIR=.cluster)
 	@bin/balsa-cluster --clean --dir '$(DIR)'
@@ -75,7 +77,7 @@ $(TOOLS): tools/package-lock.json
 	@echo 'Installing the compiler and the bundler'
 	@node tools/build.js tools
 
-$(PACKAGE): $(TOOLS) $(call sources,src raftlog examples)
+$(PACKAGE): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*.ts*)
 	@echo 'Building the programs'
 	@node tools/build.js package
 	@touch $@
@@ -84,8 +86,9 @@ $(COMPILED_TESTS): $(TOOLS) $(call sources,test bench)
 	@node tools/build.js tests
 	@touch $@
 
-typecheck: $(ALL_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/ and examples/
+typecheck: $(ALL_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/, examples/ and console/
 	@tools/$(BIN)/tsc -p tsconfig.json
+	@tools/$(BIN)/tsc -p console
 
 lint: $(ALL_PACKAGES)  ## checks the format and style of sources and tests
 	@$(BIN)/biome check --diagnostic-level=warn
@@ -94,8 +97,11 @@ test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-pat
 	@$(MAKE) $(PARALLEL) typecheck lint $(PACKAGE) $(COMPILED_TESTS)
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
-test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts
-	@$(SUITE) --set long $(TESTS)
+test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts (DEADLINE=seconds)
+	@$(SUITE) --set long $(if $(DEADLINE),--deadline=$(DEADLINE)) $(TESTS)
+
+test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
+	@tools/test-deploy
 
 sim: build  ## whole clusters under random faults, by seed (SEED=1 ROUNDS=100)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),100) $(SUITE) -t 0 $(SIMULATIONS:%=dist/test/%.test.js)
@@ -128,9 +134,9 @@ applications: apps
 jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= FAULTS= SEED=; HELP=yes tells all)
 	@$(JEPSEN) $(if $(HELP),--help)
 
-jepsen-quick: build  ## the same with every workload, in three minutes
+jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD=all)
 	@# A short run on a slow machine may prove nothing (3).
-	@$(JEPSEN) --time 10 --workload all --faults kill,pause,partition || [ $$? = 3 ]
+	@$(JEPSEN) --time 10 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition || [ $$? = 3 ]
 
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)
 	@node dist/test/jepsen/matrix.js --time '$(or $(TIME),60)' --lanes '$(or $(LANES),1)'

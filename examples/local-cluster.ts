@@ -22,9 +22,13 @@ function print(line: string): void {
 }
 
 function table(nodes: readonly LocalNode[], infos: readonly Info[]): string {
+  const groups = [...new Set(infos.map((info) => info['raft_dbid']))];
+  const groupOf = (i: number): string[] =>
+    groups.length > 1 ? [String(groups.indexOf(infos[i]?.['raft_dbid']) + 1)] : [];
   const rows = [
-    [...COLUMNS.map(([title]) => title), 'address'],
+    [...(groups.length > 1 ? ['group'] : []), ...COLUMNS.map(([title]) => title), 'address'],
     ...nodes.map((node, i) => [
+      ...groupOf(i),
       ...COLUMNS.map(([, field]) => infos[i]?.[field] ?? ''),
       node.address,
     ]),
@@ -45,13 +49,25 @@ function howToConnect(nodes: readonly LocalNode[]): string {
 
 Ctrl-C stops the cluster; started again it has its data.`;
   }
+  const status = first?.isSharded ? `\n  balsa-admin cluster status ${first.address}` : '';
   return `Connect any Redis client to any node
 
-  redis-cli -p ${first?.port}
+  redis-cli -p ${first?.port}${status}
 
   ${nodes.map(({ port }) => `redis://127.0.0.1:${port}`).join('\n  ')}
 
 Ctrl-C stops the cluster; started again it has its data.`;
+}
+
+function consoles(nodes: readonly LocalNode[]): string {
+  const urls = nodes.filter(({ httpPort }) => httpPort > 0).map((node) => node.consoleUrl);
+  if (urls.length === 0) return '';
+  const needs = nodes[0]?.certificates ? ', with the client certificate below' : '';
+  return `Open the console of any node${needs}; its metrics are at /metrics
+
+  ${urls.join('\n  ')}
+
+`;
 }
 
 /** Runs a command to its end; resolves with its exit code. */
@@ -69,7 +85,7 @@ function run(command: readonly string[], stop: AbortSignal): Promise<number> {
 async function stay(cluster: LocalCluster, command: readonly string[]): Promise<number> {
   const infos = await cluster.start();
   print(infos.length === 0 ? '' : `\n${table(cluster.nodes, infos)}\n`);
-  if (command.length === 0) print(howToConnect(cluster.nodes));
+  if (command.length === 0) print(consoles(cluster.nodes) + howToConnect(cluster.nodes));
   const ended = cluster.ended().then(() => {
     throw new UserError('No node is left');
   });

@@ -4,8 +4,9 @@ import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import { encryptsLinks } from './replica/links/peer-link.ts';
 import { type LifeOrders, ProofOfLife } from './replica/proof-of-life.ts';
-import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
+import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { holdFolder } from './world/folder-lock.ts';
+import type { HttpOrder } from './world/http/bridge.ts';
 import { LogOutput } from './world/log-output.ts';
 import {
   availableMemory,
@@ -24,12 +25,19 @@ import { startWatchdog } from './world/service/watchdog.ts';
 /** Milliseconds a thread may take to end. */
 const END_PATIENCE = 1000;
 
+type Message = FromServer | ServiceMessage | HttpOrder;
+
 /**
  * The main thread. It gives the server a thread with a heap that fits the machine, forwards signals
  * to it and ends the process when it ends; it is never busy for long.
  */
 class MainThread {
-  readonly #server: Worker;
+  #server: Worker;
+  /** Not null: when the server's thread ends, another starts with these changes. */
+  #restart: ConfigChanges | null = null;
+  /** The folder that this process has locked. */
+  #held = '';
+  #orders: LifeOrders | null = null;
   #service: Service | null = null;
   #logger = loggerTo('', null);
   #pidFile = '';
@@ -39,11 +47,13 @@ class MainThread {
   readonly #network = new RealNetwork(() => {});
   /** Signals that the server has not acknowledged yet. */
   #unheard = 0;
+  #isSignalled = false;
 
   constructor(input: LaunchInput) {
     const memory = availableMemory();
     const start: ServerStart & ServiceStart = {
       input,
+      changes: new Map(),
       isDaemon: isDaemon(),
       memory,
       pulse: this.#pulse.count,
@@ -51,17 +61,7 @@ class MainThread {
     // For heaps made from now on; `resourceLimits` has no word for it.
     setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
     setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
-    this.#server = new Worker(new URL('./server-thread.js', import.meta.url), {
-      workerData: start,
-      // Node's own heap options take precedence.
-      resourceLimits: { maxOldGenerationSizeMb: heapMegabytes(memory) },
-    });
-    this.#server.on('message', (message: FromServer | ServiceMessage) => this.#receive(message));
-    this.#server.on('error', (error) => this.#logger.warning(lastWords(error)));
-    this.#server.on('exit', (code) => {
-      if (this.#pidFile !== '') rmSync(this.#pidFile, { force: true });
-      process.exit(code);
-    });
+    this.#server = this.#spawn(start);
     process.on('SIGTERM', (signal) => this.#signalled(signal));
     process.on('SIGINT', (signal) => this.#signalled(signal));
     // Closing the terminal must not end the server, and a signal must not open a debugger.
@@ -69,14 +69,39 @@ class MainThread {
     process.on('SIGUSR1', () => {});
   }
 
-  #receive(message: FromServer | ServiceMessage): void {
+  #spawn(start: ServerStart & ServiceStart): Worker {
+    const server = new Worker(new URL('./server-thread.js', import.meta.url), {
+      workerData: start,
+      // Node's own heap options take precedence.
+      resourceLimits: { maxOldGenerationSizeMb: heapMegabytes(start.memory) },
+    });
+    server.on('message', (message: Message) => this.#receive(message));
+    server.on('error', (error) => this.#logger.warning(lastWords(error)));
+    server.on('exit', (code) => {
+      const changes = this.#restart;
+      this.#restart = null;
+      if (changes !== null && code === 0 && !this.#isSignalled) {
+        if (this.#orders !== null) this.#proofOfLife?.follow({ ...this.#orders, others: [] });
+        this.#server = this.#spawn({ ...start, changes });
+        return;
+      }
+      if (this.#pidFile !== '') rmSync(this.#pidFile, { force: true });
+      process.exit(code);
+    });
+    return server;
+  }
+
+  #receive(message: Message): void {
     switch (message.kind) {
+      case 'restart':
+        this.#restart = message.changes;
+        return;
       case 'daemonize':
         this.#server.removeAllListeners('exit');
         startDaemon(message.input, (code) => process.exit(code));
         return;
       case 'service':
-        this.#service = new Service(message.options, (text) => this.#logger.warning(text));
+        this.#service ??= new Service(message.options, (text) => this.#logger.warning(text));
         return;
       case 'log':
         this.#service?.log(message.level, message.text);
@@ -98,6 +123,9 @@ class MainThread {
       case 'heard':
         this.#unheard--;
         return;
+      case 'http':
+        void this.#serveHttp(message);
+        return;
       case 'life':
         this.#vouch(message.orders);
     }
@@ -107,12 +135,21 @@ class MainThread {
     const tell = (problem: HoldProblem | null): void => {
       const message: ToServer = { kind: 'held', problem };
       this.#server.postMessage(message);
+      if (problem === null) this.#held = folder;
     };
-    holdFolder(folder).then(
+    (folder === this.#held ? Promise.resolve() : holdFolder(folder)).then(
       () => tell(null),
       (error: Error & { readonly code?: string }) =>
         tell({ code: error.code ?? '', text: error.message }),
     );
+  }
+
+  async #serveHttp(order: HttpOrder): Promise<void> {
+    const { RealHttp } = await import('./world/http/real-http.ts');
+    new RealHttp(order, {
+      standsStillFor: () => this.#pulse.standsStillFor(),
+      warn: (text) => this.#logger.warning(text),
+    });
   }
 
   #vouch(orders: LifeOrders): void {
@@ -130,6 +167,7 @@ class MainThread {
       },
       standsStillFor: () => this.#pulse.standsStillFor(),
     });
+    this.#orders = orders;
     this.#proofOfLife.follow(orders);
   }
 
@@ -141,6 +179,7 @@ class MainThread {
     }
     this.#service?.stopping();
     this.#unheard++;
+    this.#isSignalled = true;
     const message: ToServer = { kind: 'signal', signal };
     this.#server.postMessage(message);
   }

@@ -19,7 +19,7 @@ import { redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { Server } from './server/server.ts';
-import type { FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
+import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import { readLuaProgram } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
@@ -28,6 +28,7 @@ import { openRealWorld } from './world/real.ts';
 import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
+import type { World } from './world/world.ts';
 
 /**
  * Does what the command line asks for. `process.exit` ends this thread at once, and the process
@@ -46,6 +47,7 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
       writeText(STANDARD_ERROR, `${asked.lines.join('\n')}\n`);
       process.exit(1);
   }
+  for (const [name, text] of start.changes) asked.config.assign(name, text);
   const { settings } = asked.config;
   checkLogFile(settings.logfile);
   checkLuaProgram();
@@ -67,7 +69,7 @@ async function serve(
 ): Promise<void> {
   const { settings } = config;
   tell({ kind: 'begun', logFile: settings.logfile });
-  const world = openRealWorld({ ...start, logFile: settings.logfile });
+  const world = await openWorld(start, settings);
   let roleLetter = (): string => 'S';
   const logger = new Logger({
     pid: process.pid,
@@ -97,9 +99,9 @@ async function serve(
     setImmediate(() => process.exit(code));
   };
   const vouch = (orders: LifeOrders): void => tell({ kind: 'life', orders });
-  const server = new Server({ world, config, logger, exited, vouch });
+  const restart = restarter(config, start.changes);
+  const server = new Server({ world, config, logger, exited, restart, vouch });
   roleLetter = () => (server.node.replica?.isLeader === true ? 'M' : 'S');
-  watch(server, logger);
   logger.notice(`balsa ${VERSION}, pid ${process.pid}, ${world.process.runtime}, starting`);
   const { machine, heap } = world.process.limits;
   logger.notice(`Memory: ${megabytes(machine)} available, heap limit ${megabytes(heap)}`);
@@ -110,14 +112,45 @@ async function serve(
     );
     process.exit(1);
   }
+  if (settings.httpPort > 0) await openHttpPort(server);
+  watch(server, logger);
   server.start((error) => {
-    if (error !== null) {
-      logger.warning(`Cannot start: ${error.message}`);
-      process.exit(1);
-    }
+    exitOn(error, logger);
     const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
     tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
   });
+}
+
+/** Asks for a new thread. Changed settings go along, because a password may be among them. */
+function restarter(config: Config, earlier: ConfigChanges): () => void {
+  const names = new Set(earlier.keys());
+  config.onChange((name) => {
+    if (config.isChosen(name)) names.add(name);
+  });
+  return () => {
+    tell({ kind: 'restart', changes: new Map(config.get([...names])) });
+    setImmediate(() => process.exit(0));
+  };
+}
+
+async function openWorld(start: ServerStart, settings: Config['settings']): Promise<World> {
+  const world = openRealWorld({ ...start, logFile: settings.logfile });
+  if (settings.httpPort === 0) return world;
+  const { HttpBridge } = await import('./world/http/bridge.ts');
+  return { ...world, http: new HttpBridge() };
+}
+
+/** Before the server starts, so that the probes answer while it reads its files. */
+async function openHttpPort(server: Server): Promise<void> {
+  const { HttpPort } = await import('./server/http/http-port.ts');
+  const port = new HttpPort(server);
+  exitOn(await new Promise((resolve) => port.open(resolve)), server.logger);
+}
+
+function exitOn(error: Error | null, logger: Logger): void {
+  if (error === null) return;
+  logger.warning(`Cannot start: ${error.message}`);
+  process.exit(1);
 }
 
 function warnOfRedisData(config: Config, logger: Logger): void {

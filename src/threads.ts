@@ -25,12 +25,18 @@ export type FromServer =
   | { readonly kind: 'ready'; readonly pidFile: string }
   /** The server has ended, and its thread is about to. */
   | { readonly kind: 'ends'; readonly code: number }
+  /** The server has left its group, and its thread is about to end: another is to start. */
+  | { readonly kind: 'restart'; readonly changes: ConfigChanges }
   /** A signal has arrived: the server is not busy. */
   | { readonly kind: 'heard' }
   /** The nodes to tell that this one is alive while the server is busy. */
   | { readonly kind: 'life'; readonly orders: LifeOrders };
 
+/** What CONFIG SET has changed since the process started, by parameter. */
+export type ConfigChanges = ReadonlyMap<string, string>;
+
 export interface ServerStart {
+  readonly changes: ConfigChanges;
   /** Bytes of memory that the machine or the container has. */
   readonly memory: number;
   /** The server keeps incrementing it as long as it is responsive. */

@@ -39,7 +39,7 @@ async function compile(project, outputs) {
 }
 
 async function buildPackage() {
-  await compile('tools/tsconfig.package.json', ['src', 'raftlog', 'examples']);
+  await compile('tools/tsconfig.package.json', ['src', 'raftlog', 'examples', 'console']);
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
     run(process.execPath, 'tools/bundle.js', 'main', 'admin/main'),

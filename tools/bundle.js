@@ -11,6 +11,9 @@ const compiledSources = {
   name: 'compiled-sources',
   // Imports name exact files. The default resolver lists a directory for each of them.
   resolveId: (id, importer) => path.resolve(path.dirname(importer ?? '.'), id),
+  // What is loaded on demand stays out of the bundle, and comes from dist/src.
+  resolveDynamicImport: (id, importer) =>
+    id.startsWith('.') ? { id: path.resolve(path.dirname(importer), id), external: true } : false,
   load: (file) => ({ code: readFileSync(file, 'utf8'), map: readFileSync(`${file}.map`, 'utf8') }),
 };
 
@@ -24,6 +27,7 @@ for (const program of process.argv.slice(2)) {
   });
   await bundle.write({
     file: `dist/bundle/${program}.js`,
+    paths: (id) => (path.isAbsolute(id) ? path.relative(`dist/bundle/${program}/..`, id) : id),
     sourcemap: true,
     // The global is a getter, which would run with every use.
     intro: 'const { Buffer } = globalThis;',

@@ -1,14 +1,22 @@
+import { execFile } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { SimpleString } from '../../src/resp/reply.ts';
 import { eventually } from './eventually.ts';
 import { claimFolder, readState, stateFile } from './local-folder.ts';
 import { type Exit, LocalNode, portIsTaken } from './local-node.ts';
 import { type LocalOptions, UserError } from './local-options.ts';
 
+/** Relative to dist/examples/support. */
+const ADMIN = fileURLToPath(new URL('../../../bin/balsa-admin', import.meta.url));
 const ANSWER_MS = 20_000;
 const FORM_MS = 30_000;
 const LOG_LINES = 10;
+/** The HTTP ports lie so far above the others; from `HIGH_PORTS` on, so far below. */
+const HTTP_OFFSET = 3000;
+const HIGH_PORTS = 60_000;
 
 export type Info = Readonly<Record<string, string>>;
 
@@ -18,6 +26,7 @@ export class LocalCluster {
   readonly #options: LocalOptions;
   readonly #print: (line: string) => void;
   #phase: 'starting' | 'up' | 'stopping' = 'starting';
+  readonly #stopped = new AbortController();
   #giveUp: (error: Error) => void = () => {};
 
   constructor(options: LocalOptions, print: (line: string) => void) {
@@ -45,6 +54,7 @@ export class LocalCluster {
         );
       }
     }
+    await this.#chooseHttpPorts();
     claimFolder(this.#options);
     const [first] = this.nodes;
     if (first !== undefined && first.certificates !== null) {
@@ -70,6 +80,24 @@ export class LocalCluster {
     return infos;
   }
 
+  /** Ports that the user has named must be free. Otherwise taken ones are passed over. */
+  async #chooseHttpPorts(): Promise<void> {
+    const { port, httpPort } = this.#options;
+    if (httpPort === 0) return;
+    const isTaken = async (one: number): Promise<boolean> =>
+      this.nodes.some((node) => node.port === one) || (await portIsTaken(one));
+    let next = httpPort ?? (port < HIGH_PORTS ? port + HTTP_OFFSET : port - HTTP_OFFSET);
+    for (const node of this.nodes) {
+      while (await isTaken(next)) {
+        if (httpPort !== null) {
+          throw new UserError(`Port ${next} is in use: choose others with --http-port`);
+        }
+        next++;
+      }
+      node.httpPort = next++;
+    }
+  }
+
   #answering(node: LocalNode): Promise<'open' | 'closed'> {
     return this.#wait(`node ${node.number} to answer`, () => node.door(), ANSWER_MS);
   }
@@ -87,6 +115,10 @@ export class LocalCluster {
       return;
     }
     this.#print('\nForming the cluster\n');
+    if (this.#options.groups > 1) {
+      await this.#formGroups(members);
+      return;
+    }
     if (members.length > 0) {
       await this.#wait('a leader', async () => {
         const infos = await Promise.all(members.map((node) => node.info()));
@@ -101,6 +133,29 @@ export class LocalCluster {
     }
   }
 
+  /** Groups that are added to an existing cluster get their slots from the others. */
+  async #formGroups([member]: readonly LocalNode[]): Promise<void> {
+    const addresses = this.nodes.map(({ address }) => address);
+    await this.#admin('create', ...addresses, '--copies', String(this.#options.nodes));
+    if (member !== undefined) await this.#admin('balance', member.address);
+  }
+
+  async #admin(...words: string[]): Promise<void> {
+    const folder = this.nodes[0]?.certificates ?? null;
+    const files = { cacert: 'ca.crt', cert: 'client.crt', key: 'client.key' };
+    const options = Object.entries(files).map(([name, file]) => `--${name}=${folder}/${file}`);
+    const args = ['cluster', ...words, ...(folder === null ? [] : ['--tls', ...options])];
+    this.#print(`  balsa-admin ${args.join(' ')}\n`);
+    // The nodes have no password, whatever the environment holds for other clusters.
+    const env = { ...process.env, BALSA_PASSWORD: '' };
+    const { signal } = this.#stopped;
+    await promisify(execFile)(process.execPath, [ADMIN, ...args], { env, signal }).catch(
+      (cause: Error & { readonly stderr?: string }) => {
+        throw new UserError(cause.stderr || cause.message, { cause });
+      },
+    );
+  }
+
   /** Sends a command, and shows it and its reply as in redis-cli. */
   async #type(node: LocalNode, ...words: string[]): Promise<void> {
     const reply = await node.call(...words);
@@ -109,18 +164,25 @@ export class LocalCluster {
     if (this.#phase !== 'stopping') this.#print(`  ${typed.padEnd(54)}  ${read}`);
   }
 
-  /** Waits until all nodes vote, follow one leader, and have applied everything there was. */
+  /** Waits until all nodes vote, follow their group's leader, and have applied everything there was. */
   async #settled(): Promise<readonly Info[]> {
-    let goal = 0;
+    const goals = new Map<string | undefined, number>();
+    const isSettled = (infos: readonly Info[], group: string | undefined): boolean => {
+      const leaders = new Set(infos.map((info) => info['raft_leader_id']));
+      if (leaders.size !== 1 || leaders.has('-1')) return false;
+      if (infos.some((info) => info['raft_is_voting'] !== 'yes')) return false;
+      // Later entries do not count, so that busy clients cannot keep this waiting.
+      const goal =
+        goals.get(group) ?? Math.max(...infos.map((info) => Number(info['raft_current_index'])));
+      goals.set(group, goal);
+      return infos.every((info) => Number(info['raft_last_applied_index']) >= goal);
+    };
     return this.#wait('all nodes to vote and to follow one leader', async () => {
       const infos = await Promise.all(this.nodes.map((node) => node.info()));
-      const leaders = new Set(infos.map((info) => info['raft_leader_id']));
-      if (leaders.size !== 1 || leaders.has('-1')) return undefined;
-      if (infos.some((info) => info['raft_is_voting'] !== 'yes')) return undefined;
-      // Later entries do not count, so that busy clients cannot keep this waiting.
-      if (goal === 0) goal = Math.max(...infos.map((info) => Number(info['raft_current_index'])));
-      const behind = infos.some((info) => Number(info['raft_last_applied_index']) < goal);
-      return behind ? undefined : infos;
+      const groups = [...new Set(infos.map((info) => info['raft_dbid']))];
+      const of = (group: string | undefined): Info[] =>
+        infos.filter((info) => info['raft_dbid'] === group);
+      return groups.every((group) => isSettled(of(group), group)) ? infos : undefined;
     });
   }
 
@@ -157,6 +219,7 @@ export class LocalCluster {
   /** Stops all nodes gracefully; true if all report success. */
   async stop(): Promise<boolean> {
     this.#phase = 'stopping';
+    this.#stopped.abort();
     const running = this.nodes.filter((node) => node.running);
     if (running.length === 0) return false;
     this.#print('\nStopping the nodes; Ctrl-C again kills them\n');
@@ -196,14 +259,15 @@ export async function removeCluster(folder: string): Promise<string> {
   return `Removed ${folder}`;
 }
 
-type Shape = Omit<LocalOptions, 'command' | 'clean'>;
+type Shape = Omit<LocalOptions, 'command' | 'clean' | 'httpPort'>;
 
-function nodesOf({ port, nodes, folder, tls }: Shape): LocalNode[] {
+function nodesOf({ port, nodes, groups, folder, tls }: Shape): LocalNode[] {
   const certificates = tls ? path.join(folder, 'tls') : null;
-  return Array.from(
-    { length: nodes },
-    (_, i) => new LocalNode(i + 1, port + i, path.join(folder, `node${i + 1}`), certificates),
-  );
+  return Array.from({ length: nodes * groups }, (_, i) => {
+    const node = new LocalNode(i + 1, port + i, path.join(folder, `node${i + 1}`), certificates);
+    node.isSharded = groups > 1;
+    return node;
+  });
 }
 
 /** One certificate for all nodes and one for clients; a cluster that has them keeps them. */

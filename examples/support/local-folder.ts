@@ -6,7 +6,7 @@ import { type LocalOptions, UserError } from './local-options.ts';
  * A cluster's members know each other by address, so the data can only be used again with its
  * original ports. They are in `cluster.json` beside the nodes' folders.
  */
-export function claimFolder({ folder, port, nodes, tls }: LocalOptions): void {
+export function claimFolder({ folder, port, nodes, groups, tls }: LocalOptions): void {
   const file = stateFile(folder);
   if (existsSync(file)) {
     const before = readState(file);
@@ -15,6 +15,12 @@ export function claimFolder({ folder, port, nodes, tls }: LocalOptions): void {
         `The cluster in ${folder} has its first node on port ${before.port}: ` +
           `start it with --port ${before.port} (make: PORT=${before.port}), or another one with --dir ` +
           '(make: DIR=)',
+      );
+    }
+    if (before.groups > groups) {
+      throw new UserError(
+        `The cluster in ${folder} has ${before.groups} groups: start it with --groups ${before.groups} ` +
+          `(make: GROUPS=${before.groups})`,
       );
     }
     if (before.nodes > nodes) {
@@ -29,14 +35,14 @@ export function claimFolder({ folder, port, nodes, tls }: LocalOptions): void {
     );
   }
   mkdirSync(folder, { recursive: true });
-  writeFileSync(file, `${JSON.stringify({ port, nodes, tls })}\n`);
+  writeFileSync(file, `${JSON.stringify({ port, nodes, tls, ...(groups > 1 && { groups }) })}\n`);
 }
 
 export function stateFile(folder: string): string {
   return path.join(folder, 'cluster.json');
 }
 
-export function readState(file: string): Pick<LocalOptions, 'port' | 'nodes' | 'tls'> {
+export function readState(file: string): Pick<LocalOptions, 'port' | 'nodes' | 'groups' | 'tls'> {
   let value: unknown;
   try {
     value = JSON.parse(readFileSync(file, 'utf8'));
@@ -48,8 +54,9 @@ export function readState(file: string): Pick<LocalOptions, 'port' | 'nodes' | '
   if (typeof value === 'object' && value !== null && 'port' in value && 'nodes' in value) {
     const { port, nodes } = value;
     const isEncrypted = 'tls' in value && value.tls === true;
-    if (typeof port === 'number' && typeof nodes === 'number') {
-      return { port, nodes, tls: isEncrypted };
+    const groups = 'groups' in value ? value.groups : 1;
+    if (typeof port === 'number' && typeof nodes === 'number' && typeof groups === 'number') {
+      return { port, nodes, groups, tls: isEncrypted };
     }
   }
   throw new UserError(`${file} makes no sense; remove its folder to start afresh`);

@@ -8,6 +8,8 @@ import { RespClient } from './resp-client.ts';
 
 /** Relative to dist/examples/support. */
 const SERVER = fileURLToPath(new URL('../../../bin/balsa-server', import.meta.url));
+/** What that file sets when a shell runs it. */
+const MALLOC_SETTINGS = { MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_TRIM_THRESHOLD_: '8388608' };
 const HOST = '127.0.0.1';
 
 /** How a process ended: one of the two is null. */
@@ -23,6 +25,9 @@ export class LocalNode {
   readonly folder: string;
   /** Folder with the certificates of the cluster; null: its connections are not encrypted. */
   readonly certificates: string | null;
+  /** 0: none. */
+  httpPort = 0;
+  isSharded = false;
   /** Resolves when the process started by {@link start} has ended. */
   exited: Promise<Exit> = new Promise(() => {});
   #process: ChildProcess | null = null;
@@ -36,6 +41,10 @@ export class LocalNode {
 
   get address(): string {
     return `${HOST}:${this.port}`;
+  }
+
+  get consoleUrl(): string {
+    return `${this.certificates === null ? 'http' : 'https'}://${HOST}:${this.httpPort}/`;
   }
 
   get log(): string {
@@ -53,6 +62,8 @@ export class LocalNode {
   get #options(): string[] {
     const { port, folder, address, certificates } = this;
     const place = ['--dir', folder, '--raft.addr', address, '--raft.follower-proxy', 'yes'];
+    if (this.isSharded) place.push('--cluster-enabled', 'yes');
+    if (this.httpPort > 0) place.push('--http-port', String(this.httpPort));
     if (certificates === null) return ['--port', String(port), ...place];
     const at = (name: string): string => path.join(certificates, name);
     const files = ['--tls-cert-file', at('node.crt'), '--tls-key-file', at('node.key')];
@@ -73,6 +84,7 @@ export class LocalNode {
     const child = spawn(process.execPath, [SERVER, ...this.#options], {
       stdio: ['ignore', log, log],
       detached: true,
+      env: { ...MALLOC_SETTINGS, ...process.env },
     });
     closeSync(log);
     this.#process = child;

@@ -4,7 +4,11 @@ import { parseArgs } from 'node:util';
 export interface LocalOptions {
   /** Port of the first node; the others have the next ones. */
   readonly port: number;
+  /** HTTP port of the first node, likewise; 0: none. Null: the launcher finds free ones. */
+  readonly httpPort: number | null;
+  /** Of each group. */
   readonly nodes: number;
+  readonly groups: number;
   readonly folder: string;
   /** All connections are encrypted, with certificates made for this cluster. */
   readonly tls: boolean;
@@ -24,7 +28,9 @@ export const HELP = `Starts a balsa cluster on this machine and runs until Ctrl-
 Usage: balsa-cluster [options] [-- command [argument ...]]
 
   --port 5001      port of the first node; the others take the next ones
-  --nodes 3        number of nodes, 1 to 9
+  --http-port N    the same for console and metrics; 0 for none (default: from --port + 3000)
+  --nodes 3        number of nodes in a group, 1 to 9
+  --groups 1       number of groups that share the slots, 1 to 16; raise it to grow a cluster
   --dir .cluster   directory for data and logs; an existing cluster there is started again
   --tls            encrypts all connections, with certificates made for this cluster
   --clean          removes the data in --dir instead, unless its cluster is running
@@ -34,6 +40,7 @@ A command after -- runs once the cluster is up. When it ends, the cluster is sto
 code is passed on.`;
 
 const MAX_NODES = 9;
+const MAX_GROUPS = 16;
 const MAX_PORT = 65_535;
 
 /** Null: help was requested. Throws {@link UserError}. */
@@ -46,9 +53,14 @@ export function readOptions(argv: readonly string[]): LocalOptions | null {
     throw new UserError(`Unexpected argument '${stray.value}'; a command stands behind --`);
   }
   const nodes = readNumber('nodes', values.nodes, 1, MAX_NODES);
+  const groups = readNumber('groups', values.groups, 1, MAX_GROUPS);
+  const highest = MAX_PORT - nodes * groups + 1;
+  const http = values['http-port'];
   return {
-    port: readNumber('port', values.port, 1, MAX_PORT - nodes + 1),
+    httpPort: http === undefined ? null : readNumber('http-port', http, 0, highest),
+    port: readNumber('port', values.port, 1, highest),
     nodes,
+    groups,
     folder: values.dir,
     tls: values.tls === true,
     clean: values.clean === true,
@@ -59,7 +71,9 @@ export function readOptions(argv: readonly string[]): LocalOptions | null {
 interface Parsed {
   readonly values: {
     port: string;
+    'http-port'?: string;
     nodes: string;
+    groups: string;
     dir: string;
     tls?: boolean;
     clean?: boolean;
@@ -75,7 +89,9 @@ function parse(argv: readonly string[]): Parsed {
       args: [...argv],
       options: {
         port: { type: 'string', default: '5001' },
+        'http-port': { type: 'string' },
         nodes: { type: 'string', default: '3' },
+        groups: { type: 'string', default: '1' },
         dir: { type: 'string', default: '.cluster' },
         tls: { type: 'boolean' },
         clean: { type: 'boolean' },

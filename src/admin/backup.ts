@@ -2,12 +2,15 @@ import { messageOf } from '../base/message-of.ts';
 import { parseAddress } from '../config/formats.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
 import { isError, type Reply } from '../resp/reply.ts';
+import { SLOTS } from '../slots/key-slot.ts';
 import type { Endpoint } from '../world/world.ts';
 import { type BackupHead, decodeMeta } from './backup-format.ts';
 import { BackupWriter } from './backup-writer.ts';
 import { AdminClient } from './client.ts';
+import { backUpAll } from './cluster/backup-all.ts';
+import { Nodes } from './cluster/nodes.ts';
 import { CERTIFICATE_OPTIONS, useEncryption } from './encryption.ts';
-import { onlyWord, readOptions, required } from './options.ts';
+import { type Options, onlyWord, readOptions, required } from './options.ts';
 import { countText, sizeText } from './sizes.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
 import {
@@ -23,8 +26,10 @@ import {
 export const PASSWORD_VARIABLE = 'BALSA_PASSWORD';
 
 const HELP = `balsa-admin backup --from HOST:PORT [options] FILE
+balsa-admin backup --all --from HOST:PORT [options] DIR
 
 Saves a snapshot of a running node to FILE. The node keeps serving; later writes are not included.
+A sharded cluster needs --all, which saves the leader of each group to a file in DIR.
 
   --from HOST:PORT   the node. A backup from the leader has every write acknowledged so far;
                      one from a follower may lack the most recent writes
@@ -34,7 +39,8 @@ Saves a snapshot of a running node to FILE. The node keeps serving; later writes
   --cacert FILE      CA certificate to verify the node with
   --cert FILE        client certificate
   --key FILE         private key of the client certificate
-  --force            overwrite FILE if it exists
+  --force            overwrite FILE or DIR if it exists
+  --all              save all groups, so that every slot is in exactly one of the files
 
 The backup is written to FILE.partial and renamed once it is verified and synced.
 On failure the partial file is removed.
@@ -52,12 +58,13 @@ export const backup: AdminCommand = {
   run: async (args, tools) => {
     const options = readOptions(args, {
       values: ['from', 'user', 'password', ...CERTIFICATE_OPTIONS],
-      flags: ['force', 'tls'],
+      flags: ['force', 'tls', 'all'],
     });
     const path = onlyWord(options, 'file');
     const from = required(options, 'from', 'HOST:PORT');
     const address = parseAddress(from);
     if (address === null) throw new UsageError(`--from takes HOST:PORT, not '${from}'`);
+    if (options.values.has('all')) return saveAll(tools, options, { from, path });
     if (tools.world.files.exists(path) && !options.values.has('force')) {
       throw new AdminError(`${path} already exists; --force overwrites it`);
     }
@@ -69,7 +76,32 @@ export const backup: AdminCommand = {
   },
 };
 
+async function saveAll(
+  tools: AdminTools,
+  options: Options,
+  { from, path }: { readonly from: string; readonly path: string },
+): Promise<number> {
+  const nodes = new Nodes(tools, options, tools.environment(PASSWORD_VARIABLE));
+  const wanted = { from, path: path.replace(/(.)\/+$/, '$1'), force: options.values.has('force') };
+  try {
+    return await backUpAll(nodes, wanted, (quiet, job) => {
+      const { host = '', port = 0 } = parseAddress(job.from) ?? {};
+      return new BackupRun(quiet, job).run({ host, port, tls: nodes.tls }, nodes.login);
+    });
+  } finally {
+    nodes.close();
+  }
+}
+
+interface Job {
+  readonly path: string;
+  readonly from: string;
+  /** For one of all groups: called when the snapshot is taken. */
+  readonly begun?: () => Promise<void>;
+}
+
 class BackupRun {
+  readonly #begun: Job['begun'];
   readonly #tools: AdminTools;
   readonly #path: string;
   /** The node's name in errors. */
@@ -77,7 +109,8 @@ class BackupRun {
   readonly #startedAt: number;
   #toldAt = 0;
 
-  constructor(tools: AdminTools, { path, from }: { readonly path: string; readonly from: string }) {
+  constructor(tools: AdminTools, { path, from, begun }: Job) {
+    this.#begun = begun;
     this.#tools = tools;
     this.#path = path;
     this.#from = from;
@@ -132,6 +165,7 @@ class BackupRun {
     this.#tools.progress(`waiting for ${this.#from} to take a snapshot`);
     // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
     const facts = factsOf(await this.#call(client, ['RAFT.BACKUP', 'BEGIN'], null), this.#from);
+    await this.#begun?.();
     const writer = this.#open(facts.head);
     try {
       await this.#copy(client, facts.head, writer);
@@ -143,7 +177,13 @@ class BackupRun {
     }
     await this.#call(client, ['RAFT.BACKUP', 'END'], ANSWER_MS).catch(() => {});
     this.#sayDone(facts, writer.bytes);
-    return facts.isComplete || facts.hasLeader ? DONE : PARTIAL;
+    if (this.#begun !== undefined) return facts.isComplete ? DONE : PARTIAL;
+    if (facts.slots === SLOTS) return facts.isComplete || facts.hasLeader ? DONE : PARTIAL;
+    this.#tools.error(
+      `balsa-admin: WARNING: ${this.#from} is in a sharded cluster, and this backup has only ` +
+        `${facts.slots} of ${SLOTS} slots. Use backup --all`,
+    );
+    return PARTIAL;
   }
 
   #open(head: BackupHead): BackupWriter {
@@ -227,6 +267,8 @@ interface Facts {
   readonly hasLeader: boolean;
   /** Entries in the node's log after those in the backup. */
   readonly left: number;
+  /** How many slots its group serves. */
+  readonly slots: number;
 }
 
 /** Reads the reply to BEGIN. Throws errors that a user can act on. */
@@ -251,6 +293,7 @@ function factsOf(reply: Reply, from: string): Facts {
       isComplete,
       hasLeader: facts.get('has_leader') !== 'no',
       left: Number(facts.get('entries_left') ?? 0),
+      slots: Number(facts.get('group_slots') ?? SLOTS),
     };
   } catch (error) {
     throw new AdminError(`invalid backup data from ${from}: ${messageOf(error)}`);

@@ -2,6 +2,11 @@ import { messageOf } from '../base/message-of.ts';
 import { VERSION } from '../base/version.ts';
 import { backup, PASSWORD_VARIABLE } from './backup.ts';
 import { BACKUP_VERSION } from './backup-format.ts';
+import { clusterCommand } from './cluster/cluster.ts';
+import { compareCommand } from './migrate/compare.ts';
+import { exportCommand } from './migrate/export.ts';
+import { followCommand } from './migrate/follow.ts';
+import { importCommand } from './migrate/import.ts';
 import { recover } from './recover.ts';
 import { restore } from './restore.ts';
 import {
@@ -16,19 +21,37 @@ import {
 } from './tools.ts';
 import { verify } from './verify.ts';
 
-const COMMANDS: readonly AdminCommand[] = [backup, recover, restore, verify];
+const COMMANDS: readonly AdminCommand[] = [
+  backup,
+  clusterCommand,
+  compareCommand,
+  exportCommand,
+  followCommand,
+  importCommand,
+  recover,
+  restore,
+  verify,
+];
 
-const HELP = `balsa-admin ${VERSION}: back up, restore and verify balsa data
+const HELP = `balsa-admin ${VERSION}: manage balsa clusters and their data
 
   balsa-admin backup --from HOST:PORT FILE   save the dataset of a running node
+  balsa-admin backup --all --from HOST:PORT DIR
+                                             save all groups of a sharded cluster
   balsa-admin restore --dir DIR FILE         create a one-node cluster from a backup
   balsa-admin recover --from DIR --dir NEW   create one from a stopped node, after losing the majority
   balsa-admin verify --dir DIR               check the files of a stopped node
   balsa-admin verify FILE                    check a backup
+  balsa-admin import --to HOST:PORT FILE     load an RDB or append-only file of Redis or Valkey
+  balsa-admin export --from HOST:PORT FILE   write an RDB file for Redis or Valkey
+  balsa-admin follow --from HOST:PORT        print a server's writes, or archive them
+  balsa-admin compare HOST:PORT HOST:PORT    compare the data of two servers or clusters
+  balsa-admin cluster create | status | balance | remove
+                                             form, inspect, grow and shrink a sharded cluster
   balsa-admin COMMAND --help                 show the options of a command
   balsa-admin --help | --version
 
-To inspect a Raft log, use raftlog. backup reads its password from ${PASSWORD_VARIABLE}.
+To inspect a Raft log, use raftlog. The password for a node is read from ${PASSWORD_VARIABLE}.
 
 Exit status: 0 success; 1 failure or damaged data; 2 wrong usage or missing files;
   3 backup written, but possibly incomplete. Errors go to standard error.

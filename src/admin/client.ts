@@ -16,6 +16,7 @@ export class AdminClient {
   readonly #socket: Socket;
   readonly #parser = new ReplyParser();
   readonly #waiting: Waiting[] = [];
+  readonly #gathered: (Waiting & { readonly bytes: Buffer })[] = [];
   #connected: Waiting | null = null;
   #silence: Timer | null = null;
   /** Milliseconds of silence allowed; null: no limit. */
@@ -49,7 +50,7 @@ export class AdminClient {
   }
 
   /** Rejects if the connection ends first, or is silent for `limitMs` (null: no limit). */
-  call(words: readonly string[], limitMs: number | null): Promise<Reply> {
+  call(words: readonly (string | Uint8Array)[], limitMs: number | null): Promise<Reply> {
     return new Promise((resolve, reject) => {
       if (this.#failure !== null) {
         reject(this.#failure);
@@ -59,6 +60,25 @@ export class AdminClient {
       this.#socket.write(encodeCommand(words));
       this.#expectWithin(limitMs);
     });
+  }
+
+  /** Like {@link call}, but all that are made in one turn go out together. */
+  callSoon(words: readonly string[], limitMs: number): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      if (this.#gathered.push({ bytes: encodeCommand(words), resolve, reject }) > 1) return;
+      this.#world.timers.turnEnd(() => this.#sendGathered(limitMs));
+    });
+  }
+
+  #sendGathered(limitMs: number): void {
+    const gathered = this.#gathered.splice(0);
+    for (const one of gathered) {
+      if (this.#failure === null) this.#waiting.push(one);
+      else one.reject(this.#failure);
+    }
+    if (this.#failure !== null) return;
+    this.#socket.write(Buffer.concat(gathered.map(({ bytes }) => bytes)));
+    this.#expectWithin(limitMs);
   }
 
   #expectWithin(limitMs: number | null): void {

@@ -2,6 +2,7 @@ import { digest } from '../keyspace/digest.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { SnapshotDisk } from '../replica/snapshot/store/disk.ts';
 import { SnapshotLoader } from '../replica/snapshot/store/loader.ts';
+import type { SlotState } from '../slots/state.ts';
 import type { SnapshotStore } from '../world/snapshot-store.ts';
 import type { AdminTools } from './tools.ts';
 import { finished } from './waiting.ts';
@@ -13,6 +14,8 @@ export interface DatasetFacts {
   readonly keys: number;
   /** As RAFT.DEBUG DIGEST reports it after the snapshot's entry. */
   readonly digest: string;
+  /** Only for a group of a sharded cluster. */
+  readonly slotMap?: SlotState;
 }
 
 /** Opens the snapshot in a store; `stored` is null if there is none. Rejects with what is damaged. */
@@ -44,7 +47,9 @@ export async function readDataset(
   tools.progress('');
   const databases = keyspace
     .databases()
-    .filter(({ size }) => size > 0)
-    .map(({ index, size }) => ({ index, keys: size }));
-  return { databases, keys: keyspace.size, digest: digest(keyspace) };
+    .map(({ index, servedSize }) => ({ index, keys: servedSize }))
+    .filter(({ keys }) => keys > 0);
+  const keys = databases.reduce((sum, database) => sum + database.keys, 0);
+  const { slots } = keyspace;
+  return { databases, keys, digest: digest(keyspace), ...(slots && { slotMap: slots.state }) };
 }

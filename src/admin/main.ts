@@ -1,3 +1,4 @@
+import { rmdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { readOnlyNodeFiles } from '../../raftlog/index.ts';
 import { openLevelMirror } from '../world/level-mirror.ts';
@@ -34,6 +35,7 @@ async function main(): Promise<void> {
     world,
     look: readOnlyNodeFiles,
     view: openLevelMirror,
+    removeDirectory: rmdirSync,
     out: (text) => stdout.write(`${text}\n`),
     error: (text) => stderr.write(`${text}\n`),
     progress,

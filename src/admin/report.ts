@@ -1,4 +1,6 @@
 import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
+import { formatRanges } from '../slots/ranges.ts';
+import { heldBy } from '../slots/state.ts';
 import type { DatasetFacts } from './dataset.ts';
 import { countText, plainText, sizeText, timeText } from './sizes.ts';
 
@@ -106,6 +108,11 @@ function snapshotLines(snapshot: SnapshotReport): string[] {
       sizeText(snapshot.bytes),
   ];
   if (dataset === null) return [...lines, '      not loaded'];
+  const { slotMap } = dataset;
+  if (slotMap !== undefined) {
+    const slots = formatRanges(heldBy(slotMap, slotMap.self)) || 'none';
+    lines.push(`      group ${plainText(slotMap.self)} of a sharded cluster, slots ${slots}`);
+  }
   for (const { index, keys } of dataset.databases) {
     lines.push(`      db${index}: ${countText(keys, 'key')}`);
   }

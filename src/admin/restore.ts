@@ -11,6 +11,8 @@ import { randomDigits } from '../world/random-digits.ts';
 import type { Address, Random } from '../world/world.ts';
 import type { Place } from './backup-reader.ts';
 import { BackupStore } from './backup-store.ts';
+import { groupFiles, misfit } from './cluster/backup-set.ts';
+import { addressOf } from './cluster/nodes.ts';
 import { onlyWord, readOptions, required } from './options.ts';
 import { type NodePaths, nodePaths } from './paths.ts';
 import { damageText, type SnapshotReport } from './report.ts';
@@ -32,9 +34,13 @@ import { finished, given } from './waiting.ts';
 export const DEFAULT_ADDRESS = '127.0.0.1:6379';
 
 const HELP = `balsa-admin restore --dir DIR [options] FILE
+balsa-admin restore --dir DIR --addr HOST:PORT,HOST:PORT,... [options] BACKUP-DIR
 
 Creates a new one-node cluster from the backup FILE. Start a server on DIR, then join empty nodes
 to it. The original cluster may keep running; its files cannot be used in the new one.
+
+From a backup of all groups, creates one node of each in DIR/group-1, DIR/group-2 and so on; --addr
+lists their addresses. Start them, and link them with balsa-admin cluster create.
 
   --dir DIR             data directory; created if missing
   --log-filename NAME   the node's raft.log-filename; default: redisraft.db
@@ -57,16 +63,65 @@ export const restore: AdminCommand = {
     const dir = required(options, 'dir', 'DIR');
     const logFilename = options.values.get('log-filename');
     const text = options.values.get('addr') ?? DEFAULT_ADDRESS;
+    const force = options.values.has('force');
+    const files = tools.look.exists(file) ? groupFiles(tools, file) : null;
+    if (files !== null) {
+      const addresses = options.values.get('addr')?.split(',').map(readAddress) ?? [];
+      return restoreGroups(tools, files, { dir, addresses, logFilename, force });
+    }
     const address = readAddress(text);
     if (!tools.look.exists(file)) throw new LookError(`${file}: no such file`);
     const paths = nodePaths(dir, logFilename);
-    const force = options.values.has('force');
     const restoring = new Restoring(tools, { file, dir, paths, address, force });
-    await restoring.run();
+    await restoring.write(await restoring.prepare());
     restoring.explain(logFilename);
     return DONE;
   },
 };
+
+/** Nothing is written before all files are found intact, and to fit together. */
+async function restoreGroups(
+  tools: AdminTools,
+  files: readonly string[],
+  wanted: Pick<Wanted, 'dir' | 'force'> & {
+    readonly addresses: readonly Address[];
+    readonly logFilename: string | undefined;
+  },
+): Promise<number> {
+  const { addresses, logFilename, force } = wanted;
+  const names = addresses.map(addressOf);
+  if (files.length === 0) throw new LookError('that directory has no backups');
+  if (names.length !== files.length || new Set(names).size < names.length) {
+    const needed = countText(files.length, 'different address', 'different addresses');
+    throw new UsageError(`--addr must list ${needed} with commas, one for each group`);
+  }
+  const groups = [];
+  for (const [i, address] of addresses.entries()) {
+    const dir = `${wanted.dir}/group-${i + 1}`;
+    const paths = nodePaths(dir, logFilename);
+    if (logFilename?.startsWith('/')) throw new UsageError('--log-filename must be relative');
+    const restoring = new Restoring(tools, { file: files[i] ?? '', dir, paths, address, force });
+    groups.push({ dir, address, restoring, checked: await restoring.prepare() });
+  }
+  const problem = misfit(groups.map(({ restoring }) => restoring.dataset?.slotMap ?? null));
+  if (problem !== null) throw new AdminError(`the backup is incomplete: ${problem}`);
+  for (const { dir, restoring, checked } of groups) {
+    await restoring.write(checked);
+    tools.out(`${dir}: ${countText(restoring.dataset?.keys ?? 0, 'key')}`);
+  }
+  tools.out('Move each directory to its machine, and start the servers:\n');
+  for (const { dir, address } of groups) tools.out(`  ${startLine(dir, address, logFilename)}`);
+  tools.out(
+    '\nThen link them. Empty servers that you add to this line become their other members:\n',
+  );
+  tools.out(`  balsa-admin cluster create ${names.join(' ')}`);
+  return DONE;
+}
+
+interface Checked {
+  readonly stored: StoredMeta;
+  readonly places: readonly Place[];
+}
 
 interface Wanted {
   readonly file: string;
@@ -89,10 +144,18 @@ class Restoring {
     this.#clusterId = randomDigits(tools.world.random, 4);
   }
 
-  async run(): Promise<void> {
-    const { paths, dir, file } = this.#wanted;
+  /** What the backup holds, once it is checked. */
+  get dataset(): SnapshotReport['dataset'] {
+    return this.#report?.dataset ?? null;
+  }
+
+  async prepare(): Promise<Checked> {
     await this.#lookAround();
-    const { stored, places } = await this.#check();
+    return this.#check();
+  }
+
+  async write({ stored, places }: Checked): Promise<void> {
+    const { paths, dir, file } = this.#wanted;
     const { world } = this.#tools;
     const building = `${paths.snapshot}.restoring`;
     try {
@@ -137,7 +200,7 @@ class Restoring {
     if (view !== null) await finished((done) => view.close(done)).catch(() => {});
   }
 
-  async #check(): Promise<{ readonly stored: StoredMeta; readonly places: readonly Place[] }> {
+  async #check(): Promise<Checked> {
     const { file } = this.#wanted;
     const { report, stored, damages, places } = await verifyBackup(this.#tools, file);
     const [first] = damages;
@@ -218,6 +281,11 @@ class Restoring {
     out(`as it was at ${timeText(report.time)}, digest ${report.dataset?.digest}.`);
     out(`It is node ${this.#nodeId} of the new cluster ${this.#clusterId}. Start it:`);
     sayHowToStart(this.#tools, { dir, address, logFilename });
+    if (report.dataset?.slotMap === undefined) return;
+    out('');
+    out(
+      'This is one group of a sharded cluster. Link it to the others: balsa-admin cluster create',
+    );
   }
 }
 

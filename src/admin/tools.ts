@@ -12,6 +12,8 @@ export interface AdminTools {
     path: string,
     done: (error: Error | null, view: StoreView | null) => void,
   ) => void;
+  /** Removes an empty directory. */
+  readonly removeDirectory: (path: string) => void;
   /** Write to standard output and standard error: whole lines, without line feeds. */
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;

@@ -1,6 +1,7 @@
 import { needsNewerRelease } from '../replica/log-version.ts';
 import { decideStart, type StartVerdict } from '../replica/snapshot/start-table.ts';
 import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
+import { groupFiles, misfit } from './cluster/backup-set.ts';
 import { noWords, onlyWord, readOptions } from './options.ts';
 import { nodePaths } from './paths.ts';
 import { type Damage, type Report, reportLines } from './report.ts';
@@ -16,11 +17,12 @@ import { type VerifiedLog, verifyLog } from './verify-log.ts';
 import { type VerifiedSnapshot, verifyBackup, verifySnapshot } from './verify-snapshot.ts';
 
 const HELP = `balsa-admin verify --dir DIR [--log-filename NAME] [--json]
-balsa-admin verify [--json] FILE
+balsa-admin verify [--json] FILE | BACKUP-DIR
 
 Verifies all checksums of a stopped node's files, or of the backup FILE. Then loads the snapshot
 into memory and prints key counts and a digest, which equals RAFT.DEBUG DIGEST at the same entry.
-For a node, also reports what a server would do at startup.
+For a node, also reports what a server would do at startup. For a backup of all groups, also
+checks that every slot is in exactly one file.
 
   --dir DIR             data directory
   --log-filename NAME   the node's raft.log-filename; default: redisraft.db
@@ -45,7 +47,11 @@ export const verify: AdminCommand = {
       if (options.values.has('log-filename')) throw new UsageError('--log-filename requires --dir');
       if (options.words.length === 0)
         throw new UsageError('--dir DIR, or a backup FILE, is missing');
-      report = await verifyFile(tools, onlyWord(options, 'file'));
+      const path = onlyWord(options, 'file');
+      const files = tools.look.exists(path) ? groupFiles(tools, path) : null;
+      if (files !== null && files.length > 0)
+        return verifyGroups(tools, files, options.values.has('json'));
+      report = await verifyFile(tools, path);
     } else {
       noWords(options);
       report = await verifyFolder(tools, dir, options.values.get('log-filename'));
@@ -55,6 +61,22 @@ export const verify: AdminCommand = {
     return report.sound ? DONE : FAILED;
   },
 };
+
+async function verifyGroups(
+  tools: AdminTools,
+  files: readonly string[],
+  asJson: boolean,
+): Promise<number> {
+  const groups: Report[] = [];
+  for (const file of files) groups.push(await verifyFile(tools, file));
+  const problem = groups.every(({ sound }) => sound)
+    ? misfit(groups.map(({ snapshot }) => snapshot?.dataset?.slotMap ?? null))
+    : 'a file is damaged';
+  const verdict = problem === null ? 'every slot is in exactly one file' : `INCOMPLETE: ${problem}`;
+  if (asJson) tools.out(JSON.stringify({ sound: problem === null, problem, groups }, null, 2));
+  else for (const line of [...groups.flatMap(reportLines), verdict]) tools.out(line);
+  return problem === null ? DONE : FAILED;
+}
 
 async function verifyFile(tools: AdminTools, path: string): Promise<Report> {
   if (!tools.look.exists(path)) throw new LookError(`${path}: no such file`);

@@ -15,14 +15,17 @@ import type {
   LoginOutcome,
   NamedLogin,
 } from './local.ts';
+import type { LocalGroups } from './slots/local-groups.ts';
 
 /** What a local command sees: its connection and its node. Implemented by the server. */
 export interface LocalContext {
   readonly table: CommandLookup;
   readonly session: LocalSession;
-  readonly node: LocalNode;
+  readonly node: LocalNode & { readonly groups: LocalGroups };
   /** Defers the reply: call the returned function once with it. Its place in the order is kept. */
   defer(): (reply: Reply) => void;
+  /** The same, but later commands of the connection wait for the reply. */
+  deferAlone(): (reply: Reply) => void;
   /** Sends `args` through the log even if the command could be answered here (`RAFT <cmd>`). */
   explicit(args: Args): Reply | Deferred;
   /** Dispatches an internal command in place of this one. */
@@ -91,6 +94,8 @@ interface KeyFacts {
   readonly effects?: readonly ('access' | 'update' | 'insert' | 'delete')[];
   /** The options decide what happens; `access` and `effects` are the most it can be. */
   readonly variable?: boolean;
+  /** The spec may miss keys that `getKeys` finds. */
+  readonly incomplete?: boolean;
   readonly notes?: string;
 }
 
@@ -153,7 +158,7 @@ export interface CommandFacts {
   readonly refused?: (error: ErrorReply) => ErrorReply;
   /** In RESP2 a client with subscriptions may send nothing else. */
   readonly isForSubscribers?: boolean;
-  /** It makes the connection one that listens, and has no place in a transaction. */
+  /** It makes the connection one that listens, or answers later: it has no place in a transaction. */
   readonly standsAlone?: boolean;
   /** Runs at once after MULTI instead of being queued. */
   readonly immediate?: boolean;
@@ -294,6 +299,8 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
   readonly isPaired?: (request: Request) => boolean;
   /** It tells of this node what differs on others, so a script, which runs on all, gets 0 or null. */
   readonly isOfNode?: boolean;
+  /** Set by {@link dataCommand}: it may have more keys than its first argument. */
+  readonly hasSeveralKeys?: boolean;
 }
 
 /** A command about this connection or this node: answered here, never logged. */
@@ -302,6 +309,8 @@ export interface LocalCommand extends CommandFacts {
   /** The database it selects for later commands in a transaction. */
   readonly selects?: (args: Args, databases: number) => number | ErrorReply;
   run(context: LocalContext, args: Args): Reply | Deferred;
+  /** Takes the place of `run` in a transaction, which cannot wait for it. */
+  readonly runQueued?: (context: LocalContext, args: Args) => Reply;
 }
 
 /** A name that holds sub-commands (`client`, `cluster`, …). */
@@ -314,12 +323,20 @@ export interface ContainerCommand extends CommandFacts {
 
 export type Command = DataCommand | LocalCommand | ContainerCommand;
 
+/** Whether the command's first argument is its only key, or its shard channel. */
+function hasOneKey({ keys, getKeys }: CommandFacts): boolean {
+  const spec = keys?.[0];
+  if (spec === undefined || keys?.length !== 1 || getKeys !== undefined) return false;
+  return 'first' in spec && 'last' in spec && spec.first === 1 && spec.last === 1;
+}
+
 /**
  * Prepares a command for the table by hiding its request type, which only its own `parse` and `run`
  * know.
  */
 export function dataCommand<Request>(command: DataCommand<Request>): DataCommand {
-  return Object.assign({ ...BLANK }, command) as DataCommand;
+  const hasSeveralKeys = command.keys !== undefined && !hasOneKey(command);
+  return Object.assign({ ...BLANK }, command, { hasSeveralKeys }) as DataCommand;
 }
 
 /**
@@ -355,6 +372,7 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   isScan: undefined,
   isPaired: undefined,
   isOfNode: undefined,
+  hasSeveralKeys: undefined,
 };
 
 /** The commands, as `CommandTable` provides them. */

@@ -87,6 +87,16 @@ export class Glob {
     return p + 1;
   }
 
+  /** The codes of chars that stand for themselves, in runs. A text that matches contains each run. */
+  literalRuns(): number[][] {
+    const runs: number[][] = [[]];
+    for (const part of this.#parts) {
+      if (part < ANY) runs.at(-1)?.push(part);
+      else runs.push([]);
+    }
+    return runs.filter((run) => run.length > 0);
+  }
+
   /**
    * After a mismatch only the last star is extended: if the rest is not found after it, a longer
    * match of an earlier star would not help. The work is therefore at most pattern × text.

@@ -3,13 +3,20 @@ import { userCommands } from './acl/internal-users.ts';
 import type { DataCommand } from './command.ts';
 import type { CommandTable } from './command-table.ts';
 import { stored } from './connection/wait.ts';
+import { mergeDefinitions } from './definitions/merge.ts';
+import { externalEntries } from './external/entries.ts';
+import { feedEntry } from './feed/feed-entry.ts';
+import { followEntry } from './follow/follow-entry.ts';
 import { evict } from './keys/evict.ts';
 import { setDataLimits } from './limits/stored.ts';
 import { unmove } from './list/move.ts';
+import { loadCommands } from './load/load-entry.ts';
+import { migrateSteps } from './migrate/steps.ts';
 import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { debugPopulate } from './server/debug-populate.ts';
+import { slotEntry } from './slots/slot-entry.ts';
 import { nodeLimits } from './stream/node-limits.ts';
 import { execCommands, version } from './transactions/exec.ts';
 import { sparing } from './transactions/sparing.ts';
@@ -29,6 +36,13 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     setPolicy,
     stored,
     evict,
+    slotEntry,
+    mergeDefinitions,
+    ...externalEntries,
+    ...migrateSteps,
+    ...loadCommands(table),
+    followEntry(table),
+    feedEntry,
     ...userCommands(table),
     setDirectoryUser(table),
   ];

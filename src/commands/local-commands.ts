@@ -2,6 +2,13 @@ import { acl } from './acl/acl-commands.ts';
 import { cluster } from './cluster/cluster.ts';
 import type { Command } from './command.ts';
 import { connectionCommands } from './connection/connection-commands.ts';
+import { externalCommands } from './external/commands.ts';
+import { psync, replconf } from './feed/psync.ts';
+import { replicaof, slaveof } from './follow/replicaof.ts';
+import { raftExport } from './load/raft-export.ts';
+import { raftLoad } from './load/raft-load.ts';
+import { sync } from './load/sync.ts';
+import { migrate } from './migrate/migrate.ts';
 import { pubsub } from './pubsub/pubsub.ts';
 import { subscriptionCommands } from './pubsub/subscribe.ts';
 import { raftBackup } from './raft/backup.ts';
@@ -17,35 +24,44 @@ import { raftPeer } from './raft/peer.ts';
 import { raftRejectRandomCommand, raftSortReply } from './raft/sort-reply.ts';
 import { config } from './server/config.ts';
 import { debug } from './server/debug.ts';
+import { failover } from './server/failover.ts';
 import { info } from './server/info.ts';
 import { latency } from './server/latency.ts';
 import { lolwut } from './server/lolwut.ts';
 import { module } from './server/module.ts';
 import { monitor } from './server/monitor.ts';
 import { role } from './server/role.ts';
-import { bgsave, lastsave, save } from './server/save.ts';
+import { bgrewriteaof, bgsave, lastsave, save } from './server/save.ts';
 import { shutdown } from './server/shutdown.ts';
 import { slowlog } from './server/slowlog.ts';
 import { time } from './server/time.ts';
+import { raftSlots } from './slots/raft-slots.ts';
 import { discard, exec, multi, unwatch, watch } from './transactions/multi.ts';
 
 const transactionCommands: readonly Command[] = [discard, exec, multi, unwatch, watch];
 
 const serverCommands: readonly Command[] = [
   acl,
+  bgrewriteaof,
   bgsave,
   config,
   debug,
+  failover,
   info,
   lastsave,
   latency,
   lolwut,
   module,
   monitor,
+  psync,
+  replconf,
+  replicaof,
   role,
   save,
   shutdown,
+  slaveof,
   slowlog,
+  sync,
   time,
 ];
 
@@ -57,11 +73,14 @@ const raftCommands: readonly Command[] = [
   raftCluster,
   raftConfig,
   raftDebug,
+  raftExport,
   raftInfo,
+  raftLoad,
   raftNode,
   raftNodeShutdown,
   raftPassword,
   raftPeer,
+  raftSlots,
   raftTimeoutNow,
   raftTransferLeader,
 ];
@@ -77,5 +96,7 @@ export const localCommands: readonly Command[] = [
   ...subscriptionCommands,
   pubsub,
   cluster,
+  migrate,
   ...raftCommands,
+  ...externalCommands,
 ];

@@ -2,6 +2,7 @@ import type { NodeId } from '../base/ids.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Args } from '../resp/args.ts';
 import type { ErrorReply, Reply } from '../resp/reply.ts';
+import type { LocalFiles } from './load/local-files.ts';
 import type { LocalObserver } from './observer.ts';
 import type { SubscriptionKind } from './pubsub/kinds.ts';
 
@@ -34,6 +35,8 @@ export interface LocalSession {
   /** The user it is logged in as. */
   user: string;
   authenticated: boolean;
+  /** Of its last login, even if its user needed none. */
+  passwordHash?: string;
   /** It has asked for the nodes of the cluster. */
   knowsCluster: boolean;
   /** Its connection is encrypted. */
@@ -147,9 +150,13 @@ export interface Copies {
   /** 1 if it is on the leader's disk. */
   readonly leader: number;
   readonly others: number;
+  /** Replicas of this node that have acknowledged it. */
+  readonly replicas: number;
 }
 
-export interface CopiesWanted extends Copies {
+export interface CopiesWanted extends Omit<Copies, 'replicas'> {
+  /** Replicas count among the others. */
+  readonly countsReplicas: boolean;
   /** Milliseconds to wait; 0: for ever. */
   readonly timeout: number;
 }
@@ -235,6 +242,8 @@ export interface Newcomer {
   readonly isNode: boolean;
   /** The member whose place it takes; absent: the one at its address, if any. */
   readonly replaces?: number;
+  /** It joins as a witness: a server of its own, or inside a server of another group. */
+  readonly witness?: 'alone' | 'hosted';
 }
 
 /** An empty node's question whether this one is in a cluster. */
@@ -262,6 +271,14 @@ export interface RaftAdmin {
   addNode(newcomer: Newcomer, done: (reply: Reply) => void): void;
   /** `isForced`: even if too few responsive nodes remain. */
   removeNode(id: number, isForced: boolean, done: (reply: Reply) => void): void;
+  /** Runs a witness of another cluster inside this server; `addresses` are nodes of that cluster. */
+  hostWitness(
+    clusterId: string,
+    addresses: readonly HostPort[],
+    done: (reply: Reply) => void,
+  ): void;
+  /** Stops it, and deletes its files. */
+  unhostWitness(clusterId: string, done: (reply: Reply) => void): void;
   /** `id` 0: any. */
   transferLeader(id: number, done: (reply: Reply) => void): void;
   timeoutNow(): Reply;
@@ -299,7 +316,12 @@ export interface LocalSaving {
   compact(done: (failure: string | null) => void): SaveOutcome;
   /** The same without waiting; does nothing if checkpoints are disabled for a test. */
   compactLater(): SaveOutcome;
+  /** BGREWRITEAOF: compacts, and only INFO tells how that ends. */
+  rewrite(): SaveOutcome;
+  readonly isRewriting: boolean;
+  readonly lastRewriteFailed: boolean;
   readonly backups: LocalBackups;
+  readonly files: LocalFiles;
 }
 
 /** Backups that clients of this node are taking: at most one per connection, and few at a time. */

@@ -2,10 +2,13 @@ import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import { MESSAGE_BYTES } from '../keyspace/outbox.ts';
+import type { Args } from '../resp/args.ts';
 import { MAX_REPLY_BYTES, replyBytes } from '../resp/encoder.ts';
 import { type Reply, WaitReply } from '../resp/reply.ts';
 import type { Budget } from './budget.ts';
 import type { DataCommand, Rights, RunContext, ScriptNode, Stopwatch } from './command.ts';
+import { runRecorded } from './feed/recorder.ts';
+import { READ_ONLY } from './follow/state.ts';
 import { publishes } from './pubsub/publish.ts';
 
 /** Basic cost of a command and of each word; commands that cost more charge for it themselves. */
@@ -22,6 +25,8 @@ export interface Step {
   /** Number of its arguments, including the name, and their total bytes. */
   readonly words: number;
   readonly bytes: number;
+  /** For the feed: the arguments while it runs, or where they begin among those of its transaction. */
+  readonly source?: Args | number;
 }
 
 /** What steps see: the context of the whole, with a database of their own. */
@@ -77,12 +82,14 @@ export function runStep(context: StepContext, step: Step): Reply {
 }
 
 /** Runs the command of a step, which pays only what it would pay on its own. */
-export function runUncharged(context: StepContext, { db, command, request, words }: Step): Reply {
+export function runUncharged(context: StepContext, step: Step): Reply {
+  const { db, command, request, words } = step;
+  if (context.keyspace.isReadOnly && command.flags.includes('write')) return READ_ONLY;
   context.db = context.keyspace.database(db);
   context.keyspace.narrator?.begins(command);
   const { stopwatch } = context;
   const startedAt = stopwatch?.start(command, words <= FEW_WORDS) ?? 0;
-  const reply = command.run(context, request);
+  const reply = runRecorded(context, command, request, step);
   stopwatch?.stop(command, startedAt, reply);
   return reply;
 }

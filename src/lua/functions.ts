@@ -20,12 +20,18 @@ export interface FunctionFacts {
   readonly flags: readonly string[];
 }
 
+export interface RegisteredFunction {
+  readonly facts: FunctionFacts;
+  /** Of its callback in Lua's registry. */
+  readonly index: number;
+}
+
 /** Functions by {@link functionKey}, in the order in which they were registered. */
-export type Functions = ReadonlyMap<string, FunctionFacts>;
+export type Functions = ReadonlyMap<string, RegisteredFunction>;
 
 /** What a library has registered so far; null unless one is being loaded. */
 export interface Registration {
-  functions: Map<string, FunctionFacts> | null;
+  functions: Map<string, RegisteredFunction> | null;
 }
 
 const NAME = /^[A-Za-z0-9_]+$/;
@@ -65,7 +71,7 @@ export function registrationLibrary(
         if (!isName(facts.name)) raise(lua, BAD_NAME.text);
         const key = functionKey(facts.name);
         if (functions.has(key)) raise(lua, 'ERR Function already exists in the library');
-        functions.set(key, facts);
+        functions.set(key, { facts, index: functions.size + 1 });
         lua.setIndex(REGISTRY, functions.size);
         return 0;
       },

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { FIELD } from './binary/layout.ts';
-import type { FunctionFacts, Functions, Registration } from './functions.ts';
+import type { Functions, RegisteredFunction, Registration } from './functions.ts';
 import { GLOBALS, type LibraryMaker, type LuaLibrary, REGISTRY } from './library.ts';
 import { LUA_TABLE, type Lua, type LuaFunction } from './lua.ts';
 import { NO_HOST, type RunningScript } from './redis-library.ts';
@@ -127,10 +127,10 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
   pushList(items: readonly string[]): void {
     const { lua } = this;
     lua.newTable(items.length);
-    items.forEach((item, i) => {
-      lua.push(item);
+    for (let i = 0; i < items.length; i++) {
+      lua.push(items[i] as string);
       lua.setIndex(-2, i + 1);
-    });
+    }
   }
 
   /**
@@ -145,7 +145,7 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
   /** Runs the code of a library, which is on top of the stack and can only register functions. */
   protected register(): Functions | ErrorReply {
     const { lua } = this;
-    const functions = new Map<string, FunctionFacts>();
+    const functions = new Map<string, RegisteredFunction>();
     this.registration.functions = functions;
     try {
       const code = lua.top;

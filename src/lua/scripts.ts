@@ -131,9 +131,9 @@ export class Scripts {
   #callFunction({ source, name, keys, args }: Script): Outcome | ErrorReply {
     const functions = this.#machine.prepareLibrary(source);
     if (isError(functions)) return functions;
-    const at = [...functions.keys()].indexOf(functionKey(name));
-    if (at < 0) return NO_FUNCTION;
-    this.#machine.lua.getIndex(REGISTRY, at + 1);
+    const found = functions.get(functionKey(name));
+    if (found === undefined) return NO_FUNCTION;
+    this.#machine.lua.getIndex(REGISTRY, found.index);
     this.#machine.pushList(keys);
     this.#machine.pushList(args);
     return this.#machine.call(2);

@@ -13,22 +13,28 @@ import {
   type Term,
   type UnixMs,
 } from '../base/ids.ts';
-import { Prng } from '../base/prng.ts';
 import { runAs } from '../commands/acl/internal-users.ts';
-import { Budget, DEFAULT_ENTRY_BYTES, refusalOf } from '../commands/budget.ts';
-import type { DataCommand, LocalCommand, RunContext, Stopwatch } from '../commands/command.ts';
+import { ApplyContext } from '../commands/apply-context.ts';
+import { refusalOf } from '../commands/budget.ts';
+import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
+import { refusalInOpenSlot } from '../commands/external/open-slots.ts';
+import { runRecorded } from '../commands/feed/recorder.ts';
+import { entryRefusal } from '../commands/follow/refusal.ts';
+import { awaitImporter } from '../commands/load/state.ts';
+import { movedTo } from '../commands/slots/errors.ts';
 import { StepContext } from '../commands/step.ts';
 import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
 import type { TypeName } from '../keyspace/collection.ts';
-import type { Database, Keyspace } from '../keyspace/keyspace.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
 import { typeName } from '../keyspace/value.ts';
 import type { Configuration } from '../raft/configuration.ts';
 import { Args } from '../resp/args.ts';
 import { parseCommand } from '../resp/command-parser.ts';
 import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
+import { NO_SLOT } from '../slots/key-slot.ts';
 import type { ApplyJournal } from './apply-journal.ts';
 import { roundOf } from './divergence/comparisons.ts';
 import {
@@ -46,6 +52,7 @@ import {
   unpackUnblock,
 } from './entry.ts';
 import { EntryHeader } from './entry-header.ts';
+import type { Feed } from './feed/feed.ts';
 import type { LogStore } from './log-store.ts';
 import { interruption } from './outcomes/interruption.ts';
 import type { Outcomes } from './outcomes/outcomes.ts';
@@ -63,35 +70,6 @@ const UNBLOCKED_BY_CLIENT = new ErrorReply('UNBLOCKED client unblocked via CLIEN
 const SLICE_ENTRIES = 64;
 /** Entries with more may take long to apply, whatever their command. */
 const SMALL_BYTES = 1024;
-const TWO_TO_32 = 4294967296;
-
-/** What `run` sees while an entry is applied: its time, and random numbers derived from its index. */
-class ApplyContext implements RunContext {
-  readonly keyspace: Keyspace;
-  readonly stopwatch: Stopwatch;
-  db: Database;
-  now: UnixMs = asUnixMs(0);
-  index: LogIndex = NO_INDEX;
-  readonly budget: Budget;
-  isAnswered = false;
-  #prng: Prng | null = null;
-  #prngIndex: LogIndex = NO_INDEX;
-
-  constructor(keyspace: Keyspace, stopwatch: Stopwatch, onExpensive: () => void) {
-    this.keyspace = keyspace;
-    this.stopwatch = stopwatch;
-    this.budget = new Budget(DEFAULT_ENTRY_BYTES, onExpensive);
-    this.db = keyspace.database(0);
-  }
-
-  random(): Prng {
-    if (this.#prng === null || this.#prngIndex !== this.index) {
-      this.#prngIndex = this.index;
-      this.#prng = new Prng(Math.floor(this.index / TWO_TO_32), this.index);
-    }
-    return this.#prng;
-  }
-}
 
 /**
  * Applies committed entries in order, with the same effect on every node. Replies are used only
@@ -102,12 +80,14 @@ export class Applier {
   readonly #table: CommandTable;
   readonly #proposals: Proposals;
   readonly #keyspace: Keyspace;
+  readonly #feed: Feed;
   readonly #waiters: Waiters;
   readonly #outcomes: Outcomes;
   readonly #context: ApplyContext;
   readonly #args = new Args();
   /** Of the command entry that is being applied. */
-  readonly #header = new EntryHeader();
+  #header = new EntryHeader();
+  readonly #parsedHeader = new EntryHeader();
   readonly #journal: ApplyJournal;
   readonly #onConfiguration: (configuration: Configuration, index: LogIndex) => void;
   readonly #onRound: (index: LogIndex) => void;
@@ -129,6 +109,7 @@ export class Applier {
     readonly table: CommandTable;
     readonly proposals: Proposals;
     readonly keyspace: Keyspace;
+    readonly feed: Feed;
     readonly waiters: Waiters;
     readonly outcomes: Outcomes;
     readonly applied: LogIndex;
@@ -144,6 +125,7 @@ export class Applier {
     this.#table = setup.table;
     this.#proposals = setup.proposals;
     this.#keyspace = setup.keyspace;
+    this.#feed = setup.feed;
     this.#waiters = setup.waiters;
     this.#outcomes = setup.outcomes;
     const { observer } = setup.events.statistics;
@@ -184,20 +166,28 @@ export class Applier {
     proposal?.beforeApply();
     const time = asUnixMs(readTime(buffer, payload));
     const kind = recordKind(buffer, start);
-    const commandAt = kind === ENTRY_COMMAND ? this.#readHeader(buffer, payload, time) : 0;
+    const commandAt =
+      kind === ENTRY_COMMAND ? this.#readHeader(buffer, payload, time, proposal) : 0;
     this.applied = index;
-    const before = this.#keyspace.clock;
+    const { clock: before, slots } = this.#keyspace;
+    const feed = this.#feed.running;
     this.#keyspace.advance(time, index);
     this.#context.now = this.#keyspace.clock;
     this.#context.index = index;
     if (this.#waiters.count > 0) this.#timeOut(before);
     if (kind === ENTRY_COMMAND) {
       this.#isSmall = end - start < SMALL_BYTES;
+      feed?.recorder.begin(buffer, commandAt, end);
       this.#command(buffer, commandAt, end, proposal);
+      if (feed !== null && this.#keyspace.slots !== slots) this.#feed.slotsChanged(feed, slots);
     } else {
       this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
     }
-    if (this.#waiters.count > 0) this.#serve();
+    if (this.#waiters.count > 0) {
+      if (this.#keyspace.slots !== slots) this.#interruptForeign();
+      this.#serve();
+    }
+    this.#feed.applied(feed);
     const { outbox, clock } = this.#keyspace;
     if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
     if (!outbox.isEmpty) this.#publish(index);
@@ -205,11 +195,13 @@ export class Applier {
   }
 
   /** Returns where the command begins. */
-  #readHeader(buffer: Buffer, payload: number, time: UnixMs): number {
-    const commandAt = this.#header.read(buffer, payload);
+  #readHeader(buffer: Buffer, payload: number, time: UnixMs, proposal?: Proposal): number {
+    const known = proposal?.header ?? null;
+    this.#header = known ?? this.#parsedHeader;
+    const commandAt = known === null ? this.#header.read(buffer, payload) : payload + known.bytes;
     if (this.#header.node !== NO_NODE) {
       this.#context.isAnswered = true;
-      this.#outcomes.begin(this.#header, time);
+      this.#outcomes.begin(this.#header, time, this.applied);
     }
     return commandAt;
   }
@@ -219,10 +211,15 @@ export class Applier {
     let reply: Reply = SKIPPED;
     if (!this.#isWatched || !this.#journal.begins(index, this.#term)) {
       this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
-      if (proposal === undefined) reply = this.#replay(buffer, start, end, index);
+      const refusal = this.#slotRefusal(buffer, start, end);
+      if (refusal !== null) reply = refusal;
+      else if (proposal === undefined) reply = this.#replay(buffer, start, end, index);
       else reply = this.#run(proposal.command, proposal.request, index);
       if (this.#isSlow) this.#explain(buffer.subarray(start, end), proposal);
       this.#stopwatch.leave();
+    } else {
+      // Replicas may have got its effects before.
+      this.#keyspace.feed = null;
     }
     if (reply instanceof WaitReply) {
       if (proposal !== undefined) this.#proposals.park(proposal);
@@ -236,6 +233,17 @@ export class Applier {
     proposal?.applied(reply);
   }
 
+  /** Why the entry's command does not run in its slot as that is now; null: it runs. */
+  #slotRefusal(buffer: Buffer, start: number, end: number): Reply {
+    const { slot } = this.#header;
+    const { slots } = this.#keyspace;
+    if (slot === NO_SLOT || slots === null) return null;
+    const refusal = slots.isOpen(slot)
+      ? refusalInOpenSlot(this.#keyspace, this.#table, this.#header, buffer.subarray(start, end))
+      : null;
+    return refusal ?? (slots.serves(slot) ? null : movedTo(slots, slot, false));
+  }
+
   #publish(index: LogIndex): void {
     const messages = this.#keyspace.outbox.take();
     if (index > this.#known) this.#events.pubsub.published(messages, index);
@@ -244,9 +252,12 @@ export class Applier {
   /** Applies an entry that is not a command. */
   #special(kind: number, body: Buffer, index: LogIndex): void {
     if (kind === ENTRY_CONFIGURATION) {
-      this.#onConfiguration(unpackConfiguration(body), index);
+      const configuration = unpackConfiguration(body);
+      awaitImporter(this.#keyspace, configuration.change);
+      this.#onConfiguration(configuration, index);
     } else if (kind === ENTRY_NOOP) {
       this.#keyspace.entryBytes = unpackLimit(body);
+      if (this.#keyspace.feed?.isVolatile === true) this.#keyspace.feed = null;
       // A new term: the nodes of waiting clients may have died. Those that live send their commands again.
       for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
     } else if (kind === ENTRY_LEVEL) {
@@ -261,6 +272,14 @@ export class Applier {
       else this.#end(waiter, how === 'error' ? UNBLOCKED_BY_CLIENT : null);
     } else if (kind !== ENTRY_TIME) {
       fail(`entry ${index} has unknown kind ${kind}: upgrade this node`);
+    }
+  }
+
+  /** Commands that wait in a slot that has left go on where it is now. */
+  #interruptForeign(): void {
+    for (const waiter of [...this.#waiters.all()]) {
+      const db = this.#keyspace.database(waiter.db);
+      if (waiter.keys.some((key) => db.isForeign(key))) this.#interrupt(waiter, UNBLOCKED);
     }
   }
 
@@ -388,6 +407,10 @@ export class Applier {
 
   /** Every run has its own budget, also when a waiting command is run again. */
   #perform(command: DataCommand, request: unknown, isRestricted: boolean): Reply {
+    const { isImporting, isFollowing } = this.#keyspace;
+    const refusal =
+      isImporting || isFollowing ? entryRefusal(this.#keyspace, command, request) : null;
+    if (refusal !== null) return refusal;
     const context = this.#context;
     beginEntry(context.budget, this.#keyspace);
     this.#keyspace.narrator?.begins(command);
@@ -395,7 +418,9 @@ export class Applier {
     const startedAt = this.#stopwatch.start(counted, this.#isSmall);
     let reply: Reply;
     try {
-      reply = isRestricted ? this.#runRestricted(command, request) : command.run(context, request);
+      reply = isRestricted
+        ? this.#runRestricted(command, request)
+        : runRecorded(context, command, request, null);
     } catch (error) {
       reply = refusalOf(error);
     }
@@ -408,7 +433,7 @@ export class Applier {
   #runRestricted(command: DataCommand, request: unknown): Reply {
     const { user, isShort } = this.#header;
     const inner = new StepContext(this.#context, this.#context.isAnswered, isShort);
-    if (user === '') return command.run(inner, request);
+    if (user === '') return runRecorded(inner, command, request, null);
     return runAs(this.#table, user, inner, { command, request });
   }
 

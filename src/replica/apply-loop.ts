@@ -1,12 +1,16 @@
 import { advance, type LogIndex } from '../base/ids.ts';
 import type { Timer, World } from '../world/world.ts';
 import type { Applier } from './applier.ts';
+import type { ReplicaEvents } from './replica-setup.ts';
 
 /**
  * Applying holds the turn for about this long. Disk completions, for which other nodes wait, queue
  * behind it: with 8 ms, pipelines of 16 lost 5 % of the writes.
  */
 const SLICE_MICROSECONDS = 300;
+
+/** An {@link Applier}, or what a witness has in its place. */
+export type EntryReader = Pick<Applier, 'applied' | 'apply' | 'continueAfter'>;
 
 export interface ApplySettings {
   readonly raftLogDisableApply: boolean;
@@ -16,8 +20,9 @@ export interface ApplySettings {
 /** Applies committed entries in slices. */
 export class ApplyLoop {
   readonly #world: World;
-  readonly #applier: Applier;
+  readonly #applier: EntryReader;
   readonly #settings: ApplySettings;
+  readonly #events: Pick<ReplicaEvents, 'timings'>;
   /** Requests another turn. */
   readonly #again: () => void;
   #started = 0;
@@ -28,13 +33,15 @@ export class ApplyLoop {
 
   constructor(setup: {
     readonly world: World;
-    readonly applier: Applier;
+    readonly applier: EntryReader;
     readonly settings: ApplySettings;
+    readonly events: Pick<ReplicaEvents, 'timings'>;
     readonly again: () => void;
   }) {
     this.#world = setup.world;
     this.#applier = setup.applier;
     this.#settings = setup.settings;
+    this.#events = setup.events;
     this.#again = setup.again;
   }
 
@@ -46,6 +53,7 @@ export class ApplyLoop {
     }
     this.#started = this.#world.clock.microseconds();
     this.#applier.apply(commit, () => this.#sliceIsOver());
+    this.#events.timings?.applied(this.#world.clock.microseconds() - this.#started);
     if (this.#applier.applied < commit) {
       this.throttled++;
       this.#again();

@@ -7,6 +7,7 @@ import {
   NO_NODE,
   type NodeId,
 } from '../base/ids.ts';
+import { NO_SLOT } from '../slots/key-slot.ts';
 import { TIME_BYTES } from './entry.ts';
 
 /**
@@ -32,7 +33,10 @@ const HAS_USER = 4;
 const IS_SHORT = 8;
 const IS_RESP3 = 16;
 const IS_REQUEUE = 32;
-const KNOWN_FLAGS: number = HAS_ORIGIN | HAS_WAITED | HAS_USER | IS_SHORT | IS_RESP3 | IS_REQUEUE;
+/** The hash slot (u16). */
+const HAS_SLOT = 64;
+const SLOT_BYTES = 2;
+const KNOWN_FLAGS: number = 2 * HAS_SLOT - 1;
 const TWO_TO_32 = 4294967296;
 
 /** Names one attempt to run a client's command. It has at most one entry. */
@@ -64,12 +68,15 @@ export class EntryHeader implements Origin {
   user = '';
   /** The leader was short of memory: inside, commands that need more are refused. */
   isShort = false;
+  /** In a sharded group: the command runs only if the group serves this slot. */
+  slot: number = NO_SLOT;
 
   /** Bytes of the payload before the command. */
   get bytes(): number {
     let fields = this.node === NO_NODE ? 0 : ORIGIN_BYTES;
     if (this.waited > 0) fields += U48_BYTES;
     if (this.user !== '') fields += 4 + this.user.length;
+    if (this.slot !== NO_SLOT) fields += SLOT_BYTES;
     return fields === 0 && !this.isShort && this.db <= 0xff ? PLAIN_BYTES : FIXED_BYTES + fields;
   }
 
@@ -97,6 +104,11 @@ export class EntryHeader implements Origin {
       flags |= HAS_USER;
       putU32(into, at, this.user.length);
       into.write(this.user, at + 4, 'latin1');
+      at += 4 + this.user.length;
+    }
+    if (this.slot !== NO_SLOT) {
+      flags |= HAS_SLOT;
+      into.writeUInt16LE(this.slot, at);
     }
     into[payload + PLAIN_BYTES] = VERSION;
     into[payload + PLAIN_BYTES + 1] = this.db >> 8;
@@ -111,6 +123,7 @@ export class EntryHeader implements Origin {
     this.waited = 0;
     this.user = '';
     this.isShort = false;
+    this.slot = NO_SLOT;
     if (from[at] === COMMAND_MARK) return at;
     const flags = from[at + 2] as number;
     if (from[at] !== VERSION || (flags & ~KNOWN_FLAGS) !== 0) {
@@ -132,10 +145,14 @@ export class EntryHeader implements Origin {
       this.waited = getU48(from, at);
       at += U48_BYTES;
     }
-    if ((flags & HAS_USER) === 0) return at;
-    const end = at + 4 + getU32(from, at);
-    this.user = from.latin1Slice(at + 4, end);
-    return end;
+    if ((flags & HAS_USER) !== 0) {
+      const end = at + 4 + getU32(from, at);
+      this.user = from.latin1Slice(at + 4, end);
+      at = end;
+    }
+    if ((flags & HAS_SLOT) === 0) return at;
+    this.slot = from.readUInt16LE(at);
+    return at + SLOT_BYTES;
   }
 
   /** A copy that outlives the next {@link read}. */

@@ -82,12 +82,22 @@ export function packConfiguration(configuration: Configuration): Buffer {
   const change = configuration.change;
   return packr.pack([
     change === null ? null : packChange(change),
-    configuration.members.map((m) => [m.id, m.host, m.port, m.voting]),
+    configuration.members.map(packMember),
     configuration.databases ?? null,
   ]);
 }
 
+/** A witness (level 2) has a fifth field. */
+function packMember(member: Member): (string | number | boolean)[] {
+  const fields = [member.id, member.host, member.port, member.voting];
+  if (member.isWitness === true) fields.push(member.isHosted === true ? 'hosted' : 'witness');
+  return fields;
+}
+
 function packChange(change: ConfigurationChange): (string | number)[] {
+  if (change.kind === 'bootstrap' && change.importer !== undefined) {
+    return [change.kind, change.id, change.importer];
+  }
   return change.kind === 'replace'
     ? [change.kind, change.id, change.gone]
     : [change.kind, change.id];
@@ -112,6 +122,9 @@ function unpackChange(value: unknown): ConfigurationChange {
   const kind: unknown = value[0];
   switch (kind) {
     case 'bootstrap':
+      return typeof value[2] === 'number'
+        ? { kind, id, importer: asNodeId(value[2]) }
+        : { kind, id };
     case 'add-learner':
     case 'promote':
     case 'remove':
@@ -125,10 +138,14 @@ function unpackChange(value: unknown): ConfigurationChange {
 
 function unpackMember(value: unknown): Member {
   if (!Array.isArray(value)) throw malformed(value);
-  const [id, host, port, voting]: unknown[] = value;
+  const [id, host, port, voting, role]: unknown[] = value;
   if (typeof id !== 'number' || typeof host !== 'string') throw malformed(value);
   if (typeof port !== 'number' || typeof voting !== 'boolean') throw malformed(value);
-  return { id: asNodeId(id), host, port, voting };
+  const member = { id: asNodeId(id), host, port, voting };
+  if (role === undefined) return member;
+  if (role === 'witness') return { ...member, isWitness: true };
+  if (role === 'hosted') return { ...member, isWitness: true, isHosted: true };
+  throw malformed(value);
 }
 
 function malformed(value: unknown): Error {

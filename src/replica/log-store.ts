@@ -7,6 +7,7 @@ import {
   sealRecord,
 } from '../../raftlog/index.ts';
 import { assert } from '../base/assert.ts';
+import { ByteCopier } from '../base/copy-bytes.ts';
 import { requireSupported } from '../base/feature-level.ts';
 import { asLogIndex, asNodeId, asTerm, type LogIndex, type Term } from '../base/ids.ts';
 import type { Persist } from '../raft/effects.ts';
@@ -50,12 +51,15 @@ export type EntryVisitor = (index: number, buffer: Buffer, start: number, end: n
  * and the applier. The newest are in memory, the others are read from the log.
  */
 export class LogStore implements LogSizes {
+  readonly #copier: ByteCopier = new ByteCopier();
   #log: Log;
   #cache: EntryCache;
   readonly #replace: ReplaceLog;
   /** Chain of the newest entry. */
   #chain: number;
   #last: number;
+  /** Bytes of own entries that the log has not been given yet. */
+  #gathered = 0;
 
   /** `replace` puts a new, empty log in place of the current one. */
   constructor(log: Log, replace: ReplaceLog) {
@@ -84,6 +88,12 @@ export class LogStore implements LogSizes {
     this.#cache = new EntryCache(asLogIndex(start.base.index));
     this.#chain = start.base.chain;
     this.#last = start.base.index;
+    this.#gathered = 0;
+  }
+
+  /** Size of the log once it has all entries. */
+  get bytes(): number {
+    return this.#log.bytes + this.#gathered;
   }
 
   /** Index of the newest entry. */
@@ -162,7 +172,7 @@ export class LogStore implements LogSizes {
     if (!raw) writeCommand(args, 0, chunk, to);
     // Copying a part would make a view first.
     else if (commandLength === args.buffer.length) chunk.set(args.buffer, to);
-    else args.buffer.copy(chunk, to, args.rawStart, args.rawEnd);
+    else this.#copier.copy(args.buffer, args.rawStart, args.rawEnd, chunk, to);
     this.#seal(chunk, at, index, term, ENTRY_COMMAND, payloadBytes);
     return size;
   }
@@ -178,6 +188,7 @@ export class LogStore implements LogSizes {
     assert(index === this.#last + 1, 'entries are encoded in order');
     this.#chain = sealRecord(chunk, at, index, term, kind, payloadBytes, this.#chain);
     this.cache.commitRoom(RECORD_HEADER_BYTES + payloadBytes);
+    this.#gathered += RECORD_HEADER_BYTES + payloadBytes;
     this.#last = index;
   }
 
@@ -191,6 +202,7 @@ export class LogStore implements LogSizes {
       this.cache.pieces(step.first, step.last, pieces);
       for (const piece of pieces) bytes += piece.length;
     }
+    this.#gathered = step.last >= this.#last ? 0 : Math.max(0, this.#gathered - bytes);
     const { log } = this;
     log.append(
       {

@@ -47,12 +47,17 @@ export class Membership {
   }
 
   /** INIT: this node becomes the cluster. Calls `done` when its first two entries are applied. */
-  bootstrap(address: HostPort, databases: number, done: () => void): void {
+  bootstrap(
+    address: HostPort,
+    databases: number,
+    done: () => void,
+    start: { readonly importer?: NodeId } = {},
+  ): void {
     const id = this.#raft.self;
     this.#raft.bootstrap();
     if (!this.#levels.bootstrap()) this.#appender.noop();
     const index = this.#append({
-      change: { kind: 'bootstrap', id },
+      change: { kind: 'bootstrap', id, ...start },
       members: [{ id, host: address.host, port: address.port, voting: true }],
       databases,
     });

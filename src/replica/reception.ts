@@ -72,7 +72,7 @@ export class Reception {
   receive(from: NodeId, frame: Frame): boolean {
     switch (frame.type) {
       case FRAME_MESSAGE:
-        return !this.#setup.snapshots.isInstalling && this.#message(from, frame);
+        return this.#setup.snapshots.acceptsEntries && this.#message(from, frame);
       case FRAME_CLOCK:
         return this.#clock(from, frame.header);
       case FRAME_REMOVED:
@@ -119,7 +119,7 @@ export class Reception {
   }
 
   #message(from: NodeId, frame: Frame): boolean {
-    const { raft, store, roster, events, space, wake, turns } = this.#setup;
+    const { raft, store, roster, events, space, snapshots, wake, turns } = this.#setup;
     const received = readMessage(store, frame, { from, self: raft.self, term: raft.term });
     if (received.kind === 'nonsense') {
       events.notice(`${received.why}: closing the link`);
@@ -133,8 +133,12 @@ export class Reception {
     if (message.kind === 'append' || message.kind === 'heartbeat') this.stats.appends++;
     wake();
     const { readConfirmed, commit, term } = raft;
-    // While its disk is stuck, a node cannot even store its own vote.
-    if (message.kind !== 'timeout-now' || !space.isStuck) raft.step(message);
+    if (message.kind === 'append') {
+      if (!snapshots.appends.take(message)) return false;
+    } else if (message.kind !== 'timeout-now' || !space.isStuck) {
+      // While its disk is stuck, a node cannot even store its own vote.
+      raft.step(message);
+    }
     // An answer that arrives after those of a majority changes nothing that anybody waits for.
     const isAnswer = message.kind === 'heartbeat-response' || message.kind === 'append-response';
     const isSame =

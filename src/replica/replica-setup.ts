@@ -13,6 +13,7 @@ import type { SubscriberReport } from './links/published.ts';
 import type { ReplaceLog } from './log-store.ts';
 import type { OutcomeListener } from './outcomes/outcomes.ts';
 import type { Proposal } from './proposals.ts';
+import { LITTLE, logLimit } from './snapshot/bound/log-bound.ts';
 import type { CheckpointSettings } from './snapshot/checkpoint/setup.ts';
 import type { SnapshotDisk } from './snapshot/store/disk.ts';
 import type { SenderSettings } from './snapshot/transfer/sender-setup.ts';
@@ -44,7 +45,7 @@ export function raftOptions(settings: ReplicaSettings): RaftOptions {
     electionTimeout: settings.raftElectionTimeout,
     heartbeatInterval: settings.raftRequestTimeout,
     maxInflightAppends: settings.raftAppendReqMaxCount,
-    maxAppendBytes: settings.raftAppendReqMaxSize,
+    maxAppendBytes: Math.min(settings.raftAppendReqMaxSize, Math.ceil(logLimit(settings) * LITTLE)),
     leases: settings.raftQuorumReads === 'lease',
     gathers: true,
     mayForget: !settings.raftLogFsync,
@@ -65,6 +66,8 @@ export interface PubSubEvents {
 
 /** What the server needs to know. Called inside a turn, never from within a call into the replica. */
 export interface ReplicaEvents {
+  /** Null: nobody collects them. */
+  readonly timings: Timings | null;
   /** {@link turnEnded} follows before anything else happens. */
   turnBegins(): void;
   /** The turn's messages are about to be made: later reads need a new barrier. */
@@ -105,6 +108,8 @@ export interface ReplicaStats {
 export interface ReplicaSetup {
   readonly world: World;
   readonly log: Log;
+  /** It stores the log and votes, and its keyspace stays empty. */
+  readonly isWitness: boolean;
   /** Puts a new, empty log in place of the current one. */
   readonly replaceLog: ReplaceLog;
   /** Open, with a snapshot that matches the log. */
@@ -126,4 +131,10 @@ export interface ReplicaSetup {
   readonly events: ReplicaEvents;
   /** Warns the operator. */
   readonly warning: (text: string) => void;
+}
+
+/** Gets the duration of each sync of the log, and of each slice of applied entries. */
+export interface Timings {
+  synced(microseconds: number): void;
+  applied(microseconds: number): void;
 }

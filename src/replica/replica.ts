@@ -1,29 +1,38 @@
-import { assert, fail } from '../base/assert.ts';
-import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
-import { asNodeId, type LogIndex, type MonotonicMs, NO_INDEX, type NodeId } from '../base/ids.ts';
+import { fail } from '../base/assert.ts';
+import { FIRST_LEVEL } from '../base/feature-level.ts';
+import {
+  asNodeId,
+  type LogIndex,
+  type MonotonicMs,
+  NO_INDEX,
+  NO_NODE,
+  type NodeId,
+} from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
+import { type Configuration, findMember, type Member, removedBy } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
 import type { Restored } from '../raft/setup.ts';
 import type { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
-import { Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
+import { Appender } from './appender.ts';
 import { Applier } from './applier.ts';
 import { ApplyJournal } from './apply-journal.ts';
-import { ApplyLoop } from './apply-loop.ts';
+import { ApplyLoop, type EntryReader } from './apply-loop.ts';
 import { BlockedCommands } from './blocked-commands.ts';
 import { Candidacy } from './candidacy.ts';
 import { ClockTalk } from './clock-talk.ts';
 import { CommitCallbacks } from './commit-callbacks.ts';
 import { DivergenceDetector } from './divergence/detector.ts';
 import { Repair } from './divergence/repair.ts';
+import { EventLoop } from './event-loop.ts';
 import { FeatureLevels } from './feature-levels.ts';
+import { Feed } from './feed/feed.ts';
 import { Leadership } from './leadership.ts';
 import type { Frame } from './links/frame.ts';
 import type { PeerHello, PeerKeys } from './links/handshake.ts';
 import type { LinkEvents } from './links/peer-link.ts';
-import { Peers, type PeersSetup } from './links/peers.ts';
+import { Peers } from './links/peers.ts';
 import { sendSubscribers } from './links/published.ts';
 import { Liveness } from './liveness.ts';
 import { LogClock } from './log-clock.ts';
@@ -47,19 +56,15 @@ import { pointOf, Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
 import type { SnapshotMeta } from './snapshot/store/meta.ts';
 import { Turns } from './turns.ts';
 import { Waiters } from './waiters.ts';
+import { WitnessCompaction } from './witness/compaction.ts';
+import { LogWalker } from './witness/log-walker.ts';
 
-/** Shorter gaps between turns are ignored, in ms. */
-const MIN_STANDSTILL = 100;
-
-/**
- * The shell around the core: the only loop that performs its effects. It decides nothing.
- *
- * A turn begins with any input and ends, once, after all readable sockets have been read: so the
- * writes of a turn share one append and one fsync, and its reads share one barrier.
- */
+/** The shell around the core: wires its parts together. {@link EventLoop} drives them. */
 export class Replica {
   readonly self: NodeId;
   readonly clusterId: string;
+  /** It stores the log and votes, but has no dataset and serves no clients. */
+  readonly isWitness: boolean;
   /** What this node needs to prove itself to others. */
   readonly keys: () => PeerKeys;
   readonly raft: Raft;
@@ -69,10 +74,11 @@ export class Replica {
   readonly outcomes: Outcomes;
   readonly readIndexes: ReadIndexes;
   readonly keyspace: Keyspace;
+  readonly feed: Feed;
   readonly #world: World;
   readonly #settings: ReplicaSettings;
   readonly #events: ReplicaEvents;
-  readonly #applier: Applier;
+  readonly #applier: EntryReader;
   readonly appender: Appender;
   readonly roster: Roster;
   readonly blocked: BlockedCommands;
@@ -98,6 +104,7 @@ export class Replica {
   readonly liveness: Liveness;
   readonly #address: ReplicaSetup['address'];
   readonly #reception: Reception;
+  readonly #loop: EventLoop;
 
   constructor(setup: ReplicaSetup) {
     this.#world = setup.world;
@@ -105,6 +112,8 @@ export class Replica {
     this.#events = setup.events;
     this.#address = setup.address;
     this.keyspace = setup.keyspace;
+    this.feed = new Feed(setup.keyspace);
+    this.isWitness = setup.isWitness;
     this.self = asNodeId(setup.log.nodeId);
     this.clusterId = setup.log.clusterId;
     this.keys = () => ({ secret: setup.secret(), password: setup.password() });
@@ -117,25 +126,23 @@ export class Replica {
     const incarnation = setup.world.random.uint32();
     this.proposals = new Proposals((own) => proxy.takeOver(own));
     this.outcomes = new Outcomes(this.self, incarnation, proxy.fates);
-    this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
+    if (!this.isWitness) this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
+    else if (snapshot !== null) this.#takeClock(snapshot);
     this.waiters = new Waiters(setup.keyspace.interests);
     this.clock = new LogClock(setup.world.clock, setup.keyspace.clock);
-    const { raft, store, proposals, waiters, keyspace, clock, keys } = this;
+    const { raft, store, proposals, waiters, keyspace, clock } = this;
     const parts = { raft, store, proposals, waiters, keyspace, clock, world: setup.world };
     const appended = (): void => this.touch();
     this.#applier = this.#makeApplier(setup);
     const { world, settings } = setup;
-    const hello: PeersSetup['hello'] = (to, purpose) => this.hello(to, purpose);
-    const requiredLevel = (): FeatureLevel => this.levels.required;
-    const links = { hello, keys, requiredLevel, events: this.#linkEvents() };
-    this.peers = new Peers({ world, settings, store, ...links });
+    this.peers = this.#makePeers();
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
     const { lease } = this.liveness;
     this.readIndexes = new ReadIndexes({ raft, peers: this.peers, lease, settings, incarnation });
-    this.turns = new Turns(world.timers, () => this.#turn());
+    this.turns = new Turns(world.timers, () => this.#loop.turn());
     const again = (): void => this.turns.request();
-    this.#applyLoop = new ApplyLoop({ world, applier: this.#applier, settings, again });
+    this.#applyLoop = new ApplyLoop({ ...setup, applier: this.#applier, again });
     this.appender = new Appender({ ...parts, settings: setup.settings });
     this.space = new LogSpace({ raft, store, ...setup });
     this.blocked = new BlockedCommands({ ...parts, appender: this.appender, appended });
@@ -152,6 +159,7 @@ export class Replica {
     this.candidacy = new Candidacy({ raft, peers: this.peers, turns: this.turns, world });
     this.#reception = this.#makeReception();
     this.#performer = this.#makePerformer();
+    this.#loop = this.#makeLoop();
     this.roster.follow();
     this.snapshots.start();
     this.touch();
@@ -169,14 +177,32 @@ export class Replica {
     });
   }
 
-  #makeApplier({ table, settings, events }: ReplicaSetup): Applier {
+  #makePeers(): Peers {
+    return new Peers({
+      world: this.#world,
+      settings: this.#settings,
+      store: this.store,
+      keys: this.keys,
+      hello: (to, purpose) => this.hello(to, purpose),
+      requiredLevel: () => this.levels.required,
+      isWitness: (id) => this.raft.isWitness(id),
+      events: this.#linkEvents(),
+    });
+  }
+
+  #makeApplier({ table, settings, events }: ReplicaSetup): EntryReader {
     const { store, proposals, waiters, keyspace, outcomes } = this;
+    const applied = this.raft.commit;
+    const onConfiguration = (configuration: Configuration, index: LogIndex): void =>
+      this.#configurationApplied(configuration, index);
+    if (this.isWitness) return new LogWalker({ store, keyspace, applied, onConfiguration });
     const parts = { store, proposals, waiters, keyspace, outcomes, table, events };
     return new Applier({
       ...parts,
-      applied: this.raft.commit,
+      feed: this.feed,
+      applied,
       journal: new ApplyJournal(settings, (text) => events.notice(text)),
-      onConfiguration: (configuration, index) => this.#configurationApplied(configuration, index),
+      onConfiguration,
       onRound: (index) => this.divergence.roundBegan(index),
       known: this.raft.last,
     });
@@ -185,8 +211,25 @@ export class Replica {
   #makePerformer(): Performer {
     const { raft, store, peers, roster, snapshots, turns } = this;
     const events = this.#events;
-    const wake = (): MonotonicMs => this.#wake();
+    const wake = (): MonotonicMs => this.#loop.wake();
     return new Performer({ raft, store, peers, roster, snapshots, turns, events, wake });
+  }
+
+  #makeLoop(): EventLoop {
+    const { raft, store, peers, snapshots } = this;
+    const parts = { raft, store, peers, snapshots, events: this.#events };
+    return new EventLoop({
+      replica: this,
+      world: this.#world,
+      events: this.#events,
+      performer: this.#performer,
+      applyLoop: this.#applyLoop,
+      leadership: this.#leadership,
+      clockTalk: this.#clockTalk,
+      waits: this.#waits,
+      witness: this.isWitness ? new WitnessCompaction(parts) : null,
+      mustLeave: () => this.#removed && !this.#stopped,
+    });
   }
 
   #makeReception(): Reception {
@@ -197,7 +240,7 @@ export class Replica {
       readIndexes: this.readIndexes,
       clockTalk: this.#clockTalk,
       events: this.#events,
-      wake: () => this.#wake(),
+      wake: () => this.#loop.wake(),
       removed: () => this.#wasRemoved(),
     });
   }
@@ -228,9 +271,16 @@ export class Replica {
     this.divergence.reset();
     // Their entries are in the snapshot, if ever committed, but this node does not know the outcome.
     this.proposals.abandon();
-    this.outcomes.restore(meta.outcomes ?? [], meta.waiters, applied);
+    if (this.isWitness) this.#takeClock(meta);
+    else this.outcomes.restore(meta.outcomes ?? [], meta.waiters, applied);
     this.roster.restore(meta.configuration, usedIdsOf(meta));
     this.#events.loading();
+  }
+
+  /** All that a witness takes from a snapshot's dataset: the log's time and the feature level. */
+  #takeClock({ keyspace, index }: SnapshotMeta): void {
+    this.keyspace.advance(keyspace.clock, index);
+    this.keyspace.raiseLevel(keyspace.level ?? FIRST_LEVEL);
   }
 
   #linkEvents(): LinkEvents {
@@ -258,8 +308,10 @@ export class Replica {
   get isLeader(): boolean {
     return this.raft.role === 'leader';
   }
+  /** The leader that clients can use; 0: none. A witness leads only to hand over (SPEC, W2). */
   get leader(): NodeId {
-    return this.raft.leader;
+    const { leader } = this.raft;
+    return this.roster.isWitness(leader) ? NO_NODE : leader;
   }
   /** Leadership has changed, and the server hears of it when this turn ends. */
   get isChanging(): boolean {
@@ -271,7 +323,8 @@ export class Replica {
   /** Whether this node leads and has applied an entry of its own term: then its reads are current. */
   get servesReads(): boolean {
     const { applied } = this;
-    return this.isLeader && applied >= this.raft.leadershipStart && !this.levels.isRising(applied);
+    if (!this.isLeader || this.isWitness) return false;
+    return applied >= this.raft.leadershipStart && !this.levels.isRising(applied);
   }
   /** Bytes of clients' entries that were proposed here and are not applied yet. */
   get unappliedBytes(): number {
@@ -288,7 +341,13 @@ export class Replica {
   /** This node's first message on a link to another. */
   hello(to: NodeId, purpose: PeerHello['purpose']): PeerHello {
     const { clusterId, self: from } = this;
-    return { version: 2, clusterId, from, to, purpose, ...this.#address() };
+    const hello: PeerHello = { version: 2, clusterId, from, to, purpose, ...this.#address() };
+    const isForHosted = findMember(this.raft.configuration, to)?.isHosted;
+    return {
+      ...hello,
+      ...(this.isWitness && { isWitness: true }),
+      ...(isForHosted && { isForHosted }),
+    };
   }
 
   /** This node has joined, but no other node has ever contacted it. */
@@ -348,7 +407,7 @@ export class Replica {
   /** Another node says that it is alive, but busy with a long command. */
   busy(from: NodeId): void {
     if (this.#stopped) return;
-    this.#wake();
+    this.#loop.wake();
     this.liveness.busy(from);
   }
 
@@ -366,111 +425,6 @@ export class Replica {
   /** Something out of the ordinary happened: the end of this turn looks at everything. */
   touch(): void {
     this.turns.requestChores();
-  }
-
-  /**
-   * Tells the core the time. A gap between two turns is longer than the timer allows only if this
-   * node stood still: because of a long command, or because its machine stopped it.
-   */
-  #wake(): MonotonicMs {
-    const now = this.#world.clock.monotonic();
-    if (this.#settings.raftQuorumReads === 'lease') this.liveness.lease.look(now);
-    const still = now - this.raft.now - this.#settings.raftPeriodicInterval;
-    if (still > MIN_STANDSTILL) {
-      this.raft.stoodStill(still);
-      this.liveness.stoodStill(now);
-    }
-    this.raft.advanceTo(now);
-    return now;
-  }
-
-  #turn(): void {
-    const { raft } = this;
-    const now = this.#wake();
-    const hasChores = this.turns.takeChores(now);
-    this.#events.turnBegins();
-    if (now >= raft.deadline) raft.tick();
-    if (hasChores) {
-      this.liveness.renewSilentLinks(now);
-      this.space.look(now);
-    }
-    this.#lead(now, hasChores);
-    this.#events.collectReads();
-    this.readIndexes.send();
-    this.#performer.perform();
-    this.#observe();
-    this.#apply();
-    if (hasChores) this.divergence.turn(now, this.applied);
-    if (this.servesReads && !this.space.isStuck && this.levels.raise()) this.touch();
-    this.#observe();
-    if (hasChores) this.#tidyUp(now);
-    this.#events.turnEnded();
-    // Applying may have proposed entries, and reads may have requested barriers: send their effects
-    // now. A later read must not share a barrier that has already been sent.
-    this.#events.collectReads();
-    if (hasChores || this.turns.isWanted) this.#performer.perform();
-    this.turns.arm(this.#nextDeadline(now), now);
-    if (this.#removed && !this.#stopped) this.#events.removed();
-  }
-
-  /** A leader's own entries: no-op, configurations and time. */
-  #lead(now: MonotonicMs, hasChores: boolean): void {
-    if (!this.isLeader) return;
-    if (this.raft.needsNoop) this.appender.noop();
-    if (hasChores && !this.space.isStuck) {
-      this.membership.promoteReady();
-      this.membership.followMoves();
-    }
-    if (this.#hasDeadlines() && this.raft.acceptsProposals && this.appender.timeIsDue(now)) {
-      this.appender.time();
-    }
-  }
-
-  /** Whether any key or blocked command may become due. */
-  #hasDeadlines(): boolean {
-    return this.waiters.count > 0 || this.keyspace.nextDeadline() !== undefined;
-  }
-
-  /** The chores that follow applying. */
-  #tidyUp(now: MonotonicMs): void {
-    const others = this.isLeader ? this.raft.progress() : [];
-    this.store.evict(this.#settings.raftLogMaxCacheSize, this.applied, others);
-    this.clock.applied(this.keyspace.clock);
-    this.#clockTalk.turn(now, this.isLeader);
-    this.#leadership.settleOutcomes(now, this.servesReads);
-    this.levels.turn(now);
-    this.repair.turn(now);
-    this.snapshots.checkpoints.turn();
-  }
-
-  #apply(): void {
-    const { commit } = this.raft;
-    // Until then the store may hold an entry that the core has already replaced.
-    assert(
-      !this.raft.hasSteps,
-      'entries are applied only when the store has all steps of the core',
-    );
-    if (this.snapshots.isLoading) return;
-    this.#applyLoop.run(commit);
-    this.readIndexes.applied(this.applied);
-    this.#waits.applied(this.applied, (index) => this.raft.termAt(index));
-  }
-
-  #observe(): void {
-    if (!this.#leadership.observe()) return;
-    if (this.raft.needsNoop) this.appender.noop();
-    this.touch();
-  }
-
-  /** When the next turn must come, at the latest. */
-  #nextDeadline(now: MonotonicMs): number {
-    const { raftPeriodicInterval } = this.#settings;
-    let due = Math.min(this.raft.deadline, now + raftPeriodicInterval, this.space.deadline);
-    due = Math.min(due, this.#leadership.outcomesDue);
-    if (this.isLeader && this.#hasDeadlines()) {
-      due = Math.min(due, now + TIME_ENTRY_INTERVAL);
-    }
-    return due;
   }
 
   /** Settings were changed at run time. */

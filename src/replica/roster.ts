@@ -32,6 +32,8 @@ export class Roster {
   /** Those of them that told this node itself. */
   readonly #greeted: Set<NodeId> = new Set();
   readonly #otherPorts: Map<NodeId, OtherPorts> = new Map();
+  /** Nodes that have said so. A node that is far behind does not have them in its log yet. */
+  readonly #witnesses: Set<NodeId> = new Set();
   /** The configurations that the current links are based on. */
   #linked: Configuration | null = null;
   #linkedCommitted: Configuration | null = null;
@@ -44,6 +46,10 @@ export class Roster {
   member(id: NodeId): Member | undefined {
     const member = findMember(this.#raft.configuration, id);
     return member === undefined ? this.#unlisted.get(id) : this.#located(member);
+  }
+
+  isWitness(id: NodeId): boolean {
+    return this.#witnesses.has(id) || this.#raft.isWitness(id);
   }
 
   setOtherPorts(id: NodeId, ports: OtherPorts): void {
@@ -106,6 +112,8 @@ export class Roster {
     const id = helloNode(hello);
     const { host, port } = hello;
     this.setOtherPorts(id, hello);
+    if (hello.isWitness === true) this.#witnesses.add(id);
+    else this.#witnesses.delete(id);
     const member = findMember(this.#raft.configuration, id);
     if (member !== undefined) {
       const refusal = this.#locate(member, { host, port });

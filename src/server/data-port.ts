@@ -3,12 +3,15 @@ import type { Renames } from '../commands/policy/renames.ts';
 import type { Config } from '../config/config.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import { type LocalServices, ServerContext } from './local/context.ts';
+import type { Node } from './node/node.ts';
 import type { Exchange } from './pubsub/exchange.ts';
 import type { PortHandler } from './session/port.ts';
 import type { Session } from './session/session.ts';
+import { witnessCommands } from './witness/commands.ts';
 
 interface DataPortHost {
   readonly config: Config;
+  readonly node: Node;
   readonly pubsub: Exchange;
 }
 
@@ -23,7 +26,8 @@ export class DataPort implements PortHandler {
   constructor(host: DataPortHost, services: LocalServices) {
     this.#host = host;
     this.#services = services;
-    this.table = services.table;
+    const isWitness = host.config.settings.raftWitness;
+    this.table = isWitness ? witnessCommands(services.table, host.node) : services.table;
   }
 
   get renames(): Renames | null {

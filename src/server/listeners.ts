@@ -155,7 +155,7 @@ export class Listeners {
   #accept(socket: Socket, port: ClientPort): SocketEvents {
     const server = this.#server;
     const { settings } = server;
-    if (this.#isProtectedFrom(socket)) return this.#refuse(socket, PROTECTED);
+    if (this.isProtectedFrom(socket.remote.host)) return this.#refuse(socket, PROTECTED);
     const place = server.clients.makePlace(settings.maxclients);
     if (place === 'none') return this.#refuse(socket, MAX_CLIENTS);
     if (settings.tcpKeepalive > 0) socket.setKeepAlive(settings.tcpKeepalive);
@@ -174,9 +174,18 @@ export class Listeners {
     return { data: () => {}, closed: () => {} };
   }
 
-  #isProtectedFrom(socket: Socket): boolean {
+  /** Those of `bind`, as they are listened on. */
+  get hosts(): { readonly host: string; readonly isOptional: boolean }[] {
+    const { bind } = this.#server.settings;
+    return (bind.length === 0 ? ['*'] : bind).map((address) => {
+      return { host: hostToListen(bare(address)), isOptional: address.startsWith('-') };
+    });
+  }
+
+  /** Whether protected mode keeps a client on this host out. */
+  isProtectedFrom(host: string): boolean {
     const lets = !this.#server.isOpen || !this.#isProtected;
-    return !lets && !isLoopback(socket.remote.host) && !socket.remote.host.startsWith('/');
+    return !lets && !isLoopback(host) && !host.startsWith('/');
   }
 
   /** An operator who names interfaces has thought of strangers, unless protection is asked for. */

@@ -3,7 +3,6 @@ import { OOM } from '../commands/errors.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { MemoryUse, ProcessFacts } from '../world/world.ts';
 import { MEMORY_FULL } from './errors.ts';
-import { Shrinkage } from './eviction/shrinkage.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Bytes of the heap that V8 keeps for new objects. */
@@ -61,7 +60,6 @@ export class MemoryGuard {
   readonly #heapLimit: number;
   /** Bytes beyond the limit that may be used until it is known how much is garbage. */
   readonly #heapDoubt: number;
-  readonly #shrinkage: Shrinkage = new Shrinkage();
   #use: MemoryUse;
   /** The heap or the machine is nearly full. */
   #isFull = false;
@@ -113,7 +111,6 @@ export class MemoryGuard {
     const { memory, statistics, unappliedBytes, now, save } = this.#setup;
     this.#commands = statistics.commands;
     this.#netInput = statistics.netInput;
-    if (this.#shrinkage.observe(this.#setup.evictor.used, now())) save();
     this.#use = memory.memory();
     if (this.#use.collections !== this.#collections) this.#collected(now());
     const { total, live } = this.#use;

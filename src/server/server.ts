@@ -9,7 +9,7 @@ import type { Config } from '../config/config.ts';
 import type { Settings } from '../config/settings.ts';
 import type { UnblockHow } from '../replica/entry.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
-import type { ReplicaEvents } from '../replica/replica-setup.ts';
+import type { ReplicaEvents, Timings } from '../replica/replica-setup.ts';
 import type { Args } from '../resp/args.ts';
 import { FOREIGN_COMMAND } from '../resp/foreign.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
@@ -24,6 +24,8 @@ import { NodeFacts } from './dispatch/facts.ts';
 import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
+import { Groups } from './groups/groups.ts';
+import { mayRestartEmpty } from './groups/leaving.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { Listeners } from './listeners.ts';
 import { Admin } from './local/admin.ts';
@@ -51,7 +53,9 @@ import type { PortHandler } from './session/port.ts';
 import { REPLY_OF_WRITE } from './session/reply-state.ts';
 import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
 import { Statistics } from './statistics.ts';
+import { Status } from './status/status.ts';
 import { Voucher } from './voucher.ts';
+import { Witnesses } from './witness/witnesses.ts';
 
 const RAFT_LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning'];
 
@@ -61,6 +65,8 @@ export interface ServerSetup {
   readonly logger: Logger;
   /** The server has stopped; the process may exit with this code. */
   readonly exited: (code: number) => void;
+  /** In place of `exited`: it has left its group, and another server is to start on the empty directory. */
+  readonly restart?: () => void;
   /** Gives the second thread what it needs to tell other nodes that this one is alive while it is busy. */
   readonly vouch: (orders: LifeOrders) => void;
 }
@@ -82,6 +88,7 @@ export class Server
   readonly node: Node;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
+  readonly groups: Groups;
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
@@ -93,18 +100,22 @@ export class Server
   readonly peerDoor: PeerDoor;
   readonly admin: Admin;
   readonly saving: Saving;
+  readonly status: Status;
+  timings: Timings | null = null;
   readonly dataPort: DataPort;
   readonly sentinel: Sentinel;
+  readonly witnesses: Witnesses;
   /** Sessions of other nodes' clients. */
   readonly relayed: Set<Session> = new Set();
   readonly #local: LocalServices;
-  readonly #listeners: Listeners;
+  readonly listeners: Listeners;
   readonly #shutdown: Shutdown;
   readonly #returns: Returns;
   readonly #output: Output;
-  readonly #exited: (code: number) => void;
+  readonly #setup: Pick<ServerSetup, 'exited' | 'restart'>;
   readonly #complaints: Complaints;
   #isUnfit = false;
+  #restarts = false;
   #nextSessionId = 1;
 
   /** Features hear of an event in the order in which they are constructed here. */
@@ -113,7 +124,7 @@ export class Server
     this.config = setup.config;
     this.settings = setup.config.settings;
     this.logger = setup.logger;
-    this.#exited = setup.exited;
+    this.#setup = setup;
     const { world, logger } = this;
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
@@ -126,12 +137,14 @@ export class Server
     this.clients = new Clients((text) => this.complain(text), world);
     this.#output = new Output(world, () => {
       this.proxy.flush();
+      this.groups.proxy.flush();
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();
-    this.#listeners = new Listeners(this);
+    this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));
+    this.groups = new Groups(this);
     this.demotion = new Demotion(this);
     this.admin = new Admin(this, this.table);
     this.reads = new Reads(this);
@@ -145,9 +158,11 @@ export class Server
     this.proxyLinks = new ProxyLinks(this);
     this.peerDoor = new PeerDoor(this);
     this.saving = new Saving(this);
+    this.status = new Status(this);
     this.#local = new LocalServices(this, this.table, new LocalView(this, this.admin));
     this.dataPort = new DataPort(this, this.#local);
     this.sentinel = new Sentinel(this);
+    this.witnesses = new Witnesses(this);
     new SaveRules(this);
     new Announcer(this);
     new Voucher(this, setup.vouch);
@@ -179,7 +194,7 @@ export class Server
       return;
     }
     this.table.hidden = new Set(this.config.renames.list().map(([canonical]) => canonical));
-    this.#listeners.open((error) => {
+    this.listeners.open((error) => {
       if (error !== null) {
         ready(error);
         return;
@@ -192,7 +207,7 @@ export class Server
           return;
         }
         this.events.started.emit();
-        this.logger.notice(`Ready to accept connections on port ${this.#listeners.ports}`);
+        this.logger.notice(`Ready to accept connections on port ${this.listeners.ports}`);
         ready(null);
       });
     });
@@ -215,7 +230,7 @@ export class Server
 
   /** The address at which this node says it can be reached. */
   address(): Place {
-    return this.#listeners.advertised();
+    return this.listeners.advertised();
   }
 
   later(callback: () => void): void {
@@ -288,6 +303,7 @@ export class Server
 
   dispatch(session: Session, args: Args): void {
     this.statistics.commands++;
+    if (session.remote !== null) this.statistics.proxiedCommands++;
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
   }
@@ -406,10 +422,17 @@ export class Server
     return this.#shutdown.abort();
   }
 
-  /** This node is no longer a member: sends finished replies, archives its files, stops. */
+  /** This node is no longer a member: sends finished replies, archives its files, stops or restarts. */
   removed(): void {
-    this.logger.warning('This node was removed from the cluster: stopping');
+    this.#restarts ||= this.restartsEmpty;
+    const next = this.#restarts ? 'restarting empty' : 'stopping';
+    this.logger.warning(`This node was removed from the cluster: ${next}`);
+    this.groups.admin.left();
     this.#shutdown.finish(true);
+  }
+
+  get restartsEmpty(): boolean {
+    return !this.isStopping && mayRestartEmpty(this.config, this.access);
   }
 
   /** Clients' commands, here and relayed from other nodes, that may still get a reply. */
@@ -445,6 +468,10 @@ export class Server
     // Clients whose commands were being relayed have just been answered.
     this.#output.flush();
     for (const connection of [...this.clients.all()]) connection.socket.end();
-    closeFiles(this, archive, (isClean) => this.#exited(isClean && !this.#isUnfit ? 0 : 1));
+    const { exited, restart } = this.#setup;
+    closeFiles(this, archive, (isClean) => {
+      if (isClean && this.#restarts && restart !== undefined) restart();
+      else exited(isClean && !this.#isUnfit ? 0 : 1);
+    });
   }
 }

@@ -20,6 +20,8 @@ export class Statistics {
   readonly #world: World;
   readonly observer: Observer;
   commands = 0;
+  /** Those of them that another node has proxied, and counts too. */
+  proxiedCommands = 0;
   connections = 0;
   rejectedConnections = 0;
   netInput = 0;
@@ -74,6 +76,7 @@ export class Statistics {
   reset(counters: ReadonlyMap<string, number>): void {
     this.#atReset = counters;
     this.commands = 0;
+    this.proxiedCommands = 0;
     this.connections = 0;
     this.rejectedConnections = 0;
     this.netInput = 0;

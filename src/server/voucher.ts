@@ -1,5 +1,6 @@
 import { tlsSettingsOf } from '../base/tls-settings.ts';
 import type { Settings } from '../config/settings.ts';
+import type { Configuration } from '../raft/configuration.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
 import type { Replica } from '../replica/replica.ts';
 import type { ServerEvents } from './node/events.ts';
@@ -16,20 +17,27 @@ export class Voucher {
   readonly #host: VoucherHost;
   readonly #tell: (orders: LifeOrders) => void;
   #told = '';
+  #members: Configuration | null = null;
   #vouchedAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(host: VoucherHost, tell: (orders: LifeOrders) => void) {
     this.#host = host;
     this.#tell = tell;
     host.events.memberTick.add((replica) => this.#vouch(replica));
+    // A long command may come right after a node has joined, and then no tick does.
+    host.events.turnEnded.add((replica) => {
+      if (replica.raft.configuration !== this.#members) this.#vouch(replica);
+    });
   }
 
   /** Called periodically: tells it when the nodes, or what it tells them, have changed. */
   #vouch(replica: Replica): void {
-    if (replica.now < this.#vouchedAt + VOUCH_INTERVAL) return;
+    const { configuration } = replica.raft;
+    if (configuration === this.#members && replica.now < this.#vouchedAt + VOUCH_INTERVAL) return;
+    this.#members = configuration;
     this.#vouchedAt = replica.now;
     const { settings } = this.#host;
-    const others = replica.raft.configuration.members.filter(({ id }) => id !== replica.self);
+    const others = configuration.members.filter(({ id }) => id !== replica.self);
     const orders: LifeOrders = {
       raftReconnectInterval: settings.raftReconnectInterval,
       raftConnectionTimeout: settings.raftConnectionTimeout,

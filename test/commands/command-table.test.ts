@@ -51,7 +51,6 @@ t.test('containers resolve to their sub-commands', async (t) => {
 t.test('who types what guides to Redis say is told what to do instead', async (t) => {
   const all = wholeTable();
   for (const [words, told] of [
-    [['REPLICAOF', 'no', 'one'], /^ERR unknown command 'REPLICAOF'\. .*RAFT\.CLUSTER/],
     [['module', 'load', 'x'], /^ERR unknown subcommand 'load'\. Not applicable: balsa cannot load/],
     [['sentinel', 'masters'], /^ERR unknown command 'sentinel'\. .*raft\.sentinel-port/],
   ] as const) {

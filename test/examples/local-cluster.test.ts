@@ -111,6 +111,8 @@ t.test('a local cluster keeps its data from one start to the next', async (t) =>
   t.match(first.output, `redis-cli -p ${port} RAFT.CLUSTER INIT`);
   t.match(first.output, `redis-cli -p ${port + 2} RAFT.CLUSTER JOIN 127.0.0.1:${port}`);
   t.match(first.output, /leader +1 +6 +6 +6 +127\.0\.0\.1/, 'the table shows the leader');
+  const [, url] = /(http:\/\/127\.0\.0\.1:\d+\/)/.exec(first.output) ?? [];
+  t.equal((await fetch(`${url}readyz`)).status, 200, 'it prints the URL of the HTTP port');
   t.match(await ask(port, 'SET', 'a', '1'), { text: 'OK' });
   const early = start('--clean', '--dir', folder);
   t.equal(await early.exited, 1);
@@ -179,4 +181,26 @@ t.test('a command runs while the cluster is up, and its exit code counts', async
   const run = start(...words, process.execPath, '-e', script);
   t.equal(await run.exited, 7);
   t.match(run.output, 'exit code 0', 'the node was stopped');
+});
+
+t.test('more groups grow a cluster, and a restart keeps its data', async (t) => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'balsa-groups-'));
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  const port = await freePorts(2);
+  const words = ['--port', `${port}`, '--http-port', '0', '--nodes', '1', '--dir', folder];
+  const session = async (groups: number, ...command: string[]) => {
+    const run = start(...words, '--groups', `${groups}`);
+    await run.printed('Ctrl-C stops the cluster');
+    const client = await RespClient.connect(port);
+    const reply = await client.ok(...command);
+    client.close();
+    t.equal(await run.stop(), 0);
+    return { reply, output: run.output };
+  };
+  await session(1, 'SET', 'foo', 'kept');
+  t.match(await session(2, 'DBSIZE'), { reply: 0, output: /balsa-admin cluster balance/ });
+  t.match(await session(2, 'GET', 'foo'), { reply: 'kept', output: /their data of before/ });
+  const fewer = start(...words);
+  t.equal(await fewer.exited, 1);
+  t.match(fewer.output, /has 2 groups: start it with --groups 2/);
 });

@@ -214,16 +214,3 @@ t.test('keys outside the heap count against its limit, until they are deleted', 
   later();
   t.equal(guard.refusal, null);
 });
-
-t.test(
-  'a dataset that has lost half its size is saved once, which frees the deleted values',
-  async (t) => {
-    const { evictor, state, later } = fixture();
-    const saves = [200, 120, 90, 90, 20, 0].map((megabytes) => {
-      evictor.used = megabytes * MB;
-      later();
-      return state.saves;
-    });
-    t.strictSame(saves, [0, 0, 1, 1, 2, 2]);
-  },
-);

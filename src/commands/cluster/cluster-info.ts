@@ -1,7 +1,8 @@
 import { isError, VerbatimReply } from '../../resp/reply.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import { countSlots } from '../../slots/ranges.ts';
 import type { LocalCommand } from '../command.ts';
-import { SLOTS } from '../key-slot.ts';
-import { clusterLayout, type Layout } from './layout.ts';
+import { clusterLayout, type Layout, type Shard } from './layout.ts';
 
 export const clusterInfo: LocalCommand = {
   kind: 'local',
@@ -26,17 +27,20 @@ export const clusterInfo: LocalCommand = {
  * The state stays `ok` during an election, because some clients give up for good on `fail`. The
  * usual exporters pick up every numeric field that begins with `cluster_`.
  */
-function fields({ facts }: Layout): readonly (readonly [string, number | string])[] {
+function fields({ facts, own, shards }: Layout): readonly (readonly [string, number | string])[] {
+  const count = (some: readonly Shard[]): number => countSlots(some.flatMap(({ slots }) => slots));
+  const assigned = count(shards);
+  const served = count(shards.filter(({ isHealthy }) => isHealthy));
   return [
-    ['cluster_state', facts.healthy ? 'ok' : 'fail'],
-    ['cluster_slots_assigned', SLOTS],
-    ['cluster_slots_ok', facts.healthy ? SLOTS : 0],
+    ['cluster_state', own.isHealthy && assigned === SLOTS ? 'ok' : 'fail'],
+    ['cluster_slots_assigned', assigned],
+    ['cluster_slots_ok', served],
     ['cluster_slots_pfail', 0],
-    ['cluster_slots_fail', facts.healthy ? 0 : SLOTS],
-    ['cluster_known_nodes', facts.nodes.length],
-    ['cluster_size', 1],
-    ['cluster_current_epoch', facts.term],
-    ['cluster_my_epoch', facts.term],
+    ['cluster_slots_fail', assigned - served],
+    ['cluster_known_nodes', shards.reduce((nodes, { replicas }) => nodes + 1 + replicas.length, 0)],
+    ['cluster_size', shards.filter(({ slots }) => slots.length > 0).length],
+    ['cluster_current_epoch', Math.max(...shards.map(({ epoch }) => epoch))],
+    ['cluster_my_epoch', own.epoch],
     ...facts.raftFields,
   ];
 }

@@ -1,7 +1,9 @@
 import { isError, VerbatimReply } from '../../resp/reply.ts';
+import { formatRanges } from '../../slots/ranges.ts';
 import type { LocalCommand } from '../command.ts';
+import { openSlotMarks } from '../external/open-slots.ts';
 import type { ClusterNode } from '../local.ts';
-import { clusterLayout, FIRST_SLOT, isAlive, LAST_SLOT, type Layout } from './layout.ts';
+import { clusterLayout, GROUP_DIGITS, isAlive, type Shard } from './layout.ts';
 
 export const clusterNodes: LocalCommand = {
   kind: 'local',
@@ -17,8 +19,15 @@ export const clusterNodes: LocalCommand = {
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    const lines = [masterLine(layout), ...layout.replicas.map((each) => replicaLine(layout, each))];
-    return new VerbatimReply('txt', lines.join(''));
+    const lines = layout.shards.flatMap((shard) => [
+      masterLine(shard),
+      ...shard.replicas.map((each) => replicaLine(shard, each)),
+    ]);
+    const marks = openSlotMarks(context.node.groups.shownView()?.state);
+    const marked = lines.map((line) =>
+      / myself,/.test(line) ? `${line.trimEnd()}${marks}\n` : line,
+    );
+    return new VerbatimReply('txt', marked.join(''));
   },
 };
 
@@ -35,34 +44,36 @@ export const clusterMyId: LocalCommand = {
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    return layout.facts.nodes.find((each) => each.myself)?.name ?? null;
+    const { master, replicas } = layout.own;
+    return [master, ...replicas].find((each) => each.myself)?.name ?? null;
   },
 };
-
-/** A node's name begins with these hex digits of the cluster id. */
-const CLUSTER_ID_DIGITS = 32;
 
 export const clusterMyShardId: LocalCommand = {
   ...clusterMyId,
   name: 'cluster|myshardid',
   since: '7.2.0',
-  summary: 'Returns the id of the only shard, which is the same on all nodes.',
+  summary: 'Returns the id of the shard, which is the same on all nodes of a group.',
   tips: ['nondeterministic_output'],
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    const { name } = layout.master;
-    return name.slice(0, CLUSTER_ID_DIGITS).padEnd(name.length, '0');
+    const { name } = layout.own.master;
+    return name.slice(0, GROUP_DIGITS).padEnd(name.length, '0');
   },
 };
 
-function masterLine({ master, facts }: Layout): string {
-  return `${start(master, 'master')} - ${end(master, facts.term)} ${FIRST_SLOT}-${LAST_SLOT}\n`;
+function masterLine({ master, epoch, slots }: Shard): string {
+  return `${`${start(master, 'master')} - ${end(master, epoch)} ${formatRanges(slots)}`.trimEnd()}\n`;
 }
 
 /** A line about a node that follows the leader. */
-export function replicaLine({ master, facts }: Layout, replica: ClusterNode): string {
-  return `${start(replica, 'slave')} ${master.name} ${end(replica, facts.term)}\n`;
+export function replicaLine({ master, epoch, failedMasters }: Shard, replica: ClusterNode): string {
+  const wasMaster = !isAlive(replica) && failedMasters.includes(replica.name);
+  const role = wasMaster
+    ? `${start(replica, 'master')} -`
+    : `${start(replica, 'slave')} ${master.name}`;
+  return `${role} ${end(replica, epoch)}\n`;
 }
 
 /** Name, address with the peer port (the same one), flags. */

@@ -22,10 +22,12 @@ function replicasCommand(
       const layout = clusterLayout(context);
       if (isError(layout)) return layout;
       const of = args.string(2);
-      if (of === layout.master.name) {
-        return layout.replicas.map((each) => replicaLine(layout, each).trimEnd());
-      }
-      const isKnown = layout.replicas.some((each) => each.name === of);
+      const shard = layout.shards.find(({ master }) => master.name === of);
+      if (shard !== undefined)
+        return shard.replicas.map((each) => replicaLine(shard, each).trimEnd());
+      const isKnown = layout.shards.some(({ replicas }) =>
+        replicas.some((each) => each.name === of),
+      );
       return new ErrorReply(
         isKnown ? 'ERR The specified node is not a master' : `ERR Unknown node ${of}`,
       );

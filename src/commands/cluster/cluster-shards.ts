@@ -1,7 +1,7 @@
 import { isError, MapReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
 import type { ClusterNode } from '../local.ts';
-import { clusterLayout, FIRST_SLOT, isAlive, LAST_SLOT } from './layout.ts';
+import { clusterLayout, isAlive } from './layout.ts';
 
 export const clusterShards: LocalCommand = {
   kind: 'local',
@@ -10,23 +10,23 @@ export const clusterShards: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '7.0.0',
-  summary: 'Returns the slots and nodes of the only shard.',
+  summary: 'Returns the slots and nodes of each shard.',
   complexity: 'O(N) with N nodes',
   syntax: '',
   tips: ['nondeterministic_output'],
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    const nodes = [
-      describe(layout.master, 'master'),
-      ...layout.replicas.map((replica) => describe(replica, 'replica')),
-    ];
-    return [
-      new MapReply([
-        ['slots', [FIRST_SLOT, LAST_SLOT]],
-        ['nodes', nodes],
-      ]),
-    ];
+    return layout.shards.map(
+      ({ slots, master, replicas }) =>
+        new MapReply([
+          ['slots', slots.flatMap(({ first, last }) => [first, last])],
+          [
+            'nodes',
+            [describe(master, 'master'), ...replicas.map((each) => describe(each, 'replica'))],
+          ],
+        ]),
+    );
   },
 };
 

@@ -1,7 +1,7 @@
 import { isError, MapReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
 import type { ClusterNode } from '../local.ts';
-import { clusterLayout, FIRST_SLOT, isAlive, LAST_SLOT } from './layout.ts';
+import { clusterLayout, isAlive } from './layout.ts';
 
 export const clusterSlots: LocalCommand = {
   kind: 'local',
@@ -10,7 +10,7 @@ export const clusterSlots: LocalCommand = {
   flags: ['loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Returns the slot range with its live nodes, the leader first.',
+  summary: 'Returns each slot range with its live nodes, the leader first.',
   complexity: 'O(N) with N nodes',
   syntax: '',
   tips: ['nondeterministic_output'],
@@ -18,9 +18,14 @@ export const clusterSlots: LocalCommand = {
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    // Clients read from any replica listed, and would wait for dead ones.
-    const replicas = layout.replicas.filter(isAlive).map(describe);
-    return [[FIRST_SLOT, LAST_SLOT, describe(layout.master), ...replicas]];
+    const ranges = layout.shards.flatMap(({ slots, master, replicas }) => {
+      // Clients read from any replica listed, and would wait for dead ones.
+      const nodes = [master, ...replicas.filter(isAlive)].map(describe);
+      return slots.map(({ first, last }) => ({ first, last, nodes }));
+    });
+    return ranges
+      .sort((a, b) => a.first - b.first)
+      .map(({ first, last, nodes }) => [first, last, ...nodes]);
   },
 };
 

@@ -1,7 +1,7 @@
-import { ErrorReply } from '../../resp/reply.ts';
+import { keySlot } from '../../slots/key-slot.ts';
 import type { ContainerCommand, LocalCommand } from '../command.ts';
 import { helpCommand } from '../help.ts';
-import { keySlot } from '../key-slot.ts';
+import { administration } from './administration.ts';
 import { clusterInfo } from './cluster-info.ts';
 import { clusterLinks } from './cluster-links.ts';
 import { clusterMyId, clusterMyShardId, clusterNodes } from './cluster-nodes.ts';
@@ -23,44 +23,21 @@ const clusterKeySlot: LocalCommand = {
   run: (_context, args) => keySlot(args.buffer, args.start(2), args.end(2)),
 };
 
-/** A sub-command of Redis Cluster that has another equivalent here, which the error names. */
-function elsewhere(word: string, since: string, instead: string): LocalCommand {
-  const error = new ErrorReply(
-    `ERR CLUSTER ${word.toUpperCase()} is not supported, use ${instead}`,
-  );
-  return {
-    kind: 'local',
-    name: `cluster|${word}`,
-    arity: -2,
-    flags: ['admin', 'loading', 'stale'],
-    group: 'cluster',
-    since,
-    summary: `Not supported: use ${instead}.`,
-    complexity: 'O(1)',
-    syntax: '',
-    run: () => error,
-  };
-}
-
 const subcommands: readonly LocalCommand[] = [
+  ...administration,
   clusterCountKeysInSlot,
-  elsewhere('failover', '3.0.0', 'RAFT.TRANSFER_LEADER on the leader'),
-  elsewhere('forget', '3.0.0', 'RAFT.NODE REMOVE on the leader'),
   clusterGetKeysInSlot,
   clusterInfo,
   clusterKeySlot,
   clusterLinks,
-  elsewhere('meet', '3.0.0', 'RAFT.CLUSTER JOIN on the new node'),
   clusterMyId,
   clusterMyShardId,
   clusterNodes,
   clusterReplicas,
-  elsewhere('replicate', '3.0.0', 'RAFT.CLUSTER JOIN on the new node'),
-  elsewhere('reset', '3.0.0', 'RAFT.NODE REMOVE on the leader'),
   clusterShards,
   clusterSlaves,
   clusterSlots,
-];
+].sort((a, b) => (a.name < b.name ? -1 : 1));
 
 /**
  * The cluster as cluster clients see it. Unlike in Redis, it answers while the node is still

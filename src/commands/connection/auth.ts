@@ -23,6 +23,7 @@ export function logIn(
     session.authenticated = true;
     session.user = isNode ? DEFAULT_USER : name;
     session.isNode = isNode;
+    session.passwordHash = node.users.hash(password);
     return welcome();
   };
   const refuse = (): Reply => {

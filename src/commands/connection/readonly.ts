@@ -36,7 +36,7 @@ export const readwrite: LocalCommand = {
   },
 };
 
-/** The only range of slots never moves, so no node ever answers ASK. */
+/** Only slots that an orchestrator moves cause ASK. */
 export const asking: LocalCommand = {
   kind: 'local',
   name: 'asking',
@@ -44,9 +44,12 @@ export const asking: LocalCommand = {
   flags: ['fast', 'loading', 'stale'],
   group: 'cluster',
   since: '3.0.0',
-  summary: 'Has no effect; accepted for clients that follow ASK.',
+  summary: 'Lets the next command use a slot that this group imports, after an ASK redirect.',
   complexity: 'O(1)',
   syntax: '',
   categories: ['connection'],
-  run: () => OK,
+  run({ node, session }) {
+    node.groups.shardGroups.asks(session);
+    return OK;
+  },
 };

@@ -15,7 +15,7 @@ export const wait: LocalCommand = {
   flags: ['noscript'],
   group: 'connection',
   since: '3.0.0',
-  summary: 'Waits until earlier writes of this connection have reached N followers.',
+  summary: 'Waits until earlier writes of this connection have reached N followers or replicas.',
   complexity: 'O(1)',
   syntax: 'numreplicas timeout',
   tips: ['request_policy:all_shards', 'response_policy:agg_min'],
@@ -24,7 +24,8 @@ export const wait: LocalCommand = {
     const others = readNumber(args, 1);
     if (isError(others)) return others;
     if (isError(timeout)) return timeout;
-    return context.waitForCopies({ leader: 0, others, timeout }, (copies) => copies.others);
+    const wanted = { leader: 0, others, timeout, countsReplicas: true };
+    return context.waitForCopies(wanted, (copies) => copies.others + copies.replicas);
   },
 };
 
@@ -48,10 +49,8 @@ export const waitaof: LocalCommand = {
     if (others < 0) return NEGATIVE;
     const timeout = readTimeout(args, 3);
     if (isError(timeout)) return timeout;
-    return context.waitForCopies({ leader, others, timeout }, (copies) => [
-      copies.leader,
-      copies.others,
-    ]);
+    const wanted = { leader, others, timeout, countsReplicas: false };
+    return context.waitForCopies(wanted, (copies) => [copies.leader, copies.others]);
   },
 };
 

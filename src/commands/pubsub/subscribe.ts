@@ -84,6 +84,9 @@ export const subscriptionCommands: readonly LocalCommand[] = FORMS.map(
     isForSubscribers: true,
     run({ node, session }, args) {
       const names = readStrings(args, 1);
+      const refusal =
+        kind === 'shard' && !ends ? node.groups.refuseShardChannels(session, names) : null;
+      if (refusal !== null) return refusal;
       if (ends) node.subscriptions.end(session, kind, names);
       else node.subscriptions.begin(session, kind, names);
       return DEFERRED;

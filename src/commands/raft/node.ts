@@ -2,7 +2,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
-import { DEFERRED, type Deferred } from '../local.ts';
+import { DEFERRED, type Deferred, type HostPort, type Newcomer } from '../local.ts';
 import { isUnspecified, parseAddress } from './address.ts';
 import { INVALID_ADDRESS, INVALID_NODE_ID } from './errors.ts';
 import { raftCommand } from './facts.ts';
@@ -17,10 +17,14 @@ const ID_USED: ErrorReply = new ErrorReply('ERR node id has already been used in
 export const raftNode: LocalCommand = raftCommand({
   name: 'raft.node',
   summary: 'Adds a node to the cluster or removes one.',
-  syntax: '<ADD id host:port [SECRET [REPLACE id]] | REMOVE id [FORCE] | PROBE id [CONFIRM]>',
+  syntax:
+    '<ADD id host:port [SECRET [REPLACE id] [WITNESS | HOSTED]] | REMOVE id [FORCE] | PROBE id [CONFIRM] | ' +
+    'HOST cluster-id host:port [host:port ...] | UNHOST cluster-id>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
     if (args.is(1, 'PROBE')) return probe(context, args);
+    if (args.is(1, 'HOST')) return host(context, args);
+    if (args.is(1, 'UNHOST')) return unhost(context, args);
     const { admin } = context.node;
     const refused = admin.stateError() ?? admin.leaderError(context.session.isSecure);
     if (refused !== null) return refused;
@@ -40,8 +44,10 @@ export const raftNode: LocalCommand = raftCommand({
  * that joins also asks for the cluster's secret.
  */
 function add(context: LocalContext, args: Args): Reply | Deferred {
-  const isReplacement = args.count === 7 && args.is(5, 'REPLACE');
-  const wantsSecret = (args.count === 5 || isReplacement) && args.is(4, 'SECRET');
+  const witness = args.count > 5 ? readWitness(args, args.count - 1) : undefined;
+  const count = witness === undefined ? args.count : args.count - 1;
+  const isReplacement = count === 7 && args.is(5, 'REPLACE');
+  const wantsSecret = (count === 5 || isReplacement) && args.is(4, 'SECRET');
   if (args.count !== 4 && !wantsSecret) return WRONG_ARITY;
   const id = readNodeId(args, 2);
   const replaces = isReplacement ? readNodeId(args, 6) : 0;
@@ -52,7 +58,31 @@ function add(context: LocalContext, args: Args): Reply | Deferred {
   }
   const { isNode } = context.session;
   const newcomer = { id, address, wantsSecret, isNode, ...(isReplacement && { replaces }) };
-  context.node.admin.addNode(newcomer, context.defer());
+  context.node.admin.addNode({ ...newcomer, ...(witness && { witness }) }, context.defer());
+  return DEFERRED;
+}
+
+function readWitness(args: Args, i: number): Newcomer['witness'] {
+  if (args.is(i, 'WITNESS')) return 'alone';
+  return args.is(i, 'HOSTED') ? 'hosted' : undefined;
+}
+
+/** This server is to run a witness of another cluster, beside its own node. */
+function host(context: LocalContext, args: Args): Reply | Deferred {
+  if (args.count < 4) return WRONG_ARITY;
+  const addresses: HostPort[] = [];
+  for (let i = 3; i < args.count; i++) {
+    const address = parseAddress(args.string(i));
+    if (address === undefined) return INVALID_ADDRESS;
+    addresses.push(address);
+  }
+  context.node.admin.hostWitness(args.string(2), addresses, context.defer());
+  return DEFERRED;
+}
+
+function unhost(context: LocalContext, args: Args): Reply | Deferred {
+  if (args.count !== 3) return WRONG_ARITY;
+  context.node.admin.unhostWitness(args.string(2), context.defer());
   return DEFERRED;
 }
 

@@ -54,5 +54,7 @@ export function readLibrary(
     (steps) => budget.spendSteps(steps),
     (level, text) => stopwatch?.scriptLogs?.(level, text),
   );
-  return isError(functions) ? functions : { name, code, functions: [...functions.values()] };
+  return isError(functions)
+    ? functions
+    : { name, code, functions: [...functions.values()].map(({ facts }) => facts) };
 }

@@ -11,9 +11,12 @@ import type {
 } from '../command.ts';
 import { arityError } from '../command-table.ts';
 import { OOM } from '../errors.ts';
+import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
 import type { Renames } from '../policy/renames.ts';
 import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
 import { publishes } from '../pubsub/publish.ts';
+import { NON_LOCAL_KEY } from '../slots/errors.ts';
+import { reachesForeignKey } from '../slots/slot-of.ts';
 import { runStep, StepContext } from '../step.ts';
 import { correctionFor, inPlaceRefund, replySteps, spendOnScript } from './costs.ts';
 import {
@@ -142,7 +145,10 @@ export class CommandHost implements ScriptHost, ScriptSession {
       this.context.stopwatch?.scriptDenied?.(command, args);
       return new ErrorReply(`ERR ACL failure in script: ${denial}`);
     }
-    if (command.kind === 'local' || !hasEffect(command)) return null;
+    if (command.kind === 'local') return null;
+    if (reachesForeignKey(this.context.keyspace, command, args)) return NON_LOCAL_KEY;
+    if (reachesLockedKey(this.context.keyspace, this.db, command, args)) return TRY_AGAIN;
+    if (!hasEffect(command)) return null;
     if (this.#isReadOnly) return ONLY_READS;
     if (this.#mode === 'follower-read') throw new NeedsLeader();
     if (this.#lacksReplicas && command.flags.includes('write')) return NO_REPLICAS;
@@ -177,7 +183,8 @@ export class CommandHost implements ScriptHost, ScriptSession {
       context.stopwatch?.refuse?.(command, true);
       return request;
     }
-    const step = { db: this.db, command, request, words: args.count, bytes: args.totalSize() };
+    const words = args.count;
+    const step = { db: this.db, command, request, words, bytes: args.totalSize(), source: args };
     const { budget } = context;
     const before = budget.spentSteps;
     const { journal } = context.db;

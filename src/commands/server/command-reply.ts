@@ -85,8 +85,11 @@ function argumentsReply(command: Command, args: readonly Argument[]): Reply {
 }
 
 /** What happens to the keys of a spec, as a set of words. */
-export function keyFlagsReply(spec: Pick<KeySpec, 'access' | 'effects' | 'variable'>): SetReply {
+export function keyFlagsReply(
+  spec: Pick<KeySpec, 'access' | 'effects' | 'variable' | 'incomplete'>,
+): SetReply {
   const words: string[] = [spec.access, ...(spec.effects ?? [])];
+  if (spec.incomplete === true) words.push('incomplete');
   if (spec.variable === true) words.push('variable_flags');
   return simpleSet(words);
 }

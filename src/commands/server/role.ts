@@ -1,5 +1,6 @@
 import type { Reply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
+import { followState } from '../follow/state.ts';
 import type { ClusterFacts, LocalNode } from '../local.ts';
 
 /**
@@ -22,10 +23,17 @@ export const role: LocalCommand = {
 };
 
 function leading(node: LocalNode): Reply {
-  const followers = node
-    .followers()
-    .map(([host, port, index]) => [host, String(port), String(index)]);
-  return ['master', node.lastApplied, followers];
+  const source = node.keyspace === null ? null : followState(node.keyspace);
+  if (source !== null) {
+    const { linkState } = node.saving.files.following;
+    return ['slave', source.host, source.port, linkState, source.position?.offset ?? -1];
+  }
+  const { replicas } = node.saving.files;
+  const rows = [
+    ...node.followers().map(([host, port, index]) => [host, port, replicas.offsetOf(index)]),
+    ...replicas.list().map(({ host, port, offset }) => [host, port, offset]),
+  ];
+  return ['master', replicas.offsetOf(node.lastApplied), rows.map((row) => row.map(String))];
 }
 
 function following({ nodes }: ClusterFacts, node: LocalNode): Reply {
@@ -35,6 +43,6 @@ function following({ nodes }: ClusterFacts, node: LocalNode): Reply {
     leader?.host ?? '',
     leader?.port ?? 0,
     leader?.connected ? 'connected' : 'connect',
-    node.lastApplied,
+    node.saving.files.replicas.offsetOf(node.lastApplied),
   ];
 }

@@ -9,6 +9,9 @@ const BLOCKED = new ErrorReply(
 );
 const STARTED = new SimpleString('Background saving started');
 const SCHEDULED = new SimpleString('Background saving scheduled');
+const REWRITING = new ErrorReply('ERR Background append only file rewriting already in progress');
+const REWRITE_STARTED = new SimpleString('Background append only file rewriting started');
+const REWRITE_SCHEDULED = new SimpleString('Background append only file rewriting scheduled');
 
 const FLAGS: readonly CommandFlag[] = ['admin', 'noscript', 'no_async_loading'];
 const COMPLEXITY = 'O(N) with N keys that have changed since the last one';
@@ -78,5 +81,25 @@ export const lastsave: LocalCommand = {
   tips: ['nondeterministic_output'],
   run({ node }) {
     return node.saving.lastSave;
+  },
+};
+
+/** The Raft log is the append only file, and a snapshot makes it short. */
+export const bgrewriteaof: LocalCommand = {
+  kind: 'local',
+  name: 'bgrewriteaof',
+  arity: 1,
+  flags: FLAGS,
+  group: 'server',
+  since: '1.0.0',
+  summary: 'Starts a snapshot of this node, and then compacts its log.',
+  complexity: COMPLEXITY,
+  syntax: '',
+  run({ node: { admin, saving } }) {
+    const error = admin.stateError() ?? (saving.isRewriting ? REWRITING : null);
+    if (error !== null) return error;
+    const outcome = saving.rewrite();
+    if (outcome === 'blocked') return BLOCKED;
+    return outcome === 'later' ? REWRITE_SCHEDULED : REWRITE_STARTED;
   },
 };

@@ -8,6 +8,7 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { arityError, type CommandTable } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { keptBytes, SharedTexts } from '../shared-texts.ts';
+import { withEpoch, withoutEpoch } from '../slots/versions.ts';
 import { runStep, runUncharged, type Step, StepContext } from '../step.ts';
 import { isBounded } from './bounded.ts';
 
@@ -35,7 +36,8 @@ export function failedCheck(keyspace: Keyspace, request: ExecRequest): Reply {
   if (request.watches.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   if (request.steps.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   for (const { db, key, version } of request.watches) {
-    if (!keyspace.database(db).isUnchanged(key, version)) return NULL_ARRAY;
+    const own = withoutEpoch(keyspace, key, version);
+    if (own === null || !keyspace.database(db).isUnchanged(key, own)) return NULL_ARRAY;
   }
   return null;
 }
@@ -128,14 +130,15 @@ class ExecReader {
     const db = this.#number();
     const count = this.#number();
     if (!(db >= 0 && count > 0 && this.#at + count <= this.#args.count)) return MALFORMED;
-    this.#args.part(this.#at, count, this.#part);
+    const source = this.#at;
+    this.#args.part(source, count, this.#part);
     this.#at += count;
     const command = this.#table.resolve(this.#part);
     if (isError(command)) return command;
     if (command.kind === 'local' || arityError(command, this.#part) !== null) return MALFORMED;
     const request = this.#gate?.(command, this.#part) ?? command.parse(this.#part);
     const bytes = this.#part.totalSize();
-    return isError(request) ? request : { db, command, request, words: count, bytes };
+    return isError(request) ? request : { db, command, request, words: count, bytes, source };
   }
 
   /** NaN, which fails every check, if there is none. */
@@ -195,7 +198,8 @@ export const version: DataCommand = dataCommand<readonly string[]>({
     for (let i = 1; i < args.count; i++) keys.push(args.string(i));
     return keys;
   },
-  run: (context, keys) => keys.map((key) => context.db.version(key)),
+  run: (context, keys) =>
+    keys.map((key) => withEpoch(context.keyspace, key, context.db.version(key))),
 });
 
 export function execCommands(table: CommandTable): readonly DataCommand[] {

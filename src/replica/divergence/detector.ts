@@ -2,7 +2,7 @@ import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { asLogIndex, type LogIndex, NO_INDEX, type NodeId } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { sampleChecksum } from '../../keyspace/sample-checksum.ts';
-import { voterIds } from '../../raft/configuration.ts';
+import { dataVoterIds } from '../../raft/configuration.ts';
 import type { Raft } from '../../raft/raft.ts';
 import { FRAME_CHECKSUM, numbersFrame, readNumbers } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
@@ -113,13 +113,13 @@ export class DivergenceDetector {
     if (keyspace.level === FIRST_LEVEL || raft.configuration.members.length < 2) return;
     const checksum = sampleChecksum(keyspace, round);
     const frame = numbersFrame(FRAME_CHECKSUM, [index, round, checksum]);
-    for (const link of peers.all()) link.send([frame]);
+    for (const link of peers.all()) if (!raft.isWitness(link.id)) link.send([frame]);
     this.#compare(raft.self, { index, round, checksum });
   }
 
   #compare(from: NodeId, sample: Sample): void {
     const { configuration, now } = this.#setup.raft;
-    const verdict = this.#comparisons.add(from, sample, voterIds(configuration));
+    const verdict = this.#comparisons.add(from, sample, dataVoterIds(configuration));
     if (verdict.kind === 'diverged') {
       this.#outvoted = { index: sample.index, majority: verdict.majority };
     } else if (verdict.kind === 'disputed') {

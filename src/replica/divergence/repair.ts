@@ -76,23 +76,31 @@ export class Repair {
     peers.link(snapshots.donor)?.send([numbersFrame(FRAME_REPAIR, [])]);
   }
 
-  /** A diverged peer asks for a current snapshot. It asks again until it has one. */
+  /** A diverged peer, or a witness, asks for a current snapshot. It asks again until it has one. */
   requested(by: NodeId): void {
     const { snapshots } = this.#setup;
     if (this.#preparing.has(by) || snapshots.senders.has(by)) return;
-    const outcome = snapshots.checkpoints.ask('snapshot', (failure) => {
+    const { checkpoints } = snapshots;
+    const send = (): void => {
       this.#preparing.delete(by);
-      if (failure === null) this.#send(by);
+      this.#send(by);
+    };
+    this.#preparing.add(by);
+    const outcome = checkpoints.ask('snapshot', (failure) => {
+      if (failure === null) checkpoints.whenTidy(send);
+      else this.#preparing.delete(by);
     });
-    if (outcome === 'nothing') this.#send(by);
-    else if (outcome !== 'blocked') this.#preparing.add(by);
+    if (outcome === 'nothing') checkpoints.whenTidy(send);
+    else if (outcome === 'blocked') this.#preparing.delete(by);
   }
 
   #send(to: NodeId): void {
     const { snapshots, roster, events } = this.#setup;
     const member = roster.member(to);
     if (member === undefined || this.isUnderWay) return;
-    events.warning(`Node ${to} has diverged from the majority: sending it a snapshot`);
+    if (member.isWitness !== true) {
+      events.warning(`Node ${to} has diverged from the majority: sending it a snapshot`);
+    }
     snapshots.senders.send(member);
   }
 }

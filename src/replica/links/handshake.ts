@@ -22,11 +22,15 @@ export interface PeerHello {
   readonly to: number;
   readonly host: string;
   readonly port: number;
-  readonly purpose: 'consensus' | 'proxy' | 'snapshot' | 'life';
+  readonly purpose: 'consensus' | 'proxy' | 'snapshot' | 'life' | 'status';
   /** Where encrypted clients reach the caller, if that is not `port`. */
   readonly tlsPort?: number;
   /** Where it answers like Redis Sentinel. */
   readonly sentinelPort?: number;
+  /** The caller is a witness. */
+  readonly isWitness?: true;
+  /** The call is for a witness that the server at this address hosts, not for that server. */
+  readonly isForHosted?: true;
   /** The caller sees an encrypted connection, which is part of what is proved. */
   readonly isSecure?: true;
 }

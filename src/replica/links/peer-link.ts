@@ -130,6 +130,8 @@ export class PeerLink {
     this.#isEncrypted = encryptsLinks(this.#settings);
     const to = { ...this.address, tls: this.#isEncrypted };
     const socket: Socket = this.#world.network.connect(to, {
+      // The handshake needs the peer's thread, which may be slow although its machine answers.
+      reached: () => this.#giveUpAfter(this.#settings.raftConnectionTimeout),
       connected: () => this.#greet(),
       data: (chunk) => this.#receive(chunk),
       closed: (error) => {

@@ -28,6 +28,7 @@ export interface PeersSetup {
   readonly hello: (to: NodeId, purpose: PeerHello['purpose']) => PeerHello;
   readonly keys: () => PeerKeys;
   readonly requiredLevel: () => FeatureLevel;
+  readonly isWitness: (id: NodeId) => boolean;
   readonly events: LinkEvents;
 }
 
@@ -151,13 +152,16 @@ export class Peers {
     const frames = messages.flatMap((message) => messageFrame(message, after));
     // Lost where there is no link, or a slow one, as for a client that does not keep up.
     for (const link of this.#links.values()) {
+      if (this.#setup.isWitness(link.id)) continue;
       if (link.connected && link.buffered < MAX_MESSAGE_BACKLOG) link.send(frames);
     }
   }
 
   /** Tells the other nodes what has changed for this node's subscribers. */
   tellSubscribers(report: SubscriberReport): void {
-    for (const link of this.#links.values()) sendSubscribers(link, report);
+    for (const link of this.#links.values()) {
+      if (!this.#setup.isWitness(link.id)) sendSubscribers(link, report);
+    }
   }
 
   flush(): void {

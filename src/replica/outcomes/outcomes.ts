@@ -10,6 +10,11 @@ export const MAX_OUTCOME_BYTES: number = 16 * 1024 * 1024;
 /** Of a larger reply only the fact is kept that its command ran. */
 const MAX_KEPT_REPLY_BYTES: number = MAX_OUTCOME_BYTES / 2;
 const OUTCOME_OVERHEAD = 64;
+/** Origins from here on are nodes of other groups, under random numbers. Members have lower ids. */
+export const FIRST_FOREIGN_NODE: number = 2 ** 31;
+const MAX_FOREIGN_ORIGINS = 1024;
+/** Entries after which such an origin is taken for dead, if it had none of them. */
+const IDLE_ENTRIES = 50_000_000;
 
 /** Hears what becomes of the commands of this process's clients, by their sequence numbers. */
 export interface OutcomeListener {
@@ -40,6 +45,8 @@ class History {
   readonly incarnation: number;
   readonly outcomes: Queue<Outcome> = new Queue();
   droppedUpTo: LogIndex = NO_INDEX;
+  /** About its latest entry; 0: that is in the snapshot. */
+  usedAt: LogIndex = NO_INDEX;
   #bytes = 0;
 
   constructor(incarnation: number) {
@@ -98,12 +105,37 @@ export class Outcomes {
     return node === this.self && incarnation === this.incarnation;
   }
 
-  /** An entry with an origin is about to be applied. */
-  begin(header: EntryHeader, time: UnixMs): void {
-    const history = this.#histories.get(header.node);
+  /** An entry with an origin is about to be applied, after the one at `applied`. */
+  begin(header: EntryHeader, time: UnixMs, applied: LogIndex): void {
+    let history = this.#histories.get(header.node);
     if (history?.incarnation === header.incarnation) history.forget(header.acknowledged);
-    else this.#histories.set(header.node, new History(header.incarnation));
+    else {
+      history = new History(header.incarnation);
+      if (header.node >= FIRST_FOREIGN_NODE) {
+        // It may have had a history before, which was dropped.
+        history.droppedUpTo = applied;
+        this.#dropIdle(applied);
+      }
+      this.#histories.set(header.node, history);
+    }
+    history.usedAt = applied;
     if (this.#isOwn(header)) this.#listener.applying(header.sequence, time);
+  }
+
+  /** Nothing tells when a node of another group has stopped. Its history goes when others need the room. */
+  #dropIdle(applied: LogIndex): void {
+    const foreign = [...this.#histories].filter(([node]) => node >= FIRST_FOREIGN_NODE);
+    foreign.sort(([, a], [, b]) => b.usedAt - a.usedAt);
+    for (const [rank, [node, { usedAt }]] of foreign.entries()) {
+      const isIdle = usedAt !== NO_INDEX && applied - usedAt > IDLE_ENTRIES;
+      if (isIdle || rank >= MAX_FOREIGN_ORIGINS) this.#histories.delete(node);
+    }
+  }
+
+  /** What a node of another group may not have heard. */
+  of(node: NodeId): SavedOutcomes | undefined {
+    const history = this.#histories.get(node);
+    return history === undefined ? undefined : savedHistory(node, history);
   }
 
   parked(origin: Origin): void {
@@ -113,23 +145,25 @@ export class Outcomes {
   /** The entry at `index` has ended a command. */
   ended(origin: Origin, index: LogIndex, reply: Reply): void {
     const history = this.#histories.get(origin.node);
+    const isOwn = this.#isOwn(origin);
     if (history?.incarnation === origin.incarnation) {
-      history.add(index, origin.sequence, origin.protocol, reply);
+      // A snapshot from here skips only entries that this process has applied, so it needs none of its own.
+      if (isOwn) history.droppedUpTo = index;
+      else history.add(index, origin.sequence, origin.protocol, reply);
     }
-    if (this.#isOwn(origin)) this.#listener.ended(origin.sequence, reply);
+    if (isOwn) this.#listener.ended(origin.sequence, reply);
   }
 
   /** Forgets the outcomes of nodes that were removed. */
   retain(members: readonly { readonly id: NodeId }[]): void {
     for (const node of this.#histories.keys()) {
-      if (!members.some(({ id }) => id === node)) this.#histories.delete(node);
+      if (node < FIRST_FOREIGN_NODE && !members.some(({ id }) => id === node))
+        this.#histories.delete(node);
     }
   }
 
   save(): SavedOutcomes[] {
-    return [...this.#histories].map(([node, { incarnation, droppedUpTo, outcomes }]) => {
-      return { node, incarnation, droppedUpTo, outcomes: outcomes.toArray().map(savedOutcome) };
-    });
+    return [...this.#histories].map(([node, history]) => savedHistory(node, history));
   }
 
   /** Continues from a snapshot. `blocked`: its waiters. `applied`: how far this node had come before. */
@@ -153,6 +187,13 @@ export class Outcomes {
     }
     for (const { origin = null } of blocked) if (origin !== null) this.parked(origin);
   }
+}
+
+function savedHistory(
+  node: NodeId,
+  { incarnation, droppedUpTo, outcomes }: History,
+): SavedOutcomes {
+  return { node, incarnation, droppedUpTo, outcomes: outcomes.toArray().map(savedOutcome) };
 }
 
 const writer = new ReplyWriter();

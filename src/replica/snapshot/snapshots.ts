@@ -9,8 +9,13 @@ import {
   type Term,
 } from '../../base/ids.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { witnessesOf } from '../../raft/configuration.ts';
 import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
+import { Laggards } from './bound/laggards.ts';
+import { LogBound } from './bound/log-bound.ts';
+import { WaitingAppends } from './bound/waiting-appends.ts';
+import { WaitingWriters } from './bound/waiting-writers.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
 import type { CheckpointSettings, CheckpointSetup } from './checkpoint/setup.ts';
 import type { SnapshotDisk } from './store/disk.ts';
@@ -23,8 +28,12 @@ import { type OfferVerdict, SnapshotReceiver } from './transfer/receiver.ts';
 import type { SenderSettings } from './transfer/sender-setup.ts';
 import { type SendersSetup, SnapshotSenders } from './transfer/senders.ts';
 
-export interface SnapshotsSetup extends Omit<CheckpointSetup, 'settings' | 'lowestSent'> {
+type OwnParts = 'settings' | 'lowestSent' | 'bound' | 'isReceiving' | 'shrunk';
+
+export interface SnapshotsSetup extends Omit<CheckpointSetup, OwnParts> {
   readonly table: CommandTable;
+  /** This node stores snapshots, and neither makes nor loads any. */
+  readonly isWitness: boolean;
   readonly settings: CheckpointSettings &
     SenderSettings & { readonly raftSnapshotDisableLoad: boolean };
   /** Opens a link to another node for snapshots. */
@@ -48,6 +57,9 @@ const WAIT_MS = 20;
 /** Milliseconds to keep the log for a node that got a snapshot and then fell silent. */
 const CATCH_UP_MS = 60_000;
 
+/** Size of a snapshot, as a share of its own, that a witness accepts without having asked. */
+const MUCH_SMALLER = 0.6;
+
 function isBlocking(command: ReturnType<CommandTable['get']>): boolean {
   return (command?.kind === 'read' || command?.kind === 'write') && command.blocking !== undefined;
 }
@@ -60,12 +72,17 @@ export class Snapshots {
   readonly checkpoints: Checkpoints;
   readonly senders: SnapshotSenders;
   readonly receiver: SnapshotReceiver;
+  readonly bound: LogBound;
+  readonly appends: WaitingAppends;
+  readonly writers: WaitingWriters;
   readonly #setup: SnapshotsSetup;
   #loader: SnapshotLoader | null = null;
   /** Nodes that got a snapshot, with its index; they need the log after it. */
   readonly #catchingUp: Map<NodeId, LogIndex> = new Map();
   #isLoading = false;
   #isInstalling = false;
+  /** What is being installed only lets a witness compact its log. */
+  #isRefresh = false;
   #stopped = false;
   #wait: Timer | null = null;
   /** Snapshots of other nodes installed since the process started. */
@@ -85,7 +102,10 @@ export class Snapshots {
       source: () => sourceOf(disk),
       term: () => raft.term,
       ended: (id, index) => {
-        if (index > 0) this.#catchingUp.set(id, index);
+        if (index > 0) {
+          this.#catchingUp.set(id, index);
+          laggards.installed(id, index, disk.stored?.meta.facts.totals.bytes ?? 0);
+        }
         raft.snapshotSent(id, index);
         touch();
       },
@@ -100,10 +120,36 @@ export class Snapshots {
         failed: () => this.checkpoints.storeFailed(),
       },
     });
+    const laggards: Laggards = new Laggards(raft, this.senders);
+    this.bound = new LogBound({
+      ...setup,
+      laggards,
+      cutting: () => this.checkpoints.cutting,
+      isFailing: () => this.checkpoints.isFailing,
+    });
+    this.appends = new WaitingAppends(raft, this.bound);
+    this.writers = new WaitingWriters(this.bound, setup.warn);
     this.checkpoints = new Checkpoints({
       ...setup,
+      bound: this.bound,
       lowestSent: () => this.#lowestNeeded(),
+      isReceiving: () => this.receiver.progress !== null,
+      shrunk: () => this.#offerToWitnesses(),
     });
+  }
+
+  /** Periodic work, before the core's effects are performed. */
+  turnBegins(): void {
+    this.bound.look();
+    if (this.acceptsEntries) this.appends.release();
+    this.writers.look(this.#setup.raft.now);
+  }
+
+  /** A witness cannot tell from its log that most of its snapshot has been deleted. */
+  #offerToWitnesses(): void {
+    const { raft } = this.#setup;
+    if (raft.role !== 'leader') return;
+    for (const member of witnessesOf(raft.configuration)) this.senders.send(member);
   }
 
   /**
@@ -128,9 +174,37 @@ export class Snapshots {
     return this.#isLoading;
   }
 
-  /** A snapshot is replacing the log: no entries can be accepted. */
   get isInstalling(): boolean {
     return this.#isInstalling;
+  }
+
+  /** Not while a snapshot may be replacing the log. */
+  get acceptsEntries(): boolean {
+    return !this.#isInstalling || this.#isRefresh;
+  }
+
+  /**
+   * Whether a witness needs a newer snapshot to compact its log. Each is sent whole, so it waits for at
+   * least as many bytes of log.
+   */
+  get wantsNewer(): boolean {
+    const { isWitness, settings, store } = this.#setup;
+    const { raftLogMaxFileSize, raftSnapshotDisable } = settings;
+    if (!isWitness || raftSnapshotDisable || raftLogMaxFileSize === 0) return false;
+    const meta = this.disk.stored?.meta;
+    const limit = Math.max(raftLogMaxFileSize, meta?.facts.totals.bytes ?? 0);
+    return store.log.bytesAfter(meta?.index ?? 0) > limit || this.bound.needsSnapshot;
+  }
+
+  /** Whether a witness would free much of its disk with this snapshot. */
+  #isMuchSmaller({ facts }: SnapshotMeta): boolean {
+    const own = this.disk.stored?.meta.facts.totals.bytes ?? 0;
+    return this.#setup.isWitness && facts.totals.bytes < own * MUCH_SMALLER;
+  }
+
+  /** No checkpoint can be made. */
+  get #lacksState(): boolean {
+    return this.#isLoading || this.#setup.isWitness;
   }
 
   /** Progress of loading; null if nothing is being loaded. */
@@ -143,7 +217,7 @@ export class Snapshots {
     const { stored } = this.disk;
     if (stored === null) {
       // The store is opened in the first turn.
-      this.checkpoints.isBlocked = false;
+      this.checkpoints.isBlocked = this.#lacksState;
     } else {
       this.#load(stored);
     }
@@ -163,7 +237,12 @@ export class Snapshots {
   }
 
   #load(stored: StoredMeta): void {
-    const { world, keyspace, log, settings } = this.#setup;
+    const { world, keyspace, log, settings, isWitness, raft } = this.#setup;
+    if (isWitness) {
+      this.disk.clear(olderRange(stored.generation), () => {});
+      raft.loading = false;
+      return;
+    }
     this.donor = null;
     this.#suspend();
     if (settings.raftSnapshotDisableLoad) {
@@ -216,7 +295,8 @@ export class Snapshots {
     const verdict = this.#setup.raft.offerSnapshot(pointOf(meta), term);
     this.#setup.touch();
     if (this.donor !== null) return verdict === 'needed' ? verdict : this.#asReplacement(meta);
-    if (verdict !== 'needed') return verdict;
+    const isWanted = this.wantsNewer || this.#isMuchSmaller(meta);
+    if (verdict !== 'needed') return isWanted ? this.#asNewer(meta) : verdict;
     return this.#isInstalling || this.#isLoading ? 'busy' : verdict;
   }
 
@@ -230,11 +310,18 @@ export class Snapshots {
     return index <= raft.commit && index <= raft.durable ? 'needed' : 'busy';
   }
 
+  /** The same for a snapshot that lets a witness compact its log, once it has read that far. */
+  #asNewer(meta: SnapshotMeta): 'needed' | 'stale' | 'busy' {
+    if (meta.index <= (this.disk.stored?.meta.index ?? 0)) return 'stale';
+    const verdict = this.#asReplacement(meta);
+    return verdict === 'needed' && this.#setup.applied() < meta.index ? 'busy' : verdict;
+  }
+
   /** Replaces state and log with a snapshot whose records are all in the store. */
   install(stored: StoredMeta, done: Done): void {
     const { raft, world } = this.#setup;
     const isNeeded = this.offer(stored.meta, raft.term) === 'needed';
-    this.checkpoints.isBlocked = isNeeded || this.#isLoading;
+    this.checkpoints.isBlocked = isNeeded || this.#lacksState;
     if (!isNeeded) {
       done(new Error('the snapshot cannot be installed now'));
       return;
@@ -246,7 +333,8 @@ export class Snapshots {
       return;
     }
     this.#isInstalling = true;
-    raft.loading = true;
+    this.#isRefresh = this.#setup.isWitness && raft.termAt(stored.meta.index) === stored.meta.term;
+    if (!this.#isRefresh) raft.loading = true;
     const also = (batch: { delete(key: Buffer): void }): void => batch.delete(INCOMING_KEY);
     this.disk.commit(stored, also, (error) => {
       if (error === null) this.#take(stored, done);
@@ -266,7 +354,7 @@ export class Snapshots {
         this.#take(stored, done);
       } else {
         this.#isInstalling = false;
-        this.checkpoints.isBlocked = this.#isLoading;
+        this.checkpoints.isBlocked = this.#lacksState;
         this.#setup.raft.loading = this.#isLoading;
         done(error);
       }
@@ -294,7 +382,7 @@ export class Snapshots {
       });
       raft.installSnapshot(pointOf(meta));
     }
-    adopted(meta);
+    if (!this.#isRefresh) adopted(meta);
     this.received++;
     this.#isInstalling = false;
     log(`Installed the snapshot of entry ${index} (log ${keepsLog ? 'kept' : 'reset'})`);

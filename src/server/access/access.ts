@@ -2,7 +2,13 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import { GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
-import { DEFAULT_USER, findUser, rulesOf, userNames } from '../../commands/acl/stored-users.ts';
+import {
+  DEFAULT_USER,
+  findUser,
+  REPLACED_DEFAULT,
+  rulesOf,
+  userNames,
+} from '../../commands/acl/stored-users.ts';
 import { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -249,6 +255,7 @@ export class Access implements LocalUsers {
       const isGone = session.user !== DEFAULT_USER && gone?.has(session.user) === true;
       const isOther =
         stored !== undefined && assumed !== null && isRedefined(session, assumed, keyspace);
+      if (gone?.has(REPLACED_DEFAULT) === true) this.#logOutDefault(session);
       const mayStay = user !== undefined && !isGone && !isOther && mayWait(user, session);
       if (!mayStay || !this.#mayListen(user, session)) this.#end(session);
     }
@@ -259,6 +266,15 @@ export class Access implements LocalUsers {
     }
     stored?.goneUsers.clear();
     this.#directory.usersChanged();
+  }
+
+  /** A login as the default user of a new group counts only if its password is also the cluster's. */
+  #logOutDefault(session: Session): void {
+    if (session.user !== DEFAULT_USER || session.isNode) return;
+    const user = this.#users.get(DEFAULT_USER) ?? NOBODY;
+    if (user.isOn && (user.needsNoPassword || user.passwords.has(session.passwordHash))) return;
+    session.authenticated = false;
+    if (session.subscriptions !== null || session.isMonitor) this.#host.clients.kill(session.id);
   }
 
   /** Who has deleted himself still hears that it worked. Who waits for something hears no more. */
@@ -344,7 +360,12 @@ export class Access implements LocalUsers {
     return replica !== null && !replica.isLeader;
   }
 
-  logInLater(session: Session, login: NamedLogin, done: (outcome: LoginOutcome) => void): void {
+  /** `login.address`: the client's host, if the session has no connection. */
+  logInLater(
+    session: Session,
+    login: NamedLogin & { readonly address?: string },
+    done: (outcome: LoginOutcome) => void,
+  ): void {
     const { name, password } = login;
     const { clock, timers } = this.#host.world;
     const end = clock.monotonic() + USERS_PATIENCE;
@@ -352,7 +373,7 @@ export class Access implements LocalUsers {
       const address = this.#host.clients.get(session.id)?.socket.remote.host ?? '';
       if (this.accepts(name, password)) done('accepted');
       else if (!this.knowsUsers) wait();
-      else if (this.#directory.decides(name)) this.#directory.logIn({ ...login, address, done });
+      else if (this.#directory.decides(name)) this.#directory.logIn({ address, ...login, done });
       else done('refused');
     };
     const wait = (): void => {
@@ -398,6 +419,15 @@ export class Access implements LocalUsers {
     const args = Args.of(['config', 'set', 'requirepass', '']);
     const command = this.#host.table.resolve(args);
     return isError(command) || (this.rights(session)?.check(command, args) ?? null) === null;
+  }
+
+  /** Whether this user may run the command, without running it. */
+  allows(name: string, words: readonly string[]): boolean {
+    this.refresh();
+    const args = Args.of(words);
+    const command = this.#host.table.resolve(args);
+    const user = this.#users.get(name);
+    return !isError(command) && user?.isOn === true && user.check(command, args) === null;
   }
 
   refusedLogin(session: Session, name: string): void {

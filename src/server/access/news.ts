@@ -21,10 +21,12 @@ export function whenAllKnow(
   // A heartbeat tells of a commit only if its receiver has the entry; the answer shows that it arrived.
   let barrier = Number.POSITIVE_INFINITY;
   const look = (): void => {
-    const others = [...raft.progress()].filter(
-      ({ connected, state, lastContact }) =>
-        connected && state === 'replicate' && lastContact > began - PATIENCE,
-    );
+    const others = raft
+      .dataProgress()
+      .filter(
+        ({ connected, state, lastContact }) =>
+          connected && state === 'replicate' && lastContact > began - PATIENCE,
+      );
     const isKnown = others.every(({ readAcknowledged }) => readAcknowledged >= barrier);
     if (isKnown || !replica.isLeader || world.clock.monotonic() > began + PATIENCE) {
       done();

@@ -17,6 +17,9 @@ const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK'
 interface CopiesHost extends OwnSessionHost {
   readonly world: World;
   readonly node: Node;
+  readonly saving: {
+    readonly files: { readonly replicas: { countWith(index: number, asks: boolean): number } };
+  };
 }
 
 /** A client that waits; there is at most one wait for each connection. */
@@ -56,6 +59,7 @@ export class CopyWaits {
     return {
       leader: this.#stored.length > 0 && leader >= lastWrite ? 1 : 0,
       others: Math.max(count, Math.floor(voters / 2)),
+      replicas: this.#host.saving.files.replicas.countWith(lastWrite, false),
     };
   }
 
@@ -111,9 +115,13 @@ export class CopyWaits {
     for (const wait of waits) {
       const { session, wanted, deadline, done } = wait;
       const copies = this.known(session);
-      const enough = copies.leader >= wanted.leader && copies.others >= wanted.others;
+      const others = copies.others + (wanted.countsReplicas ? copies.replicas : 0);
+      const enough = copies.leader >= wanted.leader && others >= wanted.others;
       // Until its earlier commands are answered, it is open what the client has written.
       const isReady = session.pending <= 1;
+      // Unasked, replicas acknowledge once a second.
+      if (isReady && isNew && !enough && wanted.countsReplicas)
+        this.#host.saving.files.replicas.countWith(session.lastWrite, true);
       if (session.gone || (isReady && ((isNew && enough) || now >= deadline))) done(copies);
       else this.#waits.push(wait);
     }

@@ -5,11 +5,14 @@ import { arityError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
+import { CROSS_SLOT } from '../../commands/slots/errors.ts';
+import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isForeignCommand } from '../../resp/foreign.ts';
 import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { ServerEvents } from '../node/events.ts';
 import { redirect } from '../node/redirect.ts';
 import { decodeCommand } from '../observe/carried.ts';
@@ -48,7 +51,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
 }
 
 /** Never sent through the log: they answer later, or not at all. */
-const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth'];
+const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'write'];
 
 /** Looks a command up, passes it through the gates, and sends it where the {@link Router} says. */
 export class Dispatcher {
@@ -112,7 +115,7 @@ export class Dispatcher {
   /** Keeps a command for EXEC. */
   #queue(session: Session, command: DataCommand | LocalCommand, args: Args): void {
     const refusal =
-      this.#router.cannotQueue(command) ??
+      this.#router.cannotQueue(session, command, args) ??
       this.#admission.cannotQueue(command, args) ??
       session.transaction?.queue(command, args);
     if (refusal === null) session.reply(QUEUED);
@@ -185,7 +188,21 @@ export class Dispatcher {
     }
     // With an origin a message is an entry, so that the log tells whether it was published.
     const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
-    return { command, args, sent, internal, waits, isRead };
+    const slot = this.#slotOf(command, args);
+    return { command, args, sent, internal, waits, isRead: isRead && !this.#isOpen(slot), slot };
+  }
+
+  /** In a slot that moves key by key, reads are entries too: the log decides where a key is. */
+  #isOpen(slot: number): boolean {
+    return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
+  }
+
+  #slotOf(command: Task['command'], args: Args): number {
+    const { node, table, groups } = this.#host;
+    if (command.kind === 'local' || node.replica === null) return NO_SLOT;
+    if (node.replica.keyspace.slots !== null) return slotOfCommand(table, command, args);
+    if (command.hasSeveralKeys === true) groups.noteKeys(command, args);
+    return NO_SLOT;
   }
 
   /** Sends a dataset command along its route. */
@@ -205,11 +222,20 @@ export class Dispatcher {
       case 'proxy':
         this.#proxy(session, task);
         break;
+      case 'by-slot':
+        this.#proxyBySlot(session, task);
+        break;
+      case 'bounce':
+        session.remote?.bounce();
+        break;
+      case 'hold-until-idle':
+        session.holdUntilIdle(task.sent);
+        break;
       case 'redirect':
         this.#redirect(session, task);
         break;
       case 'hold-for-leader':
-        if (!this.#host.held.hold(session.transport, task.sent))
+        if (!this.#host.held.hold(session.transport, task.sent, route.atLeast))
           this.#giveUp(session, task, route.reply);
         break;
       case 'hold-for-turn':
@@ -265,8 +291,9 @@ export class Dispatcher {
   }
 
   /** The place of a command's reply, which arrives later. */
-  #pending(session: Session, { command, args, internal, waits }: Task): PendingReply {
+  #pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
+    pending.slot = slot;
     this.#host.statistics.observer.prepare(pending, args);
     if (internal !== null) {
       internal.sent();
@@ -297,10 +324,16 @@ export class Dispatcher {
     this.#host.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
   }
 
+  #proxyBySlot(session: Session, task: Task): void {
+    const pending = this.#pending(session, task);
+    session.enqueueRelayed(pending);
+    this.#host.groups.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
+  }
+
   #redirect(session: Session, task: Task): void {
     const { command, args } = task;
     this.#host.demotion.redirected(session);
-    const slot = command.kind === 'local' ? 0 : firstKeySlot(command, args);
+    const slot = command.kind === 'local' ? 0 : Math.max(task.slot, firstKeySlot(command, args));
     this.#answer(session, task, redirect(this.#replica, session.isSecure, slot));
   }
 
@@ -316,13 +349,15 @@ export class Dispatcher {
   runHere(pending: PendingReply, body: Buffer): void {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
-    const refusal = this.#host.access.refuseLate(pending, args);
+    pending.slot = this.#slotOf(command, args);
+    const refusal =
+      pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : this.#host.access.refuseLate(pending, args);
     if (refusal !== null) {
       session.finish(pending, refusal);
       return;
     }
     pending.request = this.#parse(command, args);
-    this.#run(pending, args, command.kind === 'read' && !isPatient);
+    this.#run(pending, args, command.kind === 'read' && !isPatient && !this.#isOpen(pending.slot));
   }
 
   /** Runs a proxied read on this node, just before the write that follows it is applied. */
@@ -391,7 +426,10 @@ export class Dispatcher {
     assert(command.kind !== 'local', 'a stale read is a dataset command');
     const request = this.#parse(command, args);
     const isRestricted = command.runsOthers === true && access.rights(session) !== null;
+    const { slots } = this.#replica.keyspace;
     if (isError(request)) session.reply(request);
+    else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
+    else if (this.#isOpen(task.slot)) return false;
     else if (session.pending === 0 && this.#replica.applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);

@@ -9,14 +9,19 @@ import type { Holder } from '../session/holder.ts';
 /** In ms, once the hold time is over and an election is given more time. */
 const RECHECK_INTERVAL = 100;
 
+interface Wait {
+  since: MonotonicMs;
+  /** In ms, whatever `raft.election-hold` is. */
+  readonly atLeast: number;
+}
+
 /**
  * Clients whose command waits for a leader. Clients give up on a quick CLUSTERDOWN; held for the
  * length of an election, they notice nothing.
  */
 export class ElectionHold {
   readonly #host: Shared;
-  /** Since when each has waited. */
-  readonly #holders: Map<Holder, MonotonicMs> = new Map();
+  readonly #holders: Map<Holder, Wait> = new Map();
   #timer: Timer | null = null;
   /** Held commands are being given up: they must not be held again. */
   #refusing = false;
@@ -43,10 +48,11 @@ export class ElectionHold {
     return this.#holders.size + this.#forTurn.size;
   }
 
-  hold(holder: Holder, args: Args): boolean {
-    if (this.#host.settings.raftElectionHold === 0 || this.#refusing) return false;
+  hold(holder: Holder, args: Args, atLeast: number = 0): boolean {
+    if (Math.max(this.#host.settings.raftElectionHold, atLeast) === 0 || this.#refusing)
+      return false;
     holder.hold(args);
-    this.#holders.set(holder, this.#host.now());
+    this.#holders.set(holder, { since: this.#host.now(), atLeast });
     this.#arm();
     return true;
   }
@@ -70,9 +76,10 @@ export class ElectionHold {
     if (this.#holders.size === 0) return;
     const held = [...this.#holders];
     this.#holders.clear();
-    for (const [holder, since] of held) {
+    for (const [holder, { since }] of held) {
       holder.release();
-      if (this.#holders.has(holder)) this.#holders.set(holder, since);
+      const wait = this.#holders.get(holder);
+      if (wait !== undefined) wait.since = since;
     }
   }
 
@@ -80,8 +87,8 @@ export class ElectionHold {
   #giveUp(): void {
     const { node, settings } = this.#host;
     const now = this.#host.now();
-    for (const [holder, since] of [...this.#holders]) {
-      if (!holdHasEnded(node.replica, settings, now - since)) continue;
+    for (const [holder, { since, atLeast }] of [...this.#holders]) {
+      if (now - since < atLeast || !holdHasEnded(node.replica, settings, now - since)) continue;
       this.#holders.delete(holder);
       this.#refusing = true;
       holder.release();
@@ -93,8 +100,9 @@ export class ElectionHold {
     if (this.#timer !== null || this.#holders.size === 0) return;
     const { world, settings } = this.#host;
     let first = Number.POSITIVE_INFINITY;
-    for (const since of this.#holders.values()) first = Math.min(first, since);
-    const left = first + settings.raftElectionHold - this.#host.now();
+    for (const { since, atLeast } of this.#holders.values())
+      first = Math.min(first, since + Math.max(settings.raftElectionHold, atLeast));
+    const left = first - this.#host.now();
     this.#timer = world.timers.after(left > 0 ? Math.max(1, left) : RECHECK_INTERVAL, () => {
       this.#timer = null;
       this.#giveUp();

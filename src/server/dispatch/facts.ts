@@ -1,7 +1,6 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import type { LocalSaving } from '../../commands/local.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { Evictor } from '../eviction/evictor.ts';
 import { MemoryGuard } from '../memory-guard.ts';
@@ -14,7 +13,6 @@ const TELL_INTERVAL = 10_000;
 
 interface FactsHost extends Shared {
   readonly table: CommandTable;
-  readonly saving: LocalSaving;
   readonly access: GateFacts['access'];
 }
 
@@ -51,7 +49,8 @@ export class NodeFacts implements GateFacts {
       cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
       applied: () => server.node.replica?.applied ?? 0,
       save: () => {
-        if (!server.settings.raftSnapshotDisable) server.saving.save(() => {});
+        if (!server.settings.raftSnapshotDisable)
+          server.node.replica?.snapshots.checkpoints.ask('snapshot', () => {});
       },
     });
   }

@@ -126,9 +126,10 @@ function canBeServed(command: Command, session: Session, facts: GateFacts): Erro
 }
 
 /**
- * INFO, SLOWLOG, CONFIG and their kin must see, and must not affect, what precedes them in a pipeline.
+ * INFO, CONFIG, MIGRATE and their kin must see, and must not affect, what precedes them in a pipeline.
  * SHUTDOWN, which has `no_multi`, must work even after a command that is stuck.
  */
 export function awaitsEarlier({ group, flags }: Command): boolean {
+  if (flags.includes('write')) return true;
   return group === 'server' && !flags.includes('fast') && !flags.includes('no_multi');
 }

@@ -21,7 +21,8 @@ import type {
 import type { CommandTable } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { getKeys } from '../../commands/key-positions.ts';
-import { keySlot } from '../../commands/key-slot.ts';
+import { loadingRefusal } from '../../commands/load/state.ts';
+import { movedTo } from '../../commands/slots/errors.ts';
 import { StepContext } from '../../commands/step.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
@@ -29,6 +30,7 @@ import type { Message } from '../../keyspace/outbox.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
+import { keySlot } from '../../slots/key-slot.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
@@ -38,6 +40,7 @@ import { decodeCommand } from '../observe/carried.ts';
 import { wordsOf } from '../observe/words.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import { askNode } from '../scripts/ask-node.ts';
+import { REPLY_OF_READ } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 
@@ -244,6 +247,10 @@ export class Reads {
   run(pending: PendingReply): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
+    const slots = this.#attached?.replica.keyspace.slots ?? null;
+    if (pending.slot >= 0 && slots?.serves(pending.slot) === false) {
+      return movedTo(slots, pending.slot, pending.session.isSecure);
+    }
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;
     const { request, time } = pending;
@@ -254,6 +261,16 @@ export class Reads {
       this.#stopwatch.explain(wordsOf(command.name, request), pending);
     }
     return reply;
+  }
+
+  /** Runs the waiting reads of these slots now. An entry appended after they arrived is committed. */
+  runWaiting(isWanted: (slot: number) => boolean): void {
+    for (const session of this.#waiting) {
+      for (const pending of session.waitingReads()) {
+        if (pending.state !== REPLY_OF_READ || !isWanted(pending.slot)) continue;
+        session.finish(pending, session.host.runRead(pending));
+      }
+    }
   }
 
   /**
@@ -309,6 +326,8 @@ export class Reads {
     assert(context !== undefined, 'only a node with a dataset reads');
     const { keyspace } = context;
     if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
+    const refusal = keyspace.isImporting ? loadingRefusal(command) : null;
+    if (refusal !== null) return refusal;
     context.db = keyspace.database(db);
     context.now = laterOf(time, keyspace.clock);
     context.budget.begin(this.#bytes);
@@ -434,7 +453,8 @@ function routeOf(command: DataCommand, args: Args, request: unknown): PendingRep
 }
 
 /** The cluster slot that MOVED names for a read. */
-function slotOf({ route }: PendingReply): number {
+function slotOf({ route, slot }: PendingReply): number {
+  if (slot >= 0) return slot;
   return typeof route === 'number' ? route : keySlot(Buffer.from(route, 'latin1'), 0, route.length);
 }
 

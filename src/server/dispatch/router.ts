@@ -6,27 +6,18 @@ import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
-import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
 import { JOINING, LOADING, NO_CLUSTER, NO_LEADER, NOT_RUN_HERE, TRANSFERRING } from '../errors.ts';
+import type { Groups } from '../groups/groups.ts';
 import type { Node } from '../node/node.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import type { Session } from '../session/session.ts';
+import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
+import { HOLD_FOR_SESSION, type Route } from './route.ts';
+import { refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
-
-/** Where a command goes. */
-export type Route =
-  /**
-   * `here`: this node leads. `follower-read`: here, after a read index. `stale-read`: this node's data will
-   * do. `close`: the client has hung up.
-   */
-  | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
-  /** Until there is a leader, or else it gets `reply`. */
-  | { readonly kind: 'hold-for-leader'; readonly reply: Reply }
-  /** Until the turn ends, the session's earlier commands are answered, or the log has room. */
-  | { readonly kind: 'hold-for-turn' | 'hold-for-session' | 'hold-for-room' }
-  | { readonly kind: 'refuse'; readonly reply: Reply };
 
 const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
@@ -35,7 +26,6 @@ const PROXY: Route = { kind: 'proxy' };
 const REDIRECT: Route = { kind: 'redirect' };
 const CLOSE: Route = { kind: 'close' };
 const HOLD_FOR_TURN: Route = { kind: 'hold-for-turn' };
-const HOLD_FOR_SESSION: Route = { kind: 'hold-for-session' };
 const HOLD_FOR_ROOM: Route = { kind: 'hold-for-room' };
 
 export interface RouterHost {
@@ -44,6 +34,8 @@ export interface RouterHost {
   readonly facts: GateFacts;
   readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
   readonly proxy: { isFullFor(session: Session): boolean };
+  readonly groups: Groups;
+  readonly saving: { readonly files: { readonly following: FollowingGate } };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean };
 }
@@ -60,7 +52,7 @@ export class Router {
   route(session: Session, task: Task, mayReadStale: boolean): Route {
     const { replica } = this.#host.node;
     if (replica === null) {
-      const reply = this.#noCluster;
+      const reply = replyOfGuest(this.#host.groups, session, task) ?? this.#noCluster;
       const isStarting = reply === LOADING && session.transport.kind === 'socket';
       return { kind: isStarting ? 'hold-for-leader' : 'refuse', reply };
     }
@@ -71,8 +63,22 @@ export class Router {
       };
     }
     if (task.waits && session.hasHungUp) return CLOSE;
+    const { groups } = this.#host;
+    const { slots } = replica.keyspace;
+    if (slots !== null) {
+      const route = routeBySlot(groups, replica, slots, session, task);
+      if (route !== null) return route;
+    } else if (groups.founding.isPending) {
+      groups.founding.look(replica);
+      if (groups.founding.isPending && replica.isLeader)
+        return { kind: 'hold-for-leader', reply: NO_LEADER };
+    } else if (session.groupLane?.isIdle === false) return HOLD_FOR_SESSION;
     if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
-      return this.#onLeader(session, replica, task);
+      const { saving, settings } = this.#host;
+      return (
+        routeOfCopy(saving.files.following, replica, task, settings) ??
+        this.#onLeader(session, replica, task)
+      );
     }
     return this.#elsewhere(session, replica, task, mayReadStale);
   }
@@ -159,8 +165,17 @@ export class Router {
    * EXEC has no keys of its own and is proxied. Clients do not follow redirects for keys of several
    * slots.
    */
-  cannotQueue(command: DataCommand | LocalCommand): ErrorReply | null {
-    const { replica, state } = this.#host.node;
+  cannotQueue(
+    session: Session,
+    command: DataCommand | LocalCommand,
+    args: Args,
+  ): ErrorReply | null {
+    const { groups, node } = this.#host;
+    const { replica, state } = node;
+    const { transaction } = session;
+    const slots = replica?.keyspace.slots ?? null;
+    if (slots !== null) return refuseQueued(groups, slots, session, command, args);
+    if (transaction !== null) transaction.slot = groups.noteQueued(command, args, transaction.slot);
     // A node that is opening its files holds the EXEC.
     return command.kind === 'local' || replica !== null || state === 'loading'
       ? null

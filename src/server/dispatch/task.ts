@@ -15,4 +15,6 @@ export interface Task {
   readonly waits: boolean;
   /** It needs no entry. One that waits must be parked on every node, even if it only reads. */
   readonly isRead: boolean;
+  /** In a sharded group: the slot of its keys. */
+  readonly slot: number;
 }

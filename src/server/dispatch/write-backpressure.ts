@@ -1,3 +1,4 @@
+import { UNAPPLIED } from '../../replica/snapshot/bound/log-bound.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Holder } from '../session/holder.ts';
@@ -9,8 +10,8 @@ interface BackpressureHost extends Shared {
 
 /**
  * Back-pressure: while more than `raft.max-uncommitted-size` bytes are proposed and not applied,
- * or eviction cannot keep up, clients' writes wait, and so do the commands behind them. Nothing is
- * dropped, the clients' sockets fill up; clients that do not write notice nothing.
+ * or eviction or snapshots cannot keep up, clients' writes wait, and so do the commands behind them.
+ * Nothing is dropped, the clients' sockets fill up; clients that do not write notice nothing.
  */
 export class WriteBackpressure {
   readonly #server: BackpressureHost;
@@ -31,10 +32,7 @@ export class WriteBackpressure {
 
   /** Whether writes must wait. */
   get isOn(): boolean {
-    const { settings, facts } = this.#server;
-    return (
-      this.#isFull || this.#unapplied() > settings.raftMaxUncommittedSize || facts.evictor.isBehind
-    );
+    return this.#isFull || this.#isAbove(1) || this.#server.facts.evictor.isBehind;
   }
 
   hold(holder: Holder, args: Args): void {
@@ -48,11 +46,9 @@ export class WriteBackpressure {
     const { evictor } = this.#server.facts;
     evictor.advance();
     if (!this.#isFull) return;
-    const { settings, facts } = this.#server;
     // Without disk space they would wait for long; a retry refuses them.
-    if (facts.logRefusal === null) {
-      if (this.#unapplied() > settings.raftMaxUncommittedSize / 2 || evictor.isBehind) return;
-    }
+    if (this.#server.facts.logRefusal === null && (this.#isAbove(1 / 2) || evictor.isBehind))
+      return;
     this.#isFull = false;
     // A holder that is held again goes to the end, but then it is full and this loop ends.
     for (const holder of this.#holders) {
@@ -62,7 +58,13 @@ export class WriteBackpressure {
     }
   }
 
-  #unapplied(): number {
-    return this.#server.node.replica?.unappliedBytes ?? 0;
+  /** Whether the log is full, or more than this share of the allowed bytes is not applied. */
+  #isAbove(share: number): boolean {
+    const { node, settings } = this.#server;
+    const { replica } = node;
+    if (replica === null) return false;
+    const { bound } = replica.snapshots;
+    const most = Math.min(settings.raftMaxUncommittedSize, bound.limit * UNAPPLIED);
+    return replica.unappliedBytes > most * share || bound.holdsWrites;
   }
 }

@@ -7,6 +7,7 @@ import { EntryHeader } from '../../replica/entry-header.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
@@ -56,6 +57,10 @@ export class Writes {
       pending.command = entry.command;
       pending.request = entry.request;
       args = entry.args;
+    }
+    if (pending.slot !== NO_SLOT) {
+      pending.header ??= new EntryHeader();
+      pending.header.slot = pending.slot;
     }
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);

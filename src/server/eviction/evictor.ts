@@ -68,6 +68,7 @@ export class Evictor {
     if (maxmemory === 0 || evictionOrder(settings) === null) return false;
     const { replica } = node;
     if (replica?.servesReads !== true || !replica.raft.acceptsProposals) return false;
+    if (replica.keyspace.isFollowing) return false;
     const coming = replica.keyspace.bytes + replica.unappliedBytes;
     return coming > maxmemory * (1 + TOLERATED_PART) && !this.isFull;
   }
@@ -90,7 +91,7 @@ export class Evictor {
     const excess = evictionOrder(settings) === null ? 0 : this.#excess();
     this.#watch(excess > 0);
     if (excess <= 0 || !replica.servesReads || !replica.raft.acceptsProposals) return;
-    if (replica.space.refusal !== null) return;
+    if (replica.space.refusal !== null || replica.keyspace.isFollowing) return;
     const { term } = replica.raft;
     if (term === this.#term && replica.applied < this.#index) return;
     this.#victims.begin(replica.keyspace);

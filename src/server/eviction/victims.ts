@@ -3,6 +3,8 @@ import { Prng } from '../../base/prng.ts';
 import type { EvictionPolicy } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { slotOfKey } from '../../slots/key-slot.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
 import { EvictionPool } from './pool.ts';
 
 /** Bounds of one entry, which all nodes must apply without a pause. One key is always allowed. */
@@ -57,6 +59,7 @@ export class Victims {
   readonly #chosen: Set<string> = new Set();
   #databases: readonly Candidates[] = [];
   #words: string[] = [];
+  #slots: SlotView | null = null;
   /** Bytes that the keys of this choice take. */
   freed = 0;
 
@@ -67,6 +70,7 @@ export class Victims {
   /** All keys chosen earlier are gone, or stay. */
   begin(keyspace: Keyspace): void {
     this.#databases = keyspace.databases().map(({ candidates }) => candidates);
+    this.#slots = keyspace.slots;
     this.#chosen.clear();
     this.freed = 0;
   }
@@ -132,6 +136,7 @@ export class Victims {
       const candidates = this.#databases[db];
       const id = candidates?.find(key) ?? -1;
       if (candidates === undefined || id === -1 || this.#chosen.has(key)) continue;
+      if (this.#slots?.serves(slotOfKey(key)) === false) continue;
       // It was used since.
       if (candidates.rank(id, order, now) < rank) continue;
       this.#chosen.add(key);

@@ -34,6 +34,7 @@ interface Transfer {
 interface AdminHost extends BootstrapHost {
   readonly peerDoor: PeerDoor;
   readonly reads: Reads;
+  readonly witnesses: { readonly hosted: Pick<RaftAdmin, 'hostWitness' | 'unhostWitness'> };
 }
 
 /** RAFT.* administration on this node. */
@@ -68,19 +69,19 @@ export class Admin implements RaftAdmin {
   }
 
   leaderError(isSecure: boolean): ErrorReply | null {
-    const { replica } = this.#server.node;
-    if (replica === null) return this.stateError();
-    return replica.isLeader ? null : redirect(replica, isSecure);
+    const { member } = this.#server.node;
+    if (member === null) return this.stateError();
+    return member.isLeader && !member.isWitness ? null : redirect(member, isSecure);
   }
 
   uninitializedError(joins: boolean): ErrorReply | null {
-    const { state, replica } = this.#server.node;
-    const isUnheard = joins && replica?.isUnheard === true;
+    const { state, member } = this.#server.node;
+    const isUnheard = joins && member?.isUnheard === true;
     return state === 'uninitialized' || isUnheard ? null : ALREADY_MEMBER;
   }
 
-  init(clusterId: string | null, done: (reply: Reply) => void): void {
-    this.#members.init(clusterId, done);
+  init(clusterId: string | null, done: (reply: Reply) => void, nodeId?: number): void {
+    this.#members.init(clusterId, done, nodeId);
   }
 
   join(addresses: readonly HostPort[], done: (reply: Reply) => void): void {
@@ -93,6 +94,18 @@ export class Admin implements RaftAdmin {
 
   removeNode(id: number, isForced: boolean, done: (reply: Reply) => void): void {
     this.#members.remove(id, isForced, done);
+  }
+
+  hostWitness(
+    clusterId: string,
+    addresses: readonly HostPort[],
+    done: (reply: Reply) => void,
+  ): void {
+    this.#server.witnesses.hosted.hostWitness(clusterId, addresses, done);
+  }
+
+  unhostWitness(clusterId: string, done: (reply: Reply) => void): void {
+    this.#server.witnesses.hosted.unhostWitness(clusterId, done);
   }
 
   transferLeader(id: number, done: (reply: Reply) => void): void {
@@ -145,7 +158,7 @@ export class Admin implements RaftAdmin {
 
   nodeShutdown(id: number): ErrorReply | null {
     const { node, settings } = this.#server;
-    const own = node.replica?.self ?? settings.raftId;
+    const own = node.member?.self ?? settings.raftId;
     if (id !== own || id === 0) return new ErrorReply('invalid node id');
     this.#server.removed();
     return null;

@@ -1,11 +1,13 @@
-import { type LogIndex, NO_NODE } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { packMeta } from '../../replica/snapshot/store/meta.ts';
 import { chunkBytes, joinEntries } from '../../replica/snapshot/transfer/frames.ts';
-import { OutgoingSnapshot } from '../../replica/snapshot/transfer/outgoing.ts';
-import { ErrorReply, MapReply, type Reply } from '../../resp/reply.ts';
+import { OutgoingSnapshot, type SnapshotSource } from '../../replica/snapshot/transfer/outgoing.ts';
+import { ErrorReply, isError, MapReply, type Reply } from '../../resp/reply.ts';
+import { countSlots } from '../../slots/ranges.ts';
+import { served } from '../../slots/state.ts';
 import type { SnapshotEntry } from '../../world/snapshot-store.ts';
 import type { Clock } from '../../world/world.ts';
+import { FreshSnapshot, STORE_GONE } from './fresh-snapshot.ts';
 
 /** Most bytes of records in a reply, unless a single record is larger. */
 const MAX_PORTION_BYTES: number = 1024 * 1024;
@@ -13,36 +15,16 @@ const MAX_PORTION_BYTES: number = 1024 * 1024;
 const MAX_ASKED = 4;
 /** Milliseconds without a request after which a backup is ended. */
 export const IDLE_MS = 60_000;
-/** Milliseconds a leader tries to confirm that it still leads. After that, what it has must do. */
-const CONFIRM_MS = 5000;
 
 const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
 const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');
 const ENDED = new ErrorReply('ERR the backup was ended');
-const REPLACED = new ErrorReply(
-  'ERR this node is installing a snapshot: retry later, or on another node',
-);
-const STORE_GONE = new ErrorReply('ERR the snapshot store was reopened: restart the backup');
-
-const NOTHING_COMMITTED = new ErrorReply(
-  'ERR there is no leader, and nothing is known to be committed here: all that this node has is in its log. ' +
-    'If the other nodes are lost for good, see balsa-admin recover --help',
-);
 
 type Done = (reply: Reply) => void;
 
 interface Asked {
   readonly maxBytes: number;
   readonly done: Done;
-}
-
-/** What must be applied before the snapshot is taken. */
-interface Goal {
-  readonly index: LogIndex;
-  /** On a leader: the read barrier that proves that it led when it was asked. */
-  readonly barrier: number;
-  readonly term: number;
-  readonly since: number;
 }
 
 /** One backup: waits until all is applied, takes a snapshot, and sends its records. */
@@ -52,9 +34,7 @@ export class BackupRun {
   readonly #log: (text: string) => void;
   /** Gets the facts, or why there are none; null afterwards. */
   #begun: Done | null;
-  #goal: Goal | null;
-  /** It certainly holds everything acknowledged before. */
-  #isComplete = false;
+  readonly #fresh: FreshSnapshot;
   #snapshot: OutgoingSnapshot | null = null;
   #ahead: readonly SnapshotEntry[] = [];
   #asked: Asked[] = [];
@@ -73,35 +53,18 @@ export class BackupRun {
     this.#clock = clock;
     this.#log = setup.log;
     this.#begun = setup.begun;
-    const { raft, isLeader } = replica;
-    const barrier = isLeader ? raft.readIndex() : 0;
-    const since = clock.monotonic();
-    this.#goal = { index: raft.commit, barrier, term: raft.term, since };
-    this.#lastUse = since;
-    replica.touch();
+    this.#lastUse = clock.monotonic();
+    this.#fresh = new FreshSnapshot(replica, clock, (outcome) => {
+      if (isError(outcome)) this.end(outcome);
+      else this.#open(outcome);
+    });
   }
 
   /** Called periodically: goes on if it can, or ends if it must. */
   look(): void {
     if (this.isOver) return;
-    const goal = this.#goal;
-    if (this.#begun !== null && this.#replica.snapshots.isLoading) this.end(REPLACED);
-    else if (goal !== null && this.#isReached(goal)) this.#save(goal);
-    else if (this.#snapshot !== null) this.#lookAtSnapshot(this.#snapshot);
-  }
-
-  #isReached({ index, barrier, term, since }: Goal): boolean {
-    const { raft, applied, isLeader } = this.#replica;
-    if (applied < index) return false;
-    const leads = barrier > 0 && isLeader && raft.term === term;
-    this.#isComplete = leads && raft.readConfirmed >= barrier && applied >= raft.leadershipStart;
-    return this.#isComplete || !leads || this.#clock.monotonic() - since >= CONFIRM_MS;
-  }
-
-  /** The other nodes can tell this one what is committed. */
-  get #hasLeader(): boolean {
-    const { leader, isLeader } = this.#replica;
-    return isLeader ? this.#isComplete : leader !== NO_NODE;
+    if (this.#snapshot === null) this.#fresh.look();
+    else this.#lookAtSnapshot(this.#snapshot);
   }
 
   #lookAtSnapshot(snapshot: OutgoingSnapshot): void {
@@ -112,45 +75,26 @@ export class BackupRun {
     }
   }
 
-  /** Everything is applied: takes a snapshot of it, unless one already has it all. */
-  #save(goal: Goal): void {
-    this.#goal = null;
-    const index = this.#replica.applied;
-    const outcome = this.#replica.snapshots.checkpoints.ask('snapshot', (failure) => {
-      if (this.isOver) return;
-      const { stored } = this.#replica.snapshots.disk;
-      if (failure !== null) this.end(new ErrorReply(`ERR the snapshot cannot be made: ${failure}`));
-      // The answer may be about a snapshot that was already being written.
-      else if (stored === null || stored.meta.index < index) this.#save(goal);
-      else this.#open();
-    });
-    if (outcome === 'nothing') this.#open();
-    else if (outcome === 'blocked') this.end(REPLACED);
-  }
-
-  #open(): void {
-    const { store, stored } = this.#replica.snapshots.disk;
-    if (store === null || stored === null) {
-      this.end(this.#replica.applied === 0 ? NOTHING_COMMITTED : STORE_GONE);
-      return;
-    }
+  #open({ store, stored }: SnapshotSource): void {
     this.#snapshot = new OutgoingSnapshot({ store, stored });
     this.#snapshot.seek(null, MAX_PORTION_BYTES);
     this.#lastUse = this.#clock.monotonic();
     const { meta } = stored;
+    const { slots } = this.#replica.keyspace;
     this.#log(`started at entry ${meta.index}, ${meta.facts.totals.bytes} bytes`);
     this.#begun?.(
       new MapReply([
         ['cluster_id', meta.clusterId],
         ['node_id', this.#replica.self],
         ['role', this.#replica.isLeader ? 'leader' : 'follower'],
-        ['complete', this.#isComplete ? 'yes' : 'no'],
-        ['has_leader', this.#hasLeader ? 'yes' : 'no'],
+        ['complete', this.#fresh.isComplete ? 'yes' : 'no'],
+        ['has_leader', this.#fresh.hasLeader ? 'yes' : 'no'],
         ['entries_left', Math.max(0, this.#replica.raft.last - meta.index)],
         ['index', meta.index],
         ['term', meta.term],
         ['records', meta.facts.totals.records],
         ['bytes', meta.facts.totals.bytes],
+        ...(slots === null ? [] : [['group_slots', countSlots(served(slots.state))] as const]),
         ['meta', packMeta(stored)],
       ]),
     );
@@ -213,6 +157,7 @@ export class BackupRun {
   end(reason: ErrorReply = ENDED): void {
     if (this.isOver) return;
     this.isOver = true;
+    this.#fresh.cancel();
     this.#snapshot?.close();
     this.#snapshot = null;
     this.#ahead = [];

@@ -19,6 +19,8 @@ export class Backups implements LocalBackups {
   /** By session id. */
   readonly #runs: Map<number, BackupRun> = new Map();
   #timer: Timer | null = null;
+  /** When a client last read one to its end, by the wall clock. */
+  lastCompletedAt: number | null = null;
 
   constructor(server: Shared) {
     this.#server = server;
@@ -42,8 +44,14 @@ export class Backups implements LocalBackups {
   next(session: LocalSession, maxBytes: number, done: (reply: Reply) => void): void {
     this.#forgetOver();
     const run = this.#runs.get(session.id);
-    if (run === undefined) done(NONE);
-    else run.next(maxBytes, done);
+    if (run === undefined) {
+      done(NONE);
+      return;
+    }
+    run.next(maxBytes, (reply) => {
+      if (reply === null) this.lastCompletedAt = this.#server.world.clock.wall();
+      done(reply);
+    });
   }
 
   end(session: LocalSession): Reply {

@@ -1,5 +1,6 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { ClusterFacts, ClusterNode } from '../../commands/local.ts';
+import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { JOINING, NO_CLUSTER } from '../errors.ts';
 import type { Node } from '../node/node.ts';
@@ -15,7 +16,7 @@ function nodeName(clusterId: string, id: number): string {
  */
 function clusterNodes(replica: Replica, isSecure: boolean): ClusterNode[] {
   const leader = replica.leader;
-  const nodes = replica.raft.configuration.members.map((member): ClusterNode => {
+  const nodes = dataMembers(replica.raft.configuration).map((member): ClusterNode => {
     const myself = member.id === replica.self;
     const link = replica.peers.link(member.id);
     const since = link?.connected === true ? link.lastConnectedAt : null;

@@ -112,6 +112,12 @@ export class ServerContext implements LocalContext {
     return (reply) => this.#finish(pending, reply);
   }
 
+  deferAlone(): (reply: Reply) => void {
+    const done = this.defer();
+    if (this.#deferred !== null) this.#deferred.receiver = new LoginReceiver(this.session);
+    return done;
+  }
+
   waitForCopies(wanted: CopiesWanted, reply: (copies: Copies) => Reply): Reply | Deferred {
     const { session } = this;
     const { copies } = this.node;

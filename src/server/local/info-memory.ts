@@ -1,5 +1,6 @@
 import { programStats } from '../../commands/scripting/program-stats.ts';
 import { EMPTY_BYTES } from '../../keyspace/state.ts';
+import { memoryStatus } from '../status/server-status.ts';
 import type { Fields, InfoSource } from './info-sections.ts';
 
 type Programs = ReturnType<typeof programStats>;
@@ -13,11 +14,9 @@ const NO_PROGRAMS: Programs = {
 };
 
 export function memory(source: InfoSource): Fields {
-  const { world, settings, node, facts, clients, statistics } = source;
-  const { limits } = world.process;
-  const { total, heap } = world.process.memory();
-  const { used, peak } = facts.evictor;
-  const resident = world.process.resident();
+  const { node, clients, statistics } = source;
+  const status = memoryStatus(source);
+  const { used, peak, resident, heapAndBuffers: total } = status;
   const programs = node.replica === null ? NO_PROGRAMS : programStats(node.replica.keyspace);
   const overhead = Math.min(used, EMPTY_BYTES + programs.scriptBytes + programs.libraryBytes);
   const datasetShare = (used - overhead) / Math.max(1, used - EMPTY_BYTES);
@@ -32,10 +31,10 @@ export function memory(source: InfoSource): Fields {
     ['used_memory_startup', EMPTY_BYTES],
     ['used_memory_dataset', used - overhead],
     ['used_memory_dataset_perc', `${(100 * datasetShare).toFixed(2)}%`],
-    ...withHuman('total_system_memory', limits.machine),
+    ...withHuman('total_system_memory', status.machine),
     ...scripting(source, programs),
-    ...withHuman('maxmemory', settings.maxmemory),
-    ['maxmemory_policy', settings.maxmemoryPolicy],
+    ...withHuman('maxmemory', status.max),
+    ['maxmemory_policy', status.policy],
     ['mem_fragmentation_ratio', (resident / total).toFixed(2)],
     ['mem_fragmentation_bytes', resident - total],
     // `used_memory` has no buffers that eviction would have to leave out.
@@ -45,10 +44,10 @@ export function memory(source: InfoSource): Fields {
     // A deleted value goes straight to the garbage collector.
     ['lazyfree_pending_objects', 0],
     ['lazyfreed_objects', statistics.observer.lazilyFreed],
-    ['heap_used', heap + (node.replica?.keyspace.cellBytes ?? 0)],
+    ['heap_used', status.heap],
     ['heap_and_buffers_used', total],
-    ['heap_limit', limits.heap],
-    ['writes_refused', facts.outOfMemory === null ? 0 : 1],
+    ['heap_limit', status.heapLimit],
+    ['writes_refused', status.refusesWrites ? 1 : 0],
   ];
 }
 

@@ -1,16 +1,16 @@
 import { NO_NODE } from '../../base/ids.ts';
-import { REDIS_VERSION, VERSION } from '../../base/version.ts';
 import { toByteString } from '../../config/words.ts';
-import type { Access } from '../access/access.ts';
-import type { ElectionHold } from '../dispatch/election-hold.ts';
-import type { NodeFacts } from '../dispatch/facts.ts';
-import type { Pause } from '../dispatch/pause.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import type { Shared } from '../node/shared.ts';
 import { announced } from '../policy/announcements.ts';
-import type { ProxyClient } from '../proxy/client.ts';
-import type { Exchange } from '../pubsub/exchange.ts';
-import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
+import {
+  clientsStatus,
+  counters,
+  databasesStatus,
+  lifetimeCounters,
+  serverStatus,
+} from '../status/server-status.ts';
+import type { StatusSource } from '../status/source.ts';
+import type { Status } from '../status/status.ts';
 import type { Admin } from './admin.ts';
 import type { Saving } from './saving.ts';
 
@@ -18,112 +18,81 @@ import type { Saving } from './saving.ts';
 export type Fields = readonly (readonly [string, string | number])[];
 
 /** What INFO reports on. */
-export interface InfoSource extends Shared {
-  readonly access: Pick<Access, 'denialCounts'>;
-  readonly dispatcher: { readonly pause: Pause };
+export interface InfoSource extends StatusSource {
   readonly admin: Admin;
-  readonly held: ElectionHold;
-  readonly facts: NodeFacts;
-  readonly proxy: ProxyClient;
-  readonly pubsub: Exchange;
   readonly reads: Reads;
   readonly saving: Saving;
+  readonly witnesses: { readonly fields: Fields };
+  readonly status: Status;
 }
 
-export function server({ world, settings, runId, startedAt, config }: InfoSource): Fields {
-  const uptime = Math.floor((world.clock.monotonic() - startedAt) / 1000);
+export function server(source: InfoSource): Fields {
+  const { world, settings, config } = source;
+  const status = serverStatus(source);
   return [
-    ['redis_version', REDIS_VERSION],
-    ['balsa_version', VERSION],
+    ['redis_version', status.redisVersion],
+    ['balsa_version', status.version],
     ['redis_git_sha1', '00000000'],
     ['redis_git_dirty', 0],
     ['redis_mode', 'standalone'],
-    ['os', world.process.os],
+    ['os', status.os],
     ['arch_bits', 64],
-    ['runtime', world.process.runtime],
-    ['process_id', world.process.pid],
-    ['run_id', runId],
-    ['tcp_port', settings.port || settings.tlsPort],
+    ['runtime', status.runtime],
+    ['process_id', status.pid],
+    ['run_id', status.runId],
+    ['tcp_port', status.port],
+    ['http_port', status.httpPort],
     ['server_time_usec', Math.floor(world.clock.wall() * 1000)],
-    ['uptime_in_seconds', uptime],
-    ['uptime_in_days', Math.floor(uptime / 86400)],
+    ['uptime_in_seconds', status.uptimeSeconds],
+    ['uptime_in_days', Math.floor(status.uptimeSeconds / 86400)],
     ['hz', Math.round(1000 / settings.raftPeriodicInterval)],
     ['config_file', toByteString(config.file ?? '')],
+    ['availability_zone', settings.availabilityZone.replace(/[\r\n]/g, ' ')],
   ];
 }
 
 export function clients(source: InfoSource): Fields {
-  const { clients: open, settings, proxy, held, node, pubsub, dispatcher } = source;
-  const blocked = node.replica?.blocked.facts();
-  let input = 0;
-  let output = 0;
-  // Their commands wait at the leader.
-  let blockedElsewhere = 0;
-  let subscribers = 0;
+  const status = clientsStatus(source);
+  const blocked = source.node.replica?.blocked.facts();
   let watching = 0;
   const watched = new Set<string>();
-  for (const connection of open.all()) {
-    const { subscriptions, watches } = connection.session;
-    if (subscriptions !== null) subscribers++;
+  for (const { session } of source.clients.all()) {
+    const { watches } = session;
     if (watches?.isEmpty === false) watching++;
     for (const { db, key } of watches?.keys ?? []) watched.add(`${db}:${key}`);
-    if (connection.session.blockedOn?.state === REPLY_FROM_ELSEWHERE) blockedElsewhere++;
-    input = Math.max(input, connection.queryBufferBytes);
-    output = Math.max(output, connection.socket.buffered);
   }
   return [
-    ['connected_clients', open.count],
+    ['connected_clients', status.connected],
     ['cluster_connections', 0],
-    ['maxclients', settings.maxclients],
-    ['client_recent_max_input_buffer', input],
-    ['client_recent_max_output_buffer', output],
-    ['blocked_clients', (blocked?.clients ?? 0) + blockedElsewhere + dispatcher.pause.count],
-    ['tracking_clients', pubsub.tracking.counts().clients],
-    ['pubsub_clients', subscribers],
+    ['maxclients', status.max],
+    ['client_recent_max_input_buffer', status.maxInputBuffer],
+    ['client_recent_max_output_buffer', status.maxOutputBuffer],
+    ['blocked_clients', status.blocked],
+    ['tracking_clients', status.tracking],
+    ['pubsub_clients', status.subscribed],
     ['watching_clients', watching],
     ['total_watched_keys', watched.size],
     ['clients_in_timeout_table', blocked?.withTimeout ?? 0],
     ['total_blocking_keys', blocked?.keys ?? 0],
     ['total_blocking_keys_on_nokey', blocked?.noticing ?? 0],
-    ['held_clients', held.count],
-    ['proxied_commands_outstanding', proxy.outstanding],
+    ['held_clients', status.held],
+    ['proxied_commands_outstanding', source.proxy.outstanding],
   ];
-}
-
-/** Counters that other parts keep, and never reset. */
-export function lifetimeCounters({
-  node,
-  clients,
-  access,
-}: InfoSource): ReadonlyMap<string, number> {
-  const keyspace = node.replica?.keyspace;
-  const denied = access.denialCounts;
-  return new Map([
-    ['expired_keys', keyspace?.expired ?? 0],
-    ['expired_subkeys', keyspace?.expiredFields ?? 0],
-    ['evicted_keys', keyspace?.evicted ?? 0],
-    ['evicted_clients', clients.evicted],
-    ['keyspace_hits', keyspace?.hits ?? 0],
-    ['keyspace_misses', keyspace?.misses ?? 0],
-    ['acl_access_denied_auth', denied.auth],
-    ['acl_access_denied_cmd', denied.command],
-    ['acl_access_denied_key', denied.key],
-    ['acl_access_denied_channel', denied.channel],
-  ]);
 }
 
 export function stats(source: InfoSource): Fields {
   const { statistics, pubsub, facts } = source;
+  const counted = counters(source);
   const tracked = pubsub.tracking.counts();
   return [
-    ['total_connections_received', statistics.connections],
-    ['total_commands_processed', statistics.commands],
-    ['instantaneous_ops_per_sec', statistics.commandsPerSecond],
-    ['total_net_input_bytes', statistics.netInput],
-    ['total_net_output_bytes', statistics.netOutput],
+    ['total_connections_received', counted.connections],
+    ['total_commands_processed', counted.commands],
+    ['instantaneous_ops_per_sec', counted.commandsPerSecond],
+    ['total_net_input_bytes', counted.netInput],
+    ['total_net_output_bytes', counted.netOutput],
     ['instantaneous_input_kbps', (statistics.inputRate.perSecond / 1024).toFixed(2)],
     ['instantaneous_output_kbps', (statistics.outputRate.perSecond / 1024).toFixed(2)],
-    ['rejected_connections', statistics.rejectedConnections],
+    ['rejected_connections', counted.rejectedConnections],
     ...statistics.sinceReset(lifetimeCounters(source)),
     ['total_eviction_exceeded_time', facts.evictor.totalExceededTime],
     ['current_eviction_exceeded_time', facts.evictor.exceededTime],
@@ -132,11 +101,11 @@ export function stats(source: InfoSource): Fields {
     ['pubsubshard_channels', pubsub.subscriptions.names('shard').length],
     ['latest_fork_usec', 0],
     ['total_forks', 0],
-    ['migrate_cached_sockets', 0],
+    ['migrate_cached_sockets', source.groups.migrations.cachedSockets],
     ['tracking_total_keys', tracked.keys],
     ['tracking_total_items', tracked.items],
     ['tracking_total_prefixes', tracked.prefixes],
-    ['total_error_replies', statistics.errors],
+    ['total_error_replies', counted.errors],
   ];
 }
 
@@ -154,7 +123,7 @@ export function replication({ node, settings }: InfoSource): Fields {
     ];
   }
   if (replica.isLeader) {
-    const followers = [...replica.raft.progress()];
+    const followers = replica.raft.dataProgress();
     return [
       ['role', 'master'],
       [
@@ -212,14 +181,9 @@ export function cluster(): Fields {
   return [['cluster_enabled', 1]];
 }
 
-export function keyspace({ node }: InfoSource): Fields {
-  const { replica } = node;
-  if (replica === null) return [];
-  const rows: [string, string][] = [];
-  for (const [index, db] of replica.keyspace.databases().entries()) {
-    if (db.size > 0) {
-      rows.push([`db${index}`, `keys=${db.size},expires=${db.deadlines},avg_ttl=0`]);
-    }
-  }
-  return rows;
+export function keyspace(source: InfoSource): Fields {
+  return databasesStatus(source).map(({ index, keys, expiring }) => [
+    `db${index}`,
+    `keys=${keys},expires=${expiring},avg_ttl=0`,
+  ]);
 }

@@ -1,4 +1,5 @@
 import type { SnapshotLoader } from '../../replica/snapshot/store/loader.ts';
+import { snapshotStatus } from '../status/raft-status.ts';
 import type { Fields, InfoSource } from './info-sections.ts';
 
 const NONE = -1;
@@ -6,19 +7,17 @@ const NONE = -1;
 type Progress = Pick<SnapshotLoader, 'startedAt' | 'totalBytes' | 'loadedBytes'>;
 
 /** The current snapshot, and what was done with snapshots since the process started. */
-export function raftSnapshot({ node, settings }: InfoSource): Fields {
-  const snapshots = node.replica?.snapshots;
-  const snapshot = snapshots?.disk.stored?.meta;
-  const running = snapshots?.checkpoints.inProgress ?? null;
+export function raftSnapshot(source: InfoSource): Fields {
+  const snapshot = snapshotStatus(source);
+  const running = source.node.member?.snapshots.checkpoints.inProgress ?? null;
   return [
-    ['raft_snapshot_filename', settings.dbfilename],
-    ['raft_snapshot_last_idx', snapshot?.index ?? 0],
-    ['raft_snapshot_last_term', snapshot?.term ?? 0],
-    // The store exists before its first snapshot.
-    ['raft_snapshot_size', snapshot === undefined ? 0 : (snapshots?.disk.store?.size() ?? 0)],
-    ['raft_snapshot_time_secs', snapshots?.checkpoints.history.lastSeconds ?? NONE],
-    ['raft_snapshots_created', snapshots?.checkpoints.history.created ?? 0],
-    ['raft_snapshots_received', snapshots?.received ?? 0],
+    ['raft_snapshot_filename', source.settings.dbfilename],
+    ['raft_snapshot_last_idx', snapshot.index],
+    ['raft_snapshot_last_term', snapshot.term],
+    ['raft_snapshot_size', snapshot.bytes],
+    ['raft_snapshot_time_secs', snapshot.durationSeconds ?? NONE],
+    ['raft_snapshots_created', snapshot.created],
+    ['raft_snapshots_received', snapshot.received],
     ['raft_snapshot_in_progress', running === null ? 'no' : 'yes'],
     ['raft_snapshot_in_progress_last_idx', running?.index ?? NONE],
     ['raft_snapshot_in_progress_last_term', running?.term ?? NONE],
@@ -26,25 +25,27 @@ export function raftSnapshot({ node, settings }: InfoSource): Fields {
 }
 
 /** The Redis fields that mean something here: an RDB file is a checkpoint. */
-export function persistence({ node, saving, world }: InfoSource): Fields {
+export function persistence(source: InfoSource): Fields {
+  const { node, world, saving } = source;
+  const snapshot = snapshotStatus(source);
   const snapshots = node.replica?.snapshots;
-  const checkpoints = snapshots?.checkpoints;
-  const startedAt = checkpoints?.startedAt ?? null;
+  const startedAt = snapshots?.checkpoints.startedAt ?? null;
   const seconds =
     startedAt === null ? NONE : Math.floor((world.clock.monotonic() - startedAt) / 1000);
   const fields: Fields = [
-    ['loading', node.state === 'loading' ? 1 : 0],
+    ['loading', node.state === 'loading' || node.replica?.keyspace.isImporting === true ? 1 : 0],
     ['async_loading', 0],
-    ['rdb_changes_since_last_save', checkpoints?.changes ?? 0],
-    ['rdb_bgsave_in_progress', saving.isRunning ? 1 : 0],
-    ['rdb_last_save_time', saving.lastSave],
-    ['rdb_last_bgsave_status', (checkpoints?.history.lastFailure ?? null) === null ? 'ok' : 'err'],
-    ['rdb_last_bgsave_time_sec', checkpoints?.history.lastSeconds ?? NONE],
+    ['rdb_changes_since_last_save', snapshot.changesSince],
+    ['rdb_bgsave_in_progress', snapshot.isRunning ? 1 : 0],
+    ['rdb_last_save_time', snapshot.lastSaveSeconds],
+    ['rdb_last_bgsave_status', (snapshot.failure ?? saving.dump.failure) === null ? 'ok' : 'err'],
+    ['rdb_last_bgsave_time_sec', snapshot.durationSeconds ?? NONE],
     ['rdb_current_bgsave_time_sec', seconds],
-    ['rdb_saves', checkpoints?.history.created ?? 0],
+    ['rdb_saves', snapshot.created],
     ['aof_enabled', 0],
-    ['aof_rewrite_in_progress', 0],
+    ['aof_rewrite_in_progress', saving.isRewriting ? 1 : 0],
     ['aof_rewrite_scheduled', 0],
+    ['aof_last_bgrewrite_status', saving.lastRewriteFailed ? 'err' : 'ok'],
     ['aof_last_write_status', 'ok'],
   ];
   if (node.state !== 'loading') return fields;

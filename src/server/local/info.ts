@@ -1,3 +1,5 @@
+import { backlogMemory, syncCounts, withFeed } from './feed/info-feed.ts';
+import { withSource } from './follow/info-source.ts';
 import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
@@ -24,10 +26,13 @@ interface Section {
 const REDIS_SECTIONS: Readonly<Record<string, Section>> = {
   server: { title: 'Server', fields: server },
   clients: { title: 'Clients', fields: clients },
-  memory: { title: 'Memory', fields: memory },
+  memory: { title: 'Memory', fields: (source) => [...memory(source), ...backlogMemory(source)] },
   persistence: { title: 'Persistence', fields: persistence },
-  stats: { title: 'Stats', fields: stats },
-  replication: { title: 'Replication', fields: replication },
+  stats: { title: 'Stats', fields: (source) => [...stats(source), ...syncCounts(source)] },
+  replication: {
+    title: 'Replication',
+    fields: (source) => withSource(source, withFeed(source, replication(source))),
+  },
   cpu: { title: 'CPU', fields: cpu },
   modules: { title: 'Modules', fields: modules },
   commandstats: { title: 'Commandstats', fields: commandStats },
@@ -47,6 +52,7 @@ const RAFT_SECTIONS: Readonly<Record<string, Section>> = {
   raft_snapshot: { title: 'raft_snapshot', fields: raftSnapshot },
   raft_clients: { title: 'raft_clients', fields: raftClients },
   raft_stats: { title: 'raft_stats', fields: raftStats },
+  raft_witness: { title: 'raft_witness', fields: ({ witnesses }) => witnesses.fields },
 };
 
 const ALL_SECTIONS: Readonly<Record<string, Section>> = { ...REDIS_SECTIONS, ...RAFT_SECTIONS };

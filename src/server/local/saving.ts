@@ -1,18 +1,25 @@
 import type { LocalSaving, SaveOutcome } from '../../commands/local.ts';
 import type { Checkpoints } from '../../replica/snapshot/checkpoint/checkpoints.ts';
-import type { Shared } from '../node/shared.ts';
 import { Backups } from './backups.ts';
+import { DumpFile } from './files/dump-file.ts';
+import { type FilesHost, RedisFiles } from './files/redis-files.ts';
 
 /** This node's checkpoints as its commands and INFO see them. */
 export class Saving implements LocalSaving {
-  readonly #server: Shared;
+  readonly #server: FilesHost;
   readonly #startedAt: number;
   readonly backups: Backups;
+  readonly files: RedisFiles;
+  readonly dump: DumpFile;
+  isRewriting = false;
+  lastRewriteFailed = false;
 
-  constructor(server: Shared) {
+  constructor(server: FilesHost) {
     this.#server = server;
     this.#startedAt = server.world.clock.wall();
     this.backups = new Backups(server);
+    this.files = new RedisFiles(server);
+    this.dump = new DumpFile(server);
     server.events.sessionClosed.add((session) => this.backups.closed(session));
     server.events.closing.add(() => this.backups.stop());
   }
@@ -23,19 +30,45 @@ export class Saving implements LocalSaving {
 
   get isRunning(): boolean {
     const checkpoints = this.#checkpoints;
+    if (this.dump.isRunning) return true;
     return checkpoints !== null && (checkpoints.inProgress !== null || checkpoints.isAwaited);
   }
 
   get lastSave(): number {
-    return Math.floor((this.#checkpoints?.savedAt ?? this.#startedAt) / 1000);
+    const savedAt = this.dump.isWanted ? this.dump.savedAt : this.#checkpoints?.savedAt;
+    return Math.floor((savedAt ?? this.#startedAt) / 1000);
+  }
+
+  /** What a `save` rule counts. */
+  get changes(): number {
+    return this.dump.isWanted ? this.dump.changes : (this.#checkpoints?.changes ?? 0);
   }
 
   save(done: (failure: string | null) => void): SaveOutcome {
-    return this.#checkpoints?.ask('snapshot', done) ?? 'nothing';
+    const checkpoints = this.#checkpoints;
+    if (checkpoints === null) return 'nothing';
+    const isWhole = this.#server.node.replica?.keyspace.isImporting === false;
+    if (!this.dump.isWanted || !isWhole) return checkpoints.ask('snapshot', done);
+    const outcome = checkpoints.ask('snapshot', (failure) => {
+      if (failure === null) this.dump.write(done);
+      else done(failure);
+    });
+    if (outcome !== 'nothing') return outcome;
+    this.dump.write(done);
+    return 'begun';
   }
 
   compact(done: (failure: string | null) => void): SaveOutcome {
     return this.#checkpoints?.ask('cut', done) ?? 'nothing';
+  }
+
+  rewrite(): SaveOutcome {
+    const outcome = this.compact((failure) => {
+      this.isRewriting = false;
+      this.lastRewriteFailed = failure !== null;
+    });
+    this.isRewriting = outcome === 'begun' || outcome === 'later';
+    return outcome;
   }
 
   compactLater(): SaveOutcome {

@@ -20,14 +20,16 @@ import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import { rewriteFile } from '../../world/rewrite-file.ts';
 import type { Access } from '../access/access.ts';
 import { CopyWaits } from '../dispatch/copies.ts';
+import type { Groups } from '../groups/groups.ts';
 import { REDACTED } from '../observe/words.ts';
 import type { OwnSessionHost } from '../session/own-session.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { Session } from '../session/session.ts';
+import { lifetimeCounters } from '../status/server-status.ts';
 import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
 import { infoText, legacyRaftInfo } from './info.ts';
-import { type InfoSource, lifetimeCounters } from './info-sections.ts';
+import type { InfoSource } from './info-sections.ts';
 import type { Asker } from './shutdown.ts';
 import { NOT_STOPPED } from './shutdown.ts';
 
@@ -35,6 +37,7 @@ type Parameters = readonly (readonly [name: string, value: string])[];
 
 export interface ViewHost extends InfoSource, OwnSessionHost {
   readonly access: LocalUsers & Pick<Access, 'logInLater' | 'denialCounts'>;
+  readonly groups: Groups;
   readonly demotion: { roleChecked(): void };
   shutdown(how: 'graceful' | 'now', asker: Asker | null): void;
   abortShutdown(): ErrorReply | null;
@@ -60,6 +63,10 @@ export class LocalView implements LocalNode {
 
   get answersStrangers(): boolean {
     return false;
+  }
+
+  get groups(): Groups {
+    return this.#server.groups;
   }
 
   get subscriptions(): LocalSubscriptions {
@@ -178,7 +185,7 @@ export class LocalView implements LocalNode {
     const { replica } = this.#server.node;
     if (replica === null || !replica.isLeader) return [];
     const rows: [string, number, number][] = [];
-    for (const progress of replica.raft.progress()) {
+    for (const progress of replica.raft.dataProgress()) {
       const member = replica.member(progress.id);
       if (member !== undefined) rows.push([member.host, member.port, progress.match]);
     }

@@ -1,5 +1,5 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
-import type { HostPort } from '../../commands/local.ts';
+import type { HostPort, Newcomer } from '../../commands/local.ts';
 import { parseAddress } from '../../commands/raft/address.ts';
 import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import type { Socket, Timer } from '../../world/world.ts';
@@ -7,7 +7,7 @@ import type { Identity } from './member-files.ts';
 import { nameOf, type RequestSetup, request } from './request.ts';
 
 /** What a cluster tells a new node. */
-interface Welcome {
+export interface Welcome {
   readonly identity: Identity;
   /** Clients need not log in. */
   readonly isOpen: boolean;
@@ -20,6 +20,7 @@ export interface JoinSetup extends RequestSetup {
   readonly self: HostPort;
   /** The member whose place it takes; 0: none, or the one at its address. */
   readonly replaces: number;
+  readonly witness?: Newcomer['witness'];
   /** Milliseconds to wait for an address to answer. */
   readonly timeoutMs: number;
   /** Milliseconds to wait for a cluster that cannot take a node in yet. */
@@ -30,7 +31,7 @@ export interface JoinSetup extends RequestSetup {
   /** The cluster has added this node; `leave` removes it again if the join fails here. */
   readonly joined: (welcome: Welcome, leave: () => void) => void;
   /** `isUsedUp`: this node's id will never be accepted. */
-  readonly failed: (isUsedUp: boolean) => void;
+  readonly failed: (isUsedUp: boolean, why: string) => void;
 }
 
 /** Milliseconds between two rounds. */
@@ -85,7 +86,7 @@ export class Join {
     const isLate = world.clock.monotonic() - this.#startedAt >= timeout;
     if (this.#again.length === 0 || isLate) {
       this.#over = true;
-      failed(this.#isUsedUp);
+      failed(this.#isUsedUp, [...this.#logged].map((each) => each.join(': ')).join('; '));
       return;
     }
     this.#queue = this.#again;
@@ -95,7 +96,7 @@ export class Join {
   }
 
   #try(address: HostPort): void {
-    const { world, id, self, timeoutMs } = this.#setup;
+    const { world, id, self, timeoutMs, witness } = this.#setup;
     let isOver = false;
     const done = (why: string): void => {
       if (isOver) return;
@@ -108,6 +109,7 @@ export class Join {
     };
     const add = ['RAFT.NODE', 'ADD', String(id), `${self.host}:${self.port}`, 'SECRET'];
     if (this.#setup.replaces !== 0) add.push('REPLACE', String(this.#setup.replaces));
+    if (witness !== undefined) add.push(witness === 'hosted' ? 'HOSTED' : 'WITNESS');
     const socket = request(this.#setup, address, add, {
       answered: (reply) => {
         if (isError(reply)) {

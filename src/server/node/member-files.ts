@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
 import { needsNewerRelease } from '../../replica/log-version.ts';
+import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import { decideStart, type LogFound } from '../../replica/snapshot/start-table.ts';
 import { SnapshotDisk } from '../../replica/snapshot/store/disk.ts';
 import { MemoryFiles } from '../../world/memory-files.ts';
@@ -31,16 +32,21 @@ export class NodeFiles {
   readonly #world: World;
   readonly #settings: Settings;
   readonly #logger: Logger;
+  /** The snapshot store that was opened or created last. */
+  #disk: SnapshotDisk | null = null;
+  readonly #events: Pick<ReplicaEvents, 'timings'>;
   #memory: { readonly files: Files; readonly snapshots: SnapshotStores } | null = null;
 
   constructor(setup: {
     readonly world: World;
     readonly settings: Settings;
     readonly logger: Logger;
+    readonly events: Pick<ReplicaEvents, 'timings'>;
   }) {
     this.#world = setup.world;
     this.#settings = setup.settings;
     this.#logger = setup.logger;
+    this.#events = setup.events;
   }
 
   /** `raft.log-filename ""`: nothing is kept on disk. */
@@ -79,12 +85,13 @@ export class NodeFiles {
     return this.#memory;
   }
 
-  get #logOptions(): Pick<CreateOptions, 'files' | 'path' | 'fsync' | 'microseconds'> {
+  get #logOptions(): Pick<CreateOptions, 'files' | 'path' | 'fsync' | 'microseconds' | 'synced'> {
     return {
       files: this.#doors.files,
       path: this.path,
       fsync: this.#settings.raftLogFsync && !this.isInMemory,
       microseconds: () => this.#world.clock.microseconds(),
+      synced: (microseconds) => this.#events.timings?.synced(microseconds),
     };
   }
 
@@ -104,6 +111,7 @@ export class NodeFiles {
       return;
     }
     const disk = new SnapshotDisk(this.#world.snapshots, this.#snapshotPath);
+    this.#disk = disk;
     const take = (): void => {
       let found: MemberFiles | null;
       try {
@@ -241,6 +249,7 @@ export class NodeFiles {
     this.probe();
     const { files, snapshots } = this.#doors;
     const disk = new SnapshotDisk(snapshots, this.#snapshotPath);
+    this.#disk = disk;
     if (!this.isInMemory && disk.exists) {
       const aside = `${disk.path}.${this.#world.clock.wall()}.bak`;
       files.rename(disk.path, aside);
@@ -250,6 +259,20 @@ export class NodeFiles {
     }
     const log = createLog({ ...this.#logOptions, ...identity, hardState });
     return this.#member(log, disk);
+  }
+
+  /** Deletes log and snapshot, the log first as in {@link archive}. The log must be closed. */
+  destroy(done: (error: Error | null) => void): void {
+    const { files, snapshots } = this.#doors;
+    try {
+      for (const path of [this.path, `${this.path}.idx`, `${this.path}.new`])
+        if (files.exists(path)) files.remove(path);
+      files.syncDirectory(this.#folder);
+    } catch (cause) {
+      done(cause instanceof Error ? cause : new Error(String(cause)));
+      return;
+    }
+    (this.#disk ?? new SnapshotDisk(snapshots, this.#snapshotPath)).destroy(done);
   }
 
   /** Moves a removed node's files aside, so that the next start begins afresh. */

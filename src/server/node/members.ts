@@ -10,7 +10,8 @@ import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { NO_CLUSTER } from '../errors.ts';
-import { Join } from './join.ts';
+import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
+import { Join, type Welcome } from './join.ts';
 import type { Shared } from './shared.ts';
 
 const JOIN_FAILED = new ErrorReply('ERR failed to connect to cluster for join, please check log');
@@ -23,6 +24,17 @@ export const NODES_ONLY: ErrorReply = new ErrorReply(
 );
 const WAS_REMOVED = new ErrorReply(
   'ERR this node was removed while joining: its files are archived. Restart it and join again',
+);
+const WITNESS_FOUNDS_NOTHING = new ErrorReply(
+  'ERR a witness cannot create a cluster: create it on another node, then RAFT.CLUSTER JOIN here',
+);
+const WITNESS_NEEDS_LEVEL = new ErrorReply(
+  'ERR a witness needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
+    'raft.max-feature-level',
+);
+/** The cluster's users are part of the dataset, so they cannot protect a witness. */
+export const WITNESS_IS_OPEN: ErrorReply = new ErrorReply(
+  'ERR the cluster requires a login, but this witness requires none. Set requirepass or aclfile on it',
 );
 const TRY_AGAIN = new ErrorReply('ERR try again');
 /** Election timeouts that a joining node waits for a cluster that cannot take it in yet. */
@@ -43,7 +55,12 @@ interface AutomaticJoin {
 
 export interface MembersHost extends Shared {
   /** Whether clients must log in. */
-  readonly access: { readonly isForAll: boolean; readonly knowsUsers: boolean; close(): void };
+  readonly access: {
+    readonly isForAll: boolean;
+    readonly isOpen: boolean;
+    readonly knowsUsers: boolean;
+    close(): void;
+  };
   /** This node is no longer a member. */
   removed(): void;
 }
@@ -58,10 +75,14 @@ export class Members {
     this.#server = server;
   }
 
-  init(wanted: string | null, done: Done): void {
+  init(wanted: string | null, done: Done, ownId?: number): void {
     const { node, settings, world } = this.#server;
+    if (settings.raftWitness) {
+      done(WITNESS_FOUNDS_NOTHING);
+      return;
+    }
     const clusterId = wanted ?? node.newClusterId();
-    const nodeId = node.newNodeId(new Set(), settings.raftId);
+    const nodeId = node.newNodeId(new Set(), ownId ?? settings.raftId);
     let replica: Replica;
     try {
       const identity = { clusterId, nodeId, secret: newSecret(world.random) };
@@ -70,15 +91,23 @@ export class Members {
       done(cannotKeep(error));
       return;
     }
-    replica.membership.bootstrap(this.#server.address(), replica.keyspace.count, () =>
-      done(new SimpleString(`OK ${clusterId}`)),
+    const founder = {
+      id: nodeId,
+      redisData: redisDataMark(this.#server),
+      isGuest: ownId !== undefined,
+    };
+    replica.membership.bootstrap(
+      this.#server.address(),
+      replica.keyspace.count,
+      () => done(new SimpleString(`OK ${clusterId}`)),
+      importerAmong(this.#server, [founder], allowedLevel(settings)),
     );
   }
 
   join(addresses: readonly HostPort[], done: Done, automatic?: AutomaticJoin): void {
-    const { node, settings, world, logger, access } = this.#server;
+    const { node, settings, world, logger } = this.#server;
     // It has joined before but no node has reached it: it announces its address again.
-    const { replica } = node;
+    const { member: replica } = node;
     try {
       if (replica === null) node.probe();
     } catch (error) {
@@ -101,24 +130,11 @@ export class Members {
       patienceMs: Math.min(timeout, settings.raftElectionTimeout * PATIENT_ELECTIONS),
       initTimeoutMs: timeout,
       replaces: automatic?.replaces ?? 0,
+      witness: settings.raftWitness ? 'alone' : undefined,
       log: automatic?.log ?? ((text) => logger.notice(text)),
-      joined: ({ identity, isOpen }, leave) => {
-        if (replica !== null) {
-          done(identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
-          return;
-        }
-        try {
-          requireSupported('the cluster', identity.contentVersion ?? FIRST_LEVEL);
-          if (!isOpen) access.close();
-          node.create(identity, 'join');
-          done(OK);
-        } catch (error) {
-          // Otherwise the id it asked for would be used up forever.
-          if (settings.raftId === 0) leave();
-          this.#ownId = null;
-          this.#failed(cannotKeep(error), done);
-        }
-        this.#server.touch();
+      joined: (welcome, leave) => {
+        if (replica === null) this.#joined(welcome, leave, done);
+        else done(welcome.identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
       },
       failed: (isUsedUp) => {
         if (isUsedUp) automatic?.usedUp();
@@ -128,13 +144,40 @@ export class Members {
     });
   }
 
+  #joined(welcome: Welcome, leave: () => void, done: Done): void {
+    const refusal = this.#becomeMember(welcome);
+    if (refusal === null) {
+      done(OK);
+      this.#server.touch();
+      return;
+    }
+    // Otherwise the id it asked for would be used up forever.
+    if (this.#server.settings.raftId === 0) leave();
+    this.#ownId = null;
+    this.#failed(refusal, done);
+  }
+
+  #becomeMember({ identity, isOpen }: Welcome): ErrorReply | null {
+    const { node, settings, access } = this.#server;
+    if (settings.raftWitness && !isOpen && access.isOpen && access.isForAll) return WITNESS_IS_OPEN;
+    try {
+      requireSupported('the cluster', identity.contentVersion ?? FIRST_LEVEL);
+      if (!isOpen && !settings.raftWitness) access.close();
+      node.create(identity, 'join');
+      return null;
+    } catch (error) {
+      return cannotKeep(error);
+    }
+  }
+
   #failed(why: ErrorReply, done: Done): void {
     this.#server.node.joining = false;
     done(why);
     this.#server.touch();
   }
 
-  add({ id: wanted, address, wantsSecret, isNode, replaces }: Newcomer, done: Done): void {
+  add(newcomer: Newcomer, done: Done): void {
+    const { id: wanted, address, wantsSecret, isNode } = newcomer;
     const { node, settings } = this.#server;
     if (wantsSecret && !isNode && settings.raftClusterPassword !== '') {
       done(NODES_ONLY);
@@ -142,6 +185,10 @@ export class Members {
     }
     const replica = this.#leading(done);
     if (replica === null) return;
+    if (newcomer.witness !== undefined && replica.keyspace.level === FIRST_LEVEL) {
+      done(WITNESS_NEEDS_LEVEL);
+      return;
+    }
     const { configuration } = replica.raft;
     const used = replica.membership.usedIds();
     const id = wanted === 0 ? node.newNodeId(used, 0) : asNodeId(wanted);
@@ -157,27 +204,28 @@ export class Members {
       if (why !== null) done(new ErrorReply(`ERR ${why}`));
     };
     const known = findMember(configuration, id);
-    if (known !== undefined && replica.membership.isUnheard(id)) {
+    if (
+      known !== undefined &&
+      ((known.isHosted === true && newcomer.witness === 'hosted') ||
+        replica.membership.isUnheard(id))
+    ) {
       // It asks again: it did not hear that it was added, or was not reachable at its address.
       if (isAt(known, address)) replica.membership.whenSettled(settled);
       else refuse(replica.membership.relocate(id, address, settled));
       return;
     }
     if (used.has(id)) {
-      done(ID_USED);
+      // A host deletes a witness whose id is used up, so its removal must be committed.
+      const mayStay = findMember(replica.raft.committedConfiguration, id)?.isHosted === true;
+      done(mayStay && known === undefined ? TRY_AGAIN : ID_USED);
       return;
     }
-    const there = configuration.members.find((member) => isAt(member, address));
-    const gone = replaces === undefined ? there : findMember(configuration, asNodeId(replaces));
-    if (replaces !== undefined && (gone === undefined || (there ?? gone) !== gone)) {
-      done(TRY_AGAIN);
+    const gone = predecessorOf(newcomer, replica);
+    if (gone instanceof ErrorReply) {
+      done(gone);
       return;
     }
-    if (gone !== undefined && replica.membership.answers(gone.id)) {
-      done(stillAnswers(gone));
-      return;
-    }
-    const member: Member = { id, host: address.host, port: address.port, voting: false };
+    const member = memberOf(id, newcomer);
     refuse(
       gone === undefined
         ? replica.membership.addLearner(member, settled)
@@ -240,6 +288,23 @@ export class Members {
     else return replica;
     return null;
   }
+}
+
+function memberOf(id: NodeId, { address, witness }: Newcomer): Member {
+  const member: Member = { id, host: address.host, port: address.port, voting: false };
+  if (witness === undefined) return member;
+  return { ...member, isWitness: true, ...(witness === 'hosted' && { isHosted: true }) };
+}
+
+/** The member whose place a new node takes, if any; or why it cannot. */
+function predecessorOf(
+  { address, replaces }: Newcomer,
+  { raft: { configuration }, membership }: Replica,
+): Member | ErrorReply | undefined {
+  const there = configuration.members.find((member) => isAt(member, address));
+  const gone = replaces === undefined ? there : findMember(configuration, asNodeId(replaces));
+  if (replaces !== undefined && (gone === undefined || (there ?? gone) !== gone)) return TRY_AGAIN;
+  return gone !== undefined && membership.answers(gone.id) ? stillAnswers(gone) : gone;
 }
 
 function isAt(member: HostPort, { host, port }: HostPort): boolean {

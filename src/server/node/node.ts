@@ -9,6 +9,7 @@ import { nodeIdFromRandom } from '../../raft/raft.ts';
 import { receiveEntries } from '../../replica/received.ts';
 import { Replica } from '../../replica/replica.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
+import { type WitnessEvents, withoutClients } from '../../replica/witness/events.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
 import { FOUNDING_ENTRIES, FOUNDING_TERM } from './bootstrap/founding.ts';
@@ -25,7 +26,9 @@ export interface NodeSetup {
   readonly logger: Logger;
   readonly address: () => Place;
   readonly events: ReplicaEvents;
-  /** A replica now exists. */
+  /** Take the place of `events` for a witness that runs inside another group's server. */
+  readonly hosted?: WitnessEvents;
+  /** A replica with a dataset now exists. */
   readonly started: (replica: Replica) => void;
 }
 
@@ -36,6 +39,7 @@ export class Node {
   /** `loading` until {@link open} has read the disk. */
   #state: NodeState = 'loading';
   #replica: Replica | null = null;
+  #member: Replica | null = null;
   /** `raft.init` is about to create a cluster: commands wait, as they do while files are opened. */
   isAboutToInit = false;
   /** What the cluster had committed when this node became a founding member, late. */
@@ -51,12 +55,23 @@ export class Node {
     return isLoading ? 'loading' : this.#state;
   }
 
+  /** Of the log. */
+  get path(): string {
+    return this.#files.path;
+  }
+
   get markers(): Markers {
     return this.#files.markers;
   }
 
+  /** What serves clients. Null until this node is a member, and always for a witness. */
   get replica(): Replica | null {
     return this.#replica;
+  }
+
+  /** What other nodes talk to: {@link replica}, or that of a witness. */
+  get member(): Replica | null {
+    return this.#member;
   }
 
   /** The feature level as of the last applied entry. */
@@ -65,7 +80,7 @@ export class Node {
   }
 
   set joining(on: boolean) {
-    if (this.#replica === null) this.#state = on ? 'joining' : 'uninitialized';
+    if (this.#member === null) this.#state = on ? 'joining' : 'uninitialized';
   }
 
   /** Takes over what an earlier process left. `done` gets why it cannot be used, or null. */
@@ -88,7 +103,7 @@ export class Node {
           disk.close(() => done(cause));
           return;
         }
-        if (this.#replica?.isUnheard === true) {
+        if (this.#member?.isUnheard === true) {
           const { host, port } = this.#setup.address();
           logger.warning(
             `Joined, but not contacted by the leader yet. If this persists, ${host}:${port} is ` +
@@ -133,7 +148,8 @@ export class Node {
 
   #start(files: MemberFiles): Replica {
     this.markers.release();
-    const { world, settings, table, address, events, logger } = this.#setup;
+    const { world, settings, table, address, events, hosted, logger } = this.#setup;
+    const isWitness = settings.raftWitness;
     const { clusterId, secret } = files.log;
     this.checkSecret(secret);
     const keyspace = new Keyspace(settings.databases, {
@@ -147,19 +163,22 @@ export class Node {
       keyspace,
       settings,
       address,
-      events,
+      isWitness,
+      events: isWitness ? withoutClients(hosted ?? events, events) : events,
       secret: () => clusterSecret(secret, settings),
       password: () => peerCredentials(settings).password,
       warning: (text) => logger.warning(text),
     });
-    this.#replica = replica;
+    this.#member = replica;
     this.#state = 'up';
+    if (isWitness) return replica;
+    this.#replica = replica;
     this.#setup.started(replica);
     return replica;
   }
 
   /** Warns if there is no cluster secret, or if the configured one is not in use. */
-  checkSecret(stored: string | undefined = this.#replica?.store.log.secret): void {
+  checkSecret(stored: string | undefined = this.#member?.store.log.secret): void {
     const warning = stored === undefined ? null : secretWarning(stored, this.#setup.settings);
     if (warning !== null) this.#setup.logger.warning(warning);
   }
@@ -180,12 +199,17 @@ export class Node {
 
   /** Closes the log; calls `done` when everything is on disk. */
   stop(done: (error: Error | null) => void): void {
-    if (this.#replica === null) done(null);
-    else this.#replica.stop(done);
+    if (this.#member === null) done(null);
+    else this.#member.stop(done);
+  }
+
+  /** Deletes the files of a node that has stopped, or never started. */
+  destroy(done: (error: Error | null) => void): void {
+    this.#files.destroy(done);
   }
 
   /** Moves a removed node's files aside, so that the next start begins afresh. */
   archive(): void {
-    this.#files.archive(this.#replica?.self ?? 0);
+    this.#files.archive(this.#member?.self ?? 0);
   }
 }

@@ -20,6 +20,7 @@ import { JOINING, NO_CLUSTER, NOAUTH } from '../errors.ts';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
+import type { Node } from './node.ts';
 import { LifeInbound, PeerInbound } from './peer-inbound.ts';
 import type { Shared } from './shared.ts';
 
@@ -28,6 +29,9 @@ const OTHER_CLUSTER = new ErrorReply('ERR this node belongs to another cluster')
 const UNPROVEN = new ErrorReply('ERR you do not know the secret of this cluster');
 const WRONG_PASSWORD = new ErrorReply('WRONGPASS raft.cluster-password differs between the nodes');
 const REMOVED = new ErrorReply('REMOVED not a member any more');
+/** Callers do not log NOCLUSTER: the leader is about to replace the witness. */
+const NOT_HOSTED = new ErrorReply('NOCLUSTER this server hosts no such witness');
+const NO_PROXYING = new ErrorReply('ERR a witness runs no commands');
 const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own');
 
 type ReceivedHello = PeerHello & { readonly nonce: string };
@@ -48,11 +52,13 @@ const validate = new Ajv({
     to: { type: 'integer', minimum: 1, maximum: 2147483647 },
     host: { type: 'string', minLength: 1, maxLength: 255 },
     port: { type: 'integer', minimum: 1, maximum: 65535 },
-    purpose: { enum: ['consensus', 'proxy', 'snapshot', 'life'] },
+    purpose: { enum: ['consensus', 'proxy', 'snapshot', 'life', 'status'] },
     nonce: { type: 'string', minLength: 16, maxLength: 64 },
     tlsPort: { type: 'integer', minimum: 1, maximum: 65535 },
     sentinelPort: { type: 'integer', minimum: 1, maximum: 65535 },
     isSecure: { const: true },
+    isWitness: { const: true },
+    isForHosted: { const: true },
   },
 });
 
@@ -69,9 +75,17 @@ function readHello(text: string): ReceivedHello | ErrorReply {
   return new ErrorReply(`ERR hello${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
 }
 
+/** A greeting, and the node of this server that it is for. */
+interface Call {
+  readonly hello: ReceivedHello;
+  readonly node: Node;
+}
+
 interface PeerDoorHost extends Shared {
   readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
   readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
+  readonly witnesses: { nodeOf(clusterId: string): Node | undefined };
+  readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
   connectionOf(session: Session): Connection | undefined;
   /** The connection belongs to a peer from now on. */
   forgetClient(connection: Connection): void;
@@ -81,14 +95,13 @@ interface PeerDoorHost extends Shared {
 export class PeerDoor {
   readonly #server: PeerDoorHost;
   /** Sessions that were challenged and have not answered yet. */
-  readonly #greetings: WeakMap<Session, Greeting & { readonly hello: ReceivedHello }> =
-    new WeakMap();
+  readonly #greetings: WeakMap<Session, Greeting & Call> = new WeakMap();
   /** Inbound consensus links. */
   readonly #inbound: Set<PeerInbound> = new Set();
 
   constructor(server: PeerDoorHost) {
     this.#server = server;
-    server.events.memberTick.add(() => this.#acknowledge());
+    server.events.tick.add(() => this.#acknowledge());
   }
 
   accept(session: Session, words: readonly string[]): Reply | Deferred {
@@ -101,7 +114,9 @@ export class PeerDoor {
   #challenge(session: Session, text: string): Reply {
     const hello = readHello(text);
     if (isError(hello)) return session.authenticated ? hello : NOAUTH;
-    const { replica, state } = this.#server.node;
+    const node = this.#nodeFor(hello);
+    if (node === undefined) return NOT_HOSTED;
+    const { member: replica, state } = node;
     if (hello.clusterId !== replica?.clusterId) this.#server.admin.bootstrap.guard.called(hello);
     if (replica === null) return state === 'joining' ? JOINING : NO_CLUSTER;
     if (hello.clusterId !== replica.clusterId) return OTHER_CLUSTER;
@@ -112,17 +127,31 @@ export class PeerDoor {
     const security = this.#server.connectionOf(session)?.socket.security ?? null;
     // Behind a proxy that decrypts, a plain greeting may arrive on an encrypted connection.
     const binding = hello.isSecure === true ? (security?.binding ?? 'none') : '';
-    const greeting = { text, challenge, hello, binding };
+    const greeting = { text, challenge, hello, node, binding };
     this.#greetings.set(session, greeting);
     const proof = proofOfCalled(replica.keys().secret, greeting);
     return new SimpleString(`CHALLENGE ${challenge} ${proof}`);
   }
 
+  /** The server's own node, or a witness that it hosts. */
+  #nodeFor({ clusterId, to, isForHosted }: PeerHello): Node | undefined {
+    const hosted = this.#server.witnesses.nodeOf(clusterId);
+    if (hosted?.member?.self === to) return hosted;
+    return isForHosted === true ? undefined : this.#server.node;
+  }
+
+  /** Closes the links to a hosted witness that has stopped. */
+  closeLinksTo(node: Node): void {
+    for (const link of this.#inbound) if (link.node === node) link.close();
+  }
+
   #admit(session: Session, proof: string, ofPassword: string): Reply | Deferred {
     const greeting = this.#greetings.get(session);
     this.#greetings.delete(session);
-    const { replica } = this.#server.node;
-    if (greeting === undefined || replica === null) return NO_GREETING;
+    if (greeting === undefined || greeting.node !== this.#nodeFor(greeting.hello))
+      return NO_GREETING;
+    const replica = greeting.node.member;
+    if (replica === null) return NO_GREETING;
     const { secret } = replica.keys();
     if (!isSameProof(proof, proofOfCaller(secret, greeting))) return UNPROVEN;
     const { raftClusterPassword, requirepass, masteruser, masterauth } = this.#server.settings;
@@ -134,10 +163,12 @@ export class PeerDoor {
     const isProven =
       password === '' || session.isNode || proves(password) || (hasNodeUser && proves(masterauth));
     if (!isProven) return WRONG_PASSWORD;
-    return this.#welcome(session, greeting.hello, replica);
+    return this.#welcome(session, greeting, replica);
   }
 
-  #welcome(session: Session, hello: ReceivedHello, replica: Replica): Reply | Deferred {
+  #welcome(session: Session, call: Call, replica: Replica): Reply | Deferred {
+    const { hello } = call;
+    if (hello.purpose === 'proxy' && replica.isWitness) return NO_PROXYING;
     if (replica.roster.isGone(helloNode(hello))) return REMOVED;
     const tooOld = levelRefusal(helloNode(hello), hello.nonce, replica.levels.required);
     if (tooOld !== null) return new ErrorReply(`ERR ${tooOld}`);
@@ -150,15 +181,15 @@ export class PeerDoor {
     connection.session.out.raw(Buffer.from('+OK\r\n', 'latin1'));
     connection.flush(connection.session);
     this.#server.forgetClient(connection);
-    connection.upgrade(this.#inboundLink(hello, connection));
+    connection.upgrade(this.#inboundLink(call, connection));
     return DEFERRED;
   }
 
   /** Takes over a connection that another node has opened. */
-  #inboundLink(hello: PeerHello, connection: Connection): Upgraded {
-    const { node, logger, proxyLinks } = this.#server;
+  #inboundLink({ hello, node }: Call, connection: Connection): Upgraded {
+    const { logger, proxyLinks } = this.#server;
     const { socket } = connection;
-    const receiver = node.replica?.snapshots.receiver;
+    const receiver = node.member?.snapshots.receiver;
     switch (hello.purpose) {
       case 'proxy':
         return proxyLinks.open(socket, helloNode(hello));
@@ -167,13 +198,17 @@ export class PeerDoor {
         break;
       case 'life':
         return new LifeInbound(node, hello, socket);
+      case 'status':
+        return this.#server.status.accept(socket, node === this.#server.node);
       case 'consensus':
         break;
       default:
         unreachable(hello.purpose);
     }
     // What is still in an older one would arrive behind what this one brings.
-    for (const older of this.#inbound) if (older.from === helloNode(hello)) older.close();
+    for (const older of this.#inbound) {
+      if (older.node === node && older.from === helloNode(hello)) older.close();
+    }
     const close = (): void => connection.close();
     const closed = (): void => void this.#inbound.delete(link);
     const link: PeerInbound = new PeerInbound({ hello, node, logger, socket, close, closed });

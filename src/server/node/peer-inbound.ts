@@ -30,6 +30,11 @@ export class PeerInbound {
     this.from = helloNode(setup.hello);
   }
 
+  /** The node of this server that it leads to. */
+  get node(): Node {
+    return this.#setup.node;
+  }
+
   close(): void {
     this.#setup.close();
   }
@@ -37,7 +42,7 @@ export class PeerInbound {
   data(chunk: Buffer): void {
     this.#owesAnswer = true;
     this.#reader.push(chunk);
-    const { replica } = this.#setup.node;
+    const { member: replica } = this.#setup.node;
     const turns = replica?.isLeader === false ? replica.turns : undefined;
     turns?.beginUrgent();
     this.#readFrames();
@@ -54,12 +59,12 @@ export class PeerInbound {
         close();
         return;
       }
-      if (node.replica !== null && !node.replica.receive(this.from, frame)) {
+      if (node.member !== null && !node.member.receive(this.from, frame)) {
         close();
         return;
       }
     }
-    if (this.#reader.isWaiting) node.replica?.receivingFrom(this.from);
+    if (this.#reader.isWaiting) node.member?.receivingFrom(this.from);
   }
 
   /** Consensus replies travel over this node's own link, so they prove nothing about this one. */
@@ -96,7 +101,7 @@ export class LifeInbound {
         this.#socket.destroy();
         return;
       }
-      if (frame.header[0] === 1) this.#node.replica?.busy(this.#from);
+      if (frame.header[0] === 1) this.#node.member?.busy(this.#from);
       this.#socket.write(frameHead(FRAME_ALIVE, frame.header, 0));
     }
   }

@@ -1,4 +1,5 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { isAudited } from './audit.ts';
 import { isExec } from './carried.ts';
 import { Distribution } from './distribution.ts';
 
@@ -12,6 +13,8 @@ export class CommandTime {
   readonly isFast: boolean;
   /** It runs the steps of a transaction. */
   readonly isExec: boolean;
+  /** It enters the timeline. */
+  readonly isAudited: boolean;
   calls = 0;
   /** Calls that were answered with an error. */
   failed = 0;
@@ -25,7 +28,10 @@ export class CommandTime {
 
   constructor(command: DataCommand | LocalCommand) {
     this.isExec = isExec(command.name);
-    this.isFast = command.flags.includes('fast') || command.complexity === 'O(1)';
+    this.isAudited = isAudited(command.name);
+    const isCheap = command.flags.includes('fast') || command.complexity === 'O(1)';
+    // Only a call that is measured can be audited.
+    this.isFast = isCheap && !this.isAudited;
   }
 
   /** Whether this call need not be measured: it is as long as others. */

@@ -69,9 +69,10 @@ export class Monitors {
     }
   }
 
-  showLine(db: number, origin: Session | 'lua', words: readonly string[]): void {
+  /** `origin`: a client, `lua`, or the address of the source that the cluster follows. */
+  showLine(db: number, origin: Session | string, words: readonly string[]): void {
     const time = (this.#wall() / 1000).toFixed(6);
-    const from = origin === 'lua' ? origin : addressOf(origin);
+    const from = typeof origin === 'string' ? origin : addressOf(origin);
     const line = new SimpleString(`${time} [${db} ${from}] ${words.map(quoted).join(' ')}`);
     for (const monitor of this.#sessions) {
       if (monitor.gone) this.remove(monitor);

@@ -12,6 +12,7 @@ import type { World } from '../../world/world.ts';
 import { type ClientEvent, MEASURE, MONITOR, NO_TOUCH, TRACK } from '../session/observation.ts';
 import { PendingReply, Session } from '../session/session.ts';
 import { addressOf } from './address.ts';
+import { auditText } from './audit.ts';
 import { clientCommands, decodeCommand, isExec } from './carried.ts';
 import { modesOf } from './client-modes.ts';
 import { CommandTime } from './command-time.ts';
@@ -62,6 +63,10 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Values that UNLINK or an asynchronous flush has left to the garbage collector. */
   lazilyFreed = 0;
   hasUsedLua = false;
+  /** Gets each administrative command that was accepted, and who sent it. */
+  onAudit: (text: string, author: string) => void = () => {};
+  /** Such a command has just run, and {@link explain} brings its arguments. */
+  #audited: { readonly name: string; readonly isSlow: boolean } | null = null;
   readonly #host: ObserverHost;
   readonly #world: World;
   readonly #scriptLog: ScriptLog;
@@ -169,9 +174,13 @@ export class Observer implements Stopwatch, LocalObserver {
     if ((execution.observation & TRACK) !== 0 && scriptArgs === null) {
       this.#track(command, execution.args());
     }
-    if (startedAt >= 0) return this.#measure(command, startedAt, scriptArgs);
-    time.skip();
-    return false;
+    if (startedAt < 0) {
+      time.skip();
+      return false;
+    }
+    const isSlow = this.#measure(command, startedAt, scriptArgs);
+    this.#audited = time.isAudited && !isError(reply) ? { name: command.name, isSlow } : null;
+    return isSlow || this.#audited !== null;
   }
 
   /** Whether the command was slow, by this node's threshold or by that of its client's node. */
@@ -234,11 +243,23 @@ export class Observer implements Stopwatch, LocalObserver {
   explain(words: Args | readonly string[], from: object | null): void {
     const pending = from instanceof PendingReply ? from : null;
     const session = from instanceof Session ? from : (pending?.session ?? null);
+    if (this.#audited !== null) {
+      const { name, isSlow } = this.#audited;
+      this.#audited = null;
+      if (words instanceof Args && session !== null) this.#audit(name, words, session);
+      if (!isSlow) return;
+    }
     const kept =
       words instanceof Args ? null : (this.execution.pending?.observed ?? pending?.sent ?? null);
     const given = kept === null ? words : decodeCommand(kept);
     if (given instanceof Args) this.#explainArgs(unwrapped(given), session);
     else this.#logSlow(shortened(given), this.#microseconds, session);
+  }
+
+  #audit(name: string, args: Args, session: Session): void {
+    const text = auditText(name, args);
+    const user = Buffer.from(session.user, 'latin1').toString('utf8');
+    if (text !== null) this.onAudit(text, `${user} at ${addressOf(session)}`);
   }
 
   /** A transaction has a line of its own only if it was slow and none of its commands was. */

@@ -7,9 +7,9 @@ const MOST_BYTES = 128;
 /** A request may refer to more than what the client has sent. */
 const MOST_DEPTH = 3;
 export const REDACTED: string = '(redacted)';
-const SECRETS_FOLLOW = /^(auth|setuser|raft\.password|raft\.user-\w+)$/i;
-const MAY_HAVE_SECRETS = /^(auth|hello|acl|config|sentinel|raft(\..*)?)$/i;
-const TAKES_LOGIN = /^(hello|raft|acl)$/i;
+const SECRETS_FOLLOW = /^(auth2?|setuser|raft\.password|raft\.definitions|raft\.user-\w+)$/i;
+const MAY_HAVE_SECRETS = /^(auth|hello|migrate|acl|config|sentinel|raft(\..*)?)$/i;
+const TAKES_LOGIN = /^(hello|migrate|raft|acl)$/i;
 const SHORT_ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
   '"': '\\"',

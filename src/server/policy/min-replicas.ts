@@ -10,7 +10,7 @@ export function lacksReplicas(settings: Settings, replica: Replica | null): bool
   if (minReplicasToWrite === 0 || minReplicasMaxLag === 0 || replica?.isLeader !== true)
     return false;
   let good = 0;
-  for (const { id, lastContact } of replica.raft.progress()) {
+  for (const { id, lastContact } of replica.raft.dataProgress()) {
     const lag = Math.floor((replica.now - lastContact) / 1000);
     if (lag <= minReplicasMaxLag && replica.peers.link(id)?.connected === true) good++;
   }

@@ -6,10 +6,10 @@ import type { Shared } from '../node/shared.ts';
 const RETRY_DELAY = 5000;
 
 interface SaveRulesHost extends Shared {
-  readonly saving: LocalSaving;
+  readonly saving: LocalSaving & { readonly changes: number };
 }
 
-/** Takes the snapshots that the `save` parameter asks for. */
+/** Takes the snapshots, and with them the RDB files, that the `save` parameter asks for. */
 export class SaveRules {
   readonly #host: SaveRulesHost;
   #retryAt: number = Number.NEGATIVE_INFINITY;
@@ -22,7 +22,8 @@ export class SaveRules {
   #check(): void {
     const { settings, saving, node, world, logger } = this.#host;
     if (settings.save === '' || settings.raftSnapshotDisable) return;
-    const changes = node.replica?.snapshots.checkpoints.changes ?? 0;
+    if (node.replica?.keyspace.isImporting === true) return;
+    const { changes } = saving;
     if (changes === 0 || saving.isRunning || this.#host.now() < this.#retryAt) return;
     const seconds = Math.floor(world.clock.wall() / 1000) - saving.lastSave;
     const rule = parseSaveRules(settings.save)?.find(

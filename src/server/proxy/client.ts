@@ -59,6 +59,14 @@ export interface ProxyStats {
 }
 
 export interface ProxyClientHost extends Shared {
+  /** In a sharded cluster, it takes over the commands that may belong to another group by now. */
+  readonly groups: {
+    readonly proxy: {
+      wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean;
+      forward(pending: PendingReply, body: Buffer): void;
+      unblock(session: Session, why: UnblockWhy): boolean;
+    };
+  };
   readonly dispatcher: {
     /** This node leads: runs a command that no other node has run, in its place. */
     runHere(pending: PendingReply, body: Buffer): void;
@@ -152,7 +160,7 @@ export class ProxyClient {
     lane.bytes = (lane.isIdle ? 0 : lane.bytes) + body.length;
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
     if (this.#link.way === null && !mayWait) this.#refuse(relay);
-    else if (lane.waiting.length > 0 || !this.#trySend(relay)) {
+    else if (lane.waiting.length > 0 || this.#goesBySlot(relay) || !this.#trySend(relay)) {
       this.#wait(relay, relay.since);
       this.#send(lane);
     }
@@ -207,9 +215,13 @@ export class ProxyClient {
   /** Sends what may be sent now, or runs it here. */
   #send(lane: Lane): void {
     const { waiting, session } = lane;
-    const { node, dispatcher } = this.#host;
+    const { node, dispatcher, groups } = this.#host;
     for (let relay = waiting[0]; relay !== undefined; relay = waiting[0]) {
-      if (node.replica?.servesReads === true && node.replica.raft.acceptsProposals) {
+      if (this.#goesBySlot(relay)) {
+        if (lane.sent > 0) return;
+        this.#unwait(lane);
+        groups.proxy.forward(relay.pending, relay.body);
+      } else if (node.replica?.servesReads === true && node.replica.raft.acceptsProposals) {
         if (lane.sent > 0 || this.#isClosed) return;
         this.#unwait(lane);
         dispatcher.runHere(relay.pending, relay.body);
@@ -221,6 +233,11 @@ export class ProxyClient {
     // Its commands that waited for the proxied ones may go on.
     session.resumes = true;
     session.host.dirty(session);
+  }
+
+  #goesBySlot({ pending, body, attempts }: Relay): boolean {
+    const followsOthers = pending.session.groupLane?.isIdle === false;
+    return this.#host.groups.proxy.wants(pending, body, attempts > 0) || followsOthers;
   }
 
   /** Removes the first waiting command of a lane. */
@@ -305,7 +322,7 @@ export class ProxyClient {
     if (position !== null) {
       relay.body = resumedAt(relay.body, position);
       pending.sent = relay.body;
-      relay.attempts = 0;
+      relay.attempts = 1;
       this.#retry(relay, this.#host.now());
       return;
     }
@@ -379,6 +396,7 @@ export class ProxyClient {
 
   /** Ends a client's blocking command; false: none is on its way to a leader. */
   unblock(session: Session, why: UnblockWhy): boolean {
+    if (this.#host.groups.proxy.unblock(session, why)) return true;
     if (session.lane === null) return false;
     const lane = laneOf(session);
     const relay = lane.blocked;

@@ -42,6 +42,11 @@ export class ProxyLinks {
     return link;
   }
 
+  /** For a node of another group, whose link has long been closed. */
+  forget(from: NodeId): void {
+    this.#latest.delete(from);
+  }
+
   /** Sends the replies of this turn. */
   flush(): void {
     if (this.#links.size > 0) for (const link of this.#links.keys()) link.flush();

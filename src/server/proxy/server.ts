@@ -153,6 +153,11 @@ class ProxiedClient implements Transport, RemoteClient {
     return false;
   }
 
+  bounce(): void {
+    this.#refusedAttempt = this.#attempt;
+    this.#link.refuse(this.#requests.pop() ?? 0, NOT_RUN);
+  }
+
   /** All commands on the link are for a leader, so those of other clients would have to wait as well. */
   hold(args: Args): void {
     this.#held = args.copy();
@@ -242,6 +247,14 @@ export class ProxyServer implements ProxyLink {
 
   flush(): void {
     if (!this.isClosed) this.writer.flush(this.socket);
+  }
+
+  /** Whether the replies of all applied entries have been given to {@link writer}. */
+  get hasWrittenAll(): boolean {
+    for (const { session } of this.#clients.values()) {
+      if (session.isDirty || session.leavesUnread) return false;
+    }
+    return true;
   }
 
   close(): void {

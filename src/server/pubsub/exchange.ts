@@ -42,6 +42,9 @@ export class Exchange implements PubSubEvents {
   readonly tracking: Tracking;
   readonly #notifications: Notifications = new Notifications(this.observers);
 
+  /** Takes messages to other groups; null: there are none. */
+  passOn: ((messages: readonly Message[]) => void) | null = null;
+
   /** The last entry that published something, as far as this node has applied. */
   #lastPublishing: LogIndex = NO_INDEX;
   /** Messages that came before this node had applied what was published before them. */
@@ -73,6 +76,11 @@ export class Exchange implements PubSubEvents {
 
   /** From commands that ran here alone: to the subscribers of all nodes. */
   publish(messages: readonly Message[]): void {
+    this.publishInGroup(messages);
+    this.passOn?.(messages);
+  }
+
+  publishInGroup(messages: readonly Message[]): void {
     const { replica } = this.#server.node;
     replica?.peers.publish(messages, this.#lastPublishing);
     replica?.touch();
@@ -83,6 +91,10 @@ export class Exchange implements PubSubEvents {
     this.#release(previousIndex(index));
     for (const message of messages) this.subscriptions.deliver(message);
     this.#lastPublishing = index;
+    if (this.passOn === null) return;
+    // Only the leader that appended the entry, since a successor cannot know whether it has.
+    const raft = this.#server.node.replica?.raft;
+    if (raft?.role === 'leader' && raft.termAt(index) === raft.term) this.passOn(messages);
   }
 
   received(message: Message, after: LogIndex): void {

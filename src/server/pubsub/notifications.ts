@@ -27,7 +27,8 @@ export class Notifications {
   #configure(keyspace: Keyspace, classes: string): void {
     if (this.#events !== null) this.#observers.set(this.#events, false);
     // Without a channel there is nothing to publish.
-    const events = /[KE]/.test(classes) ? new KeyEvents(keyspace.outbox, classes) : null;
+    const isForeign = (key: string): boolean => keyspace.database(0).isForeign(key);
+    const events = /[KE]/.test(classes) ? new KeyEvents(keyspace.outbox, classes, isForeign) : null;
     this.#events = events;
     keyspace.narrator = events;
     if (events !== null) this.#observers.set(events, true);

@@ -1,6 +1,4 @@
 import type { NodeId } from '../../base/ids.ts';
-import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../../commands/budget.ts';
-import { Glob } from '../../commands/glob.ts';
 import type { LocalSubscriptions } from '../../commands/local.ts';
 import type { SubscriptionKind } from '../../commands/pubsub/kinds.ts';
 import type { Message } from '../../keyspace/outbox.ts';
@@ -8,6 +6,7 @@ import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, ErrorReply, PushReply, type Reply } from '../../resp/reply.ts';
 import { ClientSubscriptions } from '../session/client-subscriptions.ts';
 import type { Session } from '../session/session.ts';
+import { PatternIndex } from './pattern-index.ts';
 
 const KINDS: readonly SubscriptionKind[] = ['channel', 'pattern', 'shard'];
 const PREFIXES: Readonly<Record<SubscriptionKind, string>> = {
@@ -16,10 +15,6 @@ const PREFIXES: Readonly<Record<SubscriptionKind, string>> = {
   shard: 's',
 };
 
-/** For comparing one channel with one pattern: about 10 ms. Hostile ones match nothing. */
-const MAX_STEPS_PER_MATCH = 10_000_000;
-/** Of other nodes' clients, kept ready to compare. */
-const MAX_GLOBS = 100_000;
 /** Names are sent to other nodes, and kept there. */
 const MAX_NAME_BYTES: number = 1024 * 1024;
 const NAME_TOO_LONG = new ErrorReply(
@@ -56,8 +51,8 @@ export class Subscriptions implements LocalSubscriptions {
     pattern: new Map(),
     shard: new Map(),
   };
-  readonly #globs: Map<string, Glob> = new Map();
-  readonly #budget = new Budget(DEFAULT_ENTRY_BYTES, undefined, MAX_STEPS_PER_MATCH);
+  /** Those of all nodes. */
+  readonly #patterns = new PatternIndex();
   readonly #others: Map<NodeId, Map<string, SubscriberCount>> = new Map();
   readonly #nodes: OtherNodes;
   /** Called when the number of a name's subscribers may have changed, on any node. */
@@ -100,7 +95,7 @@ export class Subscriptions implements LocalSubscriptions {
     subscribers.add(session);
     all.set(name, subscribers);
     this.#nodes.changed([[kind, name, subscribers.size]]);
-    this.onChange(kind, name);
+    this.#changed(kind, name);
   }
 
   end(session: Session, kind: SubscriptionKind, names: readonly string[]): void {
@@ -123,7 +118,7 @@ export class Subscriptions implements LocalSubscriptions {
       this.#subscribers[kind].delete(name);
     }
     this.#nodes.changed([[kind, name, subscribers.size]]);
-    this.onChange(kind, name);
+    this.#changed(kind, name);
   }
 
   /** This node's clients that have subscribed to anything. */
@@ -160,35 +155,19 @@ export class Subscriptions implements LocalSubscriptions {
   receivers({ kind, channel }: Message): number {
     let count = this.count(kind, channel);
     if (kind === 'shard') return count;
-    for (const [pattern, { size }] of this.#subscribers.pattern) {
-      if (this.#matches(pattern, channel)) count += size;
-    }
-    for (const others of this.#present()) {
-      for (const [of, pattern, size] of others.values()) {
-        if (of === 'pattern' && this.#matches(pattern, channel)) count += size;
-      }
-    }
+    for (const pattern of this.#patterns.matching(channel)) count += this.count('pattern', pattern);
     return count;
   }
 
-  #matches(pattern: string, channel: string): boolean {
-    this.#budget.begin(DEFAULT_ENTRY_BYTES);
-    try {
-      return this.#glob(pattern).matches(channel);
-    } catch (error) {
-      if (error instanceof Overspent) return false;
-      throw error;
+  #changed(kind: SubscriptionKind, name: string): void {
+    if (kind === 'pattern') {
+      const isWanted =
+        this.#subscribers.pattern.has(name) ||
+        [...this.#others.values()].some((counts) => counts.has(kind + name));
+      if (isWanted) this.#patterns.add(name);
+      else this.#patterns.delete(name);
     }
-  }
-
-  #glob(pattern: string): Glob {
-    let glob = this.#globs.get(pattern);
-    if (glob === undefined) {
-      if (this.#globs.size >= MAX_GLOBS) this.#globs.clear();
-      glob = new Glob(pattern, this.#budget);
-      this.#globs.set(pattern, glob);
-    }
-    return glob;
+    this.onChange(kind, name);
   }
 
   /** Everything that this node's clients have subscribed to. */
@@ -208,7 +187,7 @@ export class Subscriptions implements LocalSubscriptions {
       else known.delete(key);
     }
     this.#others.set(from, known);
-    for (const [kind, name] of [...outdated, ...counts]) this.onChange(kind, name);
+    for (const [kind, name] of [...outdated, ...counts]) this.#changed(kind, name);
   }
 
   /** Sends a message to this node's subscribers. */
@@ -216,9 +195,8 @@ export class Subscriptions implements LocalSubscriptions {
     const word = kind === 'shard' ? 'smessage' : 'message';
     send(this.#subscribers[kind].get(channel), [word, channel, text], hears);
     if (kind === 'shard') return;
-    for (const [pattern, subscribers] of this.#subscribers.pattern) {
-      if (!this.#matches(pattern, channel)) continue;
-      send(subscribers, ['pmessage', pattern, channel, text], hears);
+    for (const pattern of this.#patterns.matching(channel)) {
+      send(this.#subscribers.pattern.get(pattern), ['pmessage', pattern, channel, text], hears);
     }
   }
 }

@@ -3,6 +3,7 @@ import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { sentinelTable } from '../../commands/sentinel/sentinel-table.ts';
 import type { LocalSentinel } from '../../commands/sentinel/watch.ts';
+import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
@@ -160,7 +161,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
     const now = new Set<NodeId>();
     for (const { id, connected } of replica.peers.all()) if (connected) now.add(id);
     this.#reachable = now;
-    for (const { id } of replica.raft.configuration.members) {
+    for (const { id } of dataMembers(replica.raft.configuration)) {
       if (id === replica.leader || before.has(id) === now.has(id)) continue;
       const places = placesOf(this.#host, replica, id);
       if (places === null) continue;

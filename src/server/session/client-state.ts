@@ -13,6 +13,7 @@ export class ClientState {
   protocol: 2 | 3 = 2;
   user = 'default';
   authenticated = false;
+  passwordHash = '';
   isSecure = false;
   /** It has asked for the nodes of the cluster, so it understands MOVED. */
   knowsCluster = false;
@@ -59,6 +60,7 @@ export class ClientState {
     this.noTouch = false;
     this.authenticated = isOpen;
     this.isNode = false;
+    this.passwordHash = '';
     this.user = 'default';
   }
 }

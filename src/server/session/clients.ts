@@ -102,7 +102,8 @@ export class Clients {
     for (const connection of [...this.#connections.values()]) {
       const { pending, subscriptions, isMonitor } = connection.session;
       const busy = pending > 0 || subscriptions !== null || isMonitor || connection.isHeld;
-      if (!busy && connection.lastInteraction < limit) connection.close();
+      if (!busy && connection.role !== 'replica' && connection.lastInteraction < limit)
+        connection.close();
     }
   }
 
@@ -199,7 +200,7 @@ export class Clients {
         netOutput: connection.netOutput,
         redirect: session.tracking?.options.redirect ?? -1,
         queuedBytes: session.transaction?.bytes ?? 0,
-        type: session.subscriptions === null ? 'normal' : 'pubsub',
+        type: typeOf(connection),
         subscriptions: session.subscriptions?.sizes ?? [0, 0, 0],
         queued: session.transaction?.commands.length ?? -1,
         watched: session.watches?.keys.length ?? 0,
@@ -213,9 +214,15 @@ function isGuest({ session, isStranger }: Connection): boolean {
   return (session.isSurplus && session.pending === 0) || isStranger;
 }
 
+function typeOf({ role, session }: Connection): ClientFacts['type'] {
+  if (role === 'replica') return role;
+  return session.subscriptions === null ? 'normal' : 'pubsub';
+}
+
 function flagsOf(connection: Connection): string {
   const { session } = connection;
   let flags = '';
+  if (connection.role === 'replica') flags += 'S';
   if (session.isMonitor) flags += 'O';
   if (session.subscriptions !== null) flags += 'P';
   if (session.transaction !== null) flags += 'x';

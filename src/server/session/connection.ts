@@ -79,7 +79,7 @@ export interface ClientPort {
 }
 
 /** `dismissed`: a client that must find another node. `peer`: another node's link. */
-type ConnectionRole = PortHandler['role'] | 'dismissed' | 'peer';
+type ConnectionRole = PortHandler['role'] | 'dismissed' | 'peer' | 'replica';
 
 /** One client's socket: bytes in, commands out; replies in, bytes out. */
 export class Connection implements Transport, SocketEvents {
@@ -360,8 +360,8 @@ export class Connection implements Transport, SocketEvents {
   }
 
   /** From now on all bytes, including those already received, go to `to`. */
-  upgrade(to: Upgraded): void {
-    this.role = 'peer';
+  upgrade(to: Upgraded, role: 'peer' | 'replica' = 'peer'): void {
+    this.role = role;
     this.#upgraded = to;
     this.#parser.keep();
     const rest = this.#parser.takeRest();
@@ -399,7 +399,8 @@ export class Connection implements Transport, SocketEvents {
   /** Whether the client leaves more replies unread than client-output-buffer-limit allows. */
   exceedsOutputLimit(): boolean {
     const unread = this.socket.buffered + this.session.pushed;
-    if (unread === 0) {
+    // What a replica has not read lies in the backlog, and its link watches that.
+    if (unread === 0 || this.role === 'replica') {
       this.#overSoftLimitSince = null;
       return false;
     }

@@ -40,6 +40,8 @@ export class FlowState extends ClientState {
   pushed = 0;
   /** Its commands that another node runs; null until there is one. */
   lane: RelayLane | null = null;
+  /** The same for commands that go to the group of their slot. */
+  groupLane: RelayLane | null = null;
   /** An EXEC that also runs commands here is under way: later commands wait. */
   isExecuting = false;
   /** What a held command waited for has arrived: {@link Transport.flush} retries it. */

@@ -39,5 +39,7 @@ export interface RemoteClient {
   readonly header: EntryHeader | null;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */
   readonly isAbandoned: boolean;
+  /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */
+  bounce(): void;
   report(event: ClientEvent): void;
 }

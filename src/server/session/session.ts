@@ -17,6 +17,7 @@ import type { Proposal } from '../../replica/proposals.ts';
 import type { Args } from '../../resp/args.ts';
 import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { FlowState } from './flow-state.ts';
@@ -204,7 +205,11 @@ export class Session extends FlowState implements LocalSession {
   pushEarly(reply: Reply): void {
     const first = this.#queue.first;
     const hasNotRun = first?.state === REPLY_OF_READ || first?.state === REPLY_OF_WRITE;
-    const isInOrder = this.lane === null && this.pushed === 0 && first?.protocol === this.protocol;
+    const isInOrder =
+      this.lane === null &&
+      this.groupLane === null &&
+      this.pushed === 0 &&
+      first?.protocol === this.protocol;
     if (hasNotRun && isInOrder) this.#write(reply, this.protocol);
     else this.push(reply);
   }
@@ -338,6 +343,8 @@ export class PendingReply implements Proposal {
   readonly db: number;
   /** Whose rights count, whoever logs in behind it; empty: it is a node's own. */
   readonly user: string;
+  /** In a sharded group: the slot of its keys. */
+  slot: number = NO_SLOT;
   /** Set if its entry needs more than the database. */
   header: EntryHeader | null = null;
   record: Buffer | null = null;
@@ -424,9 +431,12 @@ export class PendingReply implements Proposal {
   }
 
   applied(reply: Reply): void {
+    if (this.isPatient && this.session.host.groups.proxy.resumes(this, reply)) return;
     if (this.command.kind === 'local') reply = this.session.runForced(this);
+    const { definitions } = this.session.host.groups;
     const changesUsers =
       this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;
+    if (definitions.isComplete && definitions.delays(this, reply)) return;
     if (changesUsers) this.session.host.access.acknowledge(this, reply);
     else this.session.finish(this, reply);
     if (this.session.tracking !== null) this.session.host.pubsub.tracking.sendDeferred();
@@ -459,6 +469,13 @@ export interface SessionHost {
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
+  readonly groups: {
+    readonly proxy: { resumes(pending: PendingReply, reply: Reply): boolean };
+    readonly definitions: {
+      readonly isComplete: boolean;
+      delays(pending: PendingReply, reply: Reply): boolean;
+    };
+  };
   /** No password is required. */
   readonly isOpen: boolean;
 }

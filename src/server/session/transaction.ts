@@ -1,6 +1,7 @@
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
 
 /** Bytes a transaction may queue; it is held in memory on its way, and is one entry. */
 const MAX_TRANSACTION_BYTES: number = 256 * 1024 * 1024;
@@ -29,6 +30,8 @@ export class Transaction {
   readonly commands: Queued[] = [];
   /** A command could not be queued: EXEC will refuse. */
   isAborted = false;
+  /** The slot of its keys so far, while the group looks for cross-slot commands. */
+  slot: number = NO_SLOT;
   #bytes = 0;
 
   /** Memory used by the queued commands, in bytes. */
@@ -43,6 +46,10 @@ export class Transaction {
 
   /** Keeps a copy of the command. Returns null, or why it cannot be queued. */
   queue(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
+    if (command.kind === 'local' && command.runQueued !== undefined) {
+      const { runQueued: run, ...facts } = command;
+      return this.queue({ ...facts, run, standsAlone: false }, args);
+    }
     const isOutside = command.flags.some((flag) => NOT_INSIDE.includes(flag));
     if (isOutside || command.standsAlone === true) return NOT_IN_TRANSACTION;
     const copy = args.copy();

@@ -256,7 +256,7 @@ function plan(session: Session, transaction: Transaction, databases: number): Pl
       continue;
     }
     places.push('step');
-    steps.push({ db, command, request, words: args.count, bytes: args.totalSize() });
+    steps.push({ db, command, request, words: args.count, bytes: args.totalSize(), source: args });
     words.push(String(db), String(args.count));
     for (let i = 0; i < args.count; i++) {
       words.push(args.buffer.subarray(args.start(i), args.end(i)));

@@ -129,18 +129,9 @@ t.test('before there is a cluster only KEYSLOT and HELP know anything', async (t
 
 t.test('what Redis Cluster does by other means is refused with the way to do it', async (t) => {
   const context = new FakeContext();
-  t.equal(
-    context.wire('CLUSTER MEET 10.0.0.9 6379'),
-    '-ERR CLUSTER MEET is not supported, use RAFT.CLUSTER JOIN on the new node\r\n',
-  );
-  t.equal(
-    context.wire('CLUSTER FAILOVER'),
-    '-ERR CLUSTER FAILOVER is not supported, use RAFT.TRANSFER_LEADER on the leader\r\n',
-  );
-  t.match(context.wire('CLUSTER RESET HARD'), '-ERR CLUSTER RESET is not supported');
-  t.equal(
-    context.wire('CLUSTER ADDSLOTS 1'),
-    "-ERR unknown subcommand 'ADDSLOTS'. Not applicable: a cluster is one shard, which has all slots.\r\n",
+  t.match(
+    context.wire('CLUSTER FLUSHSLOTS'),
+    /^-ERR unknown subcommand 'FLUSHSLOTS'.* CLUSTER MIGRATESLOTS/,
   );
 });
 

@@ -5,7 +5,7 @@ import { docsReply, infoReply } from '../../../src/commands/server/command-reply
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { plain } from '../harness.ts';
 import { RedisServer, skipWithoutRedis } from '../redis-server.ts';
-import { EXPECTED, NOT_SUPPORTED } from './expected-differences.ts';
+import { EXPECTED } from './expected-differences.ts';
 
 const table = wholeTable();
 const commands: readonly Command[] = table
@@ -76,7 +76,6 @@ t.test('a real Redis', { skip: skipWithoutRedis() }, async (t) => {
     const docs = fieldsOf(await redis.call('COMMAND', 'DOCS', ...known.map(({ name }) => name)));
     const found = new Set<string>();
     for (const [i, one] of known.entries()) {
-      if (NOT_SUPPORTED.includes(one.name)) continue;
       const differences = [
         ...differencesOf(one.name, factsOf(plain(infoReply(one))), factsOf(info[i])),
         ...differencesOf(

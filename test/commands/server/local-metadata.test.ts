@@ -10,11 +10,13 @@ interface Facts {
   readonly categories: readonly string[];
 }
 
-/** Flags that commands have here but not in Redis: these are answered while the node is loading. */
+/** Flags that commands have here but not in Redis: most are answered while the node is loading. */
 const MORE_FLAGS: Record<string, readonly string[]> = {
   ping: ['loading', 'stale'],
   asking: ['loading', 'stale'],
   lolwut: [],
+  replicaof: ['no_multi'],
+  slaveof: ['no_multi'],
   'module|list': ['loading', 'stale'],
   'cluster|info': ['loading'],
   'cluster|keyslot': ['loading'],
@@ -58,7 +60,9 @@ t.test(
       if (facts === undefined || command.summary.startsWith('Not supported')) continue;
       compared++;
       const more = MORE_FLAGS[command.name] ?? [];
-      t.equal(command.arity, facts.arity, `${command.name}: arity`);
+      // NO ONE may be followed by FORCE.
+      const takesMore = /^(replica|slave)of$/.test(command.name);
+      t.equal(command.arity, takesMore ? -facts.arity : facts.arity, `${command.name}: arity`);
       t.same([...command.flags].sort(), [...facts.flags, ...more].sort(), `${command.name}: flags`);
       t.same([...aclCategories(command)].sort(), facts.categories, `${command.name}: categories`);
     }

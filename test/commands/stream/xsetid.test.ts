@@ -69,3 +69,13 @@ t.test('a count of entries at the end of 64 bits stays there', async (t) => {
   h.call('XADD', 's', '6', 'f', 'v');
   t.same(state(h), ['6-0', '0-0', 9223372036854775807n]);
 });
+
+t.test('an emptied stream finds entries whose ids are below its trimmed ones', async (t) => {
+  const h = new Harness();
+  for (let seq = 1; seq <= 500; seq++) h.call('XADD', 's', `100-${seq}`, 'f', 'v');
+  h.call('XTRIM', 's', 'MAXLEN', '0');
+  h.call('XSETID', 's', '1-1');
+  for (let seq = 2; seq <= 150; seq++) h.call('XADD', 's', `1-${seq}`, 'f', 'v');
+  t.equal(h.call('XDEL', 's', '1-5'), 1);
+  t.same(h.call('XREVRANGE', 's', '1-3', '1-3'), [['1-3', ['f', 'v']]]);
+});

@@ -26,6 +26,7 @@ const PERSISTENCE: readonly string[] = [
   'aof_enabled',
   'aof_rewrite_in_progress',
   'aof_rewrite_scheduled',
+  'aof_last_bgrewrite_status',
   'aof_last_write_status',
 ];
 const LOADING: readonly string[] = [

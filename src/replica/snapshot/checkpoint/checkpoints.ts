@@ -7,6 +7,7 @@ import { CheckpointHistory } from './history.ts';
 import { LogCut } from './log-cut.ts';
 import { type Answer, CheckpointRequests, type Wish } from './requests.ts';
 import { type CheckpointReason, type CheckpointSetup, dueReason, savedWaiter } from './setup.ts';
+import { Shrinkage } from './shrinkage.ts';
 import { CheckpointWriter } from './writer.ts';
 
 /** Milliseconds between checks that the files are still there. */
@@ -19,6 +20,8 @@ interface Running {
   readonly writer: CheckpointWriter;
   readonly meta: Omit<SnapshotMeta, 'facts'>;
   readonly startedAt: number;
+  /** It is the first since most of the dataset was deleted. */
+  readonly isShrunk: boolean;
   /** Number of changes to the dataset before it. */
   readonly dirty: number;
   /** All its records are durable. */
@@ -37,6 +40,9 @@ export class Checkpoints {
   readonly #cut: LogCut;
   readonly #requests = new CheckpointRequests();
   readonly #keeper: StoreKeeper;
+  readonly #shrinkage = new Shrinkage();
+  /** The store could not be opened, and no snapshot was stored since. */
+  #isUnusable = false;
   #retryAt = 0;
   #lookedAt = 0;
   /** The dataset has been told that its snapshot is lost. */
@@ -52,12 +58,14 @@ export class Checkpoints {
   constructor(setup: CheckpointSetup) {
     this.#setup = setup;
     this.#cut = new LogCut(setup);
-    const { world, disk, warn, touch } = setup;
+    const { world, disk, settings, warn, touch } = setup;
     this.#keeper = new StoreKeeper({
       world,
       disk,
+      settings,
       warn,
       touch,
+      isWriting: () => this.#running !== null || setup.isReceiving(),
       unusable: (why) => this.#unusable(why),
     });
   }
@@ -74,6 +82,16 @@ export class Checkpoints {
   /** Whether a checkpoint is being written, the store opened, or the log cut. */
   get isBusy(): boolean {
     return this.#running !== null || this.#keeper.isOpening || this.#cut.isRunning;
+  }
+
+  /** The last entry that a running cut drops. */
+  get cutting(): number | null {
+    return this.#cut.base;
+  }
+
+  /** Whether the last attempt to make a snapshot or to cut the log has failed. */
+  get isFailing(): boolean {
+    return this.history.lastFailure !== null || this.#cut.hasFailed || this.#isUnusable;
   }
 
   /** Whether a caller waits for a checkpoint, running or still to come. */
@@ -141,7 +159,9 @@ export class Checkpoints {
    * running.
    */
   turn(): void {
+    const { world, keyspace, raft, disk } = this.#setup;
     this.#lookForLoss(LOOK_MS);
+    this.#shrinkage.observe(keyspace.bytes, raft.now);
     const running = this.#running;
     if (running !== null) {
       if (running.isWritten) this.#commitIfSafe(running);
@@ -151,16 +171,41 @@ export class Checkpoints {
     this.#keeper.mend();
     // What they wanted may have come with another node's snapshot.
     if (this.#requests.any && this.#isSaved) this.#requests.answer(null);
-    const { clock } = this.#setup.world;
-    const isWanted = this.#requests.any || clock.monotonic() >= this.#retryAt;
+    const isWanted = this.#requests.any || world.clock.monotonic() >= this.#retryAt;
     if (!isWanted) return;
+    const reason = this.#requests.any ? 'asked' : this.#due();
+    if (disk.isLost) this.#begin('lost');
+    else if (reason !== 'asked' && this.makeRoom()) return;
+    else if (reason !== null) this.#begin(reason);
+    else this.#tidy(raft.now);
+  }
+
+  #due(): CheckpointReason | null {
+    if (this.#keeper.isOverfull) return null;
     // Entries that are not applied, perhaps for lack of a majority, cannot be in a snapshot yet.
     const applied = this.#setup.applied() - this.#snapshotIndex;
-    const reason = this.#requests.any
-      ? 'asked'
-      : dueReason(this.#setup, this.#snapshotIndex, applied);
-    if (this.#setup.disk.isLost) this.#begin('lost');
-    else if (reason !== null) this.#begin(reason);
+    const isShrunk = this.#shrinkage.isUnsaved && !this.#setup.settings.raftSnapshotDisable;
+    if (isShrunk && applied > 0) return 'deletions';
+    if (isShrunk) this.#shrinkage.isUnsaved = false;
+    return dueReason(this.#setup, this.#snapshotIndex, applied);
+  }
+
+  /** With no checkpoint due: gives back the disk space and the memory of what was deleted. */
+  #tidy(now: number): void {
+    this.#keeper.look(now);
+    if (this.#keeper.isDeleting || !this.#shrinkage.takeCollection(now)) return;
+    this.#setup.world.process.collectGarbage();
+  }
+
+  /** Begins a cut if the log is nearly full, and the last snapshot allows one by now. Not while busy. */
+  makeRoom(): boolean {
+    const { bound, disk, touch } = this.#setup;
+    const index = disk.stored?.meta.index;
+    if (bound.urgency !== 'all' || index === undefined || !this.#cut.helps(index)) return false;
+    // The log must not be cut behind a lost snapshot.
+    if (disk.isLost || !disk.isInPlace) return false;
+    this.#cut.start(index, 'most', touch);
+    return this.#cut.isRunning;
   }
 
   /**
@@ -188,15 +233,18 @@ export class Checkpoints {
   }
 
   #begin(reason: CheckpointReason): boolean {
-    const { world, disk, raft, store, keyspace, settings, clusterId } = this.#setup;
+    const { world, disk, raft, store, keyspace, settings, clusterId, bound } = this.#setup;
     if (!this.#keeper.isReady) return false;
     const index = this.#setup.applied();
     this.#seen = index;
     const term = raft.termAt(index);
     if (term === undefined) return false;
+    const isShrunk = this.#shrinkage.isUnsaved;
+    this.#shrinkage.isUnsaved = false;
     const writer = new CheckpointWriter({
       world,
       disk,
+      urgency: () => (bound.urgency === 'none' && isShrunk ? 'some' : bound.urgency),
       isQuiet: () => this.#isQuiet(),
       done: (error) => this.#written(error),
     });
@@ -220,6 +268,7 @@ export class Checkpoints {
       writer,
       meta,
       startedAt,
+      isShrunk,
       dirty: keyspace.dirty,
       isWritten: false,
       isCommitting: false,
@@ -290,7 +339,9 @@ export class Checkpoints {
     }
     this.#setup.disk.isLost = false;
     this.#hasStartedOver = false;
+    this.#isUnusable = false;
     this.#keeper.discard(superseded);
+    if (running.isShrunk) this.whenTidy(this.#setup.shrunk);
     const how = this.#requests.wantCut ? 'all' : 'most';
     const answer = this.#requests.stored();
     this.#cut.start(index, how, (failure) => {
@@ -305,6 +356,8 @@ export class Checkpoints {
     this.#setup.disk.reopen((failed) => {
       if (this.#running !== running) return;
       if (failed !== null) {
+        this.#isUnusable = true;
+        this.#setup.bound.failed();
         this.#retry?.cancel();
         this.#retry = this.#setup.world.timers.after(RETRY_MS, () =>
           this.#commitFailed(running, error),
@@ -324,11 +377,27 @@ export class Checkpoints {
     this.#keeper.leave(running.writing.abort());
     if (isStoreBroken) this.#keeper.failed();
     this.history.lastFailure = why;
+    this.#setup.bound.failed();
+    this.#shrinkage.isUnsaved ||= running.isShrunk;
     this.#retryAt = world.clock.monotonic() + RETRY_MS;
     warn(`Snapshot at entry ${running.meta.index} failed: ${why}`);
     this.#requests.answer(why);
     this.#retry?.cancel();
     this.#retry = world.timers.after(RETRY_MS, () => this.#setup.touch());
+  }
+
+  /** Compacts the log up to a snapshot that another node has made. Not while {@link isBusy}. */
+  cut(index: LogIndex, answer: Answer): void {
+    this.#isUnusable = false;
+    this.#cut.start(index, 'most', (failure) => {
+      answer(failure);
+      this.#setup.touch();
+    });
+  }
+
+  /** Calls back once the store has only the newest snapshot: all that it has would be sent with it. */
+  whenTidy(callback: () => void): void {
+    this.#keeper.whenDeleted(callback);
   }
 
   /** Another user of the store got an error from it. */
@@ -346,6 +415,8 @@ export class Checkpoints {
    * while.
    */
   #unusable(why: string): void {
+    this.#isUnusable = true;
+    this.#setup.bound.failed();
     this.#retryAt = this.#setup.world.clock.monotonic() + RETRY_MS;
     this.#requests.answer(`the snapshot store cannot be used: ${why}`);
   }

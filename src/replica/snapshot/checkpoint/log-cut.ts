@@ -17,6 +17,9 @@ const GENTLE_PAUSE_MS = 3;
 /** Bytes copied between two syncs, for each of which the log has to wait. */
 const SYNC_BYTES: number = 1024 * 1024;
 
+/** Both of these are so many times as large while writers wait, or are about to. */
+const HURRY = 16;
+
 /** Drops entries from the log that are in the newest snapshot. */
 export class LogCut {
   readonly #setup: Omit<
@@ -27,6 +30,8 @@ export class LogCut {
   #timer: Timer | null = null;
   #unsynced = 0;
   #done: Answer = () => {};
+  /** The last cut has failed. */
+  hasFailed = false;
 
   constructor(setup: CheckpointSetup) {
     this.#setup = setup;
@@ -36,14 +41,35 @@ export class LogCut {
     return this.#compaction !== null;
   }
 
+  /** The last entry that the running cut drops. */
+  get base(): number | null {
+    return this.#compaction?.base.index ?? null;
+  }
+
+  /** Whether a cut could begin now with the snapshot of `index`, and would be worth it. */
+  helps(index: LogIndex): boolean {
+    const { bound } = this.#setup;
+    const base = bound.baseFor(index, index);
+    return base !== null && bound.gains(base);
+  }
+
   /**
    * `all`: drops everything that no node needs; `most`: keeps a part for nodes that come back soon.
-   * `done` gets null or why it failed, unless {@link stop} comes first.
+   * `done` gets null or why it failed, unless {@link stop} comes first. Nothing is cut while there is no
+   * room for the copy.
    */
   start(index: LogIndex, how: 'all' | 'most', done: Answer): void {
-    const { log } = this.#setup.store;
-    const base = this.#base(index, how);
-    if (base < log.firstIndex || this.#compaction !== null || log.failure !== null) {
+    const { store, bound } = this.#setup;
+    const { log } = store;
+    this.hasFailed = false;
+    bound.look();
+    const base = bound.baseFor(Math.min(index, log.durableIndex), this.#base(index, how));
+    if (
+      base === null ||
+      base < log.firstIndex ||
+      this.#compaction !== null ||
+      log.failure !== null
+    ) {
       done(log.failure?.message ?? null);
       return;
     }
@@ -54,6 +80,7 @@ export class LogCut {
       this.#failed(messageOf(error));
       return;
     }
+    bound.look();
     this.#step(this.#compaction);
   }
 
@@ -76,6 +103,8 @@ export class LogCut {
   #failed(why: string): void {
     const failure = `Log compaction failed: ${why}`;
     this.#compaction = null;
+    this.hasFailed = true;
+    this.#setup.bound.failed();
     this.#setup.warn(failure);
     this.#done(failure);
   }
@@ -109,9 +138,10 @@ export class LogCut {
 
   /** `before`: size of the log at the previous step. */
   #step(compaction: Compaction, before: number = this.#setup.store.log.bytes): void {
-    const { world, store } = this.#setup;
+    const { world, store, bound } = this.#setup;
     const { bytes } = store.log;
-    const share = STEP_BYTES + 2 * Math.max(0, bytes - before);
+    const factor = bound.urgency === 'all' ? HURRY : 1;
+    const share = factor * STEP_BYTES + 2 * Math.max(0, bytes - before);
     let isCopied: boolean;
     try {
       isCopied = compaction.step(share);
@@ -122,9 +152,10 @@ export class LogCut {
     // Without appends there is nobody whom a long sync would hold up.
     if (bytes > before) this.#unsynced += share;
     const next = (): void => this.#step(compaction, bytes);
+    const pause = bytes > before && factor === 1 ? GENTLE_PAUSE_MS : PAUSE_MS;
     if (isCopied) this.#finish(compaction);
-    else if (this.#unsynced >= SYNC_BYTES) compaction.flush(this.#whenSynced(compaction, next));
-    else this.#timer = world.timers.after(bytes > before ? GENTLE_PAUSE_MS : PAUSE_MS, next);
+    else if (this.#unsynced < factor * SYNC_BYTES) this.#timer = world.timers.after(pause, next);
+    else compaction.flush(this.#whenSynced(compaction, next));
   }
 
   #whenSynced(compaction: Compaction, next: () => void): (error: Error | null) => void {

@@ -6,6 +6,7 @@ import type { World } from '../../../world/world.ts';
 import type { LogStore } from '../../log-store.ts';
 import type { Outcomes } from '../../outcomes/outcomes.ts';
 import type { Waiter, Waiters } from '../../waiters.ts';
+import type { LogBound } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { SavedWaiter } from '../store/meta.ts';
 
@@ -36,13 +37,18 @@ export interface CheckpointSetup {
    * need.
    */
   readonly lowestSent: () => LogIndex | null;
+  readonly bound: LogBound;
+  /** Another node's snapshot is arriving in the store. */
+  readonly isReceiving: () => boolean;
+  /** A snapshot was saved that is much smaller than the one before. */
+  readonly shrunk: () => void;
   readonly log: (text: string) => void;
   readonly warn: (text: string) => void;
   /** Requests a turn. */
   readonly touch: () => void;
 }
 
-export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'lost';
+export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'deletions' | 'lost';
 
 /** Typical size of a part of the dataset, to estimate how much there is to write. */
 const USUAL_PART_BYTES = 1024;
@@ -55,10 +61,11 @@ const STAGGERED_NODES = 5;
  * null: it is not.
  */
 export function dueReason(
-  { settings, store, keyspace, raft }: CheckpointSetup,
+  { settings, store, keyspace, raft, bound }: CheckpointSetup,
   snapshot: LogIndex,
   entries: number,
 ): CheckpointReason | null {
+  if (bound.needsSnapshot) return 'log size';
   if (settings.raftSnapshotDisable || entries <= 1) return null;
   const share = shareOfLimits(raft);
   const size = settings.raftLogMaxFileSize * share;

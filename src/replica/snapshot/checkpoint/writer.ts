@@ -5,8 +5,9 @@ import type {
 } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotBatch } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
+import type { Urgency } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
-import { cutRecord, tombstone } from '../store/record.ts';
+import { cutRecord, pieceScratch, tombstone } from '../store/record.ts';
 
 /** How long writing a checkpoint holds a turn, and then pauses for other users of process and disk. */
 interface Pace {
@@ -25,6 +26,9 @@ const STEADY: Pace = { microseconds: 1000, records: 256, pause: 3 };
  * it is without a checkpoint, because the log shares the disk.
  */
 const GENTLE: Pace = { microseconds: 350, records: 96, pause: 2 };
+/** While the log outgrows its limit: half the time, and then most of it, since writers are about to wait. */
+const BRISK: Pace = { microseconds: 1500, records: 1024, pause: 1 };
+const FLAT_OUT: Pace = { microseconds: 5000, records: 4096, pause: 0 };
 /** Records between two looks at the clock. */
 const SLICE_RECORDS = 8;
 /**
@@ -43,7 +47,9 @@ export class CheckpointWriter implements RecordSink {
   readonly #world: World;
   readonly #disk: SnapshotDisk;
   readonly #isQuiet: () => boolean;
+  readonly #urgency: () => Urgency;
   readonly #done: (error: Error | null) => void;
+  readonly #scratch: Buffer = pieceScratch();
   #writing: SnapshotWriting | null = null;
   #batch: SnapshotBatch | null = null;
   #batchBytes = 0;
@@ -63,11 +69,13 @@ export class CheckpointWriter implements RecordSink {
     readonly disk: SnapshotDisk;
     /** Whether there were no writes since the last call. */
     readonly isQuiet: () => boolean;
+    readonly urgency?: () => Urgency;
     readonly done: (error: Error | null) => void;
   }) {
     this.#world = setup.world;
     this.#disk = setup.disk;
     this.#isQuiet = setup.isQuiet;
+    this.#urgency = setup.urgency ?? (() => 'none');
     this.#done = setup.done;
   }
 
@@ -81,12 +89,13 @@ export class CheckpointWriter implements RecordSink {
     this.#batch ??= this.#disk.store?.batch() ?? null;
     const batch = this.#batch;
     let pieces = 0;
-    const sum = cutRecord({ generation, place, payload }, (key, value) => {
+    const put = (key: Buffer, value: Buffer): void => {
       batch?.put(key, value);
       this.#batchBytes += key.length + value.length;
       this.bytes += value.length;
       pieces++;
-    });
+    };
+    const sum = cutRecord({ generation, place, payload }, put, this.#scratch);
     this.#disk.notePieces(place, pieces);
     return sum;
   }
@@ -120,6 +129,8 @@ export class CheckpointWriter implements RecordSink {
   }
 
   #choosePace({ written }: SnapshotWriting): Pace {
+    const urgency = this.#urgency();
+    if (urgency !== 'none') return urgency === 'all' ? FLAT_OUT : BRISK;
     if (!this.#isQuiet()) return GENTLE;
     return written < QUICK_RECORDS ? QUICK : STEADY;
   }

@@ -1,15 +1,20 @@
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
+import type { BoundSettings } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from './disk.ts';
+import { StoreReclaimer } from './reclaimer.ts';
 import { recordRange } from './record.ts';
 
 export interface StoreKeeperSetup {
   readonly world: World;
   readonly disk: SnapshotDisk;
+  readonly settings: BoundSettings;
   readonly warn: (text: string) => void;
   /** Requests a turn: the store can be used again, or must be repaired. */
   readonly touch: () => void;
+  /** A checkpoint or a received snapshot is being written. */
+  readonly isWriting: () => boolean;
   /** The store cannot be opened now. */
   readonly unusable: (why: string) => void;
 }
@@ -22,6 +27,11 @@ export const RETRY_MS = 1000;
  */
 const RECORDS_PER_BATCH = 500;
 const PAUSE_MS = 25;
+/** The same once much of the store is garbage. */
+const RECORDS_IN_HURRY = 2000;
+const PAUSE_IN_HURRY_MS = 1;
+/** Milliseconds between looks at the size of a store that is not being written. */
+const LOOK_MS = 5000;
 
 interface Leftover {
   readonly generation: number;
@@ -57,9 +67,49 @@ export class StoreKeeper {
   #retry: Timer | null = null;
   #pause: Timer | null = null;
   #stopped = false;
+  readonly #reclaimer: StoreReclaimer;
+  #lookAt = 0;
+  /** Called when nothing is left to delete: at most one for each other node. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(setup: StoreKeeperSetup) {
     this.#setup = setup;
+    this.#reclaimer = new StoreReclaimer({ ...setup, ended: (error) => this.#reclaimed(error) });
+  }
+
+  /** Records that newer ones have replaced are being deleted. */
+  get isDeleting(): boolean {
+    return this.#superseded.length > 0;
+  }
+
+  /** Calls back once no replaced records are left, which are deleted in a hurry until then. */
+  whenDeleted(callback: () => void): void {
+    if (this.isDeleting) this.#waiting.push(callback);
+    else callback();
+  }
+
+  /** The store is too large for another checkpoint, and is being made smaller. */
+  get isOverfull(): boolean {
+    return this.#reclaimer.isOverfull && (this.isDeleting || this.#reclaimer.isRunning);
+  }
+
+  /** Called periodically: finds space that an earlier process, or a reader, has kept from being freed. */
+  look(now: number): void {
+    if (now < this.#lookAt || this.isDeleting || !this.#isGood || this.#setup.isWriting()) return;
+    this.#lookAt = now + LOOK_MS;
+    this.#reclaimer.run();
+  }
+
+  #reclaimed(error: Error | null): void {
+    if (this.#stopped) return;
+    if (error !== null) {
+      this.#setup.warn(`Compacting ${this.#setup.disk.path} failed: ${error.message}`);
+      this.failed();
+      return;
+    }
+    // A checkpoint may have ended meanwhile.
+    if (!this.isDeleting && this.#reclaimer.isWasteful) this.#reclaimer.run();
+    this.#setup.touch();
   }
 
   /** The store is being opened. */
@@ -118,6 +168,7 @@ export class StoreKeeper {
   discard(places: Iterable<RecordPlace>): void {
     const { generation } = this.#setup.disk;
     this.#superseded.push({ generation, places: places[Symbol.iterator](), batch: [] });
+    this.#reclaimer.measure();
     this.#deleteSome();
   }
 
@@ -126,11 +177,18 @@ export class StoreKeeper {
     const { store, generation } = disk;
     const isIdle = this.#deletingIn !== store && this.#pause === null && !this.#mustReopen;
     if (store === null || !isIdle || this.#stopped) return;
-    const first = this.#superseded.find((discarded) => hasMore(discarded, generation));
+    const { isWasteful } = this.#reclaimer;
+    const isHurried = isWasteful || this.#waiting.length > 0;
+    const count = isHurried ? RECORDS_IN_HURRY : RECORDS_PER_BATCH;
+    const first = this.#superseded.find((discarded) => hasMore(discarded, generation, count));
     this.#superseded = this.#superseded.slice(
       first === undefined ? this.#superseded.length : this.#superseded.indexOf(first),
     );
-    if (first === undefined) return;
+    if (first === undefined) {
+      if (isWasteful) this.#reclaimer.run();
+      for (const callback of this.#waiting.splice(0)) callback();
+      return;
+    }
     this.#deletingIn = store;
     disk.remove(first.batch, (error) => {
       if (this.#deletingIn !== store || this.#stopped) return;
@@ -140,7 +198,7 @@ export class StoreKeeper {
         return;
       }
       first.batch = [];
-      this.#pause = world.timers.after(PAUSE_MS, () => {
+      this.#pause = world.timers.after(isHurried ? PAUSE_IN_HURRY_MS : PAUSE_MS, () => {
         this.#pause = null;
         this.#deleteSome();
       });
@@ -240,11 +298,11 @@ export class StoreKeeper {
  * Whether there is anything left to delete. Nothing is in a generation that another node's snapshot
  * has replaced.
  */
-function hasMore(discarded: Discarded, generation: number): boolean {
+function hasMore(discarded: Discarded, generation: number, count: number): boolean {
   if (discarded.generation !== generation) return false;
   if (discarded.batch.length > 0) return true;
   const batch: RecordPlace[] = [];
-  while (batch.length < RECORDS_PER_BATCH) {
+  while (batch.length < count) {
     const next = discarded.places.next();
     if (next.done === true) break;
     batch.push(next.value);

@@ -3,7 +3,8 @@ import { crc32c } from '../../../../raftlog/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../../../base/feature-level.ts';
 import { asLogIndex, asTerm, asUnixMs, type LogIndex, type Term } from '../../../base/ids.ts';
 import { MAX_DATABASES } from '../../../keyspace/database-count.ts';
-import type { SavedDatabase, SavedKeyspace } from '../../../keyspace/saved.ts';
+import type { FeedState, SavedWithFeed } from '../../../keyspace/feed.ts';
+import type { SavedDatabase } from '../../../keyspace/saved.ts';
 import type { SnapshotFacts } from '../../../keyspace/snapshot-loading.ts';
 import type { StreamLimits } from '../../../keyspace/stream/limits.ts';
 import type { ConfigurationAt } from '../../../raft/setup.ts';
@@ -57,7 +58,7 @@ export interface SnapshotMeta {
   readonly waiters: readonly SavedWaiter[];
   /** From level 2 on. Absent: there are none. */
   readonly outcomes?: readonly SavedOutcomes[];
-  readonly keyspace: SavedKeyspace;
+  readonly keyspace: SavedWithFeed;
   readonly facts: SnapshotFacts;
   /** When it was made, in ms of the epoch, by the clock of the node that made it. */
   readonly time: number;
@@ -70,7 +71,7 @@ export interface StoredMeta {
 }
 
 export function packMeta({ generation, meta }: StoredMeta): Buffer {
-  const { keyspace, facts, configuration, outcomes = [] } = meta;
+  const { keyspace, facts, configuration } = meta;
   const body = packr.pack([
     keyspace.level ?? FIRST_LEVEL,
     generation,
@@ -87,13 +88,19 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [facts.snapshot, facts.nextId, facts.totals.records, facts.totals.sum, facts.totals.bytes],
     keyspace.streamLimits ? [keyspace.streamLimits.entries, keyspace.streamLimits.bytes] : null,
     keyspace.programs ? packDatabase(keyspace.programs) : null,
-    ...(keyspace.checksum === undefined && outcomes.length === 0 ? [] : [keyspace.checksum ?? 0]),
-    ...(outcomes.length === 0 ? [] : [outcomes.map(packOutcomes)]),
+    ...laterFields(meta),
   ]);
   const bytes = Buffer.allocUnsafe(4 + body.length);
   bytes.writeUInt32LE(crc32c(body, 0, body.length, 0) >>> 0, 0);
   bytes.set(body, 4);
   return bytes;
+}
+
+/** What level 2 adds. Fields that are not needed at the end are left out. */
+function laterFields({ keyspace: { checksum, feed }, outcomes = [] }: SnapshotMeta): unknown[] {
+  const fields = [checksum ?? 0, outcomes.map(packOutcomes)];
+  if (feed !== undefined) return [...fields, feed];
+  return fields.slice(0, outcomes.length > 0 ? 2 : Number(checksum !== undefined));
 }
 
 /** Throws an error with the reason if {@link packMeta} did not write these bytes. */
@@ -126,7 +133,8 @@ function unpackStored(bytes: Buffer): StoredMeta {
     streamLimits,
     programs,
     checksum = 0,
-    outcomes,
+    outcomes = [],
+    feed,
   ] = unpackr.unpack(bytes.subarray(4)) as Packed;
   if (!(level >= FIRST_LEVEL && level <= NEWEST_LEVEL)) {
     throw new SnapshotError('SNAPSHOT_FORMAT', unsupportedLevel('the snapshot', level));
@@ -145,18 +153,14 @@ function unpackStored(bytes: Buffer): StoredMeta {
       },
       usedIds,
       waiters: waiters.map(unpackWaiter),
-      ...(outcomes !== undefined && { outcomes: outcomes.map(unpackOutcomes) }),
+      ...(outcomes.length > 0 && { outcomes: outcomes.map(unpackOutcomes) }),
       keyspace: {
-        clock: asUnixMs(state[0]),
-        index: asLogIndex(state[1]),
-        expired: state[2],
-        expiredFields: state[3],
-        deletions: state[4],
-        entryBytes: state[5] ?? undefined,
+        ...unpackState(state),
         databases: databases.map(unpackDatabase),
         streamLimits: streamLimits ? unpackLimits(streamLimits) : undefined,
         programs: programs ? unpackDatabase(programs) : undefined,
         ...(level > FIRST_LEVEL && { level, checksum }),
+        ...(feed !== undefined && { feed }),
       },
       facts: {
         snapshot: facts[0],
@@ -164,6 +168,17 @@ function unpackStored(bytes: Buffer): StoredMeta {
         totals: { records: facts[2], sum: facts[3], bytes: facts[4] },
       },
     },
+  };
+}
+
+function unpackState(state: Packed[7]): Omit<SavedWithFeed, 'databases'> {
+  return {
+    clock: asUnixMs(state[0]),
+    index: asLogIndex(state[1]),
+    expired: state[2],
+    expiredFields: state[3],
+    deletions: state[4],
+    entryBytes: state[5] ?? undefined,
   };
 }
 
@@ -211,6 +226,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
     snapshot: facts.snapshot,
     records: facts.totals.records,
     bytes: facts.totals.bytes,
+    'replication offset': keyspace.feed?.offset ?? 0,
   };
   for (const [name, value] of Object.entries(numbers)) {
     if (!Number.isInteger(value) || value < 0 || value > MOST) return `${name} ${value}`;
@@ -251,4 +267,5 @@ type Packed = [
   (PackedDatabase | null)?,
   number?,
   PackedOutcomes[]?,
+  FeedState?,
 ];

@@ -45,11 +45,12 @@ function recordKey(generation: number, place: RecordPlace, piece: number): Buffe
 
 /**
  * Splits a record into the pieces to store. Returns its checksum: the sum of those of its pieces,
- * modulo 2^32.
+ * modulo 2^32. With `scratch`, from {@link pieceScratch}, each value is valid only until `put` returns.
  */
 export function cutRecord(
   record: { readonly generation: number; readonly place: RecordPlace; readonly payload: Buffer },
   put: (key: Buffer, value: Buffer) => void,
+  scratch?: Buffer,
 ): number {
   const { generation, place, payload } = record;
   const pieces = Math.max(1, Math.ceil(payload.length / PIECE_BYTES));
@@ -58,15 +59,21 @@ export function cutRecord(
     const key = recordKey(generation, place, piece);
     const bytes =
       pieces === 1 ? payload : payload.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
-    const value = Buffer.allocUnsafe(VALUE_HEAD_BYTES + bytes.length);
+    const length = VALUE_HEAD_BYTES + bytes.length;
+    const value = scratch ?? Buffer.allocUnsafe(length);
     value.writeUInt16LE(pieces, SUM_BYTES);
     value.set(bytes, VALUE_HEAD_BYTES);
-    const crc = sumOf(key, value);
+    const crc = sumOf(key, value, length);
     value.writeUInt32LE(crc, 0);
     sum = (sum + crc) >>> 0;
-    put(key, value);
+    put(key, scratch?.subarray(0, length) ?? value);
   }
   return sum;
+}
+
+/** Memory for any one piece. */
+export function pieceScratch(): Buffer {
+  return Buffer.allocUnsafeSlow(VALUE_HEAD_BYTES + PIECE_BYTES);
 }
 
 /** Marks a part that has no record in the newest snapshot: a record without pieces. */
@@ -84,9 +91,9 @@ export function recordKeys(generation: number, place: RecordPlace, pieces: numbe
   return keys;
 }
 
-function sumOf(key: Buffer, value: Buffer): number {
+function sumOf(key: Buffer, value: Buffer, length: number = value.length): number {
   const seed = crc32c(key, PLACE_AT, key.length, 0);
-  return crc32c(value, SUM_BYTES, value.length, seed) >>> 0;
+  return crc32c(value, SUM_BYTES, length, seed) >>> 0;
 }
 
 /** Decodes an entry of the store, or says why it is invalid. */

@@ -1,4 +1,4 @@
-import type { Term } from '../../../base/ids.ts';
+import type { LogIndex, Term } from '../../../base/ids.ts';
 import type { Member } from '../../../raft/configuration.ts';
 import type { World } from '../../../world/world.ts';
 import type { LinkEvents, PeerLink } from '../../links/peer-link.ts';
@@ -26,6 +26,13 @@ export interface SenderSetup {
   readonly source: () => SnapshotSource | null;
   readonly term: () => Term;
   readonly log: (text: string) => void;
+}
+
+/** A snapshot under way: its entry, and about how many of its bytes are durable at the other side. */
+export interface TransferProgress {
+  readonly index: LogIndex;
+  readonly bytes: number;
+  readonly total: number;
 }
 
 /** Since the process started. */

@@ -5,6 +5,7 @@ import type { Timer } from '../../../world/world.ts';
 import type { Frame } from '../../links/frame.ts';
 import type { LinkEvents, PeerLink } from '../../links/peer-link.ts';
 import { isSameSnapshot } from '../store/meta-identity.ts';
+import { RECORD_KEY_BYTES } from '../store/record.ts';
 import { chunkBytes, decodeTransfer, encodeTransfer, type TransferMessage } from './frames.ts';
 import { OutgoingSnapshot } from './outgoing.ts';
 import { MAX_CHUNK_BYTES, SendWindow } from './send-window.ts';
@@ -14,6 +15,7 @@ import {
   type SenderSetup,
   type SenderStats,
   SILENCE_MS,
+  type TransferProgress,
 } from './sender-setup.ts';
 
 /** With more bytes than this buffered in the socket, nothing is added until a chunk is acknowledged. */
@@ -77,6 +79,14 @@ export class SnapshotSender {
   /** Index of the snapshot being sent; null: none has been chosen yet. */
   get index(): LogIndex | null {
     return this.#snapshot?.stored.meta.index ?? null;
+  }
+
+  /** Null: no snapshot has been chosen yet. */
+  get progress(): TransferProgress | null {
+    if (this.#snapshot === null) return null;
+    const { index, facts } = this.#snapshot.stored.meta;
+    const total = facts.totals.bytes + facts.totals.records * RECORD_KEY_BYTES;
+    return { index, bytes: this.#acknowledgedBytes, total };
   }
 
   get #now(): number {

@@ -2,7 +2,7 @@ import { asLogIndex, type LogIndex, minIndex, NO_INDEX, type NodeId } from '../.
 import type { Member } from '../../../raft/configuration.ts';
 import type { Timer } from '../../../world/world.ts';
 import { SnapshotSender } from './sender.ts';
-import type { SenderSetup, SenderStats } from './sender-setup.ts';
+import type { SenderSetup, SenderStats, TransferProgress } from './sender-setup.ts';
 
 export interface SendersSetup extends SenderSetup {
   /** The node now has everything up to `index`; 0: sending failed, and may be tried again. */
@@ -44,6 +44,11 @@ export class SnapshotSenders {
   has(id: NodeId): boolean {
     if (this.#senders.has(id) || this.#resting.has(id)) return true;
     return this.#queue.some((waiting) => waiting.id === id);
+  }
+
+  /** Null: no snapshot is being sent to this node. */
+  progressOf(id: NodeId): TransferProgress | null {
+    return this.#senders.get(id)?.progress ?? null;
   }
 
   /** A node needs a snapshot. Does nothing if one is being sent, or about to be. */

@@ -9,12 +9,13 @@ import { newSecret } from '../../../replica/links/handshake.ts';
 import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { JOINING, LOADING } from '../../errors.ts';
-import { type Members, type MembersHost, NODES_ONLY } from '../members.ts';
+import { type Members, type MembersHost, NODES_ONLY, WITNESS_IS_OPEN } from '../members.ts';
 import { type Decision, decide } from './decision.ts';
 import { foundingRecords } from './founding.ts';
 import { FoundingGuard } from './founding-guard.ts';
 import { searchMembers } from './peer-search.ts';
 import { type EmptyReport, type Invitation, probe } from './probe.ts';
+import { importerAmong } from './redis-data.ts';
 import { emptyReport, memberReport, peersOf } from './reports.ts';
 
 const NO_PEERS = new ErrorReply('NOCLUSTER No Raft Cluster, and raft.peers is not set');
@@ -72,9 +73,9 @@ export class Bootstrap {
     if (node.isAboutToInit && this.guard.hasListened) this.#init();
     const now = this.#server.now();
     if (settings.raftPeers === '' || now < this.#nextAt || this.#isProbing) return;
-    if (node.replica !== null) {
+    if (node.member !== null) {
       this.#nextAt = now + SEARCH_INTERVAL;
-      searchMembers(node.replica, peersOf(settings));
+      searchMembers(node.member, peersOf(settings));
     } else if (node.state === 'uninitialized' && this.#reserveId()) this.#probe(null);
   }
 
@@ -82,8 +83,8 @@ export class Bootstrap {
   answer({ from, confirms, isNode }: ProbeRequest): Reply {
     const { node, settings } = this.#server;
     if (!isNode && settings.raftClusterPassword !== '') return NODES_ONLY;
-    if (node.replica !== null) {
-      return JSON.stringify(memberReport(this.#server, node.replica, asNodeId(from)));
+    if (node.member !== null) {
+      return JSON.stringify(memberReport(this.#server, node.member, asNodeId(from)));
     }
     if (node.state === 'loading') return LOADING;
     if (settings.raftPeers === '') return NO_PEERS;
@@ -172,12 +173,17 @@ export class Bootstrap {
       // The first leader sets the log's time, once it has compared clocks.
       time: 0,
       configuration: {
-        change: { kind: 'bootstrap', id: this.#id },
-        members: founders.map(({ id, host, port }) => ({
+        change: {
+          kind: 'bootstrap',
+          id: this.#id,
+          ...importerAmong(this.#server, founders, level),
+        },
+        members: founders.map(({ id, host, port, isWitness }) => ({
           id: asNodeId(id),
           host,
           port,
           voting: true,
+          ...(isWitness && { isWitness }),
         })),
         databases: Math.min(settings.databases, maxDatabases(level)),
       },
@@ -187,7 +193,11 @@ export class Bootstrap {
   }
 
   #accept(clusterId: string, { secret, level, records, commit, isOpen }: Invitation): void {
-    const { node, access, logger } = this.#server;
+    const { node, access, logger, settings } = this.#server;
+    if (settings.raftWitness && !isOpen && access.isOpen && access.isForAll) {
+      this.#wait(WITNESS_IS_OPEN.text);
+      return;
+    }
     const identity = { clusterId, secret, nodeId: this.#id, contentVersion: level };
     const done = (error: unknown): void => {
       if (error === null)
@@ -196,8 +206,10 @@ export class Bootstrap {
     };
     try {
       requireSupported('the cluster', level);
-      if (!isOpen) access.close();
-      node.commitAtJoin = commit;
+      if (!settings.raftWitness) {
+        if (!isOpen) access.close();
+        node.commitAtJoin = commit;
+      }
       node.createFounder(identity, Buffer.from(records, 'base64'), done);
     } catch (error) {
       done(error);
@@ -216,7 +228,7 @@ export class Bootstrap {
         return;
       }
       const how = replaces === 0 ? '' : `, replacing node ${replaces}`;
-      logger.notice(`Joined cluster ${node.replica?.clusterId} as node ${this.#id}${how}`);
+      logger.notice(`Joined cluster ${node.member?.clusterId} as node ${this.#id}${how}`);
     };
     const log = (why: string): void => this.#wait(why);
     this.#members.join(via, done, { id: this.#id, replaces, usedUp, log });

@@ -1,10 +1,11 @@
+import { FIRST_LEVEL } from '../../../base/feature-level.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { nameOf } from '../request.ts';
 import type { Answer, EmptyReport, Invitation, MemberReport } from './probe.ts';
 
 export type Decision =
   | { readonly kind: 'wait'; readonly why: string }
-  /** All peers are empty, and this node has the lowest id. */
+  /** All peers are empty, and this node has the lowest id of those that are no witnesses. */
   | { readonly kind: 'found'; readonly founders: readonly EmptyReport[] }
   /** Another node has founded a cluster with this one among its voters. */
   | { readonly kind: 'accept'; readonly clusterId: string; readonly invitation: Invitation }
@@ -45,8 +46,19 @@ function decideFounding(self: EmptyReport, answers: readonly Answer[]): Decision
   if (new Set(founders.map(nameOf)).size < ids.length) {
     return wait('two nodes announce the same address. Set raft.addr on each');
   }
+  const loaded = founders.filter(({ redisData = '' }) => redisData !== '');
+  if (new Set(loaded.map(({ redisData }) => redisData)).size > 1) {
+    const names = loaded.map(({ address }) => nameOf(address)).join(', ');
+    return wait(`${names} have different Redis data in dir. Leave it on one node only`);
+  }
   if (!ids.includes(self.id)) return wait('this node is not in raft.peers, so it can only join');
-  const lowest = Math.min(...ids);
+  const dataIds = founders.filter(({ isWitness }) => isWitness !== true).map(({ id }) => id);
+  if (dataIds.length === 0)
+    return wait('all nodes of raft.peers are witnesses. Remove raft.witness');
+  if (dataIds.length < ids.length && founders.some(({ level }) => level === FIRST_LEVEL)) {
+    return wait('a witness needs feature level 2. Check raft.max-feature-level on all nodes');
+  }
+  const lowest = Math.min(...dataIds);
   return lowest === self.id ? { kind: 'found', founders } : wait(`node ${lowest} creates it`);
 }
 

@@ -42,10 +42,10 @@ export class FoundingGuard {
     const at = this.#server.now();
     const caller = `${nameOf(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
     this.#call = { text: `${caller} expects its node ${hello.to} at this address`, at };
-    if (node.replica === null || at < this.#warnAt) return;
+    if (node.member === null || at < this.#warnAt) return;
     this.#warnAt = at + WARNING_INTERVAL;
     logger.warning(
-      `Call from another cluster: ${this.#call.text}, but this is cluster ${node.replica.clusterId}. ` +
+      `Call from another cluster: ${this.#call.text}, but this is cluster ${node.member.clusterId}. ` +
         'If this node lost its files and created a second cluster, stop it, empty its dir and join it again',
     );
   }

@@ -24,6 +24,11 @@ export class Markers {
     return found === undefined ? null : `${this.#logPath}.${found[0]}`;
   }
 
+  /** Where a server keeps what it knows of a sharded cluster outside its log. */
+  get groupsFile(): { readonly files: Files; readonly path: string } {
+    return { files: this.#files, path: `${this.#logPath}.groups` };
+  }
+
   reserve(id: NodeId): void {
     this.#files.open(`${this.#logPath}.${id}.reserved`, { create: true }).close();
     this.#files.syncDirectory(this.#directory);

@@ -16,6 +16,9 @@ export interface EmptyReport extends HostPort {
   readonly level: number;
   /** Why it takes no part in a new cluster; empty: it does. */
   readonly objection: string;
+  readonly isWitness?: true;
+  /** Tells the Redis files in its `dir` from others; empty or absent: it has none. */
+  readonly redisData?: string;
 }
 
 export interface MemberReport {
@@ -67,7 +70,10 @@ const INVITATION = objectOf({
 const MEMBERS = { type: 'array', items: objectOf(NODE) };
 const REPORT = {
   anyOf: [
-    objectOf({ state: { const: 'empty' }, ...NODE, peers: STRING, level: ID, objection: STRING }),
+    objectOf(
+      { state: { const: 'empty' }, ...NODE, peers: STRING, level: ID, objection: STRING },
+      { isWitness: { const: true }, redisData: STRING },
+    ),
     objectOf(
       { state: { const: 'member' }, id: ID, clusterId: STRING, members: MEMBERS, index: COUNT },
       { invitation: INVITATION },

@@ -9,6 +9,7 @@ import type { MembersHost } from '../members.ts';
 import { nameOf } from '../request.ts';
 import { FOUNDING_ENTRIES } from './founding.ts';
 import type { EmptyReport, MemberReport } from './probe.ts';
+import { redisDataMark } from './redis-data.ts';
 
 export function peersOf({ raftPeers }: Settings): readonly HostPort[] {
   return parsePeers(raftPeers) ?? [];
@@ -17,16 +18,24 @@ export function peersOf({ raftPeers }: Settings): readonly HostPort[] {
 export function emptyReport(server: MembersHost, id: NodeId, objection: string): EmptyReport {
   const { host, port } = server.address();
   const peers = peersOf(server.settings).map(nameOf).sort().join(',');
-  return { state: 'empty', id, host, port, peers, level: allowedLevel(server.settings), objection };
+  const level = allowedLevel(server.settings);
+  const report: EmptyReport = { state: 'empty', id, host, port, peers, level, objection };
+  return server.settings.raftWitness
+    ? { ...report, isWitness: true }
+    : { ...report, redisData: redisDataMark(server) };
 }
 
 export function memberReport({ access }: MembersHost, replica: Replica, to: NodeId): MemberReport {
   const { raft, self: id, clusterId, store, levels } = replica;
   const { configuration, configurationIndex: index } = raft;
-  const members = configuration.members.map((member) => replica.member(member.id) ?? member);
+  // A hosted witness is not in `raft.peers`.
+  const members = configuration.members
+    .filter(({ isHosted }) => isHosted !== true)
+    .map((member) => replica.member(member.id) ?? member);
   const report: MemberReport = { state: 'member', id, clusterId, members, index };
-  // A node that joins later is a learner until it has a log.
-  if (!isVoter(configuration, to)) return report;
+  // A node that joins later is a learner until it has a log. A witness does not know the cluster's
+  // users, so it cannot tell who may have the secret.
+  if (!isVoter(configuration, to) || replica.isWitness) return report;
   const pieces = raft.firstIndex === 1 ? store.pieces(1, FOUNDING_ENTRIES) : [];
   const records = Buffer.concat(pieces).toString('base64');
   const isOpen = raft.last === FOUNDING_ENTRIES || (access.knowsUsers && access.isForAll);

@@ -1,0 +1,108 @@
+import { PASSWORD_VARIABLE } from '../backup.ts';
+import { type Options, readOptions } from '../options.ts';
+import { type AdminCommand, UsageError } from '../tools.ts';
+import { balance, create, remove, type Wishes } from './actions.ts';
+import { LOGIN_VALUES, Nodes, readAddresses } from './nodes.ts';
+import { showStatus } from './status.ts';
+import { survey } from './survey.ts';
+
+const MAX_COPIES = 9;
+
+const HELP = `balsa-admin cluster create HOST:PORT... [--copies N] [--dry-run]
+balsa-admin cluster status HOST:PORT [--json]
+balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
+balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
+
+  create    forms groups from empty servers and shares the slots among them. Groups that exist
+            among the servers, such as restored ones, are linked and filled up
+  status    shows groups, slots, keys, running moves and problems, and of each member its role,
+            version, memory, lag and readiness
+  balance   forms more groups from the empty servers given, then evens out slots and leaders
+  remove    moves the slots of GROUP to the others, and removes its members. GROUP is the
+            beginning of its id, or the address of a member
+
+Members of a group are put on different hosts, and in different zones (availability-zone).
+Clients are served throughout. After an interruption, run the same command again.
+
+  --copies N         members of a group; default: 3, and for balance the size of the largest group
+  --dry-run          show the plan and change nothing
+  --json             print one JSON object
+  --user NAME        ACL user; default: default
+  --password WORD    password; prefer the environment variable ${PASSWORD_VARIABLE}
+  --tls              connect with TLS
+  --cacert FILE      CA certificate to verify the nodes with
+  --cert FILE        client certificate
+  --key FILE         private key of the client certificate
+
+status exits with 1 if it finds a problem.
+`;
+
+interface Action {
+  readonly values: readonly string[];
+  readonly flags: readonly string[];
+  run(nodes: Nodes, options: Options): Promise<number>;
+}
+
+const ACTIONS: Readonly<Record<string, Action>> = {
+  create: {
+    values: ['copies'],
+    flags: ['dry-run'],
+    run: (nodes, options) => create(nodes, readAddresses(options.words), wishesOf(options)),
+  },
+  status: {
+    values: [],
+    flags: ['json'],
+    async run(nodes, { words, values }) {
+      const cluster = await survey(nodes, seedOf(words, 1));
+      return showStatus(nodes.tools, cluster, values.has('json'));
+    },
+  },
+  balance: {
+    values: ['copies'],
+    flags: ['dry-run'],
+    run: (nodes, options) => balance(nodes, readAddresses(options.words), wishesOf(options)),
+  },
+  remove: {
+    values: [],
+    flags: ['dry-run'],
+    run(nodes, options) {
+      const seed = seedOf(options.words, 2);
+      const group = options.words[1] ?? '';
+      if (group === '') throw new UsageError('missing GROUP');
+      return remove(nodes, [seed, group], wishesOf(options));
+    },
+  },
+};
+
+/** The address that comes first of at most `count` words. */
+function seedOf(words: readonly string[], count: number): string {
+  if (words.length > count) throw new UsageError(`unexpected argument '${words[count]}'`);
+  return readAddresses(words.slice(0, 1))[0] ?? '';
+}
+
+function wishesOf({ values }: Options): Wishes {
+  const text = values.get('copies');
+  const copies = text === undefined ? undefined : Number(text);
+  if (copies !== undefined && !(Number.isInteger(copies) && copies >= 1 && copies <= MAX_COPIES))
+    throw new UsageError(`--copies takes a number from 1 to ${MAX_COPIES}, not '${text}'`);
+  return { copies, isDryRun: values.has('dry-run') };
+}
+
+export const clusterCommand: AdminCommand = {
+  name: 'cluster',
+  help: HELP,
+  run: async ([name = '', ...args], tools) => {
+    const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
+    if (action === undefined) throw new UsageError('expected create, status, balance or remove');
+    const options = readOptions(args, {
+      values: [...action.values, ...LOGIN_VALUES],
+      flags: [...action.flags, 'tls'],
+    });
+    const nodes = new Nodes(tools, options, tools.environment(PASSWORD_VARIABLE));
+    try {
+      return await action.run(nodes, options);
+    } finally {
+      nodes.close();
+    }
+  },
+};

@@ -1,0 +1,67 @@
+import { isError } from '../../resp/reply.ts';
+import { AdminError } from '../tools.ts';
+import { ACT_MS, type Nodes, Unreachable } from './nodes.ts';
+import { problemsOf } from './problems.ts';
+import { type Cluster, type Group, serversOf, shortId, slotFacts, survey } from './survey.ts';
+
+/** Refusals that an election or a restart explains. */
+const PASSING = /^(MOVED|CLUSTERDOWN|TIMEOUT|LOADING|TRYAGAIN) /;
+const MAX_REFUSALS = 200;
+/** Milliseconds that a cluster gets to finish an election, or to spread news, before a check fails. */
+const SETTLE_MS = 10_000;
+
+/** The address of the member that leads now. A member that hangs does not delay the answer. */
+export function findLeader(nodes: Nodes, { id, members }: Group): Promise<string> {
+  const ifLeads = async (address: string): Promise<string> => {
+    const { isLeader, state } = await slotFacts(nodes, address);
+    if (isLeader && (state?.self ?? id) === id) return address;
+    throw new Unreachable(`${address} does not lead`);
+  };
+  return nodes.until(`a leader of group ${shortId(id)}`, () =>
+    Promise.any(members.map(({ address }) => ifLeads(address))).catch(() => undefined),
+  );
+}
+
+/** Runs an idempotent command on a group's leader, and again after an election, however long it takes. */
+export async function onLeader(
+  nodes: Nodes,
+  group: Group,
+  words: readonly string[],
+): Promise<void> {
+  for (let refusals = 0; ; refusals++) {
+    const address = await findLeader(nodes, group);
+    const reply = await nodes.call(address, words, ACT_MS).catch((error: unknown) => {
+      if (error instanceof Unreachable) return error;
+      throw error;
+    });
+    if (!(reply instanceof Unreachable) && !isError(reply)) return;
+    const why = reply instanceof Unreachable ? reply.message : reply.text;
+    if (refusals >= MAX_REFUSALS || !(reply instanceof Unreachable || PASSING.test(why)))
+      throw new AdminError(`group ${shortId(group.id)} (${address}): ${why}`);
+    await nodes.pause();
+  }
+}
+
+/** Surveys a cluster again, through any of its nodes that answers. */
+export function resurvey(nodes: Nodes, { groups }: Cluster): Promise<Cluster> {
+  const seeds = groups.flatMap((group) => [
+    ...(group.leader ? [group.leader] : []),
+    ...serversOf(group),
+  ]);
+  let turn = 0;
+  return nodes.until('any node to answer', () =>
+    survey(nodes, seeds[turn++ % seeds.length]?.address ?? ''),
+  );
+}
+
+/** The cluster, once all slots are served. Rejects with the reasons if that is not soon. */
+export async function working(nodes: Nodes, first: Cluster): Promise<Cluster> {
+  const end = nodes.now + SETTLE_MS;
+  for (let cluster = first; ; cluster = await resurvey(nodes, cluster)) {
+    const grave = problemsOf(cluster).filter(({ isGrave }) => isGrave);
+    if (grave.length === 0) return cluster;
+    if (nodes.now >= end)
+      throw new AdminError(`the cluster is not ready: ${grave.map(({ text }) => text).join('; ')}`);
+    await nodes.pause();
+  }
+}

@@ -1,0 +1,141 @@
+import { messageOf } from '../../base/message-of.ts';
+import { parseAddress } from '../../config/formats.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
+import { AdminClient } from '../client.ts';
+import { CERTIFICATE_OPTIONS, useEncryption } from '../encryption.ts';
+import type { Options } from '../options.ts';
+import { AdminError, type AdminTools, UsageError } from '../tools.ts';
+
+export const LOGIN_VALUES: readonly string[] = ['user', 'password', ...CERTIFICATE_OPTIONS];
+
+const CONNECT_MS = 5000;
+/** For a question, and for a command that may wait for an election. */
+const ASK_MS = 5000;
+export const ACT_MS = 30_000;
+/** For how long {@link Nodes.until} waits, and between two looks. */
+const WAIT_MS = 60_000;
+const LOOK_MS = 100;
+
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+}
+
+/** A node cannot be reached, or has not answered in time. */
+export class Unreachable extends AdminError {}
+
+/** A node is loading its data, or joining a group. */
+export class Starting extends Unreachable {}
+
+/** Connections to the nodes of a cluster, by `host:port`. A broken one is opened again on its next use. */
+export class Nodes {
+  readonly tools: AdminTools;
+  readonly login: Login;
+  readonly tls: boolean;
+  readonly #clients: Map<string, Promise<AdminClient>> = new Map();
+
+  /** `password`: from the environment, for when the options have none. */
+  constructor(tools: AdminTools, options: Options, password: string | undefined) {
+    this.tools = tools;
+    this.login = {
+      user: options.values.get('user') ?? 'default',
+      password: options.values.get('password') ?? password ?? '',
+    };
+    this.tls = useEncryption(tools.world.network, options);
+  }
+
+  get now(): number {
+    return this.tools.world.clock.monotonic();
+  }
+
+  /** Error replies are values, except those about the login. */
+  async call(address: string, words: readonly string[], limitMs: number = ASK_MS): Promise<Reply> {
+    const opening = this.#clients.get(address) ?? this.#open(address);
+    this.#clients.set(address, opening);
+    let reply: Reply;
+    try {
+      reply = await (await opening).call(words, limitMs);
+    } catch (error) {
+      if (this.#clients.get(address) === opening) this.#clients.delete(address);
+      if (error instanceof AdminError) throw error;
+      throw new Unreachable(`cannot reach ${address}: ${messageOf(error)}`);
+    }
+    if (isError(reply) && reply.text.startsWith('NOAUTH'))
+      throw new AdminError(`${address} requires a password: set BALSA_PASSWORD or use --password`);
+    if (isError(reply) && /^(NOPERM|DENIED)/.test(reply.text))
+      throw new AdminError(`${address}: ${reply.text}`);
+    return reply;
+  }
+
+  /** Rejects on an error reply. */
+  async must(address: string, words: readonly string[], limitMs: number = ACT_MS): Promise<Reply> {
+    const reply = await this.call(address, words, limitMs);
+    if (isError(reply))
+      throw new AdminError(`${address} refused ${words.join(' ')}: ${reply.text}`);
+    return reply;
+  }
+
+  async #open(address: string): Promise<AdminClient> {
+    const endpoint = parseAddress(address);
+    if (endpoint === null) throw new AdminError(`'${address}' is no address`);
+    const { world } = this.tools;
+    const client = await AdminClient.connect(world, { ...endpoint, tls: this.tls }, CONNECT_MS);
+    const { user, password } = this.login;
+    const reply = password === '' ? null : await client.call(['AUTH', user, password], ASK_MS);
+    if (!isError(reply)) return client;
+    client.close();
+    throw new AdminError(`${address} rejected the login: ${reply.text}`);
+  }
+
+  /** Repeats `look` until it has a result. A node that cannot be reached counts as no result yet. */
+  async until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
+    const end = this.now + WAIT_MS;
+    for (;;) {
+      let why = '';
+      try {
+        const found = await look();
+        if (found !== undefined) return found;
+      } catch (error) {
+        if (!(error instanceof Unreachable)) throw error;
+        why = `: ${error.message}`;
+      }
+      if (this.now >= end)
+        throw new AdminError(`gave up waiting for ${what} after ${WAIT_MS / 1000} seconds${why}`);
+      await this.pause();
+    }
+  }
+
+  pause(milliseconds: number = LOOK_MS): Promise<void> {
+    return new Promise((resolve) => this.tools.world.timers.after(milliseconds, resolve));
+  }
+
+  close(): void {
+    for (const opening of this.#clients.values()) {
+      opening.then(
+        (client) => client.close(),
+        () => {},
+      );
+    }
+    this.#clients.clear();
+  }
+}
+
+export function addressOf({
+  host,
+  port,
+}: {
+  readonly host: string;
+  readonly port: number;
+}): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** Addresses from the command line, each in its usual form. */
+export function readAddresses(words: readonly string[]): string[] {
+  if (words.length === 0) throw new UsageError('missing HOST:PORT');
+  return words.map((word) => {
+    const address = parseAddress(word);
+    if (address === null) throw new UsageError(`expected HOST:PORT, not '${word}'`);
+    return addressOf(address);
+  });
+}

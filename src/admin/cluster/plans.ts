@@ -1,0 +1,136 @@
+import { countSlots, normalized, type SlotRange, without } from '../../slots/ranges.ts';
+
+export interface Place {
+  readonly host: string;
+  /** Empty: not set. */
+  readonly zone: string;
+}
+
+export interface Holding {
+  readonly id: string;
+  readonly slots: readonly SlotRange[];
+}
+
+export interface PlannedMove {
+  readonly from: string;
+  readonly to: string;
+  readonly slots: readonly SlotRange[];
+}
+
+/** Two members on one host are worse than any number in one zone. */
+const SAME_HOST = 1000;
+
+function crowding(members: readonly Place[]): number {
+  let cost = 0;
+  for (const [i, a] of members.entries()) {
+    for (const b of members.slice(0, i)) {
+      cost += SAME_HOST * Number(a.host === b.host) + Number(a.zone !== '' && a.zone === b.zone);
+    }
+  }
+  return cost;
+}
+
+/**
+ * Deals servers to groups, so that few members of a group share a host or a zone. A group has `members`
+ * already, and room for `seats` more. Returns the new members of each.
+ */
+export function placeServers<S extends Place>(
+  groups: readonly { readonly members: readonly Place[]; readonly seats: number }[],
+  servers: readonly S[],
+): S[][] {
+  const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);
+  const left = servers.toSorted((a, b) => compare(a.zone, b.zone) || compare(a.host, b.host));
+  const dealt = groups.map(({ members, seats }) => ({ members, seats, added: [] as S[] }));
+  for (let round = 0; dealt.some(({ seats }) => seats > round); round++) {
+    for (const { seats, added } of dealt) if (seats > round) added.push(...left.splice(0, 1));
+  }
+  const seats = dealt.flatMap((group) => group.added.map((_, at) => ({ group, at })));
+  const cost = ({ group }: (typeof seats)[number]): number =>
+    crowding([...group.members, ...group.added]);
+  const swap = (a: (typeof seats)[number], b: (typeof seats)[number]): void => {
+    const [ours, theirs] = [a.group.added, b.group.added];
+    [ours[a.at], theirs[b.at]] = [theirs[b.at] as S, ours[a.at] as S];
+  };
+  // It ends, because each swap that stays lowers the cost.
+  for (let isBetter = true; isBetter; ) {
+    isBetter = false;
+    for (const a of seats) {
+      for (const b of seats) {
+        const before = cost(a) + cost(b);
+        if (before === 0) continue;
+        swap(a, b);
+        if (cost(a) + cost(b) < before) isBetter = true;
+        else swap(a, b);
+      }
+    }
+  }
+  return dealt.map(({ added }) => added);
+}
+
+/** The first `count` slots. */
+export function firstSlots(ranges: readonly SlotRange[], count: number): SlotRange[] {
+  const taken: SlotRange[] = [];
+  let left = count;
+  for (const { first, last } of ranges) {
+    const size = Math.min(left, last - first + 1);
+    if (size > 0) taken.push({ first, last: first + size - 1 });
+    left -= size;
+  }
+  return taken;
+}
+
+/** Cuts slots into parts of equal size, at the bounds that `redis-cli --cluster create` chooses. */
+export function splitSlots(ranges: readonly SlotRange[], parts: number): SlotRange[][] {
+  const upTo = (part: number): SlotRange[] =>
+    firstSlots(ranges, Math.round((part * countSlots(ranges)) / parts));
+  return Array.from({ length: parts }, (_, i) => without(upTo(i + 1), upTo(i)));
+}
+
+/** The fewest moves that give all groups equally many slots; with `leaving`, only those that empty it. */
+export function planMoves(groups: readonly Holding[], leaving?: string): PlannedMove[] {
+  const all = groups.map(({ id, slots }) => ({ id, slots: normalized(slots), spare: 0 }));
+  const total = all.reduce((sum, { slots }) => sum + countSlots(slots), 0);
+  const staying = all
+    .filter(({ id }) => id !== leaving)
+    .sort((a, b) => countSlots(b.slots) - countSlots(a.slots));
+  for (const group of all) group.spare = countSlots(group.slots);
+  for (const [i, group] of staying.entries()) {
+    group.spare -= Math.floor(total / staying.length) + Number(i < total % staying.length);
+  }
+  const moves: PlannedMove[] = [];
+  for (const to of staying.toSorted((a, b) => a.spare - b.spare)) {
+    for (const from of all.filter(({ id }) => id === (leaving ?? id))) {
+      const count = Math.min(from.spare, -to.spare);
+      if (count <= 0) continue;
+      const kept = firstSlots(from.slots, countSlots(from.slots) - count);
+      moves.push({ from: from.id, to: to.id, slots: without(from.slots, kept) });
+      from.slots = kept;
+      from.spare -= count;
+      to.spare += count;
+    }
+  }
+  return moves;
+}
+
+/** For each group the host that is to lead it, so that hosts lead equally many as far as they can. */
+export function planLeaders(
+  groups: readonly { readonly leader: string; readonly hosts: readonly string[] }[],
+): string[] {
+  const leaders = groups.map(({ leader }) => leader);
+  const load = (host: string): number => leaders.filter((one) => one === host).length;
+  /** Passes one leadership from `host` along a chain of groups to a host with less than `limit`. */
+  const relieve = (host: string, limit: number, seen: Set<string>): boolean => {
+    seen.add(host);
+    const options = groups.flatMap(({ hosts }, i) =>
+      leaders[i] === host ? hosts.map((next) => ({ i, next })) : [],
+    );
+    const found =
+      options.find(({ next }) => load(next) < limit) ??
+      options.find(({ next }) => !seen.has(next) && relieve(next, limit, seen));
+    if (found !== undefined) leaders[found.i] = found.next;
+    return found !== undefined;
+  };
+  // It ends, because each chain lowers the sum of the squared loads.
+  while (leaders.some((host) => relieve(host, load(host) - 1, new Set())));
+  return leaders;
+}

@@ -1,0 +1,171 @@
+import { countSlots, formatRanges } from '../../slots/ranges.ts';
+import { addressText } from '../../status/address.ts';
+import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
+import { groupView } from '../../status/health.ts';
+import type { DatabaseStatus } from '../../status/types.ts';
+import { countText, plainText, sizeText } from '../sizes.ts';
+import { type AdminTools, DONE, FAILED } from '../tools.ts';
+import {
+  crossSlotWarnings,
+  problemsOf,
+  reportedTexts,
+  type Witness,
+  warningsOf,
+  witnessesOf,
+} from './problems.ts';
+import {
+  type Cluster,
+  type Group,
+  type Member,
+  runningMoves,
+  serversOf,
+  shortId,
+} from './survey.ts';
+
+/** More ranges are only counted. */
+const MAX_SHOWN_RANGES = 8;
+
+interface GroupReport {
+  readonly id: string;
+  readonly slots: number;
+  readonly ranges: string;
+  /** Null: there is no leader to ask. */
+  readonly keys: number | null;
+  readonly databases: readonly DatabaseStatus[];
+  /** Null: it has no majority. */
+  readonly failuresTolerated: number | null;
+  readonly source: GroupView['source'];
+  readonly replicas: GroupView['replicas'];
+  readonly members: readonly MemberReport[];
+  readonly witnesses: readonly Witness[];
+  readonly moves: readonly {
+    readonly to: string;
+    readonly slots: number;
+    readonly moved: number;
+  }[];
+}
+
+interface MemberReport {
+  readonly id: number;
+  readonly address: string;
+  readonly role: NodeView['role'] | 'down';
+  readonly zone: string;
+  readonly lag: number | null;
+  /** Null: it has not answered. */
+  readonly details: NodeDetails | null;
+  /** Why it should get no traffic; null: it is ready. */
+  readonly notReady: string | null;
+}
+
+/** The console's judgement of the members that have answered. */
+function viewOf(group: Group): GroupView | null {
+  const [first, ...others] = serversOf(group).map(({ status }) => status);
+  return first === undefined ? null : groupView({ reports: [first, ...others], hasAskedAll: true });
+}
+
+function memberReport(view: GroupView | null, { id, address, server }: Member): MemberReport {
+  if (typeof server === 'string')
+    return { id, address, role: 'down', zone: '', lag: null, details: null, notReady: server };
+  const {
+    role = 'learner',
+    lag = null,
+    details = null,
+  } = view?.nodes.find((one) => one.id === id) ?? {};
+  return { id, address, role, zone: server.zone, lag, details, notReady: server.status.notReady };
+}
+
+function groupReport(group: Group): GroupReport {
+  const view = viewOf(group);
+  return {
+    id: group.id,
+    slots: countSlots(group.slots),
+    ranges: formatRanges(group.slots),
+    keys: group.leader?.keys ?? null,
+    databases: group.leader?.status.databases ?? [],
+    failuresTolerated: view?.failuresTolerated ?? null,
+    source: view?.source ?? null,
+    replicas: view?.replicas ?? [],
+    members: group.members.map((member) => memberReport(view, member)),
+    witnesses: witnessesOf(group),
+    moves: runningMoves(group).map(({ target, slots, movedSlots }) => ({
+      to: target,
+      slots: countSlots(slots),
+      moved: movedSlots,
+    })),
+  };
+}
+
+function memberText({ id, zone, lag, details, notReady }: MemberReport): string {
+  const facts = details && [
+    details.version,
+    sizeText(details.usedMemory),
+    `lag ${lag}`,
+    notReady === null ? 'ready' : `not ready (${notReady})`,
+  ];
+  return [`node ${id}`, ...(zone === '' ? [] : [`zone ${zone}`]), ...(facts ?? [])].join(', ');
+}
+
+function groupText({ id, slots, ranges, keys, failuresTolerated: spare }: GroupReport): string {
+  const facts = [
+    slots === 0 ? 'no slots' : `${countText(slots, 'slot')} (${rangesText(ranges)})`,
+    keys !== null && countText(keys, 'key'),
+    spare !== null && `${countText(spare, 'more node')} may fail`,
+  ];
+  return `group ${id}: ${facts.filter(Boolean).join(', ')}`;
+}
+
+export function rangesText(ranges: string): string {
+  const count = ranges.split(' ').length;
+  return count > MAX_SHOWN_RANGES ? `in ${count} ranges` : ranges;
+}
+
+function groupLines(group: GroupReport): string[] {
+  const { databases, members, witnesses, moves, source, replicas } = group;
+  const filled = databases.map(({ index, keys }) => `db${index}: ${countText(keys, 'key')}`);
+  const row = (role: string, address: string, rest: string): string =>
+    `  ${role.padEnd(9)} ${address.padEnd(21)} ${rest}`.trimEnd();
+  return [
+    groupText(group),
+    ...members.map((one) => row(one.role, one.address, memberText(one))),
+    ...witnesses.map(({ address, isConnected, isVoting }) =>
+      row('witness', address, isConnected ? (isVoting ? '' : 'joining') : 'down'),
+    ),
+    ...(source === null ? [] : [row('source', addressText(source), source.state)]),
+    ...replicas.map(({ node, lagBytes, ...replica }) => {
+      const state = lagBytes === null ? 'getting the dataset' : `${sizeText(lagBytes)} behind`;
+      return row('replica', addressText(replica), `of ${node}, ${state}`);
+    }),
+    ...(databases.some(({ index }) => index > 0) ? [`  ${filled.join(', ')}`] : []),
+    ...moves.map(
+      (move) =>
+        `  moving ${countText(move.slots, 'slot')} to group ${shortId(move.to)}: ${move.moved} done`,
+    ),
+  ];
+}
+
+/** Prints the cluster. Returns the exit status: whether it has problems. */
+export function showStatus({ out }: AdminTools, cluster: Cluster, asJson = false): number {
+  const { isSharded, guests } = cluster;
+  const groups = cluster.groups.map(groupReport);
+  const problems = [
+    ...problemsOf(cluster).map(({ text }) => text),
+    ...reportedTexts(cluster, 'critical'),
+  ];
+  const warnings = [
+    ...reportedTexts(cluster, 'warning'),
+    ...warningsOf(cluster),
+    ...crossSlotWarnings(cluster.groups.flatMap(serversOf)),
+  ];
+  const keys = groups.reduce((sum, group) => sum + (group.keys ?? 0), 0);
+  const lines = [
+    ...groups.flatMap(groupLines),
+    ...guests.map((address) => `server ${address} is in no group yet`),
+    ...warnings.map((text) => `warning: ${text}`),
+    ...problems.map((text) => `PROBLEM: ${text}`),
+    `${countText(groups.length, 'group')}${isSharded ? '' : ' (not sharded)'}, ${countText(keys, 'key')}, ` +
+      (problems.length === 0 ? 'no problems' : countText(problems.length, 'problem')),
+  ];
+  if (asJson) out(JSON.stringify({ isSharded, groups, guests, warnings, problems }, null, 2));
+  else for (const line of lines) out(plainText(line));
+  return problems.length === 0 ? DONE : FAILED;
+}

@@ -1,0 +1,192 @@
+import { parseAddress } from '../../config/formats.ts';
+import { isError } from '../../resp/reply.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import { normalized, type SlotRange } from '../../slots/ranges.ts';
+import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/state.ts';
+import type { NodeStatus } from '../../status/types.ts';
+import { AdminError } from '../tools.ts';
+import { addressOf, type Nodes, Starting, Unreachable } from './nodes.ts';
+
+const GROUP_DIGITS = 32;
+
+export interface RunningMove {
+  readonly target: string;
+  readonly slots: readonly SlotRange[];
+  readonly state: string;
+  readonly movedSlots: number;
+}
+
+/** The answer to RAFT.SLOTS STATE. */
+export interface SlotFacts {
+  /** Null: not sharded. */
+  readonly state: SlotState | null;
+  readonly isLeader: boolean;
+  readonly moves: readonly RunningMove[];
+  readonly crossSlotCommand: string | null;
+  readonly status: NodeStatus;
+}
+
+/** What a server says about itself. */
+export interface Server extends SlotFacts {
+  readonly address: string;
+  readonly host: string;
+  readonly zone: string;
+  /** Null: it is empty. */
+  readonly group: string | null;
+  readonly keys: number;
+  readonly isVoting: boolean;
+}
+
+export interface Member {
+  readonly id: number;
+  readonly address: string;
+  /** Or why it gave no answer. */
+  readonly server: Server | string;
+}
+
+export interface Group {
+  readonly id: string;
+  /** None: its addresses are not known, as after a restore. */
+  readonly members: readonly Member[];
+  readonly leader: Server | null;
+  readonly slots: readonly SlotRange[];
+}
+
+export interface Cluster {
+  readonly isSharded: boolean;
+  /** By their first slot; those without slots last. */
+  readonly groups: readonly Group[];
+  /** Addresses of servers that know the cluster and belong to no group. */
+  readonly guests: readonly string[];
+  /** Ids of groups that have left. */
+  readonly forgotten: readonly string[];
+}
+
+export function serversOf({ members }: Pick<Group, 'members'>): Server[] {
+  return members.flatMap(({ server }) => (typeof server === 'string' ? [] : [server]));
+}
+
+/** Enough of a group's id to tell it from others. */
+export function shortId(id: string): string {
+  return id.slice(0, 8);
+}
+
+export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFacts> {
+  const reply = await nodes.call(address, ['RAFT.SLOTS', 'STATE']);
+  if (typeof reply === 'string') return JSON.parse(reply);
+  const why = isError(reply) ? reply.text : 'unexpected reply';
+  throw new AdminError(`${address} is no balsa server that can shard, or is a witness: ${why}`);
+}
+
+export async function askServer(nodes: Nodes, address: string): Promise<Server> {
+  const facts = await slotFacts(nodes, address);
+  const { raft, server, databases } = facts.status;
+  if (raft.state !== 'up' && raft.state !== 'uninitialized')
+    throw new Starting(`${address} is ${raft.state}`);
+  return {
+    ...facts,
+    address,
+    host: parseAddress(address)?.host ?? '',
+    zone: server.zone,
+    group: raft.state === 'up' ? (facts.state?.self ?? raft.clusterId) : null,
+    keys: databases.reduce((sum, { keys }) => sum + keys, 0),
+    isVoting: raft.members.some(({ id, voting }) => id === raft.nodeId && voting),
+  };
+}
+
+/** The nodes in CLUSTER NODES, whose ports fit this connection: with TLS or without. */
+async function listed(
+  nodes: Nodes,
+  address: string,
+): Promise<{ readonly name: string; readonly address: string }[]> {
+  const reply = await nodes.call(address, ['CLUSTER', 'NODES']);
+  if (isError(reply)) throw new Unreachable(`${address} cannot list the nodes: ${reply.text}`);
+  return [...String(reply).matchAll(/^(\S{40}) (\S+):(\d+)@/gm)].map(
+    ([, name = '', host = '', port]) => ({
+      name,
+      address: addressOf({ host, port: Number(port) }),
+    }),
+  );
+}
+
+async function askMember(nodes: Nodes, name: string, address: string): Promise<Member> {
+  const id = Number.parseInt(name.slice(GROUP_DIGITS), 16);
+  try {
+    const server = await askServer(nodes, address);
+    const isIt = server.group === name.slice(0, GROUP_DIGITS) && server.status.raft.nodeId === id;
+    return { id, address, server: isIt ? server : `${address} is no longer this node` };
+  } catch (error) {
+    if (!(error instanceof Unreachable)) throw error;
+    return { id, address, server: error.message };
+  }
+}
+
+function leaderAmong(members: readonly Member[]): Server | null {
+  const term = ({ status }: Server): number => status.raft.term;
+  const leaders = serversOf({ members }).filter(({ isLeader }) => isLeader);
+  return leaders.toSorted((a, b) => term(b) - term(a))[0] ?? null;
+}
+
+/** Asks every member of a group. The leader's list of them is newer than that of another group. */
+async function askGroup(
+  nodes: Nodes,
+  id: string,
+  known: Awaited<ReturnType<typeof listed>>,
+): Promise<Member[]> {
+  const own = (all: typeof known): typeof known => all.filter(({ name }) => name.startsWith(id));
+  const ask = ({ name, address }: (typeof known)[number]): Promise<Member> =>
+    askMember(nodes, name, address);
+  const members = await Promise.all(own(known).map(ask));
+  const informed = leaderAmong(members) ?? serversOf({ members })[0];
+  if (informed === undefined) return members;
+  const current = await listed(nodes, informed.address).catch(() => known);
+  return Promise.all(
+    own(current).map((node) => members.find((one) => one.address === node.address) ?? ask(node)),
+  );
+}
+
+/** The cluster that the node at `seed` knows, from the answers of all its nodes. */
+export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
+  const first = await askServer(nodes, seed);
+  const records = first.state?.groups ?? [];
+  if (first.group === null && !records.some(({ status }) => status === 'active'))
+    throw new AdminError(`${seed} belongs to no cluster: see balsa-admin cluster --help`);
+  const known = await listed(nodes, seed);
+  const having = (wanted: string): string[] =>
+    records.filter(({ status }) => status === wanted).map(({ id }) => id);
+  const holders = first.state?.ranges.map(({ group }) => group) ?? [];
+  const ids = new Set([
+    ...(first.group === null ? [] : [first.group]),
+    ...having('active'),
+    ...holders,
+  ]);
+  const asked = await Promise.all(
+    [...ids].map(async (id) => ({ id, members: await askGroup(nodes, id, known) })),
+  );
+  const states = [first, ...asked.flatMap(serversOf)].flatMap(({ state }) => state ?? []);
+  const whole = { first: 0, last: SLOTS - 1, group: first.group ?? '', epoch: 1 };
+  const ranges = states.length === 0 ? [whole] : mergedRanges(states);
+  const groups = asked.map(({ id, members }) => {
+    const slots = normalized(heldBy({ ranges, groups: [] }, id));
+    return { id, members, leader: leaderAmong(members), slots };
+  });
+  const start = ({ slots }: Group): number => slots[0]?.first ?? SLOTS;
+  const guests = having('guest').filter((id) => !ids.has(id));
+  return {
+    isSharded: states.length > 0,
+    groups: groups.sort((a, b) => start(a) - start(b) || (a.id < b.id ? -1 : 1)),
+    guests: known
+      .filter(({ name }) => guests.includes(name.slice(0, GROUP_DIGITS)))
+      .map(({ address }) => address),
+    forgotten: having('forgotten').filter((id) => !ids.has(id)),
+  };
+}
+
+/** For each slot, the newest claim that any of these maps has. */
+export function mergedRanges(states: readonly SlotState[]): HeldRange[] {
+  return states.reduce<HeldRange[]>((all, { ranges }) => newest(all, ranges), []);
+}
+
+export function runningMoves({ leader }: Group): RunningMove[] {
+  return leader?.moves.filter(({ state }) => state === 'waiting' || state === 'copying') ?? [];
+}

@@ -1,0 +1,207 @@
+import { InputFile } from '../../../redis-files/input.ts';
+import { FileProblem } from '../../../redis-files/problem.ts';
+import { RdbReader } from '../../../redis-files/rdb-reader.ts';
+import { type Position, SourceError } from '../../../redis-files/source-protocol.ts';
+import { encodeArgs, encodeCommand } from '../../../resp/command-encoder.ts';
+import type { File, World } from '../../../world/world.ts';
+import { AdminError } from '../../tools.ts';
+import { type Change, parsePosition, positionText, type Sink } from '../feed/changes.ts';
+import { baseName, listBases, MANIFEST } from './bases.ts';
+
+const BASE = 'appendonly.aof.1.base.rdb';
+const WRITES = 'appendonly.aof.1.incr.aof';
+/** One line: the position, the length of the writes there, their last time, and whose clock that is. */
+const MARK = 'position';
+const MARK_LINE = /^(\S+) (\d{1,15}) (\d{1,15}) (own|source)\n$/;
+const MAX_MARK_BYTES = 200;
+const INCOMING = 'temp-base.rdb';
+const MULTI: Buffer = encodeCommand(['MULTI']);
+const EXEC: Buffer = encodeCommand(['EXEC']);
+
+/** The base that writes are added to. */
+interface Current {
+  readonly path: string;
+  readonly file: File;
+  position: Position;
+  size: number;
+  /** Of the last annotation, in seconds since the epoch. */
+  time: number;
+  /** Redis does not tell when it wrote, so the time of arrival stands in. */
+  usesOwnClock: boolean;
+}
+
+/** Keeps a source's files and writes as append-only folders, which Redis and `import` load. */
+export class Archive implements Sink {
+  readonly wantsKeys = true;
+  readonly #world: World;
+  readonly #folder: string;
+  readonly #tell: (text: string) => void;
+  #current: Current | null = null;
+  #incoming: { readonly file: File; size: number } | null = null;
+  /** Selected at the end of the writes; -1: not known. */
+  #db = -1;
+  #syncedMark = '';
+
+  constructor(world: World, folder: string, tell: (text: string) => void) {
+    this.#world = world;
+    this.#folder = folder;
+    this.#tell = tell;
+  }
+
+  get position(): Position | null {
+    return this.#current?.position ?? null;
+  }
+
+  /** Goes on with the newest base, if there is one. */
+  resume(): void {
+    const { files } = this.#world;
+    const path = listBases(files, this.#folder).at(-1)?.path;
+    if (path === undefined) return;
+    const [, place = '', size, time, clock] = MARK_LINE.exec(this.#read(`${path}/${MARK}`)) ?? [];
+    const position = parsePosition(place);
+    const writes = `${path}/${WRITES}`;
+    const file = files.exists(writes) ? files.open(writes, { create: false }) : null;
+    if (position === null || file === null || file.size() < Number(size)) {
+      file?.close();
+      throw new AdminError(
+        `${path} is damaged and cannot be continued: --new-base begins another base`,
+      );
+    }
+    const usesOwnClock = clock === 'own';
+    this.#current = { path, file, position, size: Number(size), time: Number(time), usesOwnClock };
+  }
+
+  continues(id: string): void {
+    const current = this.#current;
+    if (current === null) return;
+    // What a crash has left behind the mark comes again.
+    current.file.truncate(current.size);
+    current.position = { ...current.position, id };
+  }
+
+  fileBegins(): void {
+    this.#incoming?.file.close();
+    const file = this.#world.files.open(`${this.#folder}/${INCOMING}`, { create: true });
+    file.truncate(0);
+    this.#incoming = { file, size: 0 };
+  }
+
+  fileBytes(bytes: Buffer): void {
+    const incoming = this.#incoming;
+    if (incoming === null) return;
+    incoming.file.write([bytes], incoming.size);
+    incoming.size += bytes.length;
+  }
+
+  fileEnds(place: Omit<Position, 'db'>, surplus: number): void {
+    const { files, clock } = this.#world;
+    const incoming = this.#incoming;
+    if (incoming === null) return;
+    this.#incoming = null;
+    incoming.file.truncate(incoming.size - surplus);
+    incoming.file.sync();
+    incoming.file.close();
+    const { time: made, streamDb, isFromRedis } = this.#verified(`${this.#folder}/${INCOMING}`);
+    const time = made ?? Math.floor(clock.wall() / 1000);
+    const number = (listBases(files, this.#folder).at(-1)?.number ?? 0) + 1;
+    const path = `${this.#folder}/${baseName(number, time)}`;
+    this.sync();
+    this.#current?.file.close();
+    files.makeDirectory(path);
+    files.rename(`${this.#folder}/${INCOMING}`, `${path}/${BASE}`);
+    const file = files.open(`${path}/${WRITES}`, { create: true });
+    file.truncate(0);
+    const position = { ...place, db: streamDb };
+    this.#current = { path, file, position, size: 0, time, usesOwnClock: isFromRedis };
+    this.#db = -1;
+    this.#syncedMark = '';
+    this.#append(this.#current, [annotation(time)]);
+    this.sync();
+    this.#replace(path, MANIFEST, `file ${BASE} seq 1 type b\nfile ${WRITES} seq 1 type i\n`);
+    files.syncDirectory(this.#folder);
+    this.#tell(`Archiving to ${path}`);
+  }
+
+  take(changes: readonly Change[]): void {
+    const current = this.#current;
+    if (current === null) return;
+    const now = this.#world.clock.wall();
+    const pieces: Buffer[] = [];
+    for (const { time, effects } of changes) {
+      current.usesOwnClock &&= time === null;
+      const seconds = Math.floor((current.usesOwnClock ? now : (time ?? 0)) / 1000);
+      if (seconds > current.time) {
+        current.time = seconds;
+        pieces.push(annotation(seconds));
+      }
+      if (effects.length > 1) pieces.push(MULTI);
+      for (const { db, args } of effects) {
+        if (db !== this.#db) pieces.push(encodeCommand(['SELECT', String(db)]));
+        this.#db = db;
+        pieces.push(encodeArgs(args));
+      }
+      if (effects.length > 1) pieces.push(EXEC);
+    }
+    this.#append(current, pieces);
+    current.position = changes.at(-1)?.position ?? current.position;
+  }
+
+  sync(): void {
+    if (this.#current === null) return;
+    const { path, file, position, size, time, usesOwnClock } = this.#current;
+    const mark = `${positionText(position)} ${size} ${time} ${usesOwnClock ? 'own' : 'source'}\n`;
+    if (mark === this.#syncedMark) return;
+    file.sync();
+    this.#replace(path, MARK, mark);
+    this.#syncedMark = mark;
+  }
+
+  #append(current: Current, pieces: readonly Buffer[]): void {
+    if (pieces.length === 0) return;
+    const bytes = Buffer.concat(pieces);
+    current.file.write([bytes], current.size);
+    current.size += bytes.length;
+  }
+
+  /** Reads the file to its checksum. */
+  #verified(path: string): RdbReader {
+    const input = new InputFile(this.#world.files, path);
+    try {
+      const reader = new RdbReader(input.source(), { skipsUnsupported: true, warn: () => {} });
+      while (reader.next());
+      return reader;
+    } catch (error) {
+      throw error instanceof FileProblem ? new SourceError(error.message) : error;
+    } finally {
+      input.close();
+    }
+  }
+
+  #read(path: string): string {
+    if (!this.#world.files.exists(path)) return '';
+    const input = new InputFile(this.#world.files, path);
+    try {
+      return input.text(0, MAX_MARK_BYTES);
+    } finally {
+      input.close();
+    }
+  }
+
+  #replace(folder: string, name: string, text: string): void {
+    const { files } = this.#world;
+    const file = files.open(`${folder}/temp-${name}`, { create: true });
+    try {
+      file.truncate(0);
+      file.write([Buffer.from(text, 'latin1')], 0);
+      file.sync();
+    } finally {
+      file.close();
+    }
+    files.rename(`${folder}/temp-${name}`, `${folder}/${name}`);
+    files.syncDirectory(folder);
+  }
+}
+
+function annotation(seconds: number): Buffer {
+  return Buffer.from(`#TS:${seconds}\r\n`, 'latin1');
+}

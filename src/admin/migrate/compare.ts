@@ -1,0 +1,178 @@
+import { parseAddress } from '../../config/formats.ts';
+import { quoted } from '../../redis-files/problem.ts';
+import type { Address } from '../../world/world.ts';
+import { PASSWORD_VARIABLE } from '../backup.ts';
+import { CERTIFICATE_OPTIONS, useEncryption } from '../encryption.ts';
+import { type Options, readOptions } from '../options.ts';
+import { countText } from '../sizes.ts';
+import { type AdminCommand, type AdminTools, DONE, FAILED, UsageError } from '../tools.ts';
+import { type Login, sleep } from './connection.ts';
+import { KeyComparison } from './key-comparison.ts';
+import { Meter } from './meter.ts';
+import { Side } from './side.ts';
+
+const SOURCE_PASSWORD_VARIABLE = 'BALSA_SOURCE_PASSWORD';
+
+const HELP = `balsa-admin compare [options] SOURCE TARGET
+
+Compares the keys, values, expiry times and functions of two running servers or clusters, each given
+as HOST:PORT of any node. Either may be balsa, Redis or Valkey. Nothing is written. A key that differs
+is looked at again a few times, in case it was just being changed.
+
+  --user NAME              ACL user of TARGET; default: default
+  --password WORD          its password; prefer the environment variable ${PASSWORD_VARIABLE}
+  --tls                    connect to TARGET with TLS
+  --source-user NAME       the same for SOURCE
+  --source-password WORD   prefer ${SOURCE_PASSWORD_VARIABLE}
+  --source-tls
+  --cacert FILE            CA certificates to verify both with
+  --cert FILE              client certificate
+  --key FILE               private key of the client certificate
+
+Exit status: 0 equal; 1 different, or not compared to the end.
+`;
+
+const MAX_LISTED = 100;
+/** Keys that are looked at again together, and the pauses before that. */
+const MAX_SUSPECTS = 10_000;
+const RECHECK_MS: readonly number[] = [50, 250, 1000];
+const BATCH_KEYS = 500;
+
+export const compareCommand: AdminCommand = {
+  name: 'compare',
+  help: HELP,
+  run: async (args, tools) => {
+    const options = readOptions(args, {
+      values: ['user', 'password', 'source-user', 'source-password', ...CERTIFICATE_OPTIONS],
+      flags: ['tls', 'source-tls'],
+    });
+    const [from, to, other] = options.words.map(addressOf);
+    if (from === undefined || to === undefined || other !== undefined) {
+      throw new UsageError('it takes two addresses');
+    }
+    const { values } = options;
+    const isEncrypted = values.has('tls') || values.has('source-tls');
+    useEncryption(tools.world.network, {
+      words: [],
+      values: isEncrypted ? new Map([...values, ['tls', 'yes']]) : values,
+    });
+    const source = await Side.open(sideLogin(tools, options, 'source-'), from);
+    try {
+      const target = await Side.open(sideLogin(tools, options, ''), to);
+      return await new Comparison(tools, source, target).run().finally(() => target.close());
+    } finally {
+      source.close();
+    }
+  },
+};
+
+function addressOf(text: string): Address {
+  const address = parseAddress(text);
+  if (address === null) throw new UsageError(`'${text}' is not HOST:PORT`);
+  return address;
+}
+
+/** A password goes only to the side that it was given for. */
+function sideLogin({ world, environment }: AdminTools, { values }: Options, prefix: string): Login {
+  const variable = prefix === '' ? PASSWORD_VARIABLE : SOURCE_PASSWORD_VARIABLE;
+  return {
+    world,
+    tls: values.has(`${prefix}tls`),
+    user: values.get(`${prefix}user`) ?? '',
+    password: values.get(`${prefix}password`) ?? environment(variable) ?? '',
+    hint: `set ${variable} or use --${prefix}password`,
+  };
+}
+
+class Comparison {
+  readonly #tools: AdminTools;
+  readonly #source: Side;
+  readonly #target: Side;
+  readonly #meter: Meter;
+  /** Keys of the selected database that differed when they were last looked at, and how. */
+  readonly #suspects: Map<string, string> = new Map();
+  #keys = 0;
+  #differences = 0;
+
+  constructor(tools: AdminTools, source: Side, target: Side) {
+    this.#tools = tools;
+    this.#source = source;
+    this.#target = target;
+    this.#meter = new Meter(tools);
+  }
+
+  async run(): Promise<number> {
+    const sides = [this.#source, this.#target];
+    const databases = (await Promise.all(sides.map((side) => side.databases()))).flat();
+    for (const db of [...new Set([0, ...databases])].sort((a, b) => a - b)) {
+      await Promise.all(sides.map((side) => side.select(db)));
+      await this.#database(db);
+    }
+    await this.#libraries();
+    const count = this.#differences;
+    const found = count === 0 ? 'no difference' : countText(count, 'difference');
+    const listed = count > MAX_LISTED ? ` (the first ${MAX_LISTED} are listed)` : '';
+    this.#meter.finish(
+      `${countText(this.#keys, 'key')} compared, ${found}${listed}, ${this.#meter.elapsed}`,
+    );
+    return count === 0 ? DONE : FAILED;
+  }
+
+  async #database(db: number): Promise<void> {
+    for await (const keys of this.#source.keys()) await this.#count(db, keys);
+    for await (const keys of this.#target.keys()) {
+      const types = await Promise.all(keys.map((key) => this.#source.typeOf(key)));
+      await this.#count(
+        db,
+        keys.filter((_, i) => types[i] === 'none'),
+      );
+    }
+    await this.#recheck(db);
+  }
+
+  async #count(db: number, keys: readonly string[]): Promise<void> {
+    await this.#compare(keys);
+    this.#keys += keys.length;
+    this.#meter.show(() => `database ${db}: ${countText(this.#keys, 'key')} compared`);
+    if (this.#suspects.size >= MAX_SUSPECTS) await this.#recheck(db);
+  }
+
+  async #compare(keys: readonly string[]): Promise<void> {
+    const findings = await Promise.all(
+      keys.map((key) => new KeyComparison(this.#source, this.#target, key).run()),
+    );
+    keys.forEach((key, i) => {
+      const finding = findings[i] ?? null;
+      if (finding === null) this.#suspects.delete(key);
+      else this.#suspects.set(key, finding);
+    });
+  }
+
+  async #recheck(db: number): Promise<void> {
+    for (const pause of RECHECK_MS) {
+      const keys = [...this.#suspects.keys()];
+      if (keys.length > 0) await sleep(this.#tools.world, pause);
+      for (let i = 0; i < keys.length; i += BATCH_KEYS)
+        await this.#compare(keys.slice(i, i + BATCH_KEYS));
+    }
+    for (const [key, finding] of this.#suspects)
+      this.#report(`db ${db}, key ${quoted(key)}: ${finding}`);
+    this.#suspects.clear();
+  }
+
+  async #libraries(): Promise<void> {
+    const [a, b] = await Promise.all([this.#source.libraries(), this.#target.libraries()]);
+    for (const name of new Set([...a.keys(), ...b.keys()])) {
+      if (a.get(name) === b.get(name)) continue;
+      const lacking = a.has(name) ? this.#target : this.#source;
+      const what = a.has(name) && b.has(name) ? 'the code differs' : `missing on ${lacking.name}`;
+      this.#report(`function library ${quoted(name)}: ${what}`);
+    }
+  }
+
+  #report(text: string): void {
+    if (++this.#differences > MAX_LISTED) return;
+    this.#tools.progress('');
+    this.#tools.out(text);
+  }
+}

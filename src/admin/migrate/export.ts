@@ -1,0 +1,248 @@
+import { messageOf } from '../../base/message-of.ts';
+import { RDB_VERSION_VALKEY_9 } from '../../keyspace/rdb/rdb-type.ts';
+import type { Routing } from '../../redis-files/pieces.ts';
+import { RdbEnvelope } from '../../redis-files/rdb-writer.ts';
+import type { Reply } from '../../resp/reply.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import type { File, Files } from '../../world/world.ts';
+import { onlyWord, readOptions } from '../options.ts';
+import { countText, sizeText } from '../sizes.ts';
+import {
+  type AdminCommand,
+  AdminError,
+  type AdminTools,
+  DONE,
+  folderOf,
+  PARTIAL,
+  UsageError,
+} from '../tools.ts';
+import {
+  addressOption,
+  type Connection,
+  fieldsOf,
+  LOGIN_HELP,
+  LOGIN_OPTIONS,
+  listOf,
+  loginOf,
+  textOf,
+} from './connection.ts';
+import { connectTo, type NodePlace, readLayout } from './layout.ts';
+import { Meter } from './meter.ts';
+
+const HELP = `balsa-admin export --from HOST:PORT [options] FILE
+
+Writes the keys and functions of a running cluster to FILE, as an RDB file that Redis 7.0 or later
+and Valkey load. The cluster keeps serving; later writes are not included.
+
+  --from HOST:PORT      a node. An export from the leader has every write acknowledged so far;
+                        one from a follower may lack the most recent writes
+  --field-ttls FORM     if hash fields have a time to live, no file suits all servers. redis (default):
+                        for Redis 7.4 or later; valkey: for Valkey 9 or later; drop: for all, and
+                        the fields stay for ever
+  --force               overwrite FILE if it exists
+${LOGIN_HELP}
+
+The file is written to FILE.partial and renamed once it is complete and synced.
+`;
+
+const FORMS: readonly string[] = ['redis', 'valkey', 'drop'];
+/** One long sync at the end would hold up the log of a node on the same disk. */
+const SYNC_BYTES: number = 4 * 1024 * 1024;
+/** Replies of one group between two reminders to the others. */
+const REMINDER_CHUNKS = 16;
+
+/** A group whose export has begun. */
+interface Source {
+  readonly connection: Connection;
+  readonly facts: ReadonlyMap<string, Reply>;
+}
+
+export const exportCommand: AdminCommand = {
+  name: 'export',
+  help: HELP,
+  run: async (args, tools) => {
+    const options = readOptions(args, {
+      values: ['from', 'field-ttls', ...LOGIN_OPTIONS],
+      flags: ['force', 'tls'],
+    });
+    const path = onlyWord(options, 'file');
+    const from = addressOption(options, 'from');
+    const form = options.values.get('field-ttls') ?? 'redis';
+    if (!FORMS.includes(form))
+      throw new UsageError(`--field-ttls takes ${FORMS.join(', ')}, not '${form}'`);
+    if (tools.world.files.exists(path) && !options.values.has('force')) {
+      throw new AdminError(`${path} already exists; --force overwrites it`);
+    }
+    const login = loginOf(tools, options);
+    const meter = new Meter(tools);
+    const { groups, routing } = await readLayout(login, from);
+    if (groups.length === 0) throw new AdminError('no group of the cluster holds any slots yet');
+    const connections: Connection[] = [];
+    try {
+      for (const [first] of groups) connections.push(await connectTo(login, first as NodePlace));
+      tools.progress('waiting for a snapshot');
+      const sources = await Promise.all(connections.map((connection) => begin(connection, form)));
+      checkSlots(sources, routing);
+      const job = { path, sources, meter, form };
+      return report(tools, job, await write(tools, job));
+    } finally {
+      for (const connection of connections) connection.close();
+    }
+  },
+};
+
+async function begin(connection: Connection, form: string): Promise<Source> {
+  // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
+  return {
+    connection,
+    facts: fieldsOf(await connection.ask(['RAFT.EXPORT', 'BEGIN', form], null)),
+  };
+}
+
+/** Groups take their snapshots at different moments, so a slot that moves may be in two, or in none. */
+function checkSlots(sources: readonly Source[], { holders }: Routing): void {
+  const copies = new Uint16Array(SLOTS);
+  for (const [first, last] of sources.flatMap(({ facts }) =>
+    listOf(facts.get('slots')).map(listOf),
+  )) {
+    for (let slot = Number(first); slot <= Number(last); slot++)
+      copies[slot] = (copies[slot] ?? 0) + 1;
+  }
+  const slot = copies.findIndex((count, i) => count > 1 || (count === 0 && holders?.[i] !== -1));
+  if (slot >= 0) throw new AdminError(`slot ${slot} was being moved: export when that has ended`);
+}
+
+interface Written {
+  readonly bytes: number;
+  readonly keys: number;
+}
+
+interface Job {
+  readonly form: string;
+  readonly path: string;
+  readonly sources: readonly Source[];
+  readonly meter: Meter;
+}
+
+function numbers({ sources }: Job, name: string): number[] {
+  return sources.map(({ facts }) => Number(facts.get(name)));
+}
+
+async function write({ world }: AdminTools, job: Job): Promise<Written> {
+  const { path, sources, meter } = job;
+  const output = new Output(world.files, path);
+  try {
+    const envelope = new RdbEnvelope();
+    const libraries = listOf(sources[0]?.facts.get('libraries')).map(textOf);
+    const version = Math.max(...numbers(job, 'version'));
+    output.add(envelope.head({ version, time: Math.min(...numbers(job, 'time')), libraries }));
+    const keys = await copy(sources, (records) => {
+      output.add(envelope.body(records));
+      meter.show(() => `${sizeText(output.bytes)} written`);
+    });
+    output.add(envelope.end());
+    output.finish();
+    return { bytes: output.bytes, keys };
+  } catch (error) {
+    output.abort();
+    throw error;
+  }
+}
+
+/** Returns the number of keys. Groups that wait are reminded, or their nodes would end the export. */
+async function copy(sources: readonly Source[], take: (records: Buffer) => void): Promise<number> {
+  let keys = 0;
+  for (const [i, { connection }] of sources.entries()) {
+    let asked = connection.call(['RAFT.EXPORT', 'NEXT']);
+    for (let count = 0; ; count++) {
+      const reply = connection.believe(await asked);
+      if (typeof reply === 'number') {
+        keys += reply;
+        break;
+      }
+      asked = connection.call(['RAFT.EXPORT', 'NEXT']);
+      take(Buffer.from(textOf(reply), 'latin1'));
+      if (count % REMINDER_CHUNKS !== 0) continue;
+      for (const later of sources.slice(i + 1)) await later.connection.ask(['RAFT.EXPORT', 'KEEP']);
+    }
+  }
+  return keys;
+}
+
+function report(tools: AdminTools, job: Job, { bytes, keys }: Written): number {
+  const { path, sources, meter } = job;
+  const version = Math.max(...numbers(job, 'version'));
+  meter.finish(
+    `${path}: ${countText(keys, 'key')}, RDB version ${version}, ${sizeText(bytes)}, ${meter.elapsed}`,
+  );
+  const any = (name: string, value: string): Source | undefined =>
+    sources.find(({ facts }) => facts.get(name) === value);
+  if (any('field_deadlines', 'yes') !== undefined) {
+    const reader = version === RDB_VERSION_VALKEY_9 ? 'Valkey 9' : 'Redis 7.4';
+    const effect =
+      job.form === 'drop' ? 'the file lacks them' : `only ${reader} or later loads the file`;
+    tools.error(
+      `balsa-admin: note: hash fields have times to live, and ${effect}; see --field-ttls`,
+    );
+  }
+  const lost = any('has_leader', 'no')?.connection.name;
+  if (lost !== undefined) {
+    meter.warn(`${lost} has no leader, so the file has only what it knew to be committed`);
+    return PARTIAL;
+  }
+  const behind = any('complete', 'no')?.connection.name;
+  if (behind !== undefined) {
+    tools.error(`balsa-admin: note: ${behind} does not lead, so the latest writes may be missing`);
+  }
+  return DONE;
+}
+
+/** A file that gets its name once it is complete. */
+class Output {
+  bytes = 0;
+  #synced = 0;
+  readonly #files: Files;
+  readonly #path: string;
+  readonly #partial: string;
+  readonly #file: File;
+
+  constructor(files: Files, path: string) {
+    this.#files = files;
+    this.#path = path;
+    this.#partial = `${path}.partial`;
+    this.#file = this.#attempt(() => {
+      if (files.exists(this.#partial)) files.remove(this.#partial);
+      return files.open(this.#partial, { create: true });
+    });
+  }
+
+  add(bytes: Buffer): void {
+    this.#attempt(() => this.#file.write([bytes], this.bytes));
+    this.bytes += bytes.length;
+    if (this.bytes - this.#synced < SYNC_BYTES) return;
+    this.#attempt(() => this.#file.sync());
+    this.#synced = this.bytes;
+  }
+
+  finish(): void {
+    this.#attempt(() => {
+      this.#file.sync();
+      this.#files.rename(this.#partial, this.#path);
+      this.#files.syncDirectory(folderOf(this.#path));
+    });
+    this.#file.close();
+  }
+
+  abort(): void {
+    this.#file.close();
+    if (this.#files.exists(this.#partial)) this.#files.remove(this.#partial);
+  }
+
+  #attempt<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      throw new AdminError(`${this.#path} cannot be written: ${messageOf(error)}`);
+    }
+  }
+}

@@ -1,0 +1,112 @@
+import { printable } from '../../../redis-files/problem.ts';
+import { type Position, SourceError } from '../../../redis-files/source-protocol.ts';
+import { Args } from '../../../resp/args.ts';
+import { CommandParser } from '../../../resp/command-parser.ts';
+import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
+
+const MAX_TRANSACTION_BYTES: number = 1000 * 1000 * 1000;
+
+export interface Effect {
+  readonly db: number;
+  readonly args: Args;
+}
+
+/** What a source has done in one step. */
+export interface Change {
+  /** Where the stream is after it. */
+  readonly position: Position;
+  /** Empty if the source has only shown that it lives. */
+  readonly effects: readonly Effect[];
+  /** The last time that the source has told, in ms since the epoch. balsa tells it, Redis does not. */
+  readonly time: number | null;
+}
+
+/** Where changes go. Whatever a method throws ends the program. */
+export interface Sink {
+  /** After the last change that it has; null: it needs a full synchronization. */
+  readonly position: Position | null;
+  readonly wantsKeys: boolean;
+  /** The source goes on from {@link position}, perhaps under another id. */
+  continues(id: string): void;
+  fileBegins(): void;
+  fileBytes(bytes: Buffer): void;
+  /** `place`: what the file stands for. Its last `surplus` bytes do not belong to it. */
+  fileEnds(place: Omit<Position, 'db'>, surplus: number): void;
+  take(changes: readonly Change[]): void;
+  /** Makes all that it has taken durable. */
+  sync(): void;
+}
+
+export function positionText({ id, offset, db }: Position): string {
+  return `${id}:${offset}:${db}`;
+}
+
+export function parsePosition(text: string): Position | null {
+  const [, id, offset, db] = /^(\w{40}):(\d{1,15}):(\d{1,10})$/.exec(text) ?? [];
+  return id === undefined ? null : { id, offset: Number(offset), db: Number(db) };
+}
+
+/** Cuts a source's stream into whole commands and transactions, of whatever kind. */
+export class ChangeReader {
+  /** The source has asked how far this replica is. Whoever answers resets it. */
+  isAsked = false;
+  readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
+  readonly #args: Args = new Args();
+  #position: Position;
+  #pushed: number;
+  #db: number;
+  #time: number | null = null;
+  #effects: Effect[] = [];
+  #isInTransaction = false;
+
+  constructor(from: Position) {
+    this.#position = from;
+    this.#pushed = from.offset;
+    this.#db = from.db;
+  }
+
+  /** Returns what these bytes complete. Throws a {@link SourceError}. */
+  push(chunk: Buffer): Change[] {
+    const parser = this.#parser;
+    const changes: Change[] = [];
+    this.#pushed += chunk.length;
+    parser.push(Buffer.from(chunk));
+    for (
+      let status = parser.next(this.#args);
+      status !== 'more';
+      status = parser.next(this.#args)
+    ) {
+      if (status === 'error') throw this.#malformed(printable(parser.error));
+      this.#command(this.#args);
+      const offset = this.#pushed - parser.buffered;
+      if (offset - this.#position.offset > MAX_TRANSACTION_BYTES)
+        throw this.#malformed('a transaction of more than 1 GB');
+      if (this.#isInTransaction) continue;
+      this.#position = { id: this.#position.id, offset, db: this.#db };
+      changes.push({ position: this.#position, effects: this.#effects, time: this.#time });
+      this.#effects = [];
+    }
+    return changes;
+  }
+
+  #command(args: Args): void {
+    if (args.is(0, 'MULTI') || args.is(0, 'EXEC')) this.#isInTransaction = args.is(0, 'MULTI');
+    else if (args.is(0, 'REPLCONF')) this.isAsked = true;
+    else if (args.is(0, 'PING')) this.#time = numberIn(args) ?? this.#time;
+    else if (args.is(0, 'SELECT')) {
+      const db = numberIn(args);
+      if (db === null) throw this.#malformed('SELECT without a number');
+      this.#db = db;
+    } else if (!args.is(0, 'PUBLISH') && !args.is(0, 'SPUBLISH')) {
+      this.#effects.push({ db: this.#db, args: args.copy() });
+    }
+  }
+
+  #malformed(what: string): SourceError {
+    return new SourceError(`after offset ${this.#position.offset}: ${what}`);
+  }
+}
+
+function numberIn(args: Args): number | null {
+  return args.count === 2 && /^\d{1,15}$/.test(args.string(1)) ? Number(args.string(1)) : null;
+}

@@ -1,0 +1,137 @@
+import { toByteString } from '../../../config/words.ts';
+import {
+  SourceError,
+  type SourceEvents,
+  SourceProtocol,
+} from '../../../redis-files/source-protocol.ts';
+import { encodeCommand } from '../../../resp/command-encoder.ts';
+import type { Address, Socket, Timer } from '../../../world/world.ts';
+import type { Login } from '../connection.ts';
+import { ChangeReader, type Sink } from './changes.ts';
+
+const CONNECT_MS = 10_000;
+/** A source sends something every ten seconds, unless it is set otherwise. */
+const SILENCE_MS = 60_000;
+const ACK_MS = 1000;
+
+/** The connection has ended, or never began. */
+export class Broken extends Error {}
+
+export interface LinkEvents {
+  /** The stream begins. `hasGap`: not where the sink was. */
+  began(hasGap: boolean): void;
+  /** The last event: a {@link Broken}, a {@link SourceError}, or what the sink has thrown. */
+  ended(error: unknown): void;
+}
+
+/** One connection as a source's replica. It acknowledges only what its sink has made durable. */
+export class FeedLink implements SourceEvents {
+  /** The source has made a file that the sink did not get whole. */
+  hasWastedFile = false;
+  readonly #login: Login;
+  readonly #sink: Sink;
+  readonly #events: LinkEvents;
+  readonly #socket: Socket;
+  #timer: Timer;
+  #place = { id: '', offset: 0 };
+  #reader: ChangeReader | null = null;
+  #silentUntil: number;
+  #isOver = false;
+
+  constructor(login: Login, address: Address, sink: Sink, events: LinkEvents) {
+    const { world, tls } = login;
+    this.#login = login;
+    this.#sink = sink;
+    this.#events = events;
+    this.#silentUntil = world.clock.monotonic() + CONNECT_MS;
+    const [user = '', password = ''] = [login.user, login.password].map(toByteString);
+    const { position, wantsKeys } = sink;
+    const protocol = new SourceProtocol(
+      { user, password, port: 0, position, skipsKeys: !wantsKeys },
+      this,
+    );
+    this.#socket = world.network.connect(
+      { ...address, tls },
+      {
+        connected: () => protocol.greet(),
+        data: (chunk) => {
+          this.#attempt(() => protocol.receive(chunk));
+          this.#silentUntil = world.clock.monotonic() + SILENCE_MS;
+        },
+        closed: (error) => this.#end(new Broken(error?.message ?? 'it has closed the connection')),
+      },
+    );
+    this.#timer = world.timers.after(ACK_MS, () => this.#tick());
+  }
+
+  send(bytes: Buffer): void {
+    this.#socket.write(bytes);
+  }
+
+  continues(id: string): void {
+    this.#sink.continues(id);
+    this.#begin(false);
+  }
+
+  fileBegins(id: string, offset: number): void {
+    this.hasWastedFile = true;
+    this.#place = { id, offset };
+    this.#sink.fileBegins();
+  }
+
+  fileBytes(bytes: Buffer): void {
+    this.#sink.fileBytes(bytes);
+  }
+
+  fileEnds(surplus: number): void {
+    const hasGap = this.#sink.position !== null;
+    this.#sink.fileEnds(this.#place, surplus);
+    this.hasWastedFile = false;
+    this.#begin(hasGap);
+  }
+
+  stream(bytes: Buffer): void {
+    const reader = this.#reader;
+    if (reader === null) return;
+    this.#sink.take(reader.push(bytes));
+    if (reader.isAsked) this.#acknowledge();
+  }
+
+  #begin(hasGap: boolean): void {
+    const { position } = this.#sink;
+    if (position === null) throw new SourceError('it continues a stream that never began');
+    this.#reader = new ChangeReader(position);
+    this.#events.began(hasGap);
+    this.#acknowledge();
+  }
+
+  #acknowledge(): void {
+    if (this.#reader === null) return;
+    this.#reader.isAsked = false;
+    this.#sink.sync();
+    this.send(encodeCommand(['REPLCONF', 'ACK', String(this.#sink.position?.offset)]));
+  }
+
+  #tick(): void {
+    const { clock, timers } = this.#login.world;
+    this.#timer = timers.after(ACK_MS, () => this.#tick());
+    if (clock.monotonic() > this.#silentUntil) this.#end(new Broken('it does not answer'));
+    else this.#attempt(() => this.#acknowledge());
+  }
+
+  #attempt(work: () => void): void {
+    try {
+      if (!this.#isOver) work();
+    } catch (error) {
+      this.#end(error);
+    }
+  }
+
+  #end(error: unknown): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#timer.cancel();
+    this.#socket.destroy();
+    this.#events.ended(error);
+  }
+}

@@ -1,0 +1,85 @@
+import { FileProblem } from '../../../redis-files/problem.ts';
+import { RdbReader } from '../../../redis-files/rdb-reader.ts';
+import type { Position } from '../../../redis-files/source-protocol.ts';
+import type { Args } from '../../../resp/args.ts';
+import { type Change, positionText, type Sink } from './changes.ts';
+
+/** An RDB file names the database of the stream within so many bytes. */
+const HEAD_BYTES = 4096;
+
+/** Writes a line of JSON for each change. */
+export class Printer implements Sink {
+  readonly wantsKeys = false;
+  position: Position | null;
+  readonly #out: (text: string) => void;
+  #head: Buffer = Buffer.alloc(0);
+
+  constructor(out: (text: string) => void, after: Position | null) {
+    this.#out = out;
+    this.position = after;
+  }
+
+  continues(id: string): void {
+    if (this.position !== null) this.position = { ...this.position, id };
+  }
+
+  fileBegins(): void {
+    this.#head = Buffer.alloc(0);
+  }
+
+  fileBytes(bytes: Buffer): void {
+    const room = HEAD_BYTES - this.#head.length;
+    if (room > 0) this.#head = Buffer.concat([this.#head, bytes.subarray(0, room)]);
+  }
+
+  fileEnds(place: Omit<Position, 'db'>): void {
+    const type = this.position === null ? 'start' : 'gap';
+    this.position = { ...place, db: streamDbIn(this.#head) };
+    this.#out(JSON.stringify({ type, position: positionText(this.position) }));
+  }
+
+  take(changes: readonly Change[]): void {
+    const lines = changes.filter(({ effects }) => effects.length > 0).map(lineOf);
+    if (lines.length > 0) this.#out(lines.join('\n'));
+    this.position = changes.at(-1)?.position ?? this.position;
+  }
+
+  sync(): void {}
+}
+
+function lineOf({ position, time, effects }: Change): string {
+  return JSON.stringify({
+    type: 'write',
+    position: positionText(position),
+    time: time ?? undefined,
+    effects: effects.map(({ db, args }) => ({ db, command: wordsOf(args) })),
+  });
+}
+
+function wordsOf(args: Args): (string | { base64: string })[] {
+  return Array.from({ length: args.count }, (_, i) => {
+    const bytes = args.buffer.subarray(args.start(i), args.end(i));
+    const text = bytes.toString('utf8');
+    const isText = !text.includes('\ufffd') || bytes.equals(Buffer.from(text, 'utf8'));
+    return isText ? text : { base64: bytes.toString('base64') };
+  });
+}
+
+/** A replica of Redis passes its master's stream on, which need not begin with SELECT. */
+function streamDbIn(head: Buffer): number {
+  let at = 0;
+  const read = (into: Buffer, offset: number, length: number): number => {
+    const count = head.copy(into, offset, at, Math.min(head.length, at + length));
+    at += count;
+    return count;
+  };
+  const quiet = { skipsUnsupported: true, warn: () => {} };
+  const reader = new RdbReader({ name: "the source's file", size: head.length, read }, quiet);
+  try {
+    reader.next();
+  } catch (error) {
+    // The first key may be cut off.
+    if (!(error instanceof FileProblem)) throw error;
+  }
+  return reader.streamDb;
+}

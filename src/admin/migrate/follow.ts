@@ -1,0 +1,130 @@
+import { parseAddress } from '../../config/formats.ts';
+import { refusesLogin, SourceError } from '../../redis-files/source-protocol.ts';
+import { holdFolder } from '../../world/folder-lock.ts';
+import type { Address } from '../../world/world.ts';
+import { noWords, type Options, readOptions, required } from '../options.ts';
+import { type AdminCommand, AdminError, type AdminTools, UsageError } from '../tools.ts';
+import { Archive } from './archive/archive.ts';
+import {
+  addressText,
+  LOGIN_HELP,
+  LOGIN_OPTIONS,
+  type Login,
+  loginOf,
+  sleep,
+} from './connection.ts';
+import { parsePosition, positionText, type Sink } from './feed/changes.ts';
+import { Broken, FeedLink } from './feed/feed-link.ts';
+import { Printer } from './feed/printer.ts';
+
+const HELP = `balsa-admin follow --from HOST:PORT[,HOST:PORT...] [--after POSITION] [options]
+balsa-admin follow --from HOST:PORT[,HOST:PORT...] --archive DIR [--new-base] [options]
+
+Becomes a replica of balsa, Redis or Valkey, and prints a line of JSON for each write or transaction.
+It reconnects and resumes by itself, and runs until it is stopped. If the source no longer has the writes
+since, it reports a gap and goes on from the present. In a sharded cluster, run one for each group.
+
+  --from ADDRESSES      nodes of one group, which are tried in turn
+  --after POSITION      resume behind the line with this position; default: begin at the present
+  --archive DIR         instead of printing, keep the dataset and all later writes in DIR, for
+                        balsa-admin import --until. An archive that exists is continued
+  --new-base            begin with a new copy of the dataset, so that older ones can be deleted
+${LOGIN_HELP}
+`;
+
+const RETRY_MS = 500;
+/** Each full synchronization burdens the source, so the pause after a failed one doubles up to this. */
+const MAX_RETRY_MS = 300_000;
+
+export const followCommand: AdminCommand = {
+  name: 'follow',
+  help: HELP,
+  run: async (args, tools) => {
+    const options = readOptions(args, {
+      values: ['from', 'after', 'archive', ...LOGIN_OPTIONS],
+      flags: ['new-base', 'tls'],
+    });
+    noWords(options);
+    const addresses = required(options, 'from', 'HOST:PORT').split(',').map(addressIn);
+    const login = loginOf(tools, options);
+    const sink = options.values.has('archive')
+      ? await archiveOf(tools, options)
+      : printerOf(tools, options);
+    return follow(tools, login, addresses, sink);
+  },
+};
+
+function addressIn(text: string): Address {
+  const address = parseAddress(text);
+  if (address === null) throw new UsageError(`--from takes HOST:PORT, not '${text}'`);
+  return address;
+}
+
+function printerOf(tools: AdminTools, { values }: Options): Sink {
+  if (values.has('new-base')) throw new UsageError('--new-base needs --archive');
+  const text = values.get('after');
+  const after = text === undefined ? null : parsePosition(text);
+  if (text !== undefined && after === null)
+    throw new UsageError(`--after takes the position of a line, ID:OFFSET:DB, not '${text}'`);
+  return new Printer(tools.out, after);
+}
+
+async function archiveOf(tools: AdminTools, options: Options): Promise<Sink> {
+  if (options.values.has('after')) throw new UsageError('--after and --archive exclude each other');
+  const folder = required(options, 'archive', 'DIR');
+  tools.world.files.makeDirectory(folder);
+  await holdFolder(`${folder}/lock`).catch((error: Error & { code?: string }) => {
+    throw error.code === 'LOCKED' ? new AdminError(`another process archives to ${folder}`) : error;
+  });
+  const archive = new Archive(tools.world, folder, tools.error);
+  if (!options.values.has('new-base')) archive.resume();
+  return archive;
+}
+
+/** Ends only by an error: of the sink, of the login, or if no address is of use at the start. */
+async function follow(
+  tools: AdminTools,
+  login: Login,
+  addresses: readonly Address[],
+  sink: Sink,
+): Promise<never> {
+  /** The problem that was last told, by address. */
+  const told = new Map<string, string>();
+  let hasAnswered = false;
+  let pause = RETRY_MS;
+  for (let tries = 1; ; tries++) {
+    const address = addresses[(tries - 1) % addresses.length] as Address;
+    const name = addressText(address);
+    const began = (hasGap: boolean): void => {
+      hasAnswered = true;
+      told.clear();
+      if (hasGap)
+        tools.error(
+          `balsa-admin: WARNING: a gap: ${name} no longer has the writes since the last one`,
+        );
+      if (sink.position !== null)
+        tools.error(`Following ${name} after ${positionText(sink.position)}`);
+    };
+    const { error, link } = await new Promise<{ error: unknown; link: FeedLink }>((resolve) => {
+      const link: FeedLink = new FeedLink(login, address, sink, {
+        began,
+        ended: (error) => resolve({ error, link }),
+      });
+    });
+    if (!(error instanceof Broken || error instanceof SourceError)) throw error;
+    sink.sync();
+    const problem = `cannot follow ${name}: ${error.message}`;
+    if (refusesLogin(error))
+      throw new AdminError(login.password === '' ? `${problem}: ${login.hint}` : problem);
+    hasAnswered ||= link.hasWastedFile || isBusy(error);
+    if (!hasAnswered && tries >= addresses.length) throw new AdminError(problem);
+    if (told.get(name) !== problem) tools.error(`balsa-admin: WARNING: ${problem}`);
+    told.set(name, problem);
+    pause = link.hasWastedFile ? Math.min(2 * pause, MAX_RETRY_MS) : RETRY_MS;
+    await sleep(tools.world, pause);
+  }
+}
+
+function isBusy(error: Error): boolean {
+  return error instanceof SourceError && /^(LOADING|NOMASTERLINK|BUSY)$/.test(error.refusal);
+}

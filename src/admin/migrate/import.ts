@@ -1,0 +1,263 @@
+import { messageOf } from '../../base/message-of.ts';
+import type { Contents } from '../../redis-files/check.ts';
+import { Import, type ImportSetup } from '../../redis-files/import.ts';
+import { type InputFile, openInput } from '../../redis-files/input.ts';
+import { FileProblem } from '../../redis-files/problem.ts';
+import { randomDigits } from '../../world/random-digits.ts';
+import { noWords, type Options, readOptions } from '../options.ts';
+import { countText, sizeText } from '../sizes.ts';
+import {
+  type AdminCommand,
+  AdminError,
+  type AdminTools,
+  DONE,
+  LookError,
+  UsageError,
+} from '../tools.ts';
+import { baseFor } from './archive/bases.ts';
+import { checkSpan, untilOption } from './archive/point-in-time.ts';
+import { addressOption, fieldsOf, LOGIN_HELP, LOGIN_OPTIONS, loginOf } from './connection.ts';
+import { type Layout, readLayout } from './layout.ts';
+import { LoadLink } from './load-link.ts';
+import { Meter, percentText } from './meter.ts';
+import { INCOMPLETE, loadInOnePass } from './one-pass.ts';
+
+const HELP = `balsa-admin import --to HOST:PORT [options] PATH...
+balsa-admin import --to HOST:PORT --abort
+
+Loads the data of Redis or Valkey into a running cluster. PATH is an RDB file, an append-only file,
+a folder of append-only files or its manifest, or an archive of balsa-admin follow; for a Redis Cluster,
+give one for each master. All is checked before any data is deleted. While it loads, commands on data
+get a LOADING error.
+
+  --to HOST:PORT        any node of the cluster
+  --replace             delete the keys and functions that the cluster has; users stay
+  --skip-unsupported    list and leave out what balsa lacks, such as the values of modules
+  --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
+                        Needs an archive, or an append-only file with timestamps
+  --abort               end an interrupted import, and leave the cluster empty
+${LOGIN_HELP}
+
+An append-only file is replayed in this program first, which takes the memory of its dataset.
+`;
+
+export const importCommand: AdminCommand = {
+  name: 'import',
+  help: HELP,
+  run: async (args, tools) => {
+    const options = readOptions(args, {
+      values: ['to', 'until', ...LOGIN_OPTIONS],
+      flags: ['replace', 'skip-unsupported', 'abort', 'tls'],
+    });
+    const to = addressOption(options, 'to');
+    const aborts = options.values.has('abort');
+    if (aborts) noWords(options);
+    else if (options.words.length === 0) throw new UsageError('missing file');
+    if (aborts && options.values.has('replace')) {
+      throw new UsageError('--abort and --replace exclude each other');
+    }
+    const until = untilOption(options);
+    if (aborts && until !== undefined)
+      throw new UsageError('--abort and --until exclude each other');
+    const inputs: Input[] = [];
+    const links: LoadLink[] = [];
+    try {
+      for (const path of options.words) inputs.push(open(tools, path, until));
+      const login = loginOf(tools, options);
+      const layout = await readLayout(login, to);
+      if (layout.groups.length === 0)
+        throw new AdminError('no group of the cluster holds any slots yet');
+      links.push(...layout.groups.map((nodes) => new LoadLink(login, nodes)));
+      if (aborts) await abort(tools, links);
+      else await new ImportRun({ tools, options, layout, links, until }).run(inputs);
+      return DONE;
+    } finally {
+      for (const each of [...links, ...inputs.flatMap(({ files }) => files)]) each.close();
+    }
+  },
+};
+
+interface Input {
+  readonly files: readonly InputFile[];
+  /** In an archive: when its next base was made. */
+  readonly nextBase: number | null;
+}
+
+function open({ world }: AdminTools, path: string, until: number | undefined): Input {
+  if (!world.files.exists(path)) throw new LookError(`${path} does not exist`);
+  const base = baseFor(world.files, path, until);
+  return { files: openInput(world.files, base?.path ?? path), nextBase: base?.next ?? null };
+}
+
+async function abort(tools: AdminTools, links: readonly LoadLink[]): Promise<void> {
+  let aborted = 0;
+  for (const link of links) aborted += Number(await link.ask(['ABORT']));
+  tools.out(
+    aborted === 0 ? 'No import is under way' : 'Import aborted: what it had loaded is deleted',
+  );
+}
+
+interface Source {
+  readonly path: string;
+  readonly data: Import;
+  readonly nextBase: number | null;
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+interface RunSetup {
+  readonly tools: AdminTools;
+  readonly options: Options;
+  readonly layout: Layout;
+  readonly links: readonly LoadLink[];
+  readonly until: number | undefined;
+}
+
+class ImportRun {
+  readonly #setup: RunSetup;
+  readonly #meter: Meter;
+
+  constructor(setup: RunSetup) {
+    this.#setup = setup;
+    this.#meter = new Meter(setup.tools);
+  }
+
+  async run(inputs: readonly Input[]): Promise<void> {
+    const { tools, options, layout, until } = this.#setup;
+    const { databases, isEmpty } = await this.#lookAtCluster();
+    const setup: ImportSetup = {
+      routing: layout.routing,
+      databases,
+      now: tools.world.clock.wall(),
+      scripts: tools.world.scripts,
+      skipsUnsupported: options.values.has('skip-unsupported'),
+      dropsTornTail: true,
+      until,
+      warn: (text) => this.#meter.warn(text),
+    };
+    const sources = inputs.map(({ files, nextBase }, i) => ({
+      nextBase,
+      path: options.words[i] ?? '',
+      data: new Import(files, setup),
+    }));
+    const quick = isEmpty && until === undefined ? await this.#inOnePass(sources) : null;
+    const contents = quick === null ? await this.#check(sources) : [quick.contents];
+    const keys = quick?.keys ?? (await this.#load(sources));
+    const expired = sum(contents.map((one) => one.expired));
+    const repeated = sum(contents.map((one) => one.keys)) - keys;
+    const libraries = Math.max(...contents.map((one) => one.libraries));
+    const parts = [
+      `${countText(keys, 'key')} loaded`,
+      ...(expired > 0 ? [`${expired} more had expired`] : []),
+      ...(repeated > 0 ? [`${repeated} more came twice or expired meanwhile`] : []),
+      ...(libraries > 0 ? [countText(libraries, 'function library', 'function libraries')] : []),
+      sizeText(sum(sources.map(({ data }) => data.bytes))),
+      this.#meter.elapsed,
+    ];
+    const name = sources.length === 1 ? options.words[0] : `${sources.length} files`;
+    this.#meter.finish(`${name}: ${parts.join(', ')}`);
+  }
+
+  async #inOnePass([source, ...others]: readonly Source[]): ReturnType<typeof loadInOnePass> {
+    const { tools, links } = this.#setup;
+    if (source === undefined || others.length > 0 || links[0] === undefined) return null;
+    const { path, data } = source;
+    const show = (): void =>
+      this.#meter.show(() => `loading ${path}: ${percentText(data.progress)}`);
+    return loadInOnePass(links[0], randomDigits(tools.world.random, 2), data, show);
+  }
+
+  async #lookAtCluster(): Promise<{ databases: number; isEmpty: boolean }> {
+    const { links, options } = this.#setup;
+    const groups = await Promise.all(
+      links.map(async (link) => fieldsOf(await link.ask(['STATUS']))),
+    );
+    const numbers = (name: string): number[] => groups.map((group) => Number(group.get(name)));
+    const keys = sum(numbers('keys'));
+    const libraries = Math.max(...numbers('libraries'));
+    if (groups.some((group) => group.get('state') === 'following')) {
+      throw new AdminError('the cluster follows a Redis: end that with REPLICAOF NO ONE');
+    }
+    if (groups.some((group) => group.get('state') === 'moving')) {
+      throw new AdminError('slots are being moved: import when that has ended');
+    }
+    if (!options.values.has('replace')) {
+      if (groups.some((group) => group.get('state') !== 'none')) {
+        throw new AdminError(
+          'another import is under way, or was interrupted: --replace starts over, --abort ends it',
+        );
+      }
+      if (keys + libraries > 0) {
+        const functions = countText(libraries, 'function library', 'function libraries');
+        throw new AdminError(
+          `the cluster has ${countText(keys, 'key')} and ${functions}: --replace deletes them first`,
+        );
+      }
+    }
+    const isEmpty =
+      keys + libraries === 0 && groups.every((group) => group.get('state') === 'none');
+    return { databases: Math.min(...numbers('databases')), isEmpty };
+  }
+
+  async #check(sources: readonly Source[]): Promise<Contents[]> {
+    try {
+      const contents = sources.map((source) => this.#checkOne(source));
+      const { until } = this.#setup;
+      for (const { path, data, nextBase } of sources) {
+        const doubt =
+          until === undefined ? null : checkSpan(path, { ...data.span, nextBase }, until);
+        if (doubt !== null) this.#meter.warn(doubt);
+      }
+      for (const [group, link] of this.#setup.links.entries()) {
+        const sizes = contents.flatMap((one) => one.sizes[group] ?? []);
+        const bytes = sum(sizes.map((size) => size.bytes));
+        const heapBytes = sum(sizes.map((size) => size.heapBytes));
+        const pieceBytes = Math.max(...sizes.map((size) => size.pieceBytes));
+        await link.ask(['FITS', ...[bytes, heapBytes, pieceBytes].map(String)]);
+      }
+      return contents;
+    } catch (error) {
+      if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
+      throw new AdminError(`${error.message}. The cluster is unchanged`);
+    }
+  }
+
+  #checkOne({ path, data }: Source): Contents {
+    if (data.bytes === 0) throw new AdminError(`${path} is empty`);
+    const steps = data.check();
+    for (;;) {
+      const { done, value } = steps.next();
+      if (done === true) return value;
+      this.#meter.show(() => `checking ${path}: ${percentText(value)}`);
+    }
+  }
+
+  /** Returns the number of keys. No group serves before all have everything. */
+  async #load(sources: readonly Source[]): Promise<number> {
+    const { tools, options, links } = this.#setup;
+    const id = randomDigits(tools.world.random, 2);
+    const begin = ['BEGIN', id, ...(options.values.has('replace') ? ['REPLACE'] : [])];
+    const counts = links.map(() => 0);
+    try {
+      for (const link of links) await link.ask(begin);
+      for (const { path, data } of sources) {
+        for (const { group, version, bytes } of data.pieces()) {
+          const number = counts[group] ?? 0;
+          counts[group] = number + 1;
+          await links[group]?.send(['PIECE', id, String(number), String(version), bytes]);
+          this.#meter.show(() => `loading ${path}: ${percentText(data.progress)}`);
+        }
+      }
+      for (const link of links) await link.ask(['STATUS']);
+      let keys = 0;
+      for (const [i, link] of links.entries())
+        keys += Number(await link.ask(['END', id, `${counts[i]}`]));
+      return keys;
+    } catch (error) {
+      if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
+      throw new AdminError(`${messageOf(error)}. ${INCOMPLETE}`);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { ONE_GROUP, type Routing } from '../../redis-files/pieces.ts';
+import { isError } from '../../resp/reply.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import type { Address } from '../../world/world.ts';
+import { Connection, type Login, listOf, textOf, Unreachable } from './connection.ts';
+
+export interface NodePlace {
+  readonly address: Address;
+  /** What it must answer to CLUSTER MYID; null for the address that the user has given. */
+  readonly id: string | null;
+}
+
+/** The groups of a balsa cluster or the shards of a Redis Cluster; any other server is one group. */
+export interface Layout {
+  /** The nodes of each, the one to ask first at the front. */
+  readonly groups: readonly (readonly NodePlace[])[];
+  readonly routing: Routing;
+}
+
+export async function readLayout(login: Login, given: Address): Promise<Layout> {
+  const connection = await Connection.open(login, given);
+  const reply = await connection.call(['CLUSTER', 'SLOTS']).finally(() => connection.close());
+  const entrance: NodePlace = { address: given, id: null };
+  if (isError(reply)) {
+    if (/^(NOAUTH|NOCLUSTER|NOPERM|DENIED)/.test(reply.text)) connection.believe(reply);
+    return { groups: [[entrance]], routing: ONE_GROUP };
+  }
+  const groups: NodePlace[][] = [];
+  const holders = new Int16Array(SLOTS).fill(-1);
+  for (const [first, last, ...listed] of listOf(reply).map(listOf)) {
+    const nodes = listed.map(listOf).map(([host, port, id]) => ({
+      // A node that does not know its own address leaves it empty.
+      address: {
+        host: typeof host === 'string' && host !== '' ? host : given.host,
+        port: Number(port),
+      },
+      id: textOf(id),
+    }));
+    let group = groups.findIndex(([leader]) => leader?.id === nodes[0]?.id);
+    if (group < 0) group = groups.push(nodes) - 1;
+    holders.fill(group, Number(first), Number(last) + 1);
+  }
+  const [only] = groups;
+  if (only !== undefined && holders.every((group) => group === 0)) {
+    // The addresses that nodes announce may be out of reach from here.
+    const id = await ownId(login, given);
+    const isMember = only.some((node) => node.id === id);
+    if (isMember) return { groups: [[entrance, ...only]], routing: ONE_GROUP };
+  }
+  return { groups, routing: { groups: groups.length, holders } };
+}
+
+async function ownId(login: Login, address: Address): Promise<string> {
+  const connection = await Connection.open(login, address);
+  return textOf(await connection.call(['CLUSTER', 'MYID']).finally(() => connection.close()));
+}
+
+/** Through a tunnel or NAT, an announced address may lead to another server, which must be left alone. */
+export async function connectTo(login: Login, { address, id }: NodePlace): Promise<Connection> {
+  const connection = await Connection.open(login, address);
+  if (id === null || textOf(await connection.call(['CLUSTER', 'MYID'])) === id) return connection;
+  connection.close();
+  throw new Unreachable(
+    `the server at ${connection.name} is not the node that announces this address`,
+  );
+}

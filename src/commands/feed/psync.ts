@@ -1,0 +1,108 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { ErrorReply, isError, NO_REPLY, OK, SimpleString } from '../../resp/reply.ts';
+import { readNumber } from '../args.ts';
+import type { LocalCommand } from '../command.ts';
+import { SYNTAX_ERROR } from '../errors.ts';
+import type { LocalSession } from '../local.ts';
+import type { SyncWishes } from './local-replicas.ts';
+
+const BAD_PORT = new ErrorReply('ERR value is out of range');
+const BAD_HOST = new ErrorReply('ERR REPLCONF ip-address needs a host name or an address');
+
+const announced: WeakMap<LocalSession, SyncWishes> = new WeakMap();
+
+/** With this code a replica keeps its data and tries again. After most others it would send SYNC. */
+export function notNow(why: string): ErrorReply {
+  return new ErrorReply(`NOMASTERLINK ${why}`);
+}
+
+export function wishesOf(session: LocalSession): SyncWishes {
+  const wishes: SyncWishes = announced.get(session) ?? {
+    takesEndMark: false,
+    isReplica: false,
+    wantsKeys: true,
+    wantsFunctions: true,
+    host: '',
+    port: 0,
+    server: 'other',
+  };
+  announced.set(session, wishes);
+  return wishes;
+}
+
+function noteCapability(wishes: SyncWishes, name: string): void {
+  if (name === 'eof') wishes.takesEndMark = true;
+  else if (name === 'balsa') wishes.server = 'balsa';
+  else if (name === 'rdb-channel-repl' && wishes.server === 'other') wishes.server = 'redis-8';
+}
+
+function note(wishes: SyncWishes, option: string, value: string): ErrorReply | null {
+  if (option === 'capa') noteCapability(wishes, value);
+  else if (option === 'version') {
+    if (Number.parseInt(value, 10) >= 9 && wishes.server !== 'balsa') wishes.server = 'valkey-9';
+  } else if (option === 'listening-port') {
+    if (!/^\d{1,5}$/.test(value) || Number(value) > 65_535) return BAD_PORT;
+    Object.assign(wishes, { isReplica: true, port: Number(value) });
+  } else if (option === 'ip-address') {
+    if (!/^[\w.:%-]{1,255}$/.test(value)) return BAD_HOST;
+    Object.assign(wishes, { isReplica: true, host: value });
+  } else if (option === 'rdb-filter-only') {
+    if (value !== '' && value !== 'functions')
+      return new ErrorReply(`ERR Unsupported rdb-filter-only option: ${value}`);
+    wishes.wantsKeys = false;
+    wishes.wantsFunctions = value === 'functions';
+  } else if (option !== 'rdb-only') {
+    return new ErrorReply(`ERR Unrecognized REPLCONF option: ${option}`);
+  }
+  return null;
+}
+
+export const replconf: LocalCommand = {
+  kind: 'local',
+  name: 'replconf',
+  arity: -1,
+  flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy'],
+  group: 'server',
+  since: '3.0.0',
+  summary: 'Says what the connection can read after SYNC or PSYNC, and where it listens.',
+  complexity: 'O(1)',
+  syntax: '[option value ...]',
+  run({ session, node }, args) {
+    if (args.count % 2 === 0) return SYNTAX_ERROR;
+    for (let i = 1; i < args.count; i += 2) {
+      if (args.is(i, 'ACK') || args.is(i, 'GETACK')) return NO_REPLY;
+      if (args.is(i, 'MEMBERS'))
+        return new SimpleString(node.saving.files.replicas.members(session.isSecure).join(' '));
+      const [option, value] = [args.string(i).toLowerCase(), args.string(i + 1).toLowerCase()];
+      const refusal = note(wishesOf(session), option, value);
+      if (refusal !== null) return refusal;
+    }
+    return OK;
+  },
+};
+
+export const psync: LocalCommand = {
+  kind: 'local',
+  name: 'psync',
+  arity: -3,
+  flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+  group: 'server',
+  since: '2.8.0',
+  summary: 'Makes the connection a replica of this node, which gets every committed write.',
+  complexity: 'O(N) with N keys if it cannot continue, without blocking other clients',
+  syntax: 'replicationid offset [FAILOVER]',
+  run({ node, session }, args) {
+    const isFailover = args.count === 4 && args.is(3, 'FAILOVER');
+    if (args.count > 3 && !isFailover) return SYNTAX_ERROR;
+    const next = readNumber(args, 2);
+    if (isError(next)) return next;
+    const unready = node.admin.stateError();
+    if (unready !== null) return notNow(`this node has no data to serve: ${unready.text}`);
+    if (node.keyspace?.level === FIRST_LEVEL)
+      return notNow(
+        'replicas need feature level 2. Upgrade all nodes, and check raft.max-feature-level',
+      );
+    const from = { id: args.string(1), offset: next - 1, isFailover };
+    return node.saving.files.replicas.attach(session, wishesOf(session), from) ?? NO_REPLY;
+  },
+};

@@ -1,0 +1,187 @@
+import { assert } from '../../base/assert.ts';
+import type { FeedRecorder } from '../../keyspace/feed.ts';
+import { type Database, type Keyspace, PROGRAMS_INDEX } from '../../keyspace/keyspace.ts';
+import type { KeyChange } from '../../keyspace/observer.ts';
+import { replyOf } from '../../keyspace/string/value.ts';
+import { isString } from '../../keyspace/value.ts';
+import { Args } from '../../resp/args.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+import { isError, type Reply } from '../../resp/reply.ts';
+import type { DataCommand, RunContext } from '../command.ts';
+import { LIBRARY } from '../scripting/libraries.ts';
+import { unwrapped } from '../transactions/wrappers.ts';
+import type { Call } from './call.ts';
+import { EffectWriter, type Word } from './effect-writer.ts';
+import { EFFECTS } from './effects.ts';
+import { sendKey } from './key-effects.ts';
+
+/** A command's arguments, or where they are among those of its transaction. Null: it is the entry. */
+export type Words = { readonly source?: Args | number; readonly words?: number } | null;
+
+const NO_BYTES: Buffer = Buffer.alloc(0);
+
+/** Runs a command, and records its effect if there is a feed. */
+export function runRecorded(
+  context: RunContext,
+  command: DataCommand,
+  request: unknown,
+  words: Words,
+): Reply {
+  const { recorder } = context.keyspace;
+  if (!(recorder instanceof Recorder)) return command.run(context, request);
+  return recorder.record(context, command, request, words);
+}
+
+/** Collects the effects of an entry. Keys that no effect accounts for are sent whole. */
+export class Recorder implements FeedRecorder, Call {
+  readonly keyspace: Keyspace;
+  readonly out: EffectWriter = new EffectWriter();
+  readonly expiredNames: string[] = [];
+  /** The entry asks for a PING even if it has no effect, or for acknowledgements. */
+  wants: 'ping' | 'acks' | null = null;
+  // The call. It is reused, as commands with effects do not run each other.
+  command: DataCommand = undefined as never;
+  request: unknown = null;
+  reply: Reply = null;
+  keys: string[] = [];
+  #context: RunContext = undefined as never;
+  #words: Words = null;
+  /** The database of each of {@link keys}. */
+  #databases: number[] = [];
+  #isReplaced = false;
+  // The entry's command.
+  #entry: Buffer = NO_BYTES;
+  #start = 0;
+  #end = 0;
+  readonly #entryArgs: Args = new Args();
+  #parsed: Args | null = null;
+  readonly #stepArgs: Args = new Args();
+
+  constructor(keyspace: Keyspace) {
+    this.keyspace = keyspace;
+  }
+
+  /** The entry's command lies here until {@link reset}. */
+  begin(buffer: Buffer, start: number, end: number): void {
+    this.#entry = buffer;
+    this.#start = start;
+    this.#end = end;
+    this.#parsed = null;
+  }
+
+  reset(): void {
+    this.out.reset();
+    this.wants = null;
+    this.request = null;
+    this.reply = null;
+  }
+
+  record(context: RunContext, command: DataCommand, request: unknown, words: Words): Reply {
+    const effect = EFFECTS.get(command.name);
+    if (effect === undefined || effect === null) return command.run(context, request);
+    this.sendResults();
+    this.#context = context;
+    this.command = command;
+    this.request = request;
+    this.#words = words;
+    effect(this);
+    if (isError(this.reply)) this.sendResults();
+    else this.#forget();
+    return this.reply;
+  }
+
+  get db(): Database {
+    return this.#context.db;
+  }
+
+  get hasLeftovers(): boolean {
+    return this.keyspace.hasDue(this.keyspace.clock);
+  }
+
+  run(): boolean {
+    this.reply = this.command.run(this.#context, this.request);
+    return (this.keys.length > 0 || this.#isReplaced) && !isError(this.reply);
+  }
+
+  words(): Args {
+    const { source, words = 0 } = this.#words ?? {};
+    if (source instanceof Args) return source;
+    if (this.#parsed === null) {
+      const end = parseCommand(this.#entry, this.#start, this.#end, this.#entryArgs);
+      assert(end === this.#end, 'an entry holds one whole command');
+      this.#parsed = unwrapped(this.#entryArgs);
+    }
+    if (this.#words === null) return this.#parsed;
+    assert(source !== undefined, 'a step of level 2 has its arguments');
+    this.#parsed.part(source, words, this.#stepArgs);
+    return this.#stepArgs;
+  }
+
+  send(words: readonly Word[]): void {
+    this.out.command(this.db.index, words);
+  }
+
+  repeat(): void {
+    // SWAPDB has given the context's database another number.
+    const db = this.command.name === 'swapdb' ? 0 : this.db.index;
+    if (this.#words === null) this.out.encoded(db, this.#entry, this.#start, this.#end);
+    else this.out.args(db, this.words());
+  }
+
+  sendResults(): void {
+    const { keys, out, keyspace } = this;
+    if (this.#isReplaced) out.isLost = true;
+    for (let i = 0; i < keys.length; i++)
+      sendKey(out, keyspace.database(this.#databases[i] as number), keys[i] as string);
+    this.#forget();
+  }
+
+  changed(db: number, key: string, how: KeyChange): void {
+    const { keys, keyspace, out } = this;
+    if (db === PROGRAMS_INDEX) {
+      if (key.startsWith(LIBRARY)) this.#libraryChanged(key, how);
+      return;
+    }
+    const fields = this.expiredNames.length === 0 ? null : this.expiredNames.splice(0);
+    if (keyspace.slots !== null && keyspace.database(db).isForeign(key)) return;
+    if (how === 'expired' || how === 'evicted' || how === 'fields-gone')
+      out.command(db, ['DEL', key]);
+    else if (how === 'fields-expired' && fields !== null) out.command(db, ['HDEL', key, ...fields]);
+    else if (keys.at(-1) !== key || this.#databases.at(-1) !== db) {
+      keys.push(key);
+      this.#databases.push(db);
+    }
+  }
+
+  replaced(db: number): void {
+    if (db !== PROGRAMS_INDEX) this.#isReplaced = true;
+  }
+
+  mark(): () => void {
+    this.sendResults();
+    const rewind = this.out.mark();
+    return () => {
+      rewind();
+      this.#forget();
+    };
+  }
+
+  #libraryChanged(key: string, how: KeyChange): void {
+    const code = how === 'deleted' ? undefined : this.keyspace.programs.peek(key);
+    if (code === undefined)
+      this.out.command(null, ['FUNCTION', 'DELETE', key.slice(LIBRARY.length)]);
+    else if (isString(code)) this.out.command(null, ['FUNCTION', 'LOAD', 'REPLACE', replyOf(code)]);
+  }
+
+  #forget(): void {
+    this.#isReplaced = false;
+    // Setting the length is slow, and most commands change one key.
+    if (this.keys.length === 1) {
+      this.keys.pop();
+      this.#databases.pop();
+    } else if (this.keys.length > 0) {
+      this.keys = [];
+      this.#databases = [];
+    }
+  }
+}

@@ -1,0 +1,182 @@
+import { unreachable } from '../../base/assert.ts';
+import { asUnixMs } from '../../base/ids.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../resp/reply.ts';
+import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import type { CommandTable } from '../command-table.ts';
+import { emptyDatabases, emptyDataset, loadPiece } from '../load/load-entry.ts';
+import { loadState, setLoadState } from '../load/state.ts';
+import { readSourceItems, runSourceItems, type SourceItem } from './source-stream.ts';
+import { type FollowState, followState, noteLine, type Position, setFollowState } from './state.ts';
+
+/** What a leader appends for one attempt. Stored in logs as JSON. */
+export type FollowStep =
+  /** A full synchronization deletes the dataset, and loads the pieces of an RDB file. */
+  | { readonly kind: 'begin' }
+  | { readonly kind: 'piece'; readonly number: number; readonly version: number }
+  | { readonly kind: 'loaded'; readonly pieces: number; readonly position: Position }
+  /** Whole commands and transactions. The source may go on under another `id`. */
+  | { readonly kind: 'stream'; readonly id: string; readonly from: number; readonly to: number }
+  | { readonly kind: 'members'; readonly members: readonly string[] }
+  | { readonly kind: 'halt'; readonly why: string; readonly forgets: boolean }
+  /** Unless it is forced, not in the middle of a load or after a halt. */
+  | { readonly kind: 'promote'; readonly isForced: boolean };
+
+type Operation =
+  | { readonly kind: 'follow'; readonly host: string; readonly port: number }
+  /** A leader has acted on this `replicaof` line of its configuration. */
+  | { readonly kind: 'line'; readonly line: string }
+  | (FollowStep & { readonly attempt: number });
+
+interface FollowEntry {
+  readonly operation: Operation;
+  /** The records of a piece. */
+  readonly bytes: Buffer;
+  readonly items: readonly SourceItem[];
+}
+
+export const FOLLOW_ENTRY = 'raft.follow';
+const NO_BYTES: Buffer = Buffer.alloc(0);
+const LOAD_ID = 'source';
+
+const ALREADY = new SimpleString('OK Already connected to specified master');
+const MOVING = new ErrorReply('ERR slots are being moved: send REPLICAOF when that has ended');
+const IMPORTING = new ErrorReply('ERR an import is under way: let it end, or abort it');
+const OUTDATED = new ErrorReply('ERR the state of replication has changed meanwhile: try again');
+
+export function followArgs(operation: Operation, bytes: Buffer = NO_BYTES): Args {
+  return Args.of([FOLLOW_ENTRY, JSON.stringify(operation), bytes]);
+}
+
+/** Exists from level 2 on. Data and the position in the source's stream change in the same entry. */
+export function followEntry(table: CommandTable): DataCommand {
+  return dataCommand<FollowEntry>({
+    name: FOLLOW_ENTRY,
+    kind: 'write',
+    arity: 3,
+    flags: ['admin'],
+    group: 'raft',
+    since: '0.2.0',
+    summary: 'Changes which Redis the cluster follows, or applies what that has sent.',
+    complexity: 'That of its commands',
+    syntax: 'operation bytes',
+    parse(args) {
+      const operation = JSON.parse(args.string(1)) as Operation;
+      if (operation.kind !== 'stream') return { operation, bytes: args.bytes(2), items: [] };
+      const items = readSourceItems(table, args.buffer.subarray(args.start(2), args.end(2)));
+      return isError(items) ? items : { operation, bytes: NO_BYTES, items };
+    },
+    run: (context, entry) => run(context, table, entry),
+  });
+}
+
+function run(context: RunContext, table: CommandTable, entry: FollowEntry): Reply {
+  const { keyspace } = context;
+  const { operation } = entry;
+  const state = followState(keyspace);
+  if (operation.kind === 'follow') return follow(context, state, operation);
+  if (operation.kind === 'line') {
+    noteLine(keyspace, operation.line);
+    return OK;
+  }
+  if (state?.attempt !== operation.attempt) return OUTDATED;
+  if (operation.kind === 'promote') return promote(context, state, operation.isForced);
+  if (state.halt !== null) return OUTDATED;
+  const changes = keyspace.asSource(() => step(context, table, state, entry));
+  if (changes === null) return OUTDATED;
+  setFollowState(keyspace, { ...state, ...changes });
+  return OK;
+}
+
+/** The keys of such a group are not all its source's to replace. */
+export function movesSlots({ slots }: Keyspace): boolean {
+  const { importing = [], migrating = [] } = slots?.state.external ?? {};
+  return slots?.isMoving === true || importing.length + migrating.length > 0;
+}
+
+/** Groups share their functions, so one of several must not drop what the others' sources have sent. */
+function dropCopy(context: RunContext): void {
+  if ((context.keyspace.slots?.state.groups.length ?? 1) > 1) emptyDatabases(context.keyspace);
+  else emptyDataset(context);
+}
+
+/** The position stays, so that a replica of the old source that was promoted can continue. */
+function follow(
+  { keyspace }: RunContext,
+  state: FollowState | null,
+  { host, port }: Operation & { kind: 'follow' },
+): Reply {
+  if (movesSlots(keyspace)) return MOVING;
+  if (state === null && keyspace.isImporting) return IMPORTING;
+  if (state?.host === host && state.port === port && state.halt === null) return ALREADY;
+  const position = state?.position ?? null;
+  setFollowState(keyspace, { host, port, attempt: keyspace.index, position, halt: null });
+  return OK;
+}
+
+function promote(context: RunContext, state: FollowState, isForced: boolean): Reply {
+  const { keyspace } = context;
+  if (!isForced && (keyspace.isImporting || state.halt !== null)) return OUTDATED;
+  // Half a load is never served.
+  if (keyspace.isImporting) keyspace.asSource(() => dropCopy(context));
+  setLoadState(keyspace, null);
+  setFollowState(keyspace, null);
+  return OK;
+}
+
+/** Returns how the state changes; null: the step does not fit it, and has done nothing. */
+function step(
+  context: RunContext,
+  table: CommandTable,
+  { position }: FollowState,
+  { operation, bytes, items }: FollowEntry,
+): Partial<FollowState> | null {
+  const { keyspace } = context;
+  const load = loadState(keyspace);
+  switch (operation.kind) {
+    case 'begin':
+      dropCopy(context);
+      setLoadState(keyspace, { id: LOAD_ID, next: 0, founder: 0 });
+      return { position: null };
+    case 'piece': {
+      if (load?.next !== operation.number) return null;
+      const piece = { version: operation.version, bytes };
+      const reply = loadPiece(timeless(context), table, load, piece);
+      return isError(reply) ? { halt: `its data cannot be loaded (${reply.text})` } : {};
+    }
+    case 'loaded':
+      if (load?.id !== LOAD_ID || load.next !== operation.pieces) return null;
+      setLoadState(keyspace, null);
+      return { position: operation.position };
+    case 'stream': {
+      if (position?.offset !== operation.from) return null;
+      const db = runSourceItems(context, items, position.db);
+      if (typeof db === 'string') return { halt: db, position: null };
+      return { position: { id: operation.id, offset: operation.to, db } };
+    }
+    case 'members':
+      return { members: operation.members };
+    case 'halt':
+      return { halt: operation.why, position: operation.forgets ? null : position };
+    case 'follow':
+    case 'line':
+    case 'promote':
+      return null;
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** The source may have renewed a key whose deadline in the file has passed. */
+function timeless(context: RunContext): RunContext {
+  const { keyspace, db, budget } = context;
+  return {
+    keyspace,
+    db,
+    budget,
+    now: asUnixMs(0),
+    random: () => context.random(),
+    isAnswered: false,
+  };
+}

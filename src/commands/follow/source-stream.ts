@@ -1,0 +1,97 @@
+import { asUnixMs } from '../../base/ids.ts';
+import { Args } from '../../resp/args.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
+import { refusalOf } from '../budget.ts';
+import type { DataCommand, RunContext } from '../command.ts';
+import { arityError, type CommandTable } from '../command-table.ts';
+import { beginEntry } from '../entry-budget.ts';
+import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
+import { runRecorded } from '../feed/recorder.ts';
+import { namesDeadline, withoutIdleLimit } from '../load/source-command.ts';
+import type { LoadRequest } from '../scripting/function.ts';
+
+/** A command of a source's replication stream. `mark`: it only counts towards the offset. */
+export type SourceItem =
+  | { readonly kind: 'mark' | 'multi' | 'exec' }
+  | { readonly kind: 'select'; readonly db: number }
+  | {
+      readonly kind: 'run';
+      readonly command: DataCommand;
+      readonly request: unknown;
+      readonly namesDeadline: boolean;
+      /** Its arguments, for this cluster's own replicas. */
+      readonly source: Args;
+    };
+
+const NOT_DATA = new ErrorReply('ERR it is not a command on data');
+const MALFORMED = new ErrorReply('ERR malformed commands of a source');
+
+export function readSourceItem(table: CommandTable, given: Args): SourceItem | ErrorReply {
+  const command = table.resolve(given);
+  if (isError(command)) return new ErrorReply('ERR unknown command');
+  const wrong = arityError(command, given);
+  if (wrong !== null) return wrong;
+  const { name } = command;
+  if (command.kind !== 'local') {
+    const args = withoutIdleLimit(name, given);
+    const request = command.parse(args);
+    if (isError(request)) return request;
+    const source = args.copy();
+    return { kind: 'run', command, request, namesDeadline: namesDeadline(name, args), source };
+  }
+  if (name === 'multi' || name === 'exec') return { kind: name };
+  if (name === 'ping' || name === 'replconf') return { kind: 'mark' };
+  if (name !== 'select') return NOT_DATA;
+  const text = given.string(1);
+  return /^\d{1,10}$/.test(text) ? { kind: 'select', db: Number(text) } : DATABASE_OUT_OF_RANGE;
+}
+
+/** Reads the commands that lie back to back in `bytes`. */
+export function readSourceItems(table: CommandTable, bytes: Buffer): SourceItem[] | ErrorReply {
+  const items: SourceItem[] = [];
+  const args = new Args();
+  for (let at = 0; at < bytes.length; ) {
+    at = parseCommand(bytes, at, bytes.length, args);
+    const item = at < 0 ? MALFORMED : readSourceItem(table, args);
+    if (isError(item)) return item;
+    items.push(item);
+  }
+  return items;
+}
+
+/**
+ * Runs a source's commands from database `db` on, each with its own budget. Returns the database that is
+ * selected then, or which command failed.
+ */
+export function runSourceItems(
+  whole: RunContext,
+  items: readonly SourceItem[],
+  db: number,
+): number | string {
+  const { keyspace, budget, now } = whole;
+  const random = (): ReturnType<RunContext['random']> => whole.random();
+  const context = { keyspace, budget, now, random, db: keyspace.database(0), isAnswered: false };
+  let selected = db;
+  for (const item of items) {
+    if (item.kind === 'select') selected = item.db;
+    if (selected >= keyspace.count) return `it uses database ${selected}, which this cluster lacks`;
+    if (item.kind !== 'run') continue;
+    const { command } = item;
+    // Another group may have brought a version of the library from its own source.
+    const replaces = keyspace.slots !== null && command.name === 'function|load';
+    const request = replaces ? { ...(item.request as LoadRequest), replaces } : item.request;
+    context.db = keyspace.database(selected);
+    context.now = item.namesDeadline ? asUnixMs(0) : now;
+    beginEntry(budget, keyspace);
+    keyspace.narrator?.begins(command);
+    let reply: unknown;
+    try {
+      reply = runRecorded(context, command, request, item);
+    } catch (error) {
+      reply = refusalOf(error);
+    }
+    if (isError(reply)) return `its command ${command.name} failed here (${reply.text})`;
+  }
+  return selected;
+}

@@ -1,0 +1,61 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { readNumber } from '../args.ts';
+import type { LocalCommand, LocalContext } from '../command.ts';
+import { wrongArity } from '../errors.ts';
+import type { Deferred } from '../local.ts';
+import { raftCommand } from '../raft/facts.ts';
+import { matchSubcommand } from '../raft/subcommand.ts';
+import { LOAD_STATUS, LOAD_STEP } from './load-entry.ts';
+
+const WRONG_ARITY: ErrorReply = wrongArity('raft.load');
+const UNKNOWN: ErrorReply = new ErrorReply(
+  'ERR RAFT.LOAD supports STATUS / FITS / BEGIN / PIECE / END / ABORT only',
+);
+const NEEDS_LEVEL_2: ErrorReply = new ErrorReply(
+  'ERR an import needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
+    'raft.max-feature-level',
+);
+
+export const raftLoad: LocalCommand = raftCommand({
+  name: 'raft.load',
+  flags: ['admin', 'noscript', 'no_multi', 'loading', 'stale', 'module'],
+  summary: 'Replaces the dataset with the records of an RDB file; used by balsa-admin import.',
+  complexity: 'PIECE: O(N) with N bytes; otherwise O(1).',
+  syntax:
+    '<STATUS | FITS bytes heap-bytes piece-bytes | BEGIN id [REPLACE] | ' +
+    'PIECE id n version records | END id n | ABORT [id]>',
+  run(context, args) {
+    if (args.count === 1) return WRONG_ARITY;
+    const words = ['STATUS', 'FITS', 'BEGIN', 'PIECE', 'END', 'ABORT'] as const;
+    const word = matchSubcommand(args, 1, words);
+    if (word === undefined) return UNKNOWN;
+    const refusal = context.node.admin.stateError();
+    if (refusal !== null) return refusal;
+    if (context.node.keyspace?.level === FIRST_LEVEL) return NEEDS_LEVEL_2;
+    if (word === 'FITS') return fits(context, args);
+    if (word === 'STATUS')
+      return args.count === 2 ? context.internal(Args.of([LOAD_STATUS])) : WRONG_ARITY;
+    return step(context, args, word);
+  },
+});
+
+function fits({ node }: LocalContext, args: Args): Reply {
+  if (args.count !== 5) return WRONG_ARITY;
+  const [bytes = 0, heapBytes = 0, pieceBytes = 0] = [2, 3, 4].map((i) => readNumber(args, i));
+  if (isError(bytes)) return bytes;
+  if (isError(heapBytes)) return heapBytes;
+  if (isError(pieceBytes)) return pieceBytes;
+  const why = node.saving.files.whyTooLarge({ bytes, heapBytes, pieceBytes });
+  return why === null ? OK : new ErrorReply(`ERR ${why}`);
+}
+
+/** Only a piece needs memory: the other steps must work on a node that is full. */
+function step(context: LocalContext, args: Args, word: string): Reply | Deferred {
+  const refusal = word === 'PIECE' ? context.node.saving.files.outOfMemory : null;
+  if (refusal !== null) return refusal;
+  const words: (string | Buffer)[] = [LOAD_STEP, word];
+  for (let i = 2; i < args.count; i++) words.push(args.buffer.subarray(args.start(i), args.end(i)));
+  return context.internal(Args.of(words));
+}

@@ -1,0 +1,29 @@
+import { ErrorReply } from '../../resp/reply.ts';
+import type { LocalCommand } from '../command.ts';
+import { wishesOf } from '../feed/psync.ts';
+import { DEFERRED } from '../local.ts';
+
+const NO_REPLICAS = new ErrorReply(
+  'ERR SYNC does not feed Redis replicas, PSYNC does: it only sends an RDB file, as for redis-cli --rdb',
+);
+
+export const sync: LocalCommand = {
+  kind: 'local',
+  name: 'sync',
+  arity: 1,
+  flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+  group: 'server',
+  since: '1.0.0',
+  summary: 'Sends the dataset of this node as an RDB file, and closes the connection.',
+  complexity: 'O(N) with N keys, without blocking other clients',
+  syntax: '',
+  run(context) {
+    const { node, session } = context;
+    const wishes = wishesOf(session);
+    // It would take itself for a replica, and never hear of a write.
+    const refusal = wishes.isReplica ? NO_REPLICAS : node.admin.stateError();
+    if (refusal !== null) return refusal;
+    node.saving.files.sync(session, wishes, context.defer());
+    return DEFERRED;
+  },
+};

@@ -1,0 +1,207 @@
+import { assert } from '../base/assert.ts';
+import type { LogIndex, MonotonicMs } from '../base/ids.ts';
+import type { Keyspace } from '../keyspace/keyspace.ts';
+import { findMember } from '../raft/configuration.ts';
+import type { Raft } from '../raft/raft.ts';
+import type { World } from '../world/world.ts';
+import { type Appender, TIME_ENTRY_INTERVAL } from './appender.ts';
+import type { ApplyLoop } from './apply-loop.ts';
+import type { ClockTalk } from './clock-talk.ts';
+import type { CommitCallbacks } from './commit-callbacks.ts';
+import type { DivergenceDetector } from './divergence/detector.ts';
+import type { Repair } from './divergence/repair.ts';
+import type { FeatureLevels } from './feature-levels.ts';
+import type { Leadership } from './leadership.ts';
+import type { Liveness } from './liveness.ts';
+import type { LogClock } from './log-clock.ts';
+import type { LogSpace } from './log-space.ts';
+import type { LogStore } from './log-store.ts';
+import type { Membership } from './membership.ts';
+import type { Performer } from './performer.ts';
+import type { ReadIndexes } from './reads/read-indexes.ts';
+import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
+import type { Snapshots } from './snapshot/snapshots.ts';
+import type { Turns } from './turns.ts';
+import type { Waiters } from './waiters.ts';
+import type { WitnessCompaction } from './witness/compaction.ts';
+
+/** Shorter gaps between turns are ignored, in ms. */
+const MIN_STANDSTILL = 100;
+
+/** The parts of a replica that have something to do in a turn. */
+interface DrivenReplica {
+  readonly raft: Raft;
+  readonly store: LogStore;
+  readonly keyspace: Keyspace;
+  readonly settings: ReplicaSettings;
+  readonly turns: Turns;
+  readonly appender: Appender;
+  readonly waiters: Waiters;
+  readonly readIndexes: ReadIndexes;
+  readonly snapshots: Snapshots;
+  readonly membership: Membership;
+  readonly space: LogSpace;
+  readonly clock: LogClock;
+  readonly levels: FeatureLevels;
+  readonly liveness: Liveness;
+  readonly divergence: DivergenceDetector;
+  readonly repair: Repair;
+  readonly isLeader: boolean;
+  readonly servesReads: boolean;
+  readonly applied: LogIndex;
+}
+
+interface EventLoopSetup {
+  readonly replica: DrivenReplica;
+  readonly world: World;
+  readonly events: ReplicaEvents;
+  readonly performer: Performer;
+  readonly applyLoop: ApplyLoop;
+  readonly leadership: Leadership;
+  readonly clockTalk: ClockTalk;
+  readonly waits: CommitCallbacks;
+  /** Null: this node is no witness. */
+  readonly witness: WitnessCompaction | null;
+  /** This node was removed from the cluster, and still runs. */
+  readonly mustLeave: () => boolean;
+}
+
+/**
+ * The only loop that performs the core's effects. It decides nothing.
+ *
+ * A turn begins with any input and ends, once, after all readable sockets have been read: so the
+ * writes of a turn share one append and one fsync, and its reads share one barrier.
+ */
+export class EventLoop {
+  readonly #setup: EventLoopSetup;
+  readonly #replica: DrivenReplica;
+
+  constructor(setup: EventLoopSetup) {
+    this.#setup = setup;
+    this.#replica = setup.replica;
+  }
+
+  /**
+   * Tells the core the time. A gap between two turns is longer than the timer allows only if this
+   * node stood still: because of a long command, or because its machine stopped it.
+   */
+  wake(): MonotonicMs {
+    const { raft, settings, liveness } = this.#replica;
+    const now = this.#setup.world.clock.monotonic();
+    if (settings.raftQuorumReads === 'lease') liveness.lease.look(now);
+    const still = now - raft.now - settings.raftPeriodicInterval;
+    if (still > MIN_STANDSTILL) {
+      raft.stoodStill(still);
+      liveness.stoodStill(now);
+    }
+    raft.advanceTo(now);
+    return now;
+  }
+
+  turn(): void {
+    const replica = this.#replica;
+    const { raft, turns, space } = replica;
+    const { events, performer, witness } = this.#setup;
+    const now = this.wake();
+    const hasChores = turns.takeChores(now);
+    events.turnBegins();
+    if (now >= raft.deadline) raft.tick();
+    if (hasChores) {
+      replica.liveness.renewSilentLinks(now);
+      space.look(now);
+      replica.snapshots.turnBegins();
+    }
+    this.#lead(now, hasChores);
+    events.collectReads();
+    replica.readIndexes.send();
+    performer.perform();
+    this.#observe();
+    this.#apply();
+    if (hasChores && witness === null) replica.divergence.turn(now, replica.applied);
+    if (replica.servesReads && !space.isStuck && replica.levels.raise()) turns.requestChores();
+    this.#observe();
+    if (hasChores) this.#tidyUp(now);
+    events.turnEnded();
+    // Applying may have proposed entries, and reads may have requested barriers: send their effects
+    // now. A later read must not share a barrier that has already been sent.
+    events.collectReads();
+    if (hasChores || turns.isWanted) performer.perform();
+    turns.arm(this.#nextDeadline(now), now);
+    // These come last, because each may stop the node.
+    if (this.#setup.mustLeave()) events.removed();
+    else if (hasChores && this.#hasRightRole()) witness?.turn(now);
+  }
+
+  /** A leader's own entries: no-op, configurations and time. */
+  #lead(now: MonotonicMs, hasChores: boolean): void {
+    const { isLeader, raft, appender, space, membership, snapshots } = this.#replica;
+    if (!isLeader) return;
+    if (raft.needsNoop) appender.noop();
+    if (hasChores && !space.isStuck) {
+      membership.promoteReady();
+      membership.followMoves();
+      // A disk that hangs is noticed only while something is written to it.
+      if (snapshots.writers.takePulse(now) && raft.acceptsProposals) appender.time();
+    }
+    if (this.#hasDeadlines() && raft.acceptsProposals && appender.timeIsDue(now)) appender.time();
+  }
+
+  /** Whether any key or blocked command may become due. */
+  #hasDeadlines(): boolean {
+    const { waiters, keyspace } = this.#replica;
+    return waiters.count > 0 || keyspace.nextDeadline() !== undefined;
+  }
+
+  /** The chores that follow applying. */
+  #tidyUp(now: MonotonicMs): void {
+    const replica = this.#replica;
+    const { isLeader, raft, store, settings } = replica;
+    store.evict(settings.raftLogMaxCacheSize, replica.applied, isLeader ? raft.progress() : []);
+    replica.clock.applied(replica.keyspace.clock);
+    this.#setup.clockTalk.turn(now, isLeader);
+    this.#setup.leadership.settleOutcomes(now, replica.servesReads);
+    replica.levels.turn(now);
+    replica.repair.turn(now);
+    if (this.#setup.witness === null) replica.snapshots.checkpoints.turn();
+  }
+
+  /** The log says which members are witnesses, and a node must be started as what it is. */
+  #hasRightRole(): boolean {
+    const { configuration, self } = this.#replica.raft;
+    const member = findMember(configuration, self);
+    const isWitness = this.#setup.witness !== null;
+    if (member === undefined || (member.isWitness === true) === isWitness) return true;
+    this.#setup.events.unfit(
+      `Node ${self} joined as a ${isWitness ? 'data member' : 'witness'}, but raft.witness is ` +
+        `${isWitness ? 'yes' : 'no'}. Correct the setting, or remove the node and join it again`,
+    );
+    return false;
+  }
+
+  #apply(): void {
+    const replica = this.#replica;
+    const { raft } = replica;
+    // Until then the store may hold an entry that the core has already replaced.
+    assert(!raft.hasSteps, 'entries are applied only when the store has all steps of the core');
+    if (replica.snapshots.isLoading) return;
+    this.#setup.applyLoop.run(raft.commit);
+    replica.readIndexes.applied(replica.applied);
+    this.#setup.waits.applied(replica.applied, (index) => raft.termAt(index));
+  }
+
+  #observe(): void {
+    if (!this.#setup.leadership.observe()) return;
+    const { raft, appender, turns } = this.#replica;
+    if (raft.needsNoop) appender.noop();
+    turns.requestChores();
+  }
+
+  /** When the next turn must come, at the latest. */
+  #nextDeadline(now: MonotonicMs): number {
+    const { raft, settings, space, isLeader } = this.#replica;
+    let due = Math.min(raft.deadline, now + settings.raftPeriodicInterval, space.deadline);
+    due = Math.min(due, this.#setup.leadership.outcomesDue);
+    if (isLeader && this.#hasDeadlines()) due = Math.min(due, now + TIME_ENTRY_INTERVAL);
+    return due;
+  }
+}

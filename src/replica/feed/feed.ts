@@ -1,0 +1,126 @@
+import { crc32c } from '../../../raftlog/index.ts';
+import { FEED_FORMAT } from '../../commands/feed/effects.ts';
+import { Recorder } from '../../commands/feed/recorder.ts';
+import { sendSlotChanges } from '../../commands/feed/slot-effects.ts';
+import type { FeedState } from '../../keyspace/feed.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { encodeCommand } from '../../resp/command-encoder.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
+import { Backlog } from './backlog.ts';
+
+const MULTI: Buffer = encodeCommand(['MULTI']);
+const EXEC: Buffer = encodeCommand(['EXEC']);
+const GETACK: Buffer = encodeCommand(['REPLCONF', 'GETACK', '*']);
+const SECOND = 1000;
+/** Entries whose offsets are remembered. */
+const REMEMBERED = 16_384;
+
+/** A feed as this node has derived it, since it began or a snapshot was loaded. */
+export class RunningFeed {
+  readonly state: FeedState;
+  readonly backlog: Backlog;
+  readonly recorder: Recorder;
+  readonly #offsets: Float64Array = new Float64Array(REMEMBERED);
+  readonly #first: number;
+  #last: number;
+
+  constructor(keyspace: Keyspace, state: FeedState, keepsFrom: (end: number) => number) {
+    this.state = state;
+    this.backlog = new Backlog(state.offset, keepsFrom);
+    this.recorder = new Recorder(keyspace);
+    this.#first = keyspace.index;
+    this.#last = keyspace.index;
+    this.#offsets[this.#last % REMEMBERED] = state.offset;
+  }
+
+  /** The earliest entry of which {@link offsetAfter} knows. */
+  get oldest(): number {
+    return Math.max(this.#first, this.#last - REMEMBERED + 1);
+  }
+
+  /** The last entry whose effects are in the backlog. */
+  get newest(): number {
+    return this.#last;
+  }
+
+  /** The offset after an entry, or after the nearest one that is known. */
+  offsetAfter(index: number): number {
+    return this.#offsets[Math.min(this.#last, Math.max(index, this.oldest)) % REMEMBERED] as number;
+  }
+
+  /** Appends what was recorded. It begins and ends in database 0, so a reader can start at any entry. */
+  finish(index: number, clock: number): void {
+    const { state, recorder } = this;
+    const { out, wants } = recorder;
+    const isNewSecond = clock - (clock % SECOND) > state.pingedAt;
+    if (isNewSecond && (out.count > 0 || wants === 'ping')) {
+      state.pingedAt = clock;
+      this.#append(encodeCommand(['PING', String(clock)]));
+    }
+    if (out.count > 1) this.#append(MULTI);
+    this.#append(out.buffer, out.length);
+    if (out.count > 1) this.#append(EXEC);
+    if (wants === 'acks') this.#append(GETACK);
+    if (out.hasFieldDeadlines) state.fieldsAt = state.offset;
+    recorder.reset();
+    this.#last = index;
+    this.#offsets[index % REMEMBERED] = state.offset;
+  }
+
+  #append(bytes: Buffer, length: number = bytes.length): void {
+    const { state } = this;
+    state.crc = crc32c(bytes, 0, length, state.crc) >>> 0;
+    state.offset += length;
+    this.backlog.append(bytes, length);
+  }
+}
+
+/** Derives the feed while entries are applied. Without one, that costs a few comparisons for each. */
+export class Feed {
+  /** The lowest offset that the backlog must keep when it ends at `end`. Set by the server. */
+  keepsFrom: (end: number) => number = () => 0;
+  readonly #keyspace: Keyspace;
+  #running: RunningFeed | null = null;
+  /** What {@link #running} was made for. */
+  #state: FeedState | null = null;
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  /** Null: there is no feed. It is another object after a snapshot was loaded. Asked between entries. */
+  get running(): RunningFeed | null {
+    if (this.#keyspace.feed !== this.#state) this.#adopt();
+    return this.#running;
+  }
+
+  /** The entry's command has changed which slots are served. */
+  slotsChanged(running: RunningFeed, before: SlotView | null): void {
+    running.recorder.sendResults();
+    sendSlotChanges(running.recorder.out, this.#keyspace, before);
+  }
+
+  /** An entry is applied; `running` was the feed when it began. */
+  applied(running: RunningFeed | null): void {
+    const keyspace = this.#keyspace;
+    if (keyspace.isImporting) keyspace.feed = null;
+    if (running !== null && running.state === keyspace.feed) {
+      const { recorder } = running;
+      recorder.sendResults();
+      recorder.out.select(0);
+      if (recorder.out.isLost) keyspace.feed = null;
+      else running.finish(keyspace.index, keyspace.clock);
+    }
+    if (keyspace.feed !== (running?.state ?? null)) this.#adopt();
+  }
+
+  #adopt(): void {
+    const keyspace = this.#keyspace;
+    // This release would derive other bytes.
+    if (keyspace.feed?.format !== FEED_FORMAT) keyspace.feed = null;
+    const state = keyspace.feed;
+    this.#state = state;
+    this.#running = state && new RunningFeed(keyspace, state, (end) => this.keepsFrom(end));
+    keyspace.recorder = this.#running?.recorder ?? null;
+  }
+}

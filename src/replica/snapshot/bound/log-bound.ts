@@ -1,0 +1,169 @@
+import type { LogIndex } from '../../../base/ids.ts';
+import type { Raft } from '../../../raft/raft.ts';
+import type { LogStore } from '../../log-store.ts';
+import type { SnapshotDisk } from '../store/disk.ts';
+import type { Laggard, Laggards } from './laggards.ts';
+
+export interface BoundSettings {
+  readonly raftLogMaxFileSize: number;
+  readonly raftSnapshotDisable: boolean;
+}
+
+/** A smaller setting starts snapshots as it says, but writers do not wait for each of them. */
+const LEAST_LIMIT = 1_000_000;
+
+// All of these are multiples of the limit.
+/** Above this, checkpoints and cuts take more of the node's time. */
+const BRISK = 1.05;
+/** Above this, they take what they can, and one follows the other. */
+const PRESSED = 1.2;
+/** Above this, the log takes no more. */
+const FULL = 1.3;
+/** Room that writers get on top, bit by bit, as a node receives its snapshot and then the log. */
+const FOR_TRANSFER = 0.15;
+const FOR_CATCH_UP = 0.2;
+/** The log and its copy during a cut: with entries that nobody is waiting for, and at most. */
+const ROOMY_WITH_COPY = 1.7;
+const FULL_WITH_COPY = 1.85;
+/** Not worth a snapshot or a cut. Also the most that one append carries. */
+export const LITTLE: number = 1 / 16;
+/** Entries that are not applied, which no cut can drop. */
+export const UNAPPLIED: number = 1 / 4;
+
+/** How much of a node's time checkpoints and cuts may take. */
+export type Urgency = 'none' | 'some' | 'all';
+
+/** Half of what a data member's log may take; infinite if snapshots are turned off. */
+export function logLimit({ raftLogMaxFileSize, raftSnapshotDisable }: BoundSettings): number {
+  if (raftSnapshotDisable || raftLogMaxFileSize === 0) return Number.POSITIVE_INFINITY;
+  return Math.max(raftLogMaxFileSize, LEAST_LIMIT);
+}
+
+interface LogBoundSetup {
+  readonly raft: Raft;
+  readonly store: LogStore;
+  readonly disk: SnapshotDisk;
+  readonly settings: BoundSettings;
+  readonly laggards: Laggards;
+  readonly isWitness: boolean;
+  readonly applied: () => LogIndex;
+  /** The last entry that a running cut drops; null: none is running. */
+  readonly cutting: () => number | null;
+  /** The last snapshot or cut has failed. */
+  readonly isFailing: () => boolean;
+}
+
+/**
+ * Keeps the log and its copy within twice the limit. A leader with a full log makes writers wait, and
+ * a follower lets appends wait. Neither waits unless a snapshot or a cut can make room without further
+ * entries, and the leader's own small entries always pass.
+ */
+export class LogBound {
+  readonly #setup: LogBoundSetup;
+  /** Infinite while nothing would end the waiting: snapshots are off or keep failing, or the disk is full. */
+  limit: number = Number.POSITIVE_INFINITY;
+  /** Size of the log above which it takes no more. */
+  #allowed: number = Number.POSITIVE_INFINITY;
+  /** The node that is furthest behind, of those for which the log is kept. */
+  laggard: Laggard | null = null;
+  /** The log was nearly full when a snapshot or a cut failed, and none has succeeded since. */
+  #hasGivenUp = false;
+
+  constructor(setup: LogBoundSetup) {
+    this.#setup = setup;
+  }
+
+  /** Called periodically, and when a cut begins. */
+  look(): void {
+    const { store, disk, settings, laggards, isWitness, cutting, isFailing } = this.#setup;
+    const { log } = store;
+    const meta = disk.stored?.meta;
+    // A witness gets each snapshot whole, which is worth it only for as many bytes of log.
+    const least = isWitness ? (meta?.facts.totals.bytes ?? 0) : 0;
+    const usual = Math.max(logLimit(settings), least);
+    this.#hasGivenUp &&= isFailing() && store.bytes > usual / 2;
+    const limit = this.#hasGivenUp || log.full !== null ? Number.POSITIVE_INFINITY : usual;
+    const slowest = laggards.slowest(meta?.index ?? 0);
+    // Every cut keeps half the limit for connected nodes.
+    const laggard = log.bytes > limit / 2 ? slowest : null;
+    let share = FULL;
+    if (laggard?.isBehind === true) {
+      const read = this.#bytesUpTo(laggard.has) / log.bytes;
+      share += FOR_TRANSFER * laggard.received + FOR_CATCH_UP * read;
+    }
+    this.limit = limit;
+    this.laggard = laggard;
+    this.#allowed = limit * share;
+    const base = cutting();
+    if (base === null) return;
+    // Each new entry goes into both files.
+    this.#allowed = Math.min(this.#allowed, (limit * FULL_WITH_COPY + this.#bytesUpTo(base)) / 2);
+  }
+
+  /**
+   * A snapshot or a cut has failed. That lifts the bound only if writers depend on it: an earlier failure
+   * may have had a cause that is gone by then.
+   */
+  failed(): void {
+    this.#hasGivenUp ||= this.urgency === 'all';
+  }
+
+  /** Whether this node leads, and must not append what can wait. */
+  get holdsWrites(): boolean {
+    const { raft, store } = this.#setup;
+    return store.bytes > this.#allowed && raft.role === 'leader';
+  }
+
+  /**
+   * Whether an append must wait, with `coming` bytes accepted and not yet given to the log. Only what
+   * its sender knows to be committed counts as removable: the snapshot may have to come from there.
+   */
+  holdsAppend(commit: LogIndex, coming: number): boolean {
+    const { raft, store } = this.#setup;
+    if (store.log.bytes + coming <= this.#allowed) return false;
+    return this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
+  }
+
+  get urgency(): Urgency {
+    const { bytes } = this.#setup.store;
+    if (bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
+    return bytes > BRISK * this.limit ? 'some' : 'none';
+  }
+
+  /** Whether the log is nearly full, and it is the snapshot's age that prevents a cut. */
+  get needsSnapshot(): boolean {
+    const index = this.#setup.disk.stored?.meta.index ?? 0;
+    if (this.urgency !== 'all' || this.laggard?.isBehind === true) return false;
+    return this.#isOld(index);
+  }
+
+  /** Whether a cut through `base` frees enough to be worth it. */
+  gains(base: number): boolean {
+    return this.#bytesUpTo(base) > LITTLE * this.limit;
+  }
+
+  /**
+   * Where to cut with a snapshot of `index`: at `wanted` if there is room for that copy, or else as late
+   * as possible. Null: the copy would be too large, and will be smaller later.
+   */
+  baseFor(index: number, wanted: number): number | null {
+    const { log } = this.#setup.store;
+    const latest = Math.min(index, this.laggard?.has ?? index);
+    const base = Math.min(wanted, latest);
+    if (log.bytes + log.bytesAfter(base) <= ROOMY_WITH_COPY * this.limit) return base;
+    const copy = log.bytesAfter(latest);
+    if (log.bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit)
+      return latest;
+    return latest < index || this.#isOld(index) ? null : latest;
+  }
+
+  /** Whether a new snapshot would cover much more of the log than that of `index`. */
+  #isOld(index: number): boolean {
+    return this.#bytesUpTo(this.#setup.applied()) - this.#bytesUpTo(index) > LITTLE * this.limit;
+  }
+
+  #bytesUpTo(index: number): number {
+    const { log } = this.#setup.store;
+    return index < log.firstIndex ? 0 : log.bytes - log.bytesAfter(index);
+  }
+}

@@ -1,0 +1,109 @@
+import type { SnapshotStore } from '../../../world/snapshot-store.ts';
+import type { World } from '../../../world/world.ts';
+import { type BoundSettings, logLimit } from '../bound/log-bound.ts';
+import type { SnapshotDisk } from './disk.ts';
+import { recordRange } from './record.ts';
+
+/** What the store adds to the payload of a record: key, checksum and index. */
+const RECORD_OVERHEAD = 40;
+/** Bytes that a store of any size may waste: half the log's limit, but at most this. */
+const MAX_SLACK = 64_000_000;
+/** Size of the store, as a multiple of its snapshot, at which it is compacted. */
+const WASTEFUL = 1.5;
+/** The size at which the next checkpoint waits for that. */
+const OVERFULL = 2;
+/** Milliseconds until a compaction that did not help is repeated; twice as many each time. */
+const FIRST_REST_MS = 5000;
+const LONGEST_REST_MS = 3_600_000;
+
+/** The last compaction left the store too large. */
+interface Setback {
+  readonly size: number;
+  readonly rest: number;
+  readonly until: number;
+}
+
+interface ReclaimerSetup {
+  readonly world: World;
+  readonly disk: SnapshotDisk;
+  readonly settings: BoundSettings;
+  /** A checkpoint or a received snapshot is being written, which the store's size includes. */
+  readonly isWriting: () => boolean;
+  /** A compaction has ended. */
+  readonly ended: (error: Error | null) => void;
+}
+
+/**
+ * Returns the space of deleted records to the file system. The store does so by itself only when later
+ * writes happen to reach them.
+ */
+export class StoreReclaimer {
+  readonly #setup: ReclaimerSetup;
+  /** The store that is being compacted: a closed store never answers. */
+  #runningIn: SnapshotStore | null = null;
+  /** As last measured: the store's bytes, those of its snapshot, and what it may waste besides. */
+  #size = { all: 0, live: 0, slack: 0 };
+  #setback: Setback | null = null;
+
+  constructor(setup: ReclaimerSetup) {
+    this.#setup = setup;
+  }
+
+  get isRunning(): boolean {
+    return this.#runningIn !== null && this.#runningIn === this.#setup.disk.store;
+  }
+
+  get isWasteful(): boolean {
+    return this.#isAbove(WASTEFUL);
+  }
+
+  /** Not while a reader, such as a backup, keeps the old records: waiting would not help. */
+  get isOverfull(): boolean {
+    return this.#isAbove(OVERFULL) && this.#setback === null;
+  }
+
+  #isAbove(factor: number): boolean {
+    const { all, live, slack } = this.#size;
+    return all > factor * live + slack;
+  }
+
+  /** After a setback, only time or much new garbage is a reason to try again. */
+  get #rests(): boolean {
+    if (this.#setback === null) return false;
+    const { size, until } = this.#setback;
+    return this.#size.all < size * WASTEFUL && this.#setup.world.clock.monotonic() < until;
+  }
+
+  measure(): void {
+    const { store, stored } = this.#setup.disk;
+    const { bytes = 0, records = 0 } = stored?.meta.facts.totals ?? {};
+    this.#size = {
+      all: stored === null ? 0 : (store?.size({ isFresh: true }) ?? 0),
+      live: bytes + records * RECORD_OVERHEAD,
+      slack: Math.min(MAX_SLACK, logLimit(this.#setup.settings) / 2),
+    };
+    if (!this.isWasteful) this.#setback = null;
+  }
+
+  /** Compacts the store if that is worth it. All records that nobody needs must be deleted by now. */
+  run(): void {
+    const { world, disk, isWriting, ended } = this.#setup;
+    const { store, stored, generation } = disk;
+    if (store === null || this.isRunning) return;
+    // With more being written, only the measurement from before counts.
+    if (!isWriting()) this.measure();
+    if (!this.isWasteful || this.#rests) return;
+    this.#runningIn = store;
+    store.reclaim({ from: recordRange(0).from, to: recordRange(generation).to }, (error) => {
+      if (this.#runningIn !== store) return;
+      this.#runningIn = null;
+      if (error === null && isWriting()) this.#size.all = 0;
+      else this.measure();
+      if (error !== null || (this.isWasteful && disk.stored === stored)) {
+        const rest = Math.min(LONGEST_REST_MS, 2 * (this.#setback?.rest ?? 0) || FIRST_REST_MS);
+        this.#setback = { size: this.#size.all, rest, until: world.clock.monotonic() + rest };
+      }
+      ended(error);
+    });
+  }
+}

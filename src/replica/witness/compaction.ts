@@ -1,0 +1,59 @@
+import { type LogIndex, NO_INDEX } from '../../base/ids.ts';
+import type { Raft } from '../../raft/raft.ts';
+import { FRAME_REPAIR, numbersFrame } from '../links/frame.ts';
+import type { Peers } from '../links/peers.ts';
+import type { LogStore } from '../log-store.ts';
+import type { ReplicaEvents } from '../replica-setup.ts';
+import type { Snapshots } from '../snapshot/snapshots.ts';
+
+/** Milliseconds between two looks at the files, and so between requests for a snapshot. */
+const LOOK_INTERVAL = 250;
+
+interface CompactionSetup {
+  readonly raft: Raft;
+  readonly store: LogStore;
+  readonly peers: Peers;
+  readonly snapshots: Snapshots;
+  readonly events: Pick<ReplicaEvents, 'unfit'>;
+}
+
+/**
+ * Keeps a witness's log short. It cannot make snapshots, so it asks the leader for one, and compacts up
+ * to that (SPEC, W1).
+ */
+export class WitnessCompaction {
+  readonly #setup: CompactionSetup;
+  #lookAt = 0;
+  /** The snapshot up to which the log was last compacted. */
+  #compacted: LogIndex = NO_INDEX;
+
+  constructor(setup: CompactionSetup) {
+    this.#setup = setup;
+  }
+
+  /** Periodic work. May stop the node. */
+  turn(now: number): void {
+    const { raft, store, peers, snapshots, events } = this.#setup;
+    const { checkpoints, disk } = snapshots;
+    if (snapshots.isInstalling || checkpoints.isBusy) return;
+    checkpoints.mendStore();
+    if (now < this.#lookAt || checkpoints.isBusy) return;
+    this.#lookAt = now + LOOK_INTERVAL;
+    if (disk.isLost || !disk.isInPlace || !store.log.isInPlace) {
+      events.unfit(
+        `${store.log.path} or its snapshot was deleted while in use, and a witness cannot rewrite ` +
+          'them. Move the remaining files away, and join it again',
+      );
+      return;
+    }
+    const index = disk.stored?.meta.index ?? NO_INDEX;
+    if (index > this.#compacted) {
+      checkpoints.cut(index, (failure) => {
+        if (failure === null) this.#compacted = index;
+      });
+    } else checkpoints.makeRoom();
+    const link = snapshots.wantsNewer && !checkpoints.isBusy ? peers.link(raft.leader) : undefined;
+    link?.send([numbersFrame(FRAME_REPAIR, [])]);
+    link?.flush();
+  }
+}

@@ -1,0 +1,109 @@
+import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
+import { slotOfKeys } from '../../commands/slots/slot-of.ts';
+import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
+import { NO_USERS } from '../groups/definitions/definitions.ts';
+import type { Groups } from '../groups/groups.ts';
+import type { Session } from '../session/session.ts';
+import { HOLD_FOR_SESSION, type Route } from './route.ts';
+import type { Task } from './task.ts';
+
+const BY_SLOT: Route = { kind: 'by-slot' };
+const BOUNCE: Route = { kind: 'bounce' };
+const HOLD_UNTIL_IDLE: Route = { kind: 'hold-until-idle' };
+const REFUSE_CROSS_SLOT: Route = { kind: 'refuse', reply: CROSS_SLOT };
+/** A hand-over is no failure, so it is waited for even where elections are not. */
+const HOLD_FOR_MOVE: Route = {
+  kind: 'hold-for-leader',
+  atLeast: 3000,
+  reply: new ErrorReply('CLUSTERDOWN Hash slot is being moved to a group that does not answer'),
+};
+
+/** In a sharded group: where a command goes because of its slot. Null: where it would go without sharding. */
+export function routeBySlot(
+  groups: Groups,
+  replica: Replica,
+  slots: SlotView,
+  session: Session,
+  { slot, command }: Task,
+): Route | null {
+  if (slot === SEVERAL_SLOTS) return REFUSE_CROSS_SLOT;
+  if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
+    if (session.transport.kind === 'socket') return { kind: 'hold-for-leader', reply: NO_USERS };
+    return slot === NO_SLOT ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
+  }
+  if (session.groupLane?.isIdle === false) {
+    return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
+  }
+  if (slot === NO_SLOT) return null;
+  const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
+  // Holding it would hold all clients of the other node.
+  if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
+  if (groups.proxy.isPlain(session)) {
+    if (isOpen && replica.isLeader) return null;
+    return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
+  }
+  if (slots.holder(slot) !== slots.state.self) {
+    // EXEC has this slot only if its commands were queued after ASKING.
+    const isAsking =
+      command.flags.includes('asking') || [EXEC_READ, EXEC_WRITE].includes(command.name);
+    if (groups.shardGroups.admits(slots, session, slot, isAsking))
+      return toImporter(replica, session, slot);
+    return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
+  }
+  return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
+}
+
+/** After MOVED the client would not repeat ASKING. */
+function toImporter(replica: Replica, { isSecure }: Session, slot: number): Route | null {
+  const leader = replica.isLeader ? undefined : replica.member(replica.leader);
+  if (leader === undefined) return null;
+  const address = `${leader.host}:${replica.roster.portOf(leader, isSecure)}`;
+  return { kind: 'refuse', reply: new ErrorReply(`ASK ${slot} ${address}`) };
+}
+
+/**
+ * What an empty server that waits for a cluster answers tools before they add it. It gets the cluster's
+ * functions with its first group, so it need not keep those that they send.
+ */
+const EMPTY_SERVER: ReadonlyMap<string, Reply> = new Map<string, Reply>([
+  ['dbsize', 0],
+  ['function|list', []],
+  ['function|restore', OK],
+]);
+
+/** The reply of a server without a log that knows of a sharded cluster; undefined: it has none. */
+export function replyOfGuest(
+  groups: Groups,
+  session: Session,
+  { command, args }: Task,
+): Reply | undefined {
+  const view = groups.shownView();
+  if (view === null || command.kind === 'local') return undefined;
+  const slot = slotOfKeys(command, args);
+  if (slot === NO_SLOT) return EMPTY_SERVER.get(command.name);
+  if (view.state.groups.length === 1) return undefined;
+  return slot === SEVERAL_SLOTS ? CROSS_SLOT : movedTo(view, slot, session.isSecure);
+}
+
+/** Why MULTI cannot queue a command because of its keys; null if it can. */
+export function refuseQueued(
+  groups: Groups,
+  slots: SlotView,
+  session: Session,
+  command: DataCommand | LocalCommand,
+  args: Args,
+): ErrorReply | null {
+  const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
+  if (slot === SEVERAL_SLOTS) return CROSS_SLOT;
+  const mayStay =
+    slot === NO_SLOT || slots.holder(slot) === slots.state.self || groups.proxy.isPlain(session);
+  return mayStay || groups.shardGroups.admits(slots, session, slot, false)
+    ? null
+    : movedTo(slots, slot, session.isSecure);
+}

@@ -1,0 +1,82 @@
+import type { HostPort } from '../../../commands/local.ts';
+import { dataMembers } from '../../../raft/configuration.ts';
+import { isAbsorbed } from '../../../slots/directory.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { type CallOptions, GroupClient } from './group-client.ts';
+
+/** Election timeouts that a group gets to find a leader. */
+const ELECTIONS = 10;
+
+type Words = readonly (string | Uint8Array)[];
+
+/** This node's connections to the leaders of groups. */
+export class Calls {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #byGroup: Map<string, GroupClient> = new Map();
+  readonly #single: Set<GroupClient> = new Set();
+
+  constructor(host: GroupsHost, store: SlotStore) {
+    this.#host = host;
+    this.#store = store;
+    host.events.tick.add(() => {
+      for (const [id, client] of this.#byGroup) {
+        const { view } = store;
+        if (view?.group(id)?.status !== 'forgotten') continue;
+        if (!client.isIdle && !isAbsorbed(view.state, id)) continue;
+        this.#byGroup.delete(id);
+        client.close();
+      }
+    });
+    host.events.closing.add(() => {
+      for (const client of [...this.#byGroup.values(), ...this.#single]) client.close();
+    });
+  }
+
+  get timeout(): number {
+    return ELECTIONS * this.#host.settings.raftElectionTimeout;
+  }
+
+  /** The nodes of a group, its leader first. */
+  addresses(group: string): readonly HostPort[] {
+    const { view } = this.#store;
+    if (group === view?.state.self) return this.ownAddresses();
+    // Just after a restore, the map still has the addresses of the original cluster.
+    const cluster = this.#host.node.replica?.clusterId;
+    const isRestored = cluster !== undefined && view?.state.cluster !== cluster;
+    return isRestored ? [] : (view?.group(group)?.nodes ?? []);
+  }
+
+  ownAddresses(): readonly HostPort[] {
+    const { replica } = this.#host.node;
+    if (replica === null) return [this.#host.address()];
+    const members = dataMembers(replica.raft.configuration).map(
+      (one) => replica.member(one.id) ?? one,
+    );
+    return members.sort(
+      (a, b) => Number(b.id === replica.leader) - Number(a.id === replica.leader),
+    );
+  }
+
+  /** Sends an idempotent command to the leader of a group, after all earlier ones for that group. */
+  toGroup(group: string, words: Words, done: Done): void {
+    let client = this.#byGroup.get(group);
+    if (client === undefined) {
+      client = new GroupClient(this.#host, () => this.addresses(group));
+      this.#byGroup.set(group, client);
+    }
+    client.call(words, { timeout: this.timeout }, done);
+  }
+
+  /** The same over a connection of its own. */
+  once(addresses: () => readonly HostPort[], words: Words, options: CallOptions, done: Done): void {
+    const client = new GroupClient(this.#host, addresses);
+    this.#single.add(client);
+    client.call(words, options, (reply) => {
+      this.#single.delete(client);
+      client.close();
+      done(reply);
+    });
+  }
+}

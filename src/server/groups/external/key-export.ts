@@ -1,0 +1,101 @@
+import { LOCK_KEYS, UNLOCK_KEYS } from '../../../commands/external/entries.ts';
+import type { HostPort } from '../../../commands/local.ts';
+import type { MigrateOptions } from '../../../commands/migrate/local-migrations.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
+import { listIn, type OwnCommands, textIn, type Words } from '../calls/own-commands.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import { Target } from '../migrate/target.ts';
+
+/** Election timeouts for which the importing group may be silent. */
+const PATIENCE = 10;
+const BUSY = new ErrorReply('ERR RedisRaft only supports one concurrent migration currently');
+const NOT_CONNECTED = new ErrorReply(
+  'ERR failed to connect to cluster for migrate, please check logs',
+);
+const DROPPED = new ErrorReply(
+  'ERR connection dropped importing keys into remote cluster, try again',
+);
+
+/** MIGRATE in a migrating slot: locks keys, imports them, deletes them. After a failure they stay locked. */
+export class KeyExport {
+  readonly #host: GroupsHost;
+  readonly #own: OwnCommands;
+  #isBusy = false;
+  #target: Target | null = null;
+
+  constructor(host: GroupsHost, own: OwnCommands) {
+    this.#host = host;
+    this.#own = own;
+    host.events.closing.add(() => this.#target?.close());
+  }
+
+  run(leader: Replica, db: number, { keys, login }: MigrateOptions, answer: Done): void {
+    if (this.#isBusy) {
+      answer(BUSY);
+      return;
+    }
+    this.#isBusy = true;
+    const done: Done = (reply) => {
+      this.#isBusy = false;
+      answer(reply);
+    };
+    const { term } = leader.raft;
+    this.#own.run([LOCK_KEYS, ...keys], db, (locked) => {
+      const [index, group, session, ...rest] = listIn(locked);
+      if (rest.length === 0) {
+        done(isError(locked) ? locked : 'OK');
+        return;
+      }
+      const pairs = rest.map(textIn);
+      const nodes = leader.keyspace.slots?.group(textIn(group))?.nodes ?? [];
+      const words = ['RAFT.IMPORT', String(term), textIn(session), ...pairs];
+      this.#import(
+        nodes,
+        [...(login.length > 0 ? [['AUTH', ...login]] : []), words],
+        NOT_CONNECTED,
+        (reply) => {
+          if (isError(reply)) done(reply);
+          else this.#unlock([String(index), ...pairs.filter((_, i) => i % 2 === 0)], db, done);
+        },
+      );
+    });
+  }
+
+  /** Goes on to the next node while it is sure that none has imported anything. */
+  #import(
+    [node, ...others]: readonly HostPort[],
+    commands: Words[],
+    failure: ErrorReply,
+    done: Done,
+  ): void {
+    if (node === undefined) {
+      done(failure);
+      return;
+    }
+    const { settings, logger } = this.#host;
+    const target = new Target(this.#host, node, PATIENCE * settings.raftElectionTimeout);
+    this.#target = target;
+    target.send(commands, (replies) => {
+      target.close();
+      const error = replies.find(isError);
+      const refusal = error && new ErrorReply(`ERR RAFT.IMPORT failed: ${error.text}`);
+      const isElsewhere = /^(ERR not leader|LOADING)/.test(error?.text ?? '');
+      if (!target.hasConnected)
+        logger.notice(`MIGRATE cannot connect to ${node.host}:${node.port}`);
+      if (isElsewhere || !target.hasConnected)
+        this.#import(others, commands, refusal ?? failure, done);
+      else done(refusal ?? (replies.length < commands.length ? DROPPED : OK));
+    });
+  }
+
+  #unlock(words: readonly string[], db: number, done: Done): void {
+    this.#own.run([UNLOCK_KEYS, ...words], db, (reply) =>
+      done(
+        isError(reply)
+          ? new ErrorReply(`ERR Unable to unlock/delete migrated keys, try again (${reply.text})`)
+          : OK,
+      ),
+    );
+  }
+}

@@ -1,0 +1,265 @@
+import type { HostPort } from '../../commands/local.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { conflict, isInUse, merge, partnerOf } from '../../slots/directory.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
+import {
+  firstState,
+  type GroupRecord,
+  groupOf,
+  type News,
+  type SlotState,
+} from '../../slots/state.ts';
+import type { Calls } from './calls/calls.ts';
+import { ALL_SLOTS, type Founding } from './founding.ts';
+import type { Done, GroupsHost } from './host.ts';
+import { newsText, readNews } from './messages.ts';
+import { LEADER_CHANGED } from './own-proposal.ts';
+import { ownNodes } from './own-record.ts';
+import type { SlotStore } from './slot-store.ts';
+
+/** What this node knows of its exchanges with one group. */
+interface Contact {
+  /** The text that the group is known to have. */
+  known: string;
+  dueAt: number;
+  isBusy: boolean;
+  failure: string | null;
+}
+
+/**
+ * Keeps the slot maps of all groups alike. A leader, or a guest, sends its map to all others when it has
+ * changed and at intervals; the answer is the other's map. Safety does not depend on any of it.
+ */
+export class Gossip {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #calls: Calls;
+  readonly #founding: Founding;
+  readonly #contacts: Map<string, Contact> = new Map();
+  #seen: SlotView | null = null;
+  #text = '';
+  #isAnnouncing = false;
+
+  constructor(host: GroupsHost, store: SlotStore, calls: Calls, founding: Founding) {
+    this.#host = host;
+    this.#store = store;
+    this.#calls = calls;
+    this.#founding = founding;
+    host.events.tick.add(() => this.#look());
+    host.events.leadershipChanged.add(() => {
+      this.#seen = null;
+      this.#contacts.clear();
+    });
+    host.events.turnEnded.add(({ keyspace, isLeader }) => {
+      if (isLeader && keyspace.slots !== this.#seen) this.#look();
+    });
+  }
+
+  /** Whether this node has lately failed to reach the group. Only leaders try. */
+  isUnreachable(group: string): boolean {
+    return (this.#contacts.get(group)?.failure ?? null) !== null;
+  }
+
+  #look(): void {
+    const { view, leader, decides } = this.#store;
+    if (view === null) return;
+    if (!decides) {
+      if (leader !== null && leader.keyspace.slots !== null) this.#adopt(leader);
+      return;
+    }
+    if (view !== this.#seen) this.#changed(view, leader);
+    const own = this.#announcement(view.state, false);
+    if (own !== null) this.#announce(own);
+    else if (view.group(view.state.self)?.status !== 'forgotten') this.#tellAll(view.state);
+  }
+
+  #changed(view: SlotView, leader: Replica | null): void {
+    const before = this.#seen?.state;
+    this.#seen = view;
+    if (before?.ranges === view.state.ranges && before.groups === view.state.groups) return;
+    const text = newsText(view.state);
+    if (text === this.#text) return;
+    // The other side of a hand-over learns of it from the hand-over itself.
+    const partner = this.#contacts.get((before && partnerOf(before, view.state)) ?? '');
+    if (partner?.known === this.#text) partner.known = text;
+    this.#text = text;
+    // Followers would hear of the commit only with the next entry or heartbeat.
+    leader?.raft.readIndex();
+    leader?.turns.request();
+  }
+
+  #adopt({ clusterId }: Replica): void {
+    if (this.#isAnnouncing) return;
+    this.#isAnnouncing = true;
+    this.#store.change({ kind: 'restored', cluster: clusterId }, (reply) => {
+      this.#isAnnouncing = false;
+      if (isError(reply)) return;
+      this.#host.logger.warning(
+        'This group was restored from a backup, and has dropped the addresses of the other groups. ' +
+          'Link it to them with CLUSTER MEET',
+      );
+    });
+  }
+
+  /** The own record, if it is out of date. A forgotten group stays so, unless it is in use or `isWanted`. */
+  #announcement(state: SlotState, isWanted: boolean): GroupRecord | null {
+    const { leader } = this.#store;
+    const before = groupOf(state, state.self);
+    const isForgotten = before?.status === 'forgotten';
+    if (isForgotten && !isWanted && !isInUse(state, state.self)) return null;
+    const status = leader === null ? 'guest' : 'active';
+    const nodes = leader === null ? (before?.nodes ?? []) : ownNodes(leader, state.self, before);
+    if (before?.status === status && JSON.stringify(before.nodes) === JSON.stringify(nodes))
+      return null;
+    return { id: state.self, version: (before?.version ?? 0) + 1, status, nodes };
+  }
+
+  #announce(record: GroupRecord): void {
+    if (this.#isAnnouncing) return;
+    this.#isAnnouncing = true;
+    this.#store.change({ kind: 'news', news: { ranges: [], groups: [record] } }, () => {
+      this.#isAnnouncing = false;
+    });
+  }
+
+  #tellAll({ self, groups }: SlotState): void {
+    if (this.#store.isExternal) return;
+    const now = this.#host.now();
+    for (const { id, status, nodes } of groups) {
+      if (id === self || status === 'forgotten' || nodes.length === 0) continue;
+      const contact = this.#contacts.get(id) ?? {
+        known: '',
+        dueAt: 0,
+        isBusy: false,
+        failure: null,
+      };
+      this.#contacts.set(id, contact);
+      if (!contact.isBusy && (contact.known !== this.#text || now >= contact.dueAt))
+        this.#tell(id, contact);
+    }
+  }
+
+  #tell(id: string, contact: Contact): void {
+    const { settings, logger } = this.#host;
+    contact.isBusy = true;
+    contact.known = this.#text;
+    this.#calls.toGroup(id, ['RAFT.SLOTS', 'NEWS', id, this.#text], (reply) => {
+      const news = newsIn(reply);
+      const failure = isError(news) ? news.text : null;
+      const isWatched = this.#store.decides && this.#store.view?.group(id)?.status === 'active';
+      if (isWatched && (failure === null) !== (contact.failure === null)) {
+        if (failure === null) logger.notice(`Group ${id} answers again`);
+        else logger.warning(`Cannot exchange the slot map with group ${id}: ${failure}`);
+      }
+      contact.failure = failure;
+      const finish = (): void => {
+        contact.isBusy = false;
+        contact.dueAt = this.#host.now() + settings.raftShardgroupUpdateInterval;
+      };
+      if (isError(news)) finish();
+      else {
+        contact.known = newsText(news);
+        this.#takeIn(news, () => {
+          finish();
+          this.#settle(contact, news);
+        });
+      }
+    });
+  }
+
+  /** The group needs another message only if this node knows something that would change its map. */
+  #settle(contact: Contact, theirs: News): void {
+    const { view } = this.#store;
+    if (view === null) return;
+    const text = newsText(view.state);
+    if (newsText(merge({ ...view.state, ...theirs }, view.state)) === contact.known)
+      contact.known = text;
+    else this.#look();
+  }
+
+  #takeIn(news: News, done: Done): void {
+    const { view, decides } = this.#store;
+    if (view === null || !decides) done(LEADER_CHANGED);
+    else if (newsText(merge(view.state, news)) === newsText(view.state)) done(OK);
+    else this.#store.change({ kind: 'news', news }, done);
+  }
+
+  /** Another group's map has come. The answer is this group's. */
+  heard(news: News, done: Done): void {
+    this.#takeIn(news, (reply) => {
+      const { view } = this.#store;
+      done(isError(reply) || view === null ? reply : newsText(view.state));
+    });
+  }
+
+  /** This node's map with its own record up to date; as it would be, if the group is not sharded yet. */
+  #introduction(): SlotState | null {
+    const { node } = this.#host;
+    const { leader, decides, view } = this.#store;
+    let state = decides ? view?.state : undefined;
+    if (node.state === 'uninitialized') state = this.#store.becomeGuest().state;
+    else if (leader?.keyspace.slots === null && !this.#founding.isPending) {
+      state = firstState(leader.clusterId, ALL_SLOTS);
+    }
+    if (state === undefined) return null;
+    const own = this.#announcement(state, true);
+    return own === null ? state : merge(state, { ranges: [], groups: [own] });
+  }
+
+  /** CLUSTER MEET: links this group with that of the node at `address`. */
+  meet(address: HostPort, done: Done): void {
+    const ours = this.#introduction();
+    if (ours === null) {
+      done(LEADER_CHANGED);
+      return;
+    }
+    const options = { timeout: this.#calls.timeout / 2 };
+    this.#calls.once(
+      () => [address],
+      ['RAFT.SLOTS', 'MEET', ours.self, newsText(ours)],
+      options,
+      (reply) => {
+        const news = reply === null ? null : newsIn(reply);
+        if (news === null) done(OK);
+        else if (isError(news)) done(cannotLink(address, news));
+        else this.#link(news, (linked) => done(isError(linked) ? linked : OK));
+      },
+    );
+  }
+
+  /** The other side of {@link meet}. Answers null if the two are the same group. */
+  met(from: string, news: News, done: Done): void {
+    if (this.#introduction()?.self === from) done(null);
+    else this.#link(news, done);
+  }
+
+  #link(theirs: News, done: Done): void {
+    const ours = this.#introduction();
+    const why = ours === null ? null : conflict(ours, theirs);
+    if (ours === null || why !== null) {
+      done(why === null ? LEADER_CHANGED : new ErrorReply(`ERR ${why}`));
+      return;
+    }
+    const both = merge(ours, theirs);
+    const own = this.#announcement(both, true);
+    const { ranges, groups } = own === null ? both : merge(both, { ranges: [], groups: [own] });
+    this.#founding.ensureSharded((reply) => {
+      if (isError(reply)) done(reply);
+      else this.heard({ ranges, groups }, done);
+    });
+  }
+}
+
+function newsIn(reply: Reply): News | ErrorReply {
+  if (isError(reply)) return reply;
+  return typeof reply === 'string'
+    ? readNews(reply)
+    : new ErrorReply('ERR the reply is no slot map');
+}
+
+function cannotLink({ host, port }: HostPort, { text }: ErrorReply): ErrorReply {
+  return new ErrorReply(
+    `ERR cannot link with ${host}:${port}: ${text.replace(/^(ERR|TIMEOUT) /, '')}`,
+  );
+}

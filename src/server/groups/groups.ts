@@ -1,0 +1,145 @@
+import type { Command } from '../../commands/command.ts';
+import type { Deferred, LocalSession } from '../../commands/local.ts';
+import type { LocalGroups } from '../../commands/slots/local-groups.ts';
+import { commonSlot, slotOfKeys } from '../../commands/slots/slot-of.ts';
+import type { Args } from '../../resp/args.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
+import type { Session } from '../session/session.ts';
+import { Calls } from './calls/calls.ts';
+import { OwnCommands } from './calls/own-commands.ts';
+import { Channels } from './channels/channels.ts';
+import { GroupAdmin } from './cluster-admin.ts';
+import { Definitions } from './definitions/definitions.ts';
+import { ShardGroups } from './external/shard-groups.ts';
+import { Founding } from './founding.ts';
+import { Gossip } from './gossip.ts';
+import type { Done, GroupsHost } from './host.ts';
+import { Migrations } from './migrate/migrations.ts';
+import { Intake } from './moves/intake.ts';
+import { Moves } from './moves/moves.ts';
+import { GroupProxy } from './proxy/group-proxy.ts';
+import { InboundLinks } from './proxy/inbound-links.ts';
+import { Requests } from './requests.ts';
+import { SlotStore } from './slot-store.ts';
+import { Waits } from './waits.ts';
+
+/** This node's part in a cluster of several Raft groups. */
+export class Groups implements LocalGroups {
+  readonly #host: GroupsHost;
+  readonly store: SlotStore;
+  readonly calls: Calls;
+  readonly founding: Founding;
+  readonly moves: Moves;
+  readonly requests: Requests;
+  readonly admin: GroupAdmin;
+  readonly proxy: GroupProxy;
+  readonly definitions: Definitions;
+  readonly shardGroups: ShardGroups;
+  readonly migrations: Migrations;
+  readonly #channels: Channels;
+  readonly #gossip: Gossip;
+  /** The first command with keys of several slots that this node has seen before it was sharded. */
+  crossSlotCommand: string | null = null;
+  #hasWarned = false;
+
+  constructor(host: GroupsHost) {
+    this.#host = host;
+    const store = new SlotStore(host);
+    const waits = new Waits(host);
+    const calls = new Calls(host, store);
+    const founding = new Founding(host, store, waits);
+    const gossip = new Gossip(host, store, calls, founding);
+    const moves = new Moves(host, store, calls);
+    const intake = new Intake(host, store);
+    const inbound = new InboundLinks(host, store);
+    const describe = (): string => this.#describe();
+    const requests = new Requests(host, {
+      store,
+      founding,
+      gossip,
+      moves,
+      intake,
+      inbound,
+      describe,
+    });
+    this.store = store;
+    this.calls = calls;
+    this.founding = founding;
+    this.#gossip = gossip;
+    this.moves = moves;
+    this.requests = requests;
+    this.admin = new GroupAdmin(host, { store, founding, moves, calls, requests, waits });
+    this.proxy = new GroupProxy(host, store, calls);
+    const own = new OwnCommands(host);
+    const definitions = new Definitions(host, { store, calls, requests, own });
+    this.definitions = definitions;
+    this.#channels = new Channels(host, { store, calls, requests, definitions, proxy: this.proxy });
+    const shardGroups = new ShardGroups(host, { store, calls, founding, waits, own });
+    this.shardGroups = shardGroups;
+    this.migrations = new Migrations(host, { own, shardGroups, definitions, proxy: this.proxy });
+    host.events.memberTick.add(() => this.#warnOfCrossSlot());
+  }
+
+  get isAwaited(): boolean {
+    return this.store.isAwaited;
+  }
+
+  /** With `cluster-enabled`, an empty server shows itself, as `redis-cli --cluster` expects. */
+  shownView(): SlotView | null {
+    const { node, settings } = this.#host;
+    const waitsForCluster =
+      settings.clusterEnabled && settings.raftPeers === '' && !settings.raftWitness;
+    if (node.state === 'uninitialized' && waitsForCluster) this.store.becomeGuest();
+    return this.store.view;
+  }
+
+  isUnreachable(group: string): boolean {
+    return this.#gossip.isUnreachable(group);
+  }
+
+  request(session: LocalSession, args: Args, defer: () => Done): Reply | Deferred {
+    return this.requests.receive(session as Session, args, defer);
+  }
+
+  refuseShardChannels(session: LocalSession, names: readonly string[]): ErrorReply | null {
+    return this.#channels.refusal(session as Session, names);
+  }
+
+  /** In a group that is not sharded: notes a command that would fail if it were. */
+  noteKeys(command: Command, args: Args): void {
+    if (this.crossSlotCommand !== null || slotOfKeys(command, args) !== SEVERAL_SLOTS) return;
+    this.crossSlotCommand = command.name;
+  }
+
+  /** The same in a transaction whose keys so far are in the slot `before`. Returns the common slot. */
+  noteQueued(command: Command, args: Args, before: number): number {
+    if (this.crossSlotCommand !== null) return NO_SLOT;
+    const slot = commonSlot(before, slotOfKeys(command, args));
+    if (slot === SEVERAL_SLOTS) this.crossSlotCommand = 'exec';
+    return slot;
+  }
+
+  #warnOfCrossSlot(): void {
+    if (this.crossSlotCommand === null || this.#hasWarned || this.store.view === null) return;
+    this.#hasWarned = true;
+    this.#host.logger.warning(
+      `This cluster is sharded now, but clients have sent ${this.crossSlotCommand.toUpperCase()} with keys ` +
+        'of several slots, which fails with CROSSSLOT from now on. Give such keys a common {hash tag}',
+    );
+  }
+
+  #describe(): string {
+    const { replica } = this.#host.node;
+    const text = JSON.stringify({
+      state: this.shownView()?.state ?? null,
+      isLeader: replica?.isLeader === true,
+      moves: this.moves.list(),
+      crossSlotCommand: this.crossSlotCommand,
+      status: this.#host.status.read(),
+    });
+    // A reply is a byte string, and an error's text may be Unicode.
+    return text.replace(/[\u0100-\uffff]/g, '?');
+  }
+}

@@ -1,0 +1,37 @@
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { HostPort, RaftAdmin } from '../../commands/local.ts';
+import type { Place } from '../../config/address.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import type { Access } from '../access/access.ts';
+import type { Shared } from '../node/shared.ts';
+import type { ProxyLinks } from '../proxy/links.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
+import type { Connection } from '../session/connection.ts';
+import type { OwnSessionHost } from '../session/own-session.ts';
+import type { Session } from '../session/session.ts';
+
+export type Done = (reply: Reply) => void;
+
+/** What the parts that deal with other groups need of their server. */
+export interface GroupsHost extends Shared, OwnSessionHost {
+  readonly table: CommandTable;
+  address(): Place;
+  readonly facts: { readonly outOfMemory: ErrorReply | null };
+  readonly admin: Pick<RaftAdmin, 'removeNode'> & {
+    init(clusterId: string, done: Done, nodeId: number): void;
+    join(addresses: readonly HostPort[], done: Done): void;
+  };
+  readonly pubsub: Exchange;
+  readonly status: { read(): object };
+  readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;
+  readonly held: { retry(): void };
+  later(callback: () => void): void;
+  readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };
+  readonly proxyLinks: ProxyLinks;
+  connectionOf(session: Session): Connection | undefined;
+  forgetClient(connection: Connection): void;
+  /** This node is no longer a member: it archives its files, and stops or restarts empty. */
+  removed(): void;
+  readonly restartsEmpty: boolean;
+  readonly isStopping: boolean;
+}

@@ -1,0 +1,126 @@
+import type { Config } from '../../config/config.ts';
+import { dataMembers, witnessesOf } from '../../raft/configuration.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { isInUse } from '../../slots/directory.ts';
+import type { Calls } from './calls/calls.ts';
+import type { Done, GroupsHost } from './host.ts';
+import type { Requests } from './requests.ts';
+import type { SlotStore } from './slot-store.ts';
+import type { Waits } from './waits.ts';
+
+const BUSY = new ErrorReply('TRYAGAIN another member is being removed');
+export const GIVE_UP_SLOTS = 'GIVE-UP-EMPTY-SLOTS';
+const BAD_ID = new ErrorReply(`ERR expected a node id, and optionally ${GIVE_UP_SLOTS}`);
+const LAST_MEMBER = new ErrorReply(
+  'ERR this is the last member of a group with slots. Move them away first: balsa-admin cluster remove',
+);
+/** Refusals of a change of membership that pass by themselves. */
+const PASSING = /try again|in progress|one voting change only|not leader|would lose the quorum/;
+
+/**
+ * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
+ * a cluster by itself, or be open because its logins were only in the dataset.
+ */
+export function mayRestartEmpty(
+  { settings, userLines }: Config,
+  access: { readonly isForAll: boolean },
+): boolean {
+  const { clusterEnabled, raftPeers, raftInit, requirepass, aclfile } = settings;
+  const keepsLogins =
+    access.isForAll || requirepass !== '' || aclfile !== '' || userLines.length > 0;
+  return clusterEnabled && raftPeers === '' && !raftInit && keepsLogins;
+}
+
+/** No key is in the dataset, or on its way to or from it. */
+export function isEmpty({ keyspace }: Replica): boolean {
+  return keyspace.size === 0 && keyspace.slots?.isMoving !== true;
+}
+
+interface LeavingParts {
+  readonly store: SlotStore;
+  readonly calls: Calls;
+  readonly requests: Requests;
+  readonly waits: Waits;
+}
+
+/**
+ * RAFT.SLOTS LEAVE, on a leader: removes a member. The last one takes its group out of the cluster, and
+ * stays while the group has slots, unless they have no keys and are given up. One request runs at a time,
+ * so two members cannot both pass that check.
+ */
+export class Leaving {
+  readonly #host: GroupsHost;
+  readonly #parts: LeavingParts;
+  #isBusy = false;
+
+  constructor(host: GroupsHost, parts: LeavingParts) {
+    this.#host = host;
+    this.#parts = parts;
+    parts.requests.add('LEAVE', 'operator', -1, (args, done) => {
+      const { replica } = host.node;
+      const givesUp = args.count === 2 && args.is(1, GIVE_UP_SLOTS);
+      const isValid = /^\d{1,10}$/.test(args.string(0)) && (args.count === 1 || givesUp);
+      if (replica === null || !isValid) done(BAD_ID);
+      else if (this.#isBusy) done(BUSY);
+      else {
+        this.#isBusy = true;
+        this.#remove(replica, Number(args.string(0)), givesUp, (reply) => {
+          this.#isBusy = false;
+          const isPassing = isError(reply) && PASSING.test(reply.text);
+          done(isPassing ? new ErrorReply(reply.text.replace(/^ERR/, 'TRYAGAIN')) : reply);
+        });
+      }
+    });
+  }
+
+  #remove(replica: Replica, id: number, givesUp: boolean, done: Done): void {
+    const members = dataMembers(replica.raft.configuration);
+    const mustStay = (): boolean => this.#hasSlots && !(givesUp && isEmpty(replica));
+    if (!members.some((member) => member.id === id)) done(OK);
+    else if (members.length > 1) this.#host.admin.removeNode(id, false, done);
+    else if (mustStay()) done(LAST_MEMBER);
+    else this.#dissolve(replica, mustStay, done);
+  }
+
+  get #hasSlots(): boolean {
+    const { view } = this.#parts.store;
+    return view === null || isInUse(view.state, view.state.self);
+  }
+
+  #dissolve({ raft }: Replica, mustStay: () => boolean, done: Done): void {
+    const { waits, calls } = this.#parts;
+    const hasNoWitness = (): boolean =>
+      !witnessesOf(raft.committedConfiguration).some(({ isHosted }) => isHosted === true);
+    const finish = (told: Reply): void => {
+      if (mustStay()) {
+        done(LAST_MEMBER);
+        return;
+      }
+      if (isError(told)) {
+        this.#host.logger.warning(
+          `Could not tell the other groups that this one leaves: ${told.text}. Use CLUSTER FORGET there`,
+        );
+      }
+      done(OK);
+      this.#host.removed();
+    };
+    // A host deletes its witness only if the group tells it to.
+    waits.until(hasNoWitness, calls.timeout / 2, () =>
+      this.#hasSlots ? finish(OK) : this.#tellOthers(finish),
+    );
+  }
+
+  /** They would go on calling this group. */
+  #tellOthers(done: Done): void {
+    const { store, calls } = this.#parts;
+    const state = store.view?.state;
+    const others = state?.groups.filter(
+      ({ id, status }) => id !== state.self && status === 'active',
+    );
+    const other =
+      others?.find(({ id }) => state !== undefined && isInUse(state, id)) ?? others?.[0];
+    if (state === undefined || other === undefined) done(OK);
+    else calls.toGroup(other.id, ['RAFT.SLOTS', 'FORGET', state.self], done);
+  }
+}

@@ -1,0 +1,112 @@
+import { Ajv, type Schema, type ValidateFunction } from 'ajv';
+import { ErrorReply } from '../../resp/reply.ts';
+import type { Piece } from '../../slots/hand-over.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
+import type { SlotRange } from '../../slots/ranges.ts';
+import type { News } from '../../slots/state.ts';
+
+/** What the target must have before the source releases anything. */
+export interface Needs {
+  /** Memory for all that is still to come. */
+  readonly bytes: number;
+  readonly databases: number;
+}
+
+export interface PieceMessage {
+  readonly piece: Piece;
+  /** Null: the slots are released, so the piece must be accepted. */
+  readonly needs: Needs | null;
+}
+
+const COUNT = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
+const SLOT = { type: 'integer', minimum: 0, maximum: SLOTS - 1 };
+const EPOCH = { ...COUNT, minimum: 1 };
+const PORT = { type: 'integer', minimum: 1, maximum: 65535 };
+const GROUP = { type: 'string', minLength: 32, maxLength: 32 };
+const MAX_GROUPS = 4096;
+const MAX_NODES = 256;
+
+/** A later release may add fields. */
+function object(properties: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema {
+  return {
+    type: 'object',
+    required: Object.keys(properties),
+    properties: { ...properties, ...optional },
+  };
+}
+
+function list(items: Schema, maxItems: number): Schema {
+  return { type: 'array', items, maxItems };
+}
+
+const NODE = object(
+  {
+    name: { type: 'string', pattern: '^\\S{40}$' },
+    host: { type: 'string', pattern: '^\\S{1,255}$' },
+    port: PORT,
+  },
+  { tlsPort: PORT, down: { enum: ['leader', 'follower'] } },
+);
+const RECORD = object({
+  id: GROUP,
+  version: COUNT,
+  status: { enum: ['active', 'guest', 'forgotten'] },
+  nodes: list(NODE, MAX_NODES),
+});
+const NEWS = object({
+  ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
+  groups: list(RECORD, MAX_GROUPS),
+});
+const PIECE = object({
+  piece: object({
+    source: GROUP,
+    attempt: { type: 'array', items: COUNT, minItems: 2, maxItems: 2 },
+    number: COUNT,
+    slots: { type: 'array', items: object({ first: SLOT, last: SLOT, epoch: EPOCH }), minItems: 1 },
+    isLast: { type: 'boolean' },
+    clock: { type: 'number', minimum: 0 },
+  }),
+  needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
+});
+
+/** The schema is compiled on first use: most servers never get such a message. */
+function reader<T>(
+  what: string,
+  schema: Schema,
+  rangesOf: (value: T) => readonly SlotRange[],
+): (text: string) => T | ErrorReply {
+  let validate: ValidateFunction<T> | undefined;
+  return (text) => {
+    validate ??= new Ajv({ meta: false, validateSchema: false }).compile<T>(schema);
+    let value: unknown;
+    try {
+      value = JSON.parse(text);
+    } catch {
+      return new ErrorReply(`ERR ${what} is not JSON`);
+    }
+    if (!validate(value)) {
+      const problem = validate.errors?.[0];
+      return new ErrorReply(`ERR ${what}${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
+    }
+    const isSorted = rangesOf(value).every(
+      ({ first, last }, i, all) => first <= last && first > (all[i - 1]?.last ?? -1),
+    );
+    return isSorted ? value : new ErrorReply(`ERR ${what} has unsorted or overlapping slots`);
+  };
+}
+
+export const readNews: (text: string) => News | ErrorReply = reader<News>(
+  'the slot map',
+  NEWS,
+  ({ ranges }) => ranges,
+);
+
+export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<PieceMessage>(
+  'the piece',
+  PIECE,
+  ({ piece }) => piece.slots,
+);
+
+export function newsText({ ranges, groups }: News): string {
+  return JSON.stringify({ ranges, groups });
+}

@@ -1,0 +1,125 @@
+import { standingOf } from '../../../commands/definitions/stamps.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply } from '../../../resp/reply.ts';
+import { sweepable } from '../../../slots/hand-over.ts';
+import { slotsOf } from '../../../slots/ranges.ts';
+import type { SlotState } from '../../../slots/state.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import type { Needs, PieceMessage } from '../messages.ts';
+import { LEADER_CHANGED } from '../own-proposal.ts';
+import type { SlotStore } from '../slot-store.ts';
+
+/** Milliseconds that the source's clock may be ahead, which this group's then follows; and behind. */
+const MAX_AHEAD = 1000;
+const MAX_BEHIND = 60_000;
+/** Milliseconds without a piece after which a copy is dropped. */
+const ARRIVAL_TIMEOUT = 60_000;
+/** Bounds of one entry that deletes left-over keys. */
+const SWEEP_KEYS = 4000;
+const SWEEP_BYTES = 256 * 1024;
+/** Milliseconds after the last such entry before the next, so that many small moves share one. */
+const SWEEP_PAUSE = 100;
+
+/** On a leader: admits the pieces that other groups send, and deletes the keys that moves leave behind. */
+export class Intake {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  /** By source: when its last piece came, or when this node began to lead. */
+  readonly #heardAt: Map<string, number> = new Map();
+  #isTidying = false;
+  #sweptAt: number = Number.NEGATIVE_INFINITY;
+
+  constructor(host: GroupsHost, store: SlotStore) {
+    this.#host = host;
+    this.#store = store;
+    host.events.leadershipChanged.add(() => this.#heardAt.clear());
+    host.events.turnEnded.add(({ keyspace: { slots } }) => {
+      if (slots !== null && slots.state.stale.length > 0) this.#sweep(slots.state);
+    });
+    host.events.memberTick.add(({ keyspace: { slots } }) => {
+      if (slots !== null) this.#dropSilent(slots.state);
+    });
+  }
+
+  piece({ piece, needs }: PieceMessage, keys: Buffer, done: Done): void {
+    const { leader } = this.#store;
+    const refusal =
+      leader === null ? LEADER_CHANGED : needs && this.#refusal(leader, piece.clock, needs);
+    if (refusal !== null) {
+      done(refusal);
+      return;
+    }
+    this.#heardAt.set(piece.source, this.#host.now());
+    // Without the cluster's users, anybody could read the keys here.
+    if (leader !== null && standingOf(leader.keyspace) !== 'complete') {
+      done('busy');
+      return;
+    }
+    const append = (): void => this.#store.change({ kind: 'piece', piece }, done, keys);
+    leader?.snapshots.writers.whenRoom(append);
+  }
+
+  #refusal({ keyspace, clock }: Replica, time: number, needs: Needs): ErrorReply | null {
+    const { settings, facts, world } = this.#host;
+    if (needs.databases > keyspace.count) {
+      return new ErrorReply(
+        `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
+      );
+    }
+    const ahead = Math.round(time - clock.read());
+    if (ahead > MAX_AHEAD || ahead < -MAX_BEHIND) {
+      return new ErrorReply(
+        `ERR its clock is ${Math.abs(ahead)} ms ${ahead > 0 ? 'behind' : 'ahead of'} the source's, so keys ` +
+          'would expire at the wrong time. Synchronize the clocks of the machines',
+      );
+    }
+    const isCapped = settings.maxmemory > 0 && settings.maxmemoryPolicy === 'noeviction';
+    const limit = Math.min(
+      isCapped ? settings.maxmemory : Number.POSITIVE_INFINITY,
+      world.process.limits.usable,
+    );
+    if (facts.outOfMemory === null && keyspace.bytes + needs.bytes <= limit) return null;
+    return new ErrorReply(
+      `OOM it is too full: it uses ${keyspace.bytes} of ${Math.floor(limit)} bytes, and the slots need ` +
+        `${needs.bytes} more. Raise its maxmemory, or move fewer slots`,
+    );
+  }
+
+  #sweep(state: SlotState): void {
+    const { leader } = this.#store;
+    if (leader === null || this.#isTidying || leader.space.refusal !== null) return;
+    if (this.#host.now() < this.#sweptAt + SWEEP_PAUSE) return;
+    const slots = sweepable(state);
+    const keys: string[] = [];
+    let db = 0;
+    for (const database of leader.keyspace.databases().filter(({ size }) => size > 0)) {
+      const { slotKeys } = database;
+      let bytes = 0;
+      for (const slot of slotsOf(slots)) {
+        for (const key of slotKeys.names(slot, SWEEP_KEYS - keys.length)) {
+          if (bytes < SWEEP_BYTES) keys.push(key);
+          bytes += key.length;
+        }
+        if (keys.length >= SWEEP_KEYS || bytes >= SWEEP_BYTES) break;
+      }
+      db = database.index;
+      if (keys.length > 0) break;
+    }
+    this.#isTidying = true;
+    this.#store.change({ kind: 'sweep', db, keys }, () => {
+      this.#isTidying = false;
+      if (this.#store.view?.state.stale.length === 0) this.#sweptAt = this.#host.now();
+    });
+  }
+
+  #dropSilent({ arrivals }: SlotState): void {
+    if (arrivals.length === 0 || this.#store.leader === null) return;
+    const now = this.#host.now();
+    for (const { source, attempt } of arrivals) {
+      const heardAt = this.#heardAt.get(source);
+      if (heardAt !== undefined && now - heardAt < ARRIVAL_TIMEOUT) continue;
+      this.#heardAt.set(source, now);
+      if (heardAt !== undefined) this.#store.change({ kind: 'drop', source, attempt }, () => {});
+    }
+  }
+}

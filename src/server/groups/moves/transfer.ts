@@ -1,0 +1,174 @@
+import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { handedTo, type Piece } from '../../../slots/hand-over.ts';
+import { rangeAt } from '../../../slots/ranges.ts';
+import type { Attempt, EpochRange } from '../../../slots/state.ts';
+import type { Calls } from '../calls/calls.ts';
+import type { GroupsHost } from '../host.ts';
+import type { PieceMessage } from '../messages.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { OutgoingKeys } from './outgoing-keys.ts';
+
+/** Building or applying a piece takes a few milliseconds. */
+const PIECE_BYTES = 256 * 1024;
+const MAX_PIECES_IN_FLIGHT = 3;
+/** Milliseconds after which slots are released although their clients write faster than they are copied. */
+const MAX_CATCH_UP = 120_000;
+
+const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
+
+/** `again`: start another attempt. */
+export type TransferEnd = 'moved' | 'again' | ErrorReply;
+
+export interface TransferSetup {
+  readonly host: GroupsHost;
+  readonly store: SlotStore;
+  readonly calls: Calls;
+  readonly replica: Replica;
+  readonly source: string;
+  readonly target: string;
+  readonly slots: readonly EpochRange[];
+  readonly attempt: Attempt;
+  /** Memory that the target needs for these slots and those that follow. */
+  readonly bytes: number;
+  /** The time of their release, if an earlier attempt has got that far. */
+  readonly releasedAt: number | null;
+  readonly ended: (end: TransferEnd) => void;
+}
+
+/**
+ * One attempt to hand a batch of slots over, on the source's leader: copy while clients go on, release,
+ * send what has changed meanwhile, and note that the target has taken them. See `src/slots/SPEC.md`.
+ */
+export class Transfer {
+  readonly #setup: TransferSetup;
+  readonly #keys: OutgoingKeys;
+  #phase: 'copying' | 'releasing' | 'released' | 'sent' | 'over';
+  #releasedAt: number | null;
+  readonly #startedAt: number;
+  #sent = 0;
+  #stored = 0;
+  /** The last piece had room to spare. */
+  #hasCaughtUp = false;
+  /** Bytes that the target has stored. */
+  bytes = 0;
+
+  constructor(setup: TransferSetup) {
+    this.#setup = setup;
+    this.#keys = new OutgoingKeys(setup.replica.keyspace, setup.slots);
+    this.#releasedAt = setup.releasedAt;
+    this.#phase = setup.releasedAt === null ? 'copying' : 'released';
+    this.#startedAt = setup.host.now();
+    setup.host.pubsub.observers.set(this.#keys, true);
+  }
+
+  get slots(): readonly EpochRange[] {
+    return this.#setup.slots;
+  }
+
+  get keys(): number {
+    return this.#keys.count;
+  }
+
+  /** From now on it cannot be cancelled. */
+  get isReleasing(): boolean {
+    return this.#phase !== 'copying';
+  }
+
+  /** Commands wait from the moment that the release is appended, so that none follows it in the log. */
+  holds(slot: number): boolean {
+    return this.#phase === 'releasing' && rangeAt(this.#setup.slots, slot) !== undefined;
+  }
+
+  /** Sends one piece, or releases the slots. */
+  advance(): void {
+    if (this.#phase !== 'copying' && this.#phase !== 'released') return;
+    if (this.#keys.isVoid) {
+      this.end('again');
+      return;
+    }
+    const inFlight = this.#sent - this.#stored;
+    if (inFlight >= (this.#stored === 0 ? 1 : MAX_PIECES_IN_FLIGHT)) return;
+    const isLate = this.#setup.host.now() - this.#startedAt > MAX_CATCH_UP + this.bytes / 1000;
+    if (this.#phase === 'released' || !(this.#hasCaughtUp || (isLate && this.#stored > 0)))
+      this.#send();
+    else if (inFlight === 0) this.#release();
+  }
+
+  #send(): void {
+    const { calls, replica, source, target, attempt, slots, bytes } = this.#setup;
+    const keys = new MovedKeys();
+    this.#hasCaughtUp = this.#keys.fill(keys, PIECE_BYTES);
+    const isLast = this.#hasCaughtUp && this.#phase === 'released';
+    if (isLast) {
+      this.#keys.addDeadlines(keys);
+      this.#phase = 'sent';
+    }
+    const clock = this.#releasedAt ?? replica.clock.read();
+    const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock };
+    const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
+    const message: PieceMessage = { piece, needs: this.#releasedAt === null ? needs : null };
+    const words = ['RAFT.SLOTS', 'PIECE', target, JSON.stringify(message), keys.bytes];
+    const { size } = keys;
+    calls.toGroup(target, words, (reply) => this.#answered(reply, size));
+    replica.turns.request();
+  }
+
+  #answered(reply: Reply, bytes: number): void {
+    if (this.#phase === 'over') return;
+    if (reply === 'stored') {
+      this.#stored++;
+      this.bytes += bytes;
+      this.advance();
+    } else if (reply === 'taken') this.#taken();
+    else this.end(isError(reply) ? reply : 'again');
+  }
+
+  #release(): void {
+    const { host, store, target, slots } = this.#setup;
+    this.#phase = 'releasing';
+    const released = (reply: Reply): void => {
+      if (this.#phase === 'over') return;
+      if (isError(reply)) {
+        this.#phase = 'copying';
+        this.end(reply);
+        return;
+      }
+      this.#releasedAt = store.view?.state.departure?.clock ?? 0;
+      this.#phase = 'released';
+      this.advance();
+    };
+    // They arrived before this entry was appended, so its commit confirms them.
+    const runReads = (): void =>
+      host.reads.runWaiting((slot) => rangeAt(slots, slot) !== undefined);
+    store.change({ kind: 'release', target, slots }, released, undefined, runReads);
+  }
+
+  #taken(): void {
+    const { store, target, slots } = this.#setup;
+    if (this.#releasedAt === null) {
+      this.end(NOT_HOLDER);
+      return;
+    }
+    this.#phase = 'sent';
+    const news = { ranges: handedTo(target, slots), groups: [] };
+    store.change({ kind: 'news', news }, (reply) => this.end(isError(reply) ? reply : 'moved'));
+  }
+
+  end(end: TransferEnd): void {
+    if (this.#phase === 'over') return;
+    const { host, calls, source, target, attempt, ended } = this.#setup;
+    if (this.#phase === 'copying' && this.#sent > 0 && end !== 'again') {
+      calls.toGroup(
+        target,
+        ['RAFT.SLOTS', 'DROP', target, source, ...attempt.map(String)],
+        () => {},
+      );
+    }
+    this.#phase = 'over';
+    host.pubsub.observers.set(this.#keys, false);
+    this.#keys.close();
+    ended(end);
+  }
+}

@@ -1,0 +1,276 @@
+import {
+  asLogIndex,
+  asTerm,
+  type LogIndex,
+  NO_INDEX,
+  NO_TERM,
+  type Term,
+} from '../../../base/ids.ts';
+import type { HostPort } from '../../../commands/local.ts';
+import {
+  FRAME_ALIVE,
+  FRAME_PROXY_CLOCK,
+  FRAME_PROXY_COMMAND,
+  FRAME_PROXY_REPLY,
+  FRAME_PROXY_USER,
+  type Frame,
+  FrameReader,
+  frameHead,
+} from '../../../replica/links/frame.ts';
+import { FrameWriter } from '../../../replica/links/frame-writer.ts';
+import { readNumbers } from '../../../replica/links/packed-numbers.ts';
+import { encryptsLinks } from '../../../replica/links/peer-link.ts';
+import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
+import { encodeCommand } from '../../../resp/command-encoder.ts';
+import type { Socket, Timer } from '../../../world/world.ts';
+import { nameOf } from '../../node/request.ts';
+import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
+import { isPassing, Locator, login } from '../calls/locator.ts';
+import type { GroupsHost } from '../host.ts';
+import type { Forward } from './forward.ts';
+import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
+
+/** Milliseconds before another node is tried, and after a redirect. */
+const RETRY_DELAY = 30;
+const REDIRECT_DELAY = 2;
+/** Election timeouts of silence after which the connection is replaced. */
+const SILENT_ELECTIONS = 1.5;
+const MAX_GREETING_BYTES = 4096;
+
+/** What a new connection tells of the commands that earlier ones left unanswered. */
+export interface Recovery {
+  /** By sequence number. Empty: it ran, and its reply is lost. */
+  readonly outcomes: ReadonlyMap<number, Buffer>;
+  /** A write without an outcome has not run. */
+  readonly isComplete: boolean;
+}
+
+export interface GroupLinkEvents {
+  ready(link: GroupLink, recovery: Recovery): void;
+  reply(forward: Forward, status: ProxyReplyHead['status'], body: Buffer): void;
+}
+
+/**
+ * This node's link to the leader of one group. Its writes name an origin, whose outcomes that group's nodes
+ * keep until they are acknowledged. So after a lost connection any leader can tell what has run.
+ */
+export class GroupLink {
+  readonly #host: GroupsHost;
+  readonly #group: string;
+  readonly #locator: Locator;
+  readonly #events: GroupLinkEvents;
+  readonly #node: number;
+  readonly #incarnation: number;
+  /** Sent over this connection or an earlier one, by sequence number. */
+  readonly unanswered: Map<number, Forward> = new Map();
+  isReady = false;
+  /** Why it was last closed. */
+  failure = 'no address is known';
+  /** When it last sent a command or was ready. */
+  usedAt: number;
+  readyAt: number;
+  #sequence = 0;
+  #acknowledged: LogIndex = NO_INDEX;
+  #term: Term = NO_TERM;
+  #socket: Socket | null = null;
+  #address: HostPort | undefined;
+  #writer: FrameWriter = new FrameWriter();
+  #outcomes: Map<number, Buffer> = new Map();
+  #user = '';
+  /** The leader's clock minus this node's, at least. */
+  #clockOffset = 0;
+  #heardAt = 0;
+  #timer: Timer | null = null;
+
+  constructor(
+    host: GroupsHost,
+    group: string,
+    addresses: () => readonly HostPort[],
+    events: GroupLinkEvents,
+  ) {
+    this.#host = host;
+    this.#group = group;
+    this.#locator = new Locator(addresses);
+    this.#events = events;
+    this.#node = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
+    this.#incarnation = host.world.random.uint32();
+    this.usedAt = host.now();
+    this.readyAt = this.usedAt;
+    this.#connect();
+  }
+
+  send(forward: Forward, attempt: number): void {
+    const { pending, body, isWrite } = forward;
+    const { user, session, db, protocol } = pending;
+    const now = this.#host.now();
+    if (user !== this.#user) {
+      this.#user = user;
+      this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
+    }
+    const request = ++this.#sequence;
+    const deadline = Math.max(
+      0,
+      Math.floor(now + this.#clockOffset + this.#host.settings.raftProxyResponseTimeout),
+    );
+    const origin = isWrite
+      ? {
+          incarnation: this.#incarnation,
+          acknowledged: this.#acknowledged,
+          waited: pending.waitedUntil(now),
+        }
+      : null;
+    const head = {
+      request,
+      session: session.id,
+      attempt,
+      term: this.#term,
+      deadline,
+      db,
+      protocol,
+      origin,
+    };
+    this.#writer.head(FRAME_PROXY_COMMAND, commandNumbers(head), body.length);
+    this.#writer.add(body);
+    forward.sequence = request;
+    forward.since = now;
+    this.usedAt = now;
+    this.unanswered.set(request, forward);
+    this.#host.touch();
+  }
+
+  /** Sent at once, if the link is ready. */
+  tell(type: number, numbers: readonly number[]): void {
+    if (!this.isReady) return;
+    this.#writer.head(type, numbers, 0);
+    this.flush();
+  }
+
+  flush(): void {
+    if (this.#socket !== null) this.#writer.flush(this.#socket);
+  }
+
+  tick(now: number): void {
+    if (this.#socket === null) return;
+    if (this.isReady) this.readyAt = now;
+    this.tell(FRAME_ALIVE, []);
+    const isSilent =
+      now - this.#heardAt > SILENT_ELECTIONS * this.#host.settings.raftElectionTimeout;
+    if (isSilent) this.renew('no answer');
+    else if (this.#locator.hasNews(this.#address)) this.renew('it no longer leads', REDIRECT_DELAY);
+  }
+
+  renew(why: string, delay: number = RETRY_DELAY): void {
+    if (this.#address !== undefined) this.failure = `${nameOf(this.#address)}: ${why}`;
+    this.close();
+    this.#timer = this.#host.world.timers.after(delay, () => this.#connect());
+  }
+
+  close(): void {
+    const socket = this.#socket;
+    this.#socket = null;
+    this.isReady = false;
+    this.#timer?.cancel();
+    // What it has not delivered yet must not arrive later.
+    socket?.reset();
+  }
+
+  #connect(): void {
+    const { world, settings } = this.#host;
+    this.#address = this.#locator.next();
+    if (this.#address === undefined) {
+      this.renew('', settings.raftReconnectInterval);
+      return;
+    }
+    this.#writer = new FrameWriter();
+    this.#outcomes = new Map();
+    this.#user = '';
+    this.#heardAt = this.#host.now();
+    const auth = login(settings);
+    const open = encodeCommand([
+      'RAFT.SLOTS',
+      'PROXY',
+      this.#group,
+      `${this.#node}`,
+      `${this.#incarnation}`,
+    ]);
+    const greeting = auth === null ? [open] : [auth, open];
+    const reader = new LinkReader(greeting.length);
+    const { host, port } = this.#address;
+    const socket: Socket = world.network.connect(
+      { host, port, tls: encryptsLinks(settings) },
+      {
+        connected: () => void socket.writev(greeting),
+        data: (chunk) => {
+          reader.push(chunk);
+          while (socket === this.#socket) {
+            this.#heardAt = this.#host.now();
+            const next = reader.next();
+            if (next === null) return;
+            if (typeof next === 'string') this.#refused(next);
+            else this.#receive(next);
+          }
+        },
+        closed: (error) => {
+          if (socket === this.#socket) this.renew(error?.message ?? 'connection closed');
+        },
+      },
+    );
+    this.#socket = socket;
+  }
+
+  #refused(error: string): void {
+    if (this.#locator.refused(error)) this.renew(error, REDIRECT_DELAY);
+    else
+      this.renew(error, isPassing(error) ? RETRY_DELAY : this.#host.settings.raftElectionTimeout);
+  }
+
+  #receive({ type, header, body }: Frame): void {
+    if (type === FRAME_PROXY_REPLY) {
+      const head = unpackReplyHead(header);
+      const forward = head === null ? undefined : this.unanswered.get(head.request);
+      if (head !== null && forward !== undefined) this.#events.reply(forward, head.status, body);
+      return;
+    }
+    const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];
+    if (type === FRAME_PROXY_CLOCK) this.#clockOffset = first - this.#host.now();
+    else if (type === FRAME_SETTLED) this.#acknowledged = asLogIndex(first);
+    else if (type === FRAME_OUTCOME && this.unanswered.has(first)) this.#outcomes.set(first, body);
+    else if (type === FRAME_READY) {
+      const recovery = { outcomes: this.#outcomes, isComplete: droppedUpTo <= this.#acknowledged };
+      this.#outcomes = new Map();
+      this.#term = asTerm(first);
+      this.#acknowledged = asLogIndex(applied);
+      this.isReady = true;
+      this.readyAt = this.#host.now();
+      this.#events.ready(this, recovery);
+    }
+  }
+}
+
+/** Reads the one-line replies to the greeting, and frames after them. */
+class LinkReader {
+  readonly #frames: FrameReader = new FrameReader();
+  #lines: number;
+  #text = '';
+
+  constructor(lines: number) {
+    this.#lines = lines;
+  }
+
+  push(chunk: Buffer): void {
+    if (this.#lines === 0) this.#frames.push(chunk);
+    else this.#text += chunk.latin1Slice();
+  }
+
+  /** A string: the error that ends the connection. */
+  next(): Frame | string | null {
+    while (this.#lines > 0) {
+      const end = this.#text.indexOf('\r\n');
+      if (end === -1) return this.#text.length > MAX_GREETING_BYTES ? 'malformed greeting' : null;
+      if (!this.#text.startsWith('+')) return this.#text.slice(1, end);
+      this.#text = this.#text.slice(end + 2);
+      if (--this.#lines === 0) this.#frames.push(Buffer.from(this.#text, 'latin1'));
+    }
+    return this.#frames.next();
+  }
+}

@@ -1,0 +1,348 @@
+import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
+import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
+import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../../replica/links/frame.ts';
+import { interruptedAt, interruption } from '../../../replica/outcomes/interruption.ts';
+import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { NO_SLOT } from '../../../slots/key-slot.ts';
+import { decodeCommand } from '../../observe/carried.ts';
+import {
+  ANSWERED_LATE,
+  NOT_LEADING,
+  NOT_RUN,
+  type ProxyReplyHead,
+  UNBLOCK_WHYS,
+  type UnblockWhy,
+} from '../../proxy/protocol.ts';
+import { resumedAt, unblockedReply } from '../../proxy/resending.ts';
+import { REPLY_FROM_ELSEWHERE } from '../../session/reply-state.ts';
+import type { PendingReply, Session } from '../../session/session.ts';
+import { decoded } from '../../session/transactions.ts';
+import type { Calls } from '../calls/calls.ts';
+import type { GroupsHost } from '../host.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { Forward, type GroupLane, groupLaneOf } from './forward.ts';
+import { GroupLink, type Recovery } from './group-link.ts';
+
+const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that serves the slot');
+const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
+
+/** Bytes that a client may send before its pipeline has to run empty once. */
+const MAX_LANE_BYTES: number = 32 * 1024 * 1024;
+const MAX_BACKOFF = 20;
+/** Election timeouts that another group gets on top of the hold time, split votes included. */
+const ELECTION_GRACE = 4;
+/** Milliseconds after which an unused link is closed. */
+const IDLE_LINK = 60_000;
+/** The first byte of an encoded error. */
+const MINUS = 45;
+
+/** Sends the commands of plain clients to the groups that serve their slots, in order and exactly once. */
+export class GroupProxy {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #calls: Calls;
+  readonly #links: Map<string, GroupLink> = new Map();
+  /** Lanes with commands that wait to be sent. */
+  readonly #lanes: Set<GroupLane> = new Set();
+  readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
+    requests: 0,
+    resent: 0,
+    recovered: 0,
+    failed: 0,
+  };
+
+  constructor(host: GroupsHost, store: SlotStore, calls: Calls) {
+    this.#host = host;
+    this.#store = store;
+    this.#calls = calls;
+    host.events.tick.add(() => this.#tick());
+    host.events.sessionClosed.add((session) => this.#sessionClosed(session));
+    host.events.closing.add(() => this.#close());
+  }
+
+  /** Whether the client expects every key at this node. Invalidations do not cross groups. */
+  isPlain({ transport, knowsCluster, readOnly, tracking }: Session): boolean {
+    if (transport.kind !== 'socket') return transport.kind === 'own';
+    if (this.#store.isApart) return false;
+    return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
+  }
+
+  isFullFor(session: Session): boolean {
+    return session.groupLane?.isIdle === false && groupLaneOf(session).bytes > MAX_LANE_BYTES;
+  }
+
+  /** Whether a command that was meant for this group's leader, and has not run, goes by its slot instead. */
+  wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
+    const { view, isAwaited } = this.#store;
+    if (view === null && !isAwaited) return false;
+    if (pending.slot === NO_SLOT)
+      pending.slot = slotOfCommand(this.#host.table, pending.command, decodeCommand(body));
+    return pending.slot >= 0 && (wasRefused || this.isPlain(pending.session));
+  }
+
+  /** Its reply always comes, sooner or later. All earlier commands of its session are here or answered. */
+  forward(pending: PendingReply, body: Buffer): void {
+    this.stats.requests++;
+    pending.state = REPLY_FROM_ELSEWHERE;
+    pending.header = null;
+    pending.record = null;
+    const forward = new Forward(pending, body, this.#host.now());
+    const { lane } = forward;
+    lane.bytes = (lane.isIdle ? 0 : lane.bytes) + body.length;
+    lane.wait(forward);
+    this.#send(lane);
+  }
+
+  /** A command that was blocked on this leader has ended. True: its slot has left, and it follows. */
+  resumes(pending: PendingReply, reply: Reply): boolean {
+    const position = interruptedAt(reply);
+    const { session, sent, isGone } = pending;
+    if (position === null || sent === null || session.remote !== null || isGone) return false;
+    const { view } = this.#store;
+    if (view === null || !this.wants(pending, sent, true) || view.serves(pending.slot))
+      return false;
+    pending.sent = resumedAt(sent, position);
+    this.forward(pending, pending.sent);
+    return true;
+  }
+
+  #send(lane: GroupLane): void {
+    const { waiting, session } = lane;
+    for (let next = waiting[0]; next !== undefined && this.#dispose(next); next = waiting[0]);
+    if (waiting.length > 0) this.#lanes.add(lane);
+    else this.#lanes.delete(lane);
+    if (!lane.isIdle) return;
+    if (session.gone)
+      for (const group of lane.groups)
+        this.#links.get(group)?.tell(FRAME_PROXY_CLOSE, [session.id]);
+    // Its commands that waited for the forwarded ones may go on.
+    session.resumes = true;
+    session.host.dirty(session);
+  }
+
+  /** Sends or answers the first waiting command of its lane. False: it must wait. */
+  #dispose(forward: Forward): boolean {
+    const { pending, lane } = forward;
+    const { slot, session } = pending;
+    const { view } = this.#store;
+    if (view === null || lane.isBackingOff) return false;
+    const { self } = view.state;
+    const group = slot < 0 ? self : view.destination(slot);
+    if (group === undefined || (group !== self && !this.isPlain(session))) {
+      if (lane.sent > 0) return false;
+      lane.waiting.shift();
+      session.finish(
+        pending,
+        group === undefined ? NOT_SERVED : movedTo(view, slot, session.isSecure),
+      );
+      return true;
+    }
+    if (!lane.mayTake(forward, group)) return false;
+    const link = this.#linkTo(group);
+    if (!link.isReady) return false;
+    lane.waiting.shift();
+    lane.take(forward, group);
+    link.send(forward, lane.attempt);
+    return true;
+  }
+
+  #linkTo(group: string): GroupLink {
+    let link = this.#links.get(group);
+    if (link === undefined) {
+      link = new GroupLink(this.#host, group, () => this.#calls.addresses(group), {
+        ready: (ready, recovery) => this.#recover(ready, recovery),
+        reply: (forward, status, body) => this.#reply(forward, status, body),
+      });
+      this.#links.set(group, link);
+    }
+    link.usedAt = this.#host.now();
+    return link;
+  }
+
+  #settle(forward: Forward): void {
+    this.#links.get(forward.lane.group)?.unanswered.delete(forward.sequence);
+    forward.lane.settle(forward);
+  }
+
+  #reply(forward: Forward, status: ProxyReplyHead['status'], body: Buffer): void {
+    const { pending, lane } = forward;
+    this.#settle(forward);
+    if (status === NOT_LEADING || status === NOT_RUN) {
+      if (status === NOT_LEADING) this.#links.get(lane.group)?.renew('it no longer leads');
+      this.#backOff(lane);
+      this.#retry(forward);
+    } else {
+      lane.backoff = 0;
+      pending.hasWaited = status === ANSWERED_LATE;
+      this.#answer(forward, new EncodedReply(body));
+    }
+    this.#send(lane);
+  }
+
+  /** The slot is on its way, or this node has not heard yet where it went. */
+  #backOff(lane: GroupLane): void {
+    lane.isRefused = true;
+    if (lane.isBackingOff) return;
+    lane.isBackingOff = true;
+    lane.backoff = Math.min(MAX_BACKOFF, lane.backoff + 1);
+    this.#host.world.timers.after(lane.backoff, () => {
+      lane.isBackingOff = false;
+      this.#send(lane);
+    });
+  }
+
+  #answer(forward: Forward, reply: EncodedReply): void {
+    const { pending } = forward;
+    const position = pending.isPatient ? interruptedAt(reply) : null;
+    if (position !== null) {
+      forward.body = resumedAt(forward.body, position);
+      forward.waitsSince = this.#host.now();
+      pending.sent = forward.body;
+      this.#retry(forward);
+      return;
+    }
+    if (reply.bytes[0] === MINUS) pending.session.host.countError(decoded(reply));
+    pending.session.finish(pending, reply);
+  }
+
+  /** The command has had no effect. */
+  #retry(forward: Forward): void {
+    const { pending, unblocked } = forward;
+    pending.hasWaited = false;
+    if (unblocked !== null) pending.session.finish(pending, unblockedReply(pending, unblocked));
+    else if (pending.isGone) this.#fail(forward, NOT_SENT);
+    else forward.lane.wait(forward);
+  }
+
+  /** A blocked client is disconnected instead, since workers exit on errors. */
+  #fail({ pending }: Forward, error: ErrorReply): void {
+    this.stats.failed++;
+    pending.session.finish(pending, pending.isPatient ? interruption() : error);
+  }
+
+  /** A new connection is ready: settles what the earlier ones left unanswered. */
+  #recover(link: GroupLink, { outcomes, isComplete }: Recovery): void {
+    const forwards = [...link.unanswered];
+    const lastRun = new Map<GroupLane, number>();
+    for (const [sequence, { lane, isWrite }] of forwards) {
+      if (outcomes.has(sequence) || (isWrite && !isComplete)) lastRun.set(lane, sequence);
+    }
+    const now = this.#host.now();
+    for (const [sequence, forward] of forwards) {
+      const outcome = outcomes.get(sequence);
+      this.#settle(forward);
+      if (outcome !== undefined && outcome.length > 0) {
+        this.stats.recovered++;
+        this.#answer(forward, new EncodedReply(outcome));
+      } else if (outcome !== undefined || (forward.isWrite && !isComplete))
+        this.#fail(forward, UNKNOWN);
+      else if (sequence < (lastRun.get(forward.lane) ?? 0)) this.#fail(forward, refusalOf(forward));
+      else {
+        this.stats.resent++;
+        forward.waitsSince = now;
+        this.#retry(forward);
+      }
+    }
+    for (const lane of new Set([...forwards.map(([, { lane }]) => lane), ...this.#lanes]))
+      this.#send(lane);
+  }
+
+  /** Ends a client's blocking command; false: none is here. */
+  unblock(session: Session, why: UnblockWhy): boolean {
+    if (session.groupLane === null) return false;
+    const lane = groupLaneOf(session);
+    const forward = lane.blocked;
+    if (forward === null || forward.pending !== session.blockedOn) return false;
+    forward.unblocked = why;
+    if (forward.sequence !== 0) {
+      this.#links
+        .get(lane.group)
+        ?.tell(FRAME_PROXY_UNBLOCK, [session.id, UNBLOCK_WHYS.indexOf(why)]);
+    } else if (lane.waiting.at(-1) === forward) {
+      lane.waiting.pop();
+      session.finish(forward.pending, unblockedReply(forward.pending, why));
+      this.#send(lane);
+    }
+    return true;
+  }
+
+  /** What a blocking command has taken is put back from here, so its reply must still come. */
+  #sessionClosed(session: Session): void {
+    if (session.groupLane === null) return;
+    const lane = groupLaneOf(session);
+    lane.waiting.length = 0;
+    this.unblock(session, 'hung-up');
+    this.#send(lane);
+  }
+
+  flush(): void {
+    if (this.#links.size > 0) for (const link of this.#links.values()) link.flush();
+  }
+
+  #tick(): void {
+    if (this.#links.size === 0 && this.#lanes.size === 0) return;
+    const { raftElectionHold, raftElectionTimeout, raftProxyResponseTimeout } = this.#host.settings;
+    const now = this.#host.now();
+    const holdTime = raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
+    for (const [group, link] of this.#links) {
+      link.tick(now);
+      // By then the leader would refuse it as late.
+      const limit = now - Math.max(holdTime, raftProxyResponseTimeout);
+      this.#expireUnanswered(link, limit);
+      if (link.unanswered.size > 0 || now - link.usedAt < IDLE_LINK) continue;
+      this.#links.delete(group);
+      link.close();
+    }
+    for (const lane of this.#lanes) this.#expireWaiting(lane, now - holdTime);
+  }
+
+  #expireUnanswered(link: GroupLink, limit: number): void {
+    for (const forward of link.unanswered.values()) {
+      const { pending, lane, since } = forward;
+      if (since > limit) return;
+      if (pending.isPatient) {
+        // It stays: it may have taken an element, which must be put back.
+        if (link.readyAt <= limit && !pending.session.gone) pending.session.transport.close();
+        continue;
+      }
+      this.#settle(forward);
+      this.#fail(forward, UNKNOWN);
+      this.#send(lane);
+    }
+  }
+
+  /** Gives up commands that no group has run, unless they only wait for earlier ones to be settled. */
+  #expireWaiting(lane: GroupLane, limit: number): void {
+    const { waiting } = lane;
+    if (lane.sent > 0 && !lane.isRefused) {
+      for (const forward of waiting) forward.waitsSince = this.#host.now();
+    }
+    while (lane.sent === 0 && waiting[0] !== undefined && waiting[0].waitsSince <= limit) {
+      const forward = waiting.shift() as Forward;
+      const group = this.#store.view?.destination(forward.pending.slot);
+      const link = this.#links.get(group ?? '');
+      const why = link?.isReady === false ? link.failure : 'it is being moved';
+      this.#fail(
+        forward,
+        new ErrorReply(`CLUSTERDOWN Hash slot ${forward.pending.slot} is not available: ${why}`),
+      );
+    }
+    this.#send(lane);
+  }
+
+  #close(): void {
+    for (const link of this.#links.values()) {
+      link.close();
+      for (const forward of link.unanswered.values()) this.#fail(forward, UNKNOWN);
+    }
+    for (const { waiting } of this.#lanes)
+      for (const forward of waiting.splice(0)) this.#fail(forward, NOT_SENT);
+    this.#links.clear();
+  }
+}
+
+/** For a command that has no entry although a later one of its client has: the leader refused it. */
+function refusalOf({ pending: { command }, body }: Forward): ErrorReply {
+  const request = command.kind === 'local' ? null : command.parse(decodeCommand(body));
+  return isError(request) ? request : NOT_SENT;
+}

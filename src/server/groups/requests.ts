@@ -1,0 +1,210 @@
+import { DEFERRED, type Deferred } from '../../commands/local.ts';
+import { parseAddress } from '../../commands/raft/address.ts';
+import { INVALID_ADDRESS } from '../../commands/raft/errors.ts';
+import { parseRanges } from '../../commands/slots/arguments.ts';
+import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { forgotten, isInUse } from '../../slots/directory.ts';
+import { formatRanges, overlap, type SlotRange } from '../../slots/ranges.ts';
+import { heldBy } from '../../slots/state.ts';
+import { JOINING, LOADING } from '../errors.ts';
+import { redirect } from '../node/redirect.ts';
+import type { Session } from '../session/session.ts';
+import type { Founding } from './founding.ts';
+import type { Gossip } from './gossip.ts';
+import type { Done, GroupsHost } from './host.ts';
+import { readNews, readPiece } from './messages.ts';
+import type { Intake } from './moves/intake.ts';
+import type { Moves } from './moves/moves.ts';
+import { LEADER_CHANGED } from './own-proposal.ts';
+import type { InboundLinks } from './proxy/inbound-links.ts';
+import { EXTERNAL, type SlotStore } from './slot-store.ts';
+
+const SYNTAX = new ErrorReply('ERR unknown subcommand or wrong number of arguments for RAFT.SLOTS');
+const NODES_ONLY = new ErrorReply(
+  'WRONGPASS only nodes may send this: authenticate with raft.cluster-password',
+);
+const NOT_SHARDED = new ErrorReply('ERR this group is not linked to another: use CLUSTER MEET');
+const ADMIT_LOSS = 'ACCEPT-DATA-LOSS';
+
+export interface RequestParts {
+  readonly store: SlotStore;
+  readonly founding: Founding;
+  readonly gossip: Gossip;
+  readonly moves: Moves;
+  readonly intake: Intake;
+  readonly inbound: InboundLinks;
+  /** The JSON of RAFT.SLOTS STATE. */
+  describe(): string;
+}
+
+/** A subcommand of RAFT.SLOTS that a leader or a guest serves. `args` begin after its name. */
+export interface Handler {
+  /** Negative: at least so many. */
+  readonly arity: number;
+  /** Who sends it. A `group` names the receiver's id first, in case another one has its address now. */
+  readonly from: 'operator' | 'stranger' | 'group';
+  run(args: Args, done: Done): void;
+}
+
+/** RAFT.SLOTS: what groups send each other, and what the CLUSTER commands become on a leader. */
+export class Requests {
+  readonly #host: GroupsHost;
+  readonly #parts: RequestParts;
+  readonly #handlers: Map<string, Handler> = new Map();
+
+  constructor(host: GroupsHost, parts: RequestParts) {
+    this.#host = host;
+    this.#parts = parts;
+    const { store, founding, gossip, moves, intake } = parts;
+    this.add('MEET', 'stranger', 2, (args, done) =>
+      valid(readNews(args.string(1)), done, (news) => gossip.met(args.string(0), news, done)),
+    );
+    this.add('NEWS', 'group', 2, (args, done) =>
+      valid(readNews(args.string(1)), done, (news) => gossip.heard(news, done)),
+    );
+    this.add('FOUND', 'group', 1, (_args, done) => founding.fromGuest(done));
+    this.add('PIECE', 'group', 3, (args, done) => {
+      const keys = Buffer.from(args.buffer.subarray(args.start(2), args.end(2)));
+      if (host.node.replica === null)
+        founding.fromGuest((reply) => done(isError(reply) ? reply : 'busy'));
+      else valid(readPiece(args.string(1)), done, (message) => intake.piece(message, keys, done));
+    });
+    this.add('DROP', 'group', 4, (args, done) => {
+      const attempt = [Number(args.string(2)) || 0, Number(args.string(3)) || 0] as const;
+      store.change({ kind: 'drop', source: args.string(1), attempt }, done);
+    });
+    this.add('LINK', 'operator', 1, (args, done) =>
+      valid(parseAddress(args.string(0)) ?? INVALID_ADDRESS, done, (address) =>
+        gossip.meet(address, done),
+      ),
+    );
+    this.add('CLAIM', 'operator', -1, (args, done) =>
+      valid(parseRanges(args.strings()), done, (slots) => this.#claim(slots, done)),
+    );
+    this.add('MOVE', 'operator', -2, (args, done) =>
+      valid(
+        store.view === null ? NOT_SHARDED : parseRanges(args.strings().slice(1)),
+        done,
+        (slots) => moves.start(args.string(0), slots, done),
+      ),
+    );
+    this.add('CANCEL', 'operator', -1, (args, done) =>
+      valid(parseRanges(args.strings()), done, (slots) => {
+        moves.cancel((move) => overlap(move.slots, slots));
+        done(OK);
+      }),
+    );
+    this.add('FORGET', 'operator', 1, (args, done) => this.#forget(args.string(0), done));
+    this.add('SEIZE', 'operator', -1, (args, done) => this.#seize(args, done));
+  }
+
+  add(name: string, from: Handler['from'], arity: number, run: Handler['run']): void {
+    this.#handlers.set(name, { arity, from, run });
+  }
+
+  /** From a connection. */
+  receive(session: Session, args: Args, defer: () => Done): Reply | Deferred {
+    const name = args.count > 1 ? args.string(1).toUpperCase() : '';
+    if (name === 'STATE' && args.count === 2) return this.#parts.describe();
+    const isProxy = name === 'PROXY' && args.count === 5;
+    const handler = this.#handlers.get(name);
+    const count = args.count - 2;
+    if (
+      !isProxy &&
+      !(handler && (handler.arity < 0 ? count >= -handler.arity : count === handler.arity))
+    ) {
+      return SYNTAX;
+    }
+    const from = handler?.from ?? 'group';
+    const needsPassword = from !== 'operator' && this.#host.settings.raftClusterPassword !== '';
+    if (needsPassword && !session.isNode) return NODES_ONLY;
+    const refusal =
+      this.#notLeading(session.isSecure) ??
+      (from === 'group' ? this.#notFor(args.string(2)) : null);
+    if (refusal !== null) return refusal;
+    if (handler === undefined)
+      return this.#parts.inbound.accept(session, args.string(3), args.string(4));
+    if (this.#parts.store.isExternal) return EXTERNAL;
+    handler.run(args.rest(2), defer());
+    return DEFERRED;
+  }
+
+  /** From this node. `args` begin with the subcommand. */
+  runHere(args: Args, done: Done): void {
+    const refusal = this.#parts.store.isExternal ? EXTERNAL : this.#notLeading(false);
+    if (refusal !== null) done(refusal);
+    else this.#handlers.get(args.string(0))?.run(args.rest(1), done);
+  }
+
+  #notLeading(isSecure: boolean): ErrorReply | null {
+    const { state, replica } = this.#host.node;
+    if (this.#host.settings.raftWitness) return new ErrorReply('ERR a witness serves no slots');
+    if (replica === null)
+      return state === 'uninitialized' ? null : state === 'joining' ? JOINING : LOADING;
+    if (!replica.isLeader) return redirect(replica, isSecure);
+    return this.#parts.store.leader === null ? LEADER_CHANGED : null;
+  }
+
+  #notFor(group: string): ErrorReply | null {
+    const { view, decides } = this.#parts.store;
+    if (view?.state.self !== group)
+      return new ErrorReply(`WRONGGROUP this node is not in group ${group}`);
+    return decides ? null : LEADER_CHANGED;
+  }
+
+  #claim(slots: readonly SlotRange[], done: Done): void {
+    const { store, founding } = this.#parts;
+    const isGuest = this.#host.node.replica === null;
+    if (!isGuest && store.view === null) {
+      done(slotIsBusy(slots[0]?.first ?? 0));
+      return;
+    }
+    store.change({ kind: 'claim', slots }, (reply) => {
+      if (isGuest && !isError(reply)) founding.fromGuest(done);
+      else done(reply);
+    });
+  }
+
+  #forget(id: string, done: Done): void {
+    const { store } = this.#parts;
+    const { view } = store;
+    const group = view?.group(id);
+    if (view === null || group === undefined) done(new ErrorReply(`ERR unknown group ${id}`));
+    else if (isInUse(view.state, id)) {
+      const slots = formatRanges(heldBy(view.state, id));
+      const what = slots === '' ? 'is receiving slots' : `holds slots ${slots}`;
+      done(
+        new ErrorReply(`ERR group ${id} ${what}. Move them away first: balsa-admin cluster remove`),
+      );
+    } else if (group.status === 'forgotten') done(OK);
+    else store.change({ kind: 'news', news: { ranges: [], groups: [forgotten(group)] } }, done);
+  }
+
+  #seize(args: Args, done: Done): void {
+    const { store } = this.#parts;
+    const group = args.string(0);
+    if (
+      store.view === null ||
+      group === store.view.state.self ||
+      !isInUse(store.view.state, group)
+    ) {
+      done(new ErrorReply(`ERR no other group ${group} holds slots`));
+    } else if (args.count !== 2 || !args.is(1, ADMIT_LOSS)) {
+      done(
+        new ErrorReply(
+          `ERR the slots of group ${group} would be served without its keys. Add ${ADMIT_LOSS}`,
+        ),
+      );
+    } else {
+      this.#host.logger.warning(`Seizing the slots of group ${group}: its keys are given up`);
+      store.change({ kind: 'seize', group }, done);
+    }
+  }
+}
+
+function valid<T>(value: T | ErrorReply, done: Done, then: (value: T) => void): void {
+  if (isError(value)) done(value);
+  else then(value);
+}

@@ -1,0 +1,196 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { standingOf } from '../../commands/definitions/stamps.ts';
+import {
+  type SlotOperation,
+  slotEntry,
+  slotEntryArgs,
+  slotIsBusy,
+} from '../../commands/slots/slot-entry.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
+import { claim, merge } from '../../slots/directory.ts';
+import { SlotView } from '../../slots/slot-view.ts';
+import { firstState, type GroupRecord } from '../../slots/state.ts';
+import { type Guest, recall, remember } from './groups-file.ts';
+import type { Done, GroupsHost } from './host.ts';
+import { LEADER_CHANGED, OwnProposal } from './own-proposal.ts';
+
+const NO_KEYS: Buffer = Buffer.alloc(0);
+const NO_GROUP = new ErrorReply('ERR this server has no slots and belongs to no group');
+export const OLD_LEVEL: ErrorReply = new ErrorReply(
+  'ERR sharding needs feature level 2: upgrade all nodes of the group, and see raft.max-feature-level',
+);
+
+export const EXTERNAL: ErrorReply = new ErrorReply(
+  'ERR an orchestrator makes the slot map (raft.external-sharding): use RAFT.SHARDGROUP REPLACE',
+);
+
+export function nodeName(group: string, id: number): string {
+  return group + id.toString(16).padStart(8, '0');
+}
+
+/** Where this node's slot map is: in its group's replicated state, or in a file while it is a guest. */
+export class SlotStore {
+  readonly #host: GroupsHost;
+  #guest: Guest | null = null;
+  #guestView: SlotView | null = null;
+  #isMember = false;
+  #hasUsers = false;
+  /** Answers to proposals, which wait until no entry is being applied. */
+  #answers: (() => void)[] = [];
+
+  constructor(host: GroupsHost) {
+    this.#host = host;
+    host.events.started.add(() => this.#load());
+    host.events.turnEnded.add((replica) => this.#turnEnded(replica));
+  }
+
+  /** Null: this node is not sharded, or {@link isAwaited}. */
+  get view(): SlotView | null {
+    const { replica } = this.#host.node;
+    if (replica === null) return this.#guestView;
+    return replica.keyspace.slots ?? (this.#guest?.intent === 'none' ? null : this.#guestView);
+  }
+
+  /** The group is sharded, but this node has not applied its slot map yet. */
+  get isAwaited(): boolean {
+    return this.#isMember && this.view === null;
+  }
+
+  /** The map is about to change: this node is joining a group, or has yet to apply entries of its log. */
+  get isBehind(): boolean {
+    const { replica } = this.#host.node;
+    if (this.isAwaited || this.#guest?.intent === 'join') return true;
+    if (replica === null || this.view === null || replica.isLeader) return false;
+    const isVoter = replica.member(replica.self)?.voting === true;
+    return !isVoter || replica.applied < replica.raft.last;
+  }
+
+  /** An orchestrator makes the map, and the groups do not talk to each other. */
+  get isExternal(): boolean {
+    return this.#host.settings.raftExternalSharding || this.view?.state.external !== undefined;
+  }
+
+  /** Other groups were only listed to this one, and may have other users: no client is proxied to them. */
+  get isApart(): boolean {
+    if (this.isExternal) return true;
+    const keyspace = this.#hasUsers ? undefined : this.#host.node.replica?.keyspace;
+    if (keyspace === undefined) return false;
+    const standing = standingOf(keyspace);
+    this.#hasUsers = standing === 'complete';
+    return standing === 'apart';
+  }
+
+  get guest(): Guest | null {
+    return this.#guest;
+  }
+
+  /** This node's replica, if it may append entries now. */
+  get leader(): Replica | null {
+    const { replica } = this.#host.node;
+    if (replica?.servesReads !== true || replica.isChanging) return null;
+    return replica.raft.acceptsProposals && !replica.snapshots.isLoading ? replica : null;
+  }
+
+  /** Whether this node speaks for its group, or for itself as a guest. */
+  get decides(): boolean {
+    if (this.#host.node.state === 'uninitialized') return this.#guest?.intent === 'none';
+    const { leader } = this;
+    return leader !== null && leader.keyspace.slots?.state.cluster === leader.clusterId;
+  }
+
+  #load(): void {
+    const found = recall(this.#host);
+    if (found === 'member') {
+      if (this.#host.node.member === null) remember(this.#host, null);
+      else this.#isMember = true;
+    } else if (found !== null) this.#setGuest(found);
+  }
+
+  #turnEnded({ keyspace }: Replica): void {
+    if (keyspace.slots !== null && !this.#isMember) {
+      this.#isMember = true;
+      this.#setGuest(null);
+      remember(this.#host, 'member');
+    } else if (this.#guest?.intent === 'none') this.forgetGuest();
+    if (this.#answers.length === 0) return;
+    const answers = this.#answers;
+    this.#answers = [];
+    for (const answer of answers) answer();
+  }
+
+  #setGuest(guest: Guest | null): void {
+    this.#guest = guest;
+    this.#guestView = guest === null ? null : new SlotView(guest.state);
+  }
+
+  /** Gives a server without a log a name, which it keeps if it founds a group. */
+  becomeGuest(): Guest {
+    if (this.#guest !== null) return this.#guest;
+    const { node, settings } = this.#host;
+    const self = node.newClusterId();
+    const nodeId = node.newNodeId(new Set(), settings.raftId);
+    const { host, port, tlsPort } = this.#host.address();
+    const nodes = [{ name: nodeName(self, nodeId), host, port, ...(tlsPort && { tlsPort }) }];
+    const groups = [{ id: self, version: 1, status: 'guest' as const, nodes }];
+    const guest: Guest = { state: { ...firstState(self, []), groups }, nodeId, intent: 'none' };
+    this.#setGuest(guest);
+    return guest;
+  }
+
+  changeGuest(change: Partial<Guest>): Reply {
+    const guest = { ...this.becomeGuest(), ...change };
+    const failure = remember(this.#host, guest);
+    if (failure !== null) return new ErrorReply(`ERR ${failure}`);
+    this.#setGuest(guest);
+    return OK;
+  }
+
+  /** A member that has left its group keeps the map, without its old name, until it has joined `joins`. */
+  leaveFor(joins: GroupRecord): void {
+    const { ranges = [], groups = [], self = '' } = this.view?.state ?? {};
+    const name = nodeName(self, this.#host.node.replica?.self ?? 0);
+    const others = groups.map((group) => ({
+      ...group,
+      nodes: group.nodes.filter((node) => node.name !== name),
+    }));
+    const state = merge(this.becomeGuest().state, { ranges, groups: others });
+    this.changeGuest({ state, intent: 'join', joins });
+  }
+
+  forgetGuest(): void {
+    this.#setGuest(null);
+    remember(this.#host, null);
+  }
+
+  /** Changes the slot map. `before` runs just before the entry is applied. */
+  change(operation: SlotOperation, done: Done, keys: Buffer = NO_KEYS, before?: () => void): void {
+    if (this.#host.node.state === 'uninitialized') {
+      done(this.#changeAsGuest(operation));
+      return;
+    }
+    const { leader } = this;
+    const refusal =
+      leader?.keyspace.level === FIRST_LEVEL ? OLD_LEVEL : (leader?.space.refusal ?? null);
+    if (leader === null || refusal !== null) {
+      done(refusal ?? LEADER_CHANGED);
+      return;
+    }
+    const entry = { operation, keys };
+    const answer = (reply: Reply): void => {
+      this.#answers.push(() => done(reply));
+      leader.turns.request();
+    };
+    leader.propose(new OwnProposal(slotEntry, entry, answer, before), slotEntryArgs(entry));
+  }
+
+  #changeAsGuest(operation: SlotOperation): Reply {
+    const { state } = this.becomeGuest();
+    if (operation.kind === 'news') return this.changeGuest({ state: merge(state, operation.news) });
+    if (operation.kind !== 'claim') return NO_GROUP;
+    const next = claim(state, operation.slots);
+    return typeof next === 'number'
+      ? slotIsBusy(next)
+      : this.changeGuest({ state: next, intent: 'found' });
+  }
+}

@@ -1,0 +1,199 @@
+import { tlsSettingsOf } from '../../base/tls-settings.ts';
+import { addressText } from '../../status/address.ts';
+import type { SessionView } from '../../status/api-types.ts';
+import {
+  errorResponse,
+  type HttpRequest,
+  type HttpResponse,
+  jsonResponse,
+  textResponse,
+} from '../../world/http/http.ts';
+import { addAnswerers } from './answerers.ts';
+import { Api, type Call, parameterProblem } from './api.ts';
+import { Durations } from './durations.ts';
+import { refusal } from './guard.ts';
+import { History } from './history.ts';
+import type { HttpHost } from './host.ts';
+import { Logins } from './logins.ts';
+import { metricFamilies } from './metrics.ts';
+import { PeerQuestions } from './peer-questions.ts';
+import { denial, permissionsOf, readable } from './permissions.ts';
+import { probeReadiness } from './ready-probe.ts';
+
+const API = '/api/v1/';
+const CHALLENGE = { 'www-authenticate': 'Basic realm="balsa", charset="UTF-8"' };
+
+type Respond = (response: HttpResponse) => void;
+
+/** `http-port`: probes, metrics, the JSON API and the console. Construct it before the server starts. */
+export class HttpPort {
+  readonly #server: HttpHost;
+  readonly #durations: Durations;
+  readonly #peers: PeerQuestions;
+  readonly #logins: Logins;
+  readonly #api: Api;
+  /** Before that, the node does not know its users. */
+  #hasStarted = false;
+
+  constructor(server: HttpHost) {
+    this.#server = server;
+    this.#durations = new Durations(server);
+    this.#peers = new PeerQuestions(server);
+    this.#logins = new Logins(server);
+    this.#api = new Api(server, this.#peers);
+    addAnswerers(server, new History(server, this.#durations));
+    server.events.started.add(() => {
+      this.#hasStarted = true;
+    });
+  }
+
+  /** `ready` gets why it cannot listen, or null. */
+  open(ready: (error: Error | null) => void): void {
+    const { world, settings, listeners, config, events, logger } = this.#server;
+    const port = settings.httpPort;
+    if ([settings.port, settings.tlsPort, settings.raftSentinelPort].includes(port)) {
+      ready(new Error(`http-port ${port} is also another port of this node. Choose a free one`));
+      return;
+    }
+    const listener = world.http?.listen(
+      { port, hosts: listeners.hosts, tls: tlsSettingsOf(settings) },
+      {
+        ready: (error) => {
+          if (error === null) logger.notice(`Serving HTTP on port ${port}`);
+          ready(error && new Error(`http-port ${port} cannot be used: ${error.message}`));
+        },
+        request: (request, respond) =>
+          this.#safely(request, respond, () => this.#handle(request, respond)),
+      },
+    );
+    config.onChange((name) => {
+      if (name.startsWith('tls-')) listener?.useTls(tlsSettingsOf(settings));
+    });
+    events.closing.add(() => listener?.close());
+  }
+
+  /** A fault in a view must not stop a node. */
+  #safely({ path }: HttpRequest, respond: Respond, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      // The server's class of that name is another copy.
+      if (!(error instanceof Error) || error.name === 'AssertionError') throw error;
+      this.#server.logger.warning(`A bug in the HTTP port: ${error.stack}`);
+      respond(errorResponse(path, 500, 'Internal error, see the log of this node'));
+    }
+  }
+
+  #handle(request: HttpRequest, respond: Respond): void {
+    const { path, method } = request;
+    const fail = (status: number, error: string): void =>
+      respond(errorResponse(path, status, error));
+    if (!this.#hasStarted) fail(503, 'starting: reading the log');
+    else if (path === '/readyz' && method === 'GET') {
+      probeReadiness(this.#server, this.#peers, (problem) =>
+        respond(problem === null ? textResponse(200, 'ok') : textResponse(503, problem)),
+      );
+    } else {
+      const refused = refusal(this.#server, request);
+      if (refused !== null) fail(403, refused);
+      else if (path === '/metrics' || path.startsWith(API)) this.#logIn(request, respond);
+      else if (path !== '/' && !path.startsWith('/console/')) fail(404, 'Not found');
+      else if (method !== 'GET') respond(wrongMethod(path, 'GET'));
+      else respond({ status: 200, body: { kind: 'console', path } });
+    }
+  }
+
+  #logIn(request: HttpRequest, respond: Respond): void {
+    const { path, headers } = request;
+    this.#logins.identify(request, (identity) => {
+      if ('user' in identity) {
+        this.#safely(request, respond, () => this.#serve(request, identity.user, respond));
+        return;
+      }
+      const response = errorResponse(path, identity.status, identity.error);
+      // The console has a form, and a challenge would open the browser's own.
+      const challenges = identity.status === 401 && headers['x-requested-with'] === undefined;
+      respond(challenges ? { ...response, headers: CHALLENGE } : response);
+    });
+  }
+
+  #serve(request: HttpRequest, user: string, respond: Respond): void {
+    const { path, method } = request;
+    if (path === '/metrics') {
+      respond(method === 'GET' ? this.#metrics(user) : wrongMethod(path, 'GET'));
+      return;
+    }
+    if (path === `${API}session`) {
+      respond(this.#session(request, user));
+      return;
+    }
+    const route = this.#api.routes.get(path.slice(API.length));
+    if (route === undefined || route.method !== method) {
+      respond(route ? wrongMethod(path, route.method) : errorResponse(path, 404, 'Not found'));
+      return;
+    }
+    const denied = denial(this.#server, user, route.permission);
+    const parameters = parametersOf(request);
+    if (denied !== null) respond(errorResponse(path, 403, denied));
+    else if (typeof parameters === 'string') respond(errorResponse(path, 400, parameters));
+    else {
+      const problem = parameterProblem(route, parameters);
+      if (problem !== null) respond(errorResponse(path, 400, problem));
+      else {
+        route.run({ parameters, user, from: addressText(request.remote) }, ({ status, ...rest }) =>
+          respond(jsonResponse(status, 'value' in rest ? rest.value : rest)),
+        );
+      }
+    }
+  }
+
+  #metrics(user: string): HttpResponse {
+    const denied = denial(this.#server, user, 'status');
+    if (denied !== null) return textResponse(403, denied);
+    const families = metricFamilies(this.#server, this.#durations);
+    return { status: 200, body: { kind: 'metrics', families } };
+  }
+
+  #session(request: HttpRequest, user: string): HttpResponse {
+    const { path, method, remote } = request;
+    const view: SessionView = {
+      user: readable(user),
+      permissions: permissionsOf(this.#server, user),
+    };
+    if (method === 'GET') return jsonResponse(200, view);
+    if (method === 'DELETE') {
+      this.#logins.close(request);
+      return jsonResponse(200, {});
+    }
+    if (method !== 'POST') return wrongMethod(path, 'GET, POST, DELETE');
+    const token = this.#logins.open(request);
+    if (token === null) return errorResponse(path, 400, 'A session needs Basic authentication');
+    const author = `${view.user} at ${addressText(remote)}`;
+    this.#server.status.timeline.add('login', 'Console login', { author });
+    return jsonResponse(200, { ...view, token });
+  }
+}
+
+function wrongMethod(path: string, allow: string): HttpResponse {
+  return { ...errorResponse(path, 405, `Method not allowed. Use ${allow}`), headers: { allow } };
+}
+
+/** Of the query, or for POST of the body; or what is wrong with them. */
+function parametersOf({ method, query, body, headers }: HttpRequest): Call['parameters'] | string {
+  if (method === 'GET') return query;
+  // No form can send this type, and another page's script only after a preflight, which fails.
+  const isJson = /^application\/json\s*(;|$)/i.test(headers['content-type'] ?? '');
+  if (!isJson) return 'POST needs Content-Type: application/json';
+  if (Object.keys(query).length > 0) return 'POST takes its parameters in the body';
+  try {
+    const given: unknown = JSON.parse(body || '{}');
+    if (typeof given === 'object' && given !== null && !Array.isArray(given)) {
+      const text = (value: unknown): string =>
+        typeof value === 'string' ? value : JSON.stringify(value);
+      return Object.fromEntries(Object.entries(given).map(([name, value]) => [name, text(value)]));
+    }
+  } catch {
+    // The same message serves.
+  }
+  return 'The body must be a JSON object';
+}

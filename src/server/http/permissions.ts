@@ -1,0 +1,34 @@
+import type { Permission } from '../../status/api-types.ts';
+import type { HttpHost } from './host.ts';
+
+/** A user may do over HTTP what the same command would do on the data port. */
+const COMMANDS: Readonly<Record<Permission, readonly [string, ...string[]]>> = {
+  status: ['info'],
+  slowlog: ['slowlog', 'get'],
+  clients: ['client', 'list'],
+  config: ['config', 'get', '*'],
+  audit: ['acl', 'log'],
+  transfer: ['raft.transfer_leader'],
+  snapshot: ['bgsave'],
+};
+
+/** Why the user lacks this permission; null: it has it. */
+export function denial(server: HttpHost, user: string, permission: Permission): string | null {
+  const words = COMMANDS[permission];
+  const name = words.slice(0, 2).join('|');
+  if (server.table.hidden.has(words[0])) return `The '${words[0]}' command is renamed or disabled`;
+  if (server.access.allows(user, words)) return null;
+  return `User ${readable(user)} has no permissions to run the '${name}' command`;
+}
+
+export function permissionsOf(server: HttpHost, user: string): Permission[] {
+  const all = Object.keys(COMMANDS) as Permission[];
+  return all.filter((permission) => denial(server, user, permission) === null);
+}
+
+/** A byte string as text: UTF-8 if it is that, else with `\xNN` for all but printable ASCII. */
+export function readable(bytes: string): string {
+  const text = Buffer.from(bytes, 'latin1').toString('utf8');
+  if (!/[\ufffd\p{Cc}\p{Bidi_Control}]/u.test(text)) return text;
+  return bytes.replace(/[^ -~]/g, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}

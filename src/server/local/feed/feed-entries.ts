@@ -1,0 +1,113 @@
+import { FEED_FORMAT } from '../../../commands/feed/effects.ts';
+import {
+  type FeedIdentity,
+  type FeedOperation,
+  feedArgs,
+  serves,
+} from '../../../commands/feed/feed-entry.ts';
+import type { RunningFeed } from '../../../replica/feed/feed.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { randomDigits } from '../../../world/random-digits.ts';
+import type { Shared } from '../../node/shared.ts';
+import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
+import { decoded } from '../../session/transactions.ts';
+
+/** After an entry of this node has failed, the next waits so long. */
+const RETRY_MS = 200;
+const NO_INDEX_GIVEN = new ErrorReply('ERR the leader did not name the entry');
+
+export interface FeedHost extends Shared, OwnSessionHost {}
+
+/** Gets the index of the entry. It may be called while that is applied. */
+type Opened = (index: number | ErrorReply) => void;
+
+/** The entries that this node has the leader append, one at a time: they start, keep and end the feed. */
+export class FeedEntries {
+  readonly #host: FeedHost;
+  readonly #own: OwnSession;
+  /** Those who wait for the entry that is under way; null: none is. */
+  #sent: Opened[] | null = null;
+  #waiting: Opened[] = [];
+  #wantsAcks = false;
+  #notBefore = 0;
+  /** The last sign that some node has a replica, and when this node saw it. */
+  #kept = { keptAt: 0, at: 0 };
+
+  constructor(host: FeedHost) {
+    this.#host = host;
+    this.#own = new OwnSession(host, (reply) => this.#answered(reply));
+  }
+
+  /** The feed, if this node may serve it. */
+  usable(replica: Replica): RunningFeed | null {
+    const feed = replica.snapshots.isLoading ? null : replica.feed.running;
+    return feed !== null && serves(feed.state, this.#kind(replica)) ? feed : null;
+  }
+
+  newIdentity(replica: Replica): FeedIdentity {
+    return { ...this.#kind(replica), id: randomDigits(this.#host.world.random, 5) };
+  }
+
+  /** Makes sure that there is a feed. A node that has applied the entry knows all that any replica has. */
+  open(opened: Opened): void {
+    this.#waiting.push(opened);
+  }
+
+  /** Nobody waits for a feed any more. */
+  cancel(): void {
+    this.#waiting = [];
+  }
+
+  askForAcks(): void {
+    this.#wantsAcks = true;
+  }
+
+  /** Appends what is due. */
+  look(replica: Replica, hasReplicas: boolean): void {
+    const now = this.#host.now();
+    if (this.#sent !== null || now < this.#notBefore) return;
+    const operation = this.#due(replica, hasReplicas, now);
+    if (operation === null) return;
+    this.#sent = this.#waiting;
+    this.#waiting = [];
+    if (operation.kind === 'acks') this.#wantsAcks = false;
+    this.#own.run(feedArgs(operation));
+    this.#host.touch();
+  }
+
+  #due(replica: Replica, hasReplicas: boolean, now: number): FeedOperation | null {
+    if (this.#waiting.length > 0) return { kind: 'open', feed: this.newIdentity(replica) };
+    const { feed } = replica.keyspace;
+    if (feed === null || replica.snapshots.isLoading) return null;
+    const { keptAt } = feed;
+    if (keptAt !== this.#kept.keptAt) this.#kept = { keptAt, at: now };
+    const { replBacklogTtl, replPingReplicaPeriod } = this.#host.settings;
+    const ttl = replBacklogTtl === 0 ? Number.POSITIVE_INFINITY : replBacklogTtl * 1000;
+    const period = Math.min(replPingReplicaPeriod * 1000, ttl / 2);
+    const quiet = now - this.#kept.at;
+    if (hasReplicas && this.#wantsAcks) return { kind: 'acks' };
+    if (hasReplicas) return quiet >= period ? { kind: 'ping' } : null;
+    const isOver = quiet >= ttl + period || feed.cluster !== replica.clusterId;
+    return isOver && replica.servesReads ? { kind: 'end', keptAt } : null;
+  }
+
+  #answered(raw: Reply): void {
+    const reply = decoded(raw);
+    const waited = this.#sent ?? [];
+    this.#sent = null;
+    if (typeof reply !== 'number') this.#notBefore = this.#host.now() + RETRY_MS;
+    // A follower hears of its entry before it has applied it.
+    else this.#kept.at = this.#host.now();
+    for (const opened of waited)
+      opened(typeof reply === 'number' || isError(reply) ? reply : NO_INDEX_GIVEN);
+  }
+
+  #kind({ clusterId }: Replica): Omit<FeedIdentity, 'id'> {
+    return {
+      format: FEED_FORMAT,
+      cluster: clusterId,
+      isVolatile: !this.#host.settings.raftLogFsync,
+    };
+  }
+}

@@ -1,0 +1,29 @@
+import type { LoadSize } from '../../../commands/load/local-files.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { MemoryLimits } from '../../../world/world.ts';
+import { heapForData } from '../../memory-guard.ts';
+
+type Limits = Pick<Settings, 'maxmemory' | 'protoMaxBulkLen' | 'clientQueryBufferLimit'>;
+
+/** Why a node could not take a load, even if it were empty; null: it could. */
+export function whyTooLarge(size: LoadSize, settings: Limits, memory: MemoryLimits): string | null {
+  const { bytes, heapBytes, pieceBytes } = size;
+  const needs = `the data needs about ${bytes} bytes of memory`;
+  if (settings.maxmemory > 0 && bytes > settings.maxmemory) {
+    return `${needs}, and maxmemory is ${settings.maxmemory}`;
+  }
+  if (bytes > memory.usable) return `${needs}, and the node may use ${Math.floor(memory.usable)}`;
+  const heap = Math.floor(heapForData(memory.heap));
+  if (heapBytes > heap) {
+    return (
+      `the data needs about ${heapBytes} bytes of the heap, which has room for ${heap}: raise ` +
+      '--max-old-space-size in NODE_OPTIONS'
+    );
+  }
+  if (pieceBytes <= Math.min(settings.protoMaxBulkLen, settings.clientQueryBufferLimit))
+    return null;
+  return (
+    `the largest element needs a command of ${pieceBytes} bytes: raise proto-max-bulk-len and ` +
+    'client-query-buffer-limit'
+  );
+}

@@ -1,0 +1,170 @@
+import type { SyncWishes } from '../../../commands/feed/local-replicas.ts';
+import type {
+  FieldDeadlineForm,
+  LoadSize,
+  LocalFiles,
+} from '../../../commands/load/local-files.ts';
+import type { LocalSession } from '../../../commands/local.ts';
+import { ErrorReply, isError, MapReply, OK, type Reply } from '../../../resp/reply.ts';
+import { randomDigits } from '../../../world/random-digits.ts';
+import type { Timer } from '../../../world/world.ts';
+import { NO_CLUSTER } from '../../errors.ts';
+import type { Connection } from '../../session/connection.ts';
+import type { FeedHost } from '../feed/feed-entries.ts';
+import { NOT_IDLE, Replicas } from '../feed/replicas.ts';
+import { Following } from '../follow/following.ts';
+import type { FollowHost } from '../follow/source-link.ts';
+import { whyTooLarge } from './capacity.ts';
+import { type ExportFacts, type ExportForm, ExportRun } from './export-run.ts';
+import { FoundingLoad, type FoundingLoadHost } from './founding-load.ts';
+import { SyncSender } from './sync-sender.ts';
+
+/** Each export keeps the disk from freeing what has changed, and holds a copy of one value. */
+const MAX_EXPORTS = 4;
+const LOOK_MS = 25;
+
+const TOO_MANY = new ErrorReply(`ERR too many exports in progress (limit: ${MAX_EXPORTS})`);
+const TWICE = new ErrorReply('ERR an export is already in progress on this connection');
+const NONE = new ErrorReply('ERR no export is in progress on this connection');
+
+export interface FilesHost extends FoundingLoadHost, FollowHost, FeedHost {
+  forgetClient(connection: Connection): void;
+}
+
+interface Export {
+  readonly run: ExportRun;
+  sender: SyncSender | null;
+}
+
+/** The RDB files that this node's clients send and fetch, and those that its cluster starts with. */
+export class RedisFiles implements LocalFiles {
+  readonly following: Following;
+  readonly replicas: Replicas;
+  readonly #server: FilesHost;
+  /** By session id. One that has failed stays until its client has heard why. */
+  readonly #exports: Map<number, Export> = new Map();
+  #timer: Timer | null = null;
+
+  constructor(server: FilesHost) {
+    this.#server = server;
+    new FoundingLoad(server);
+    this.following = new Following(server);
+    this.replicas = new Replicas(server, this);
+    server.events.sessionClosed.add(({ id }) => this.#forget(id));
+    server.events.closing.add(() => {
+      this.#timer?.cancel();
+      for (const id of [...this.#exports.keys()]) this.#forget(id);
+    });
+  }
+
+  whyTooLarge(size: LoadSize): string | null {
+    return whyTooLarge(size, this.#server.settings, this.#server.world.process.limits);
+  }
+
+  get outOfMemory(): ErrorReply | null {
+    return this.#server.facts.outOfMemory;
+  }
+
+  beginExport({ id }: LocalSession, form: FieldDeadlineForm, done: (reply: Reply) => void): void {
+    this.begin(id, form, (facts) => done(isError(facts) ? facts : factsReply(facts)));
+  }
+
+  nextOfExport({ id }: LocalSession, done: (reply: Reply) => void): void {
+    const run = this.#exports.get(id)?.run;
+    if (run === undefined) done(NONE);
+    run?.next((records) => {
+      if (typeof records === 'number' || run.ending !== null) this.#forget(id);
+      done(records);
+    });
+  }
+
+  keepExport({ id }: LocalSession): Reply {
+    const run = this.#exports.get(id)?.run;
+    run?.keep();
+    return run === undefined ? NONE : (run.ending ?? OK);
+  }
+
+  sync({ id }: LocalSession, wishes: SyncWishes, refuse: (reply: Reply) => void): void {
+    const { clients, world } = this.#server;
+    const connection = clients.get(id);
+    // The place of this command's reply is the only one.
+    if (connection === undefined || connection.session.pending > 1) {
+      refuse(NOT_IDLE);
+      return;
+    }
+    this.begin(id, 'redis', (facts) => {
+      const found = this.#exports.get(id);
+      if (isError(facts) || found === undefined) {
+        refuse(isError(facts) ? facts : NONE);
+        return;
+      }
+      connection.flush(connection.session);
+      const mark = randomDigits(world.random, 5);
+      found.sender = new SyncSender({
+        socket: connection.socket,
+        run: found.run,
+        facts,
+        wishes,
+        mark,
+        sent: () => connection.socket.end(),
+      });
+      this.#server.forgetClient(connection);
+      connection.upgrade(found.sender);
+      found.sender.start();
+    });
+  }
+
+  /** Starts an export for a session, which ends with that. Null: `done` has heard why not. */
+  begin(
+    id: number,
+    form: ExportForm,
+    done: (facts: ExportFacts | ErrorReply) => void,
+  ): ExportRun | null {
+    const { node, world, logger } = this.#server;
+    const { replica } = node;
+    const running = [...this.#exports].filter(([, { run }]) => run.ending === null);
+    if (running.some(([other]) => other === id)) done(TWICE);
+    else if (running.length >= MAX_EXPORTS) done(TOO_MANY);
+    else if (replica === null) done(NO_CLUSTER);
+    else {
+      const log = (text: string): void => logger.notice(`export for client ${id}: ${text}`);
+      const run = new ExportRun({ replica, world, form, log, begun: done });
+      this.#exports.set(id, { run, sender: null });
+      this.#watch();
+      return run;
+    }
+    return null;
+  }
+
+  #forget(id: number): void {
+    const found = this.#exports.get(id);
+    this.#exports.delete(id);
+    found?.run.end();
+  }
+
+  /** Checks the exports while there are any. */
+  #watch(): void {
+    this.#timer ??= this.#server.world.timers.after(LOOK_MS, () => {
+      this.#timer = null;
+      for (const { run, sender } of [...this.#exports.values()]) {
+        run.look();
+        sender?.look();
+      }
+      if ([...this.#exports.values()].some(({ run }) => run.ending === null)) this.#watch();
+    });
+  }
+}
+
+function factsReply(facts: ExportFacts): Reply {
+  const flag = (isOn: boolean): string => (isOn ? 'yes' : 'no');
+  return new MapReply([
+    ['index', facts.index],
+    ['time', facts.time],
+    ['slots', facts.slots.map(({ first, last }) => [first, last])],
+    ['version', facts.version],
+    ['field_deadlines', flag(facts.hasFieldDeadlines)],
+    ['complete', flag(facts.isComplete)],
+    ['has_leader', flag(facts.hasLeader)],
+    ['libraries', facts.libraries],
+  ]);
+}

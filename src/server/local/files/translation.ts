@@ -1,0 +1,194 @@
+import { LIBRARY } from '../../../commands/scripting/libraries.ts';
+import { PAGE_BITS, PAGE_KEYS } from '../../../keyspace/key-pages.ts';
+import { LOAD_STATE_KEY, SLOTS_KEY } from '../../../keyspace/keyspace.ts';
+import {
+  encodeRecord,
+  hasFieldDeadlines,
+  type KeyRecord,
+  SLICE_BYTES,
+} from '../../../keyspace/rdb/encode-record.ts';
+import { RDB_DATABASE, RDB_VERSION_7_0 } from '../../../keyspace/rdb/rdb-type.ts';
+import { Writer } from '../../../keyspace/rdb/writer.ts';
+import type { SavedDatabase } from '../../../keyspace/saved.ts';
+import { ByteReader, Malformed } from '../../../keyspace/snapshot/byte-reader.ts';
+import { Changes } from '../../../keyspace/snapshot/changes.ts';
+import { TextReference } from '../../../keyspace/snapshot/text-reference.ts';
+import type { LoadContext } from '../../../keyspace/snapshot/value-form.ts';
+import { withoutSorting } from '../../../keyspace/sorted-set/snapshot-form.ts';
+import { UnsortedSet } from '../../../keyspace/sorted-set/unsorted-set.ts';
+import { textOf } from '../../../keyspace/string/value.ts';
+import type { KeyHash } from '../../../keyspace/tables/key-hash.ts';
+import { isString, type Value } from '../../../keyspace/value.ts';
+import { decodeValue, Reference } from '../../../keyspace/value-codec.ts';
+import { MAX_HELD_BYTES } from '../../../redis-files/window.ts';
+import type { StoredMeta } from '../../../replica/snapshot/store/meta.ts';
+import { recordRange } from '../../../replica/snapshot/store/record.ts';
+import { slotOfKey } from '../../../slots/key-slot.ts';
+import { SlotView } from '../../../slots/slot-view.ts';
+import { SnapshotRecords, type Translating } from './snapshot-records.ts';
+import { TextsApart } from './texts-apart.ts';
+
+/** The snapshot cannot be exported, though nothing is wrong with it. */
+export class NotExportable extends Error {
+  override readonly name = 'NotExportable';
+}
+
+interface Saved<V> {
+  readonly db: number;
+  readonly key: string;
+  readonly deadline: number | undefined;
+  readonly value: V;
+}
+
+type Visit = (saved: Saved<KeyRecord['value']>) => Translating<void> | null;
+
+/** A further scan costs about as much as passing over this many ids. */
+const MAX_ID_GAP = 256;
+
+/**
+ * Turns a snapshot into the records of an RDB file. Keys with small values come first; then each large
+ * value is loaded as a private copy, one at a time.
+ */
+export class Translation {
+  readonly #stored: StoredMeta;
+  readonly #hash: KeyHash;
+  /** For values that are stored among the keys. */
+  readonly #small: LoadContext;
+  /** Known after {@link libraries}. Keys of other slots are on their way to or from another group. */
+  slots: SlotView | null = null;
+
+  constructor(stored: StoredMeta, hash: KeyHash) {
+    this.#stored = stored;
+    this.#hash = hash;
+    this.#small = { changes: new Changes(), hash };
+  }
+
+  /** The code of the function libraries. */
+  *libraries(): Translating<string[]> {
+    const { programs } = this.#stored.meta.keyspace;
+    const codes: string[] = [];
+    const wanted = (key: string): boolean => {
+      if (key === LOAD_STATE_KEY) throw new NotExportable('an import is under way');
+      return key === SLOTS_KEY || key.startsWith(LIBRARY);
+    };
+    yield* this.#walk(programs === undefined ? [] : [programs], wanted, ({ key, value }) => {
+      const text = !(value instanceof UnsortedSet) && isString(value) ? textOf(value) : '';
+      if (key === SLOTS_KEY) this.slots = new SlotView(JSON.parse(text));
+      else codes.push(text);
+      return null;
+    });
+    return codes;
+  }
+
+  /**
+   * Yields the keys as a file of this version has them. `drops`: it may lose field deadlines.
+   * Returns their number.
+   */
+  *keys(version: number, drops: boolean): Translating<number> {
+    const writer = new Writer(2 * MAX_HELD_BYTES);
+    let selected = -1;
+    let count = 0;
+    function* rest(slices: Iterable<void>): Translating<void> {
+      for (const _ of slices) yield writer.take();
+      if (writer.size >= SLICE_BYTES) yield writer.take();
+    }
+    const visit: Visit = (saved) => {
+      if (version === RDB_VERSION_7_0 && !drops && hasFieldDeadlines(saved.value)) {
+        throw new NotExportable('a hash field had a deadline just when it began: try again');
+      }
+      if (saved.db !== selected) {
+        writer.byte(RDB_DATABASE);
+        writer.length(saved.db);
+        selected = saved.db;
+      }
+      count++;
+      const slices = encodeRecord(saved, version, writer);
+      return slices === null && writer.size < SLICE_BYTES ? null : rest(slices ?? []);
+    };
+    const isServed = (key: string): boolean => this.slots?.serves(slotOfKey(key)) ?? true;
+    yield* this.#walk(this.#stored.meta.keyspace.databases, isServed, visit);
+    if (writer.size > 0) yield writer.take();
+    return count;
+  }
+
+  *#walk(
+    databases: readonly SavedDatabase[],
+    wanted: (key: string) => boolean,
+    visit: Visit,
+  ): Translating<void> {
+    const large = new Map<number, Saved<Reference>>();
+    for (const [db, { id, keys }] of databases.entries()) {
+      const records = this.#records(id, id);
+      const texts = new TextsApart();
+      for (let done = 0; done < keys; done += PAGE_KEYS) {
+        const record = yield* records.next();
+        if (record?.part !== done >>> PAGE_BITS) throw new Malformed(`database ${db} lacks keys`);
+        for (const saved of this.#page(db, record.payload, Math.min(PAGE_KEYS, keys - done))) {
+          const { key, value } = saved;
+          if (!wanted(key)) continue;
+          if (value instanceof Reference) large.set(value.id, { ...saved, value });
+          else if (value instanceof TextReference) texts.want(value, saved.deadline);
+          else yield* visit(saved as Saved<Value>) ?? NOTHING;
+        }
+        yield null;
+      }
+      yield* texts.walk(
+        (textsId) => this.#records(textsId, textsId),
+        (saved) => visit({ db, ...saved }),
+      );
+    }
+    yield* this.#largeValues(large, visit);
+  }
+
+  #page(db: number, payload: Buffer, count: number): Saved<Value | Reference | TextReference>[] {
+    const from = new ByteReader(payload);
+    const keys: Saved<Value | Reference | TextReference>[] = [];
+    for (let i = 0; i < count; i++) {
+      const key = from.text();
+      // Its version.
+      from.varint();
+      const deadline = from.byte() === 0 ? undefined : from.double();
+      const value = TextReference.read(from) ?? decodeValue(from, this.#small);
+      keys.push({ db, key, deadline, value });
+    }
+    from.end();
+    return keys;
+  }
+
+  *#largeValues(large: ReadonlyMap<number, Saved<Reference>>, visit: Visit): Translating<void> {
+    for (const ids of runsOf([...large.keys()].sort((a, b) => a - b))) {
+      const records = this.#records(ids[0] as number, ids.at(-1) as number);
+      let record = yield* records.next();
+      for (const id of ids) {
+        const saved = large.get(id) as Saved<Reference>;
+        const loader = withoutSorting(
+          saved.value.loader({ changes: new Changes(), hash: this.#hash }),
+        );
+        for (; record !== null && record.id <= id; record = yield* records.next()) {
+          if (record.id === id) loader.part(record.part, new ByteReader(record.payload));
+          yield null;
+        }
+        yield* visit({ ...saved, value: loader.finish() }) ?? NOTHING;
+      }
+    }
+  }
+
+  #records(firstId: number, lastId: number): SnapshotRecords {
+    const { generation, meta } = this.#stored;
+    return new SnapshotRecords(recordRange(generation, firstId, lastId + 1), meta.facts.snapshot);
+  }
+}
+
+const NOTHING: Iterable<null, void, unknown> = [];
+
+/** Sorted ids, in runs that one scan reads. */
+function runsOf(ids: readonly number[]): number[][] {
+  const runs: number[][] = [];
+  let before = Number.NEGATIVE_INFINITY;
+  for (const id of ids) {
+    if (id - before > MAX_ID_GAP) runs.push([]);
+    runs.at(-1)?.push(id);
+    before = id;
+  }
+  return runs;
+}

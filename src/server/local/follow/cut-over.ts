@@ -1,0 +1,147 @@
+import { FOLLOW_ENTRY, followArgs } from '../../../commands/follow/follow-entry.ts';
+import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
+import { printable } from '../../../redis-files/problem.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
+import type { Address, Socket } from '../../../world/world.ts';
+import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
+import { request } from '../../node/request.ts';
+import type { FollowHost } from './source-link.ts';
+import { leaderNamedIn } from './stand-ins.ts';
+
+/** How long the cluster may take to catch up, and of that how long the source may take to answer. */
+const CATCH_UP_MS = 5000;
+const ANSWER_MS = 2000;
+const FORCE_HINT = 'REPLICAOF NO ONE FORCE takes writes all the same';
+
+type Done = (reply: Reply) => void;
+
+/** Where the source's stream is; `unreachable`: nobody knows. */
+type Goal = { readonly id: string; readonly offset: number } | 'unreachable';
+
+/** Appends the entry after which the cluster takes writes. `done` gets OK, or why not. */
+export function proposePromotion(
+  host: FollowHost,
+  replica: Replica,
+  how: { readonly attempt: number; readonly isForced: boolean },
+  done: Done,
+): void {
+  const refusal =
+    replica.servesReads && replica.raft.acceptsProposals ? replica.space.refusal : LEADER_CHANGED;
+  if (refusal !== null) {
+    done(refusal);
+    return;
+  }
+  const command = host.table.internal(FOLLOW_ENTRY);
+  const args = followArgs({ kind: 'promote', ...how });
+  replica.propose(new OwnProposal(command, command.parse(args), done), args);
+}
+
+/** REPLICAOF NO ONE: takes writes once all that the source has written so far is applied. */
+export class CutOver {
+  isOver = false;
+  readonly #host: FollowHost;
+  readonly #replica: Replica;
+  readonly #state: FollowState;
+  readonly #done: Done;
+  readonly #startedAt: number;
+  #socket: Socket | null = null;
+  #goal: Goal | null = null;
+
+  constructor(
+    host: FollowHost,
+    replica: Replica,
+    { state, address }: { readonly state: FollowState; readonly address: Address },
+    done: Done,
+  ) {
+    this.#host = host;
+    this.#replica = replica;
+    this.#state = state;
+    this.#done = done;
+    this.#startedAt = host.now();
+    if (state.halt !== null) this.#refuse(`following has halted: ${state.halt}`);
+    else if (replica.keyspace.isImporting) this.#refuse('the dataset is only partly loaded');
+    else this.#ask(address, true);
+  }
+
+  /** `isIdle`: all that has arrived from the source is applied. */
+  look(isIdle: boolean): void {
+    if (this.isOver) return;
+    const waited = this.#host.now() - this.#startedAt;
+    if (waited >= ANSWER_MS) this.#goal ??= 'unreachable';
+    const goal = this.#goal;
+    const position = followState(this.#replica.keyspace)?.position;
+    const place = position ? `at offset ${position.offset}` : 'before its data had arrived';
+    if (goal === null) return;
+    const isSame = goal !== 'unreachable' && goal.id === position?.id;
+    if (goal === 'unreachable' && isIdle)
+      this.#promote(`${place}, and it cannot be asked for later writes`);
+    else if (isSame && position.offset >= goal.offset) this.#promote(null);
+    else if (waited < CATCH_UP_MS) return;
+    else if (isSame) this.#refuse(`still behind: ${place}, and the source is at ${goal.offset}`);
+    else this.#refuse("the source's present data has not been copied yet");
+  }
+
+  #ask(address: Address, mayBeFollower: boolean): void {
+    const { world, settings } = this.#host;
+    const credentials = { user: settings.masteruser || 'default', password: settings.masterauth };
+    const setup = { world, credentials, isEncrypted: settings.tlsReplication };
+    const { host, port } = address;
+    const socket = request(setup, { host, port }, ['INFO', 'replication'], {
+      answered: (reply) => {
+        // A follower may not have applied the last writes yet.
+        const leader = mayBeFollower && !this.isOver ? leaderNamedIn(reply, this.#state) : null;
+        if (leader === null) this.#answered(reply);
+        else {
+          this.#ask(leader, false);
+          socket.destroy();
+        }
+      },
+      closed: () => {
+        if (this.#socket === socket) this.#goal ??= 'unreachable';
+      },
+    });
+    this.#socket = socket;
+  }
+
+  #answered(reply: Reply): void {
+    if (this.isOver || this.#goal !== null) return;
+    const text = typeof reply === 'string' ? reply : '';
+    const id = /^master_replid:(\w+)/m.exec(text)?.[1];
+    const offset = /^master_repl_offset:(\d+)/m.exec(text)?.[1];
+    if (id !== undefined && offset !== undefined) this.#goal = { id, offset: Number(offset) };
+    else
+      this.#refuse(
+        `the source does not tell its offset${isError(reply) ? ` (${printable(reply.text)})` : ''}`,
+      );
+    this.#replica.touch();
+  }
+
+  /** `doubt`: why writes of the source may be missing. */
+  #promote(doubt: string | null): void {
+    this.#end();
+    const { logger } = this.#host;
+    const name = sourceName(this.#state);
+    const how = { attempt: this.#state.attempt, isForced: false };
+    proposePromotion(this.#host, this.#replica, how, (reply) => {
+      if (isError(reply)) this.#done(reply);
+      else if (doubt === null) {
+        logger.notice(`Stopped following ${name}, with all its writes: taking writes`);
+        this.#done(OK);
+      } else {
+        logger.warning(`Stopped following ${name}, unverified: ${doubt}`);
+        this.#done(new SimpleString(`OK unverified: stopped following ${name} ${doubt}`));
+      }
+    });
+  }
+
+  #refuse(why: string): void {
+    this.#end();
+    this.#done(new ErrorReply(`ERR ${why}. ${FORCE_HINT}`));
+  }
+
+  #end(): void {
+    this.isOver = true;
+    this.#socket?.destroy();
+  }
+}

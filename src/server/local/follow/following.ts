@@ -1,0 +1,172 @@
+import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
+import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
+import { LEADER_CHANGED } from '../../groups/own-proposal.ts';
+import { ConfiguredSource } from './configured-source.ts';
+import { CutOver, proposePromotion } from './cut-over.ts';
+import { type FollowHost, SourceLink, spoolPaths } from './source-link.ts';
+import { addressesOf } from './stand-ins.ts';
+
+const RETRY_MS = 1000;
+/** Each full synchronization makes the source fork, so the pause after a failed one doubles up to this. */
+const MAX_RETRY_MS = 300_000;
+const MAX_TOLD = 100;
+
+const BUSY = new ErrorReply('TRYAGAIN another REPLICAOF NO ONE is waiting');
+const NOT_THERE = new ErrorReply(
+  "ERR PSYNC FAILOVER needs a leader that is at the source's id and offset",
+);
+
+type Done = (reply: Reply) => void;
+
+/** While the cluster follows a Redis, its leader is that one's replica. */
+export class Following implements LocalFollowing {
+  /** Why the last link of this leader has ended; empty once another works. */
+  problem = '';
+  readonly configured: ConfiguredSource;
+  /** When this leader's link was last up; null: it never was. */
+  upAt: number | null = null;
+  /** How the source has answered this process. */
+  readonly #syncs = { full: 0, partial: 0 };
+  readonly #host: FollowHost;
+  #link: SourceLink | null = null;
+  #cutOver: CutOver | null = null;
+  #retry = { attempt: 0, at: 0, pause: RETRY_MS };
+  /** Links that have failed since the last REPLICAOF: each makes the next go to another address. */
+  #failures = 0;
+  #halt: string | null = null;
+  /** The problems that were logged since a link last worked. */
+  readonly #told: Set<string> = new Set();
+  #hasCleaned = false;
+
+  constructor(host: FollowHost) {
+    this.#host = host;
+    this.configured = new ConfiguredSource(host);
+    const look = (replica: Replica): void => {
+      if (replica.keyspace.isFollowing || this.#link !== null || this.#cutOver !== null)
+        this.#look(replica);
+    };
+    host.events.turnEnded.add(look);
+    host.events.memberTick.add((replica) => {
+      if (!this.#hasCleaned && this.#link === null) this.#clean(replica);
+      look(replica);
+    });
+    host.events.closing.add(() => this.#close());
+  }
+
+  get linkState(): LocalFollowing['linkState'] {
+    return this.#link?.state ?? 'connect';
+  }
+
+  /** When the source was last heard of; null without a link. */
+  get heardAt(): number | null {
+    return this.linkState === 'connect' ? null : (this.#link?.heardAt ?? null);
+  }
+
+  count(kind: 'full' | 'partial'): number {
+    return this.#syncs[kind] + Number(this.#link?.kind === kind);
+  }
+
+  promote(isForced: boolean, done: Done): void {
+    const { replica } = this.#host.node;
+    const state = replica === null ? null : followState(replica.keyspace);
+    if (replica?.servesReads !== true) done(LEADER_CHANGED);
+    else if (state === null) done(OK);
+    else if (isForced) {
+      this.#host.logger.warning(
+        `Forced to stop following ${sourceName(state)}: its writes may be missing`,
+      );
+      proposePromotion(this.#host, replica, { attempt: state.attempt, isForced }, done);
+    } else if (this.#cutOver?.isOver === false) done(BUSY);
+    else {
+      const asked = this.linkState === 'connected' ? this.#link?.address : undefined;
+      this.#cutOver = new CutOver(this.#host, replica, { state, address: asked ?? state }, done);
+    }
+  }
+
+  takeOver({ id, offset }: { readonly id: string; readonly offset: number }, done: Done): void {
+    const { node, logger } = this.#host;
+    const { replica } = node;
+    const state = replica === null ? null : followState(replica.keyspace);
+    if (replica === null || state?.position?.id !== id || state.position.offset !== offset) {
+      done(NOT_THERE);
+      return;
+    }
+    proposePromotion(this.#host, replica, { attempt: state.attempt, isForced: false }, (reply) => {
+      if (!isError(reply))
+        logger.notice(`${sourceName(state)} has handed over, with all its writes`);
+      done(isError(reply) ? reply : new SimpleString(`CONTINUE ${id}`));
+    });
+  }
+
+  #look(replica: Replica): void {
+    const state = followState(replica.keyspace);
+    const isWanted = state !== null && state.halt === null && replica.servesReads;
+    const link = this.#link;
+    if (!isWanted || link?.attempt !== state.attempt || link.term !== replica.raft.term)
+      this.#close();
+    if (isWanted) this.#follow(replica, state);
+    if (state !== null && state.halt !== null && state.halt !== this.#halt && replica.servesReads) {
+      this.#host.logger.warning(`Following ${sourceName(state)} has halted: ${state.halt}`);
+    }
+    this.#halt = state?.halt ?? null;
+    this.#cutOver?.look(this.#link?.isIdle ?? true);
+    if (this.#cutOver?.isOver === true) this.#cutOver = null;
+  }
+
+  #follow(replica: Replica, state: FollowState): void {
+    const now = this.#host.now();
+    const link = this.#link;
+    if (this.#retry.attempt !== state.attempt) {
+      this.#retry = { attempt: state.attempt, at: now, pause: RETRY_MS };
+      this.problem = '';
+      this.#failures = 0;
+    }
+    if (link === null) {
+      if (now < this.#retry.at) return;
+      const addresses = addressesOf(state);
+      const { host, port } = addresses[this.#failures % addresses.length] ?? state;
+      this.#link = new SourceLink(this.#host, replica, state, { host, port });
+      return;
+    }
+    link.look(state);
+    if (link.state === 'connected') {
+      if (this.problem !== '' || this.upAt === null)
+        this.#host.logger.notice(`The link to the source ${sourceName(link.address)} is up`);
+      this.problem = '';
+      this.upAt = now;
+    }
+    if (link.failure === null || !link.isIdle) return;
+    const isRepeated = this.problem !== '' && !link.hasWastedFile && this.#told.has(link.failure);
+    if (this.problem === '' || this.#told.size >= MAX_TOLD) this.#told.clear();
+    this.#told.add(link.failure);
+    this.#failures++;
+    if (!isRepeated) {
+      this.#host.logger.warning(
+        `The link to the source ${sourceName(link.address)} is down: ${link.failure}`,
+      );
+    }
+    this.problem = link.failure;
+    const pause = link.hasWastedFile ? Math.min(2 * this.#retry.pause, MAX_RETRY_MS) : RETRY_MS;
+    this.#retry = { attempt: state.attempt, at: now + pause, pause };
+    this.#close();
+  }
+
+  #close(): void {
+    const link = this.#link;
+    if (link === null) return;
+    this.#link = null;
+    if (link.kind !== 'none') this.#syncs[link.kind]++;
+    link.close();
+  }
+
+  /** A crash leaves the files of a link behind. */
+  #clean(replica: Replica): void {
+    const { files } = this.#host.world;
+    this.#hasCleaned = true;
+    for (const path of Object.values(spoolPaths(this.#host, replica))) {
+      if (files.exists(path)) files.remove(path);
+    }
+  }
+}

@@ -1,0 +1,74 @@
+import type { FollowStep } from '../../../commands/follow/follow-entry.ts';
+import type { Position } from '../../../commands/follow/state.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { Import } from '../../../redis-files/import.ts';
+import { InputFile } from '../../../redis-files/input.ts';
+import { routingOf } from '../../../redis-files/pieces.ts';
+import { FileProblem } from '../../../redis-files/problem.ts';
+import type { Shared } from '../../node/shared.ts';
+import { whyTooLarge } from '../files/capacity.ts';
+
+const MAX_WARNINGS = 20;
+
+export interface Proposed {
+  readonly step: FollowStep;
+  readonly bytes?: Buffer;
+}
+
+/** A source's RDB file that has arrived, and the place in its stream that it stands for. */
+export interface Received {
+  readonly path: string;
+  readonly id: string;
+  readonly offset: number;
+  /** Where the dataset is now. */
+  readonly before: Position | null;
+}
+
+/**
+ * The entries that replace the dataset with a source's file; null while that is still being checked.
+ * Throws a {@link FileProblem} before the first.
+ */
+export function* fullSync(
+  { world, settings, logger }: Pick<Shared, 'world' | 'settings' | 'logger'>,
+  keyspace: Keyspace,
+  { path, id, offset, before }: Received,
+): Generator<Proposed | null, void> {
+  const file = new InputFile(world.files, path);
+  try {
+    let warnings = 0;
+    const source = new Import([file], {
+      routing: routingOf(keyspace.slots),
+      databases: keyspace.count,
+      now: -1,
+      scripts: world.scripts,
+      skipsUnsupported: false,
+      dropsTornTail: false,
+      warn: (text) => {
+        if (++warnings <= MAX_WARNINGS) logger.warning(text);
+      },
+    });
+    const steps = source.check();
+    let checked = steps.next();
+    for (; checked.done !== true; checked = steps.next()) yield null;
+    const { keys, sizes, streamDb } = checked.value;
+    for (const size of sizes) {
+      const why = whyTooLarge({ ...size, pieceBytes: 0 }, settings, world.process.limits);
+      if (why !== null) throw new FileProblem(why);
+    }
+    if (keys === 0 && before !== null && before.id !== id && keyspace.size > 0) {
+      const why =
+        'it has come back empty, as after a restart without its files, and this copy is kept';
+      yield { step: { kind: 'halt', why, forgets: true } };
+      return;
+    }
+    logger.notice(`Replacing the dataset with the source's ${keys} keys`);
+    yield { step: { kind: 'begin' } };
+    let pieces = 0;
+    for (const { version, bytes } of source.pieces()) {
+      yield { step: { kind: 'piece', number: pieces++, version }, bytes };
+    }
+    yield { step: { kind: 'loaded', pieces, position: { id, offset, db: streamDb } } };
+  } finally {
+    file.close();
+  }
+}

@@ -1,0 +1,341 @@
+import { AssertionError } from '../../../base/assert.ts';
+import { type LogIndex, NO_INDEX } from '../../../base/ids.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { CommandTable } from '../../../commands/command-table.ts';
+import { followArgs } from '../../../commands/follow/follow-entry.ts';
+import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
+import type { SourceItem } from '../../../commands/follow/source-stream.ts';
+import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
+import {
+  refusesLogin,
+  SourceError,
+  type SourceEvents,
+  SourceProtocol,
+} from '../../../redis-files/source-protocol.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { Args } from '../../../resp/args.ts';
+import { encodeCommand } from '../../../resp/command-encoder.ts';
+import type { ErrorReply } from '../../../resp/reply.ts';
+import type { Address, Socket } from '../../../world/world.ts';
+import type { Shared } from '../../node/shared.ts';
+import { monitoredWords } from '../../observe/monitors.ts';
+import { Backlog, SpoolFile } from './backlog.ts';
+import { fullSync, type Proposed } from './full-sync.ts';
+import { standIns } from './stand-ins.ts';
+import { StreamCutter } from './stream-cutter.ts';
+
+/** Entries that are appended and not applied. */
+const MAX_UNAPPLIED = 8;
+/** Bytes of commands that end an entry. */
+const BATCH_BYTES: number = 128 * 1024;
+/** A machine that is gone refuses nothing, and another node may be able to stand in. */
+const CONNECT_MS = 10_000;
+const ACK_MS = 1000;
+
+export interface FollowHost extends Shared {
+  readonly table: CommandTable;
+  readonly facts: { readonly outOfMemory: ErrorReply | null };
+}
+
+/** The files that a node keeps while it receives from a source. */
+export function spoolPaths(
+  { settings: { dir } }: Shared,
+  { self }: Replica,
+): { rdb: string; stream: string } {
+  const start = `${dir === '' || dir === '.' ? '' : `${dir}/`}temp-sync-${self}`;
+  return { rdb: `${start}.rdb`, stream: `${start}.stream` };
+}
+
+/** One connection of a leader to its source. What it has received is appended even after it has broken. */
+export class SourceLink implements SourceEvents {
+  readonly attempt: number;
+  readonly term: number;
+  /** The source's address, or that of another node of its group. */
+  readonly address: Address;
+  /** Why the connection has ended; null: it has not. */
+  failure: string | null = null;
+  /** How the source has answered. */
+  kind: 'none' | 'full' | 'partial' = 'none';
+  heardAt: number;
+  readonly #host: FollowHost;
+  readonly #replica: Replica;
+  /** As it was when this connected. */
+  readonly #state: FollowState;
+  readonly #socket: Socket;
+  readonly #backlog: Backlog;
+  /** The source's id, and the offset that its answer has named. */
+  #id = '';
+  #start = 0;
+  #file: SpoolFile | null = null;
+  #sync: Generator<Proposed | null, void> | null = null;
+  /** Null until the stream begins. */
+  #cutter: StreamCutter | null = null;
+  /** The source has a new id, which an entry must record. */
+  #isRenamed = false;
+  /** The source's nodes, if an entry must record them. */
+  #newMembers: readonly string[] | null = null;
+  /** The database that the stream has selected, for MONITOR. */
+  #db: number;
+  #unapplied: LogIndex[] = [];
+  /** Applied offsets count from this entry on. */
+  #validFrom: number = NO_INDEX;
+  #acknowledged = { offset: -1, at: 0 };
+  #isConnected = false;
+  #isScheduled = false;
+  #isPaused = false;
+  #isOver = false;
+
+  constructor(host: FollowHost, replica: Replica, state: FollowState, address: Address) {
+    const { world, settings } = host;
+    this.address = address;
+    this.#host = host;
+    this.#replica = replica;
+    this.#state = state;
+    this.#db = state.position?.db ?? 0;
+    this.attempt = state.attempt;
+    this.term = replica.raft.term;
+    this.heardAt = host.now();
+    this.#backlog = new Backlog(() => new SpoolFile(world.files, spoolPaths(host, replica).stream));
+    const login = { user: settings.masteruser, password: settings.masterauth };
+    const protocol = new SourceProtocol(
+      { ...login, port: host.address().port, position: state.position },
+      this,
+    );
+    this.#socket = world.network.connect(
+      { ...address, tls: settings.tlsReplication },
+      {
+        connected: () => {
+          this.#isConnected = true;
+          protocol.greet();
+        },
+        data: (chunk) => {
+          this.heardAt = host.now();
+          if (this.failure === null) this.#attempt(() => protocol.receive(chunk));
+          this.#schedule();
+        },
+        closed: (error) => this.#disconnect(error?.message ?? 'it has closed the connection'),
+      },
+    );
+  }
+
+  get state(): LocalFollowing['linkState'] {
+    if (this.failure !== null) return 'connect';
+    if (this.kind === 'none') return 'connecting';
+    return this.#cutter !== null && this.#replica.applied >= this.#validFrom ? 'connected' : 'sync';
+  }
+
+  /** The source has made a file that was not loaded. */
+  get hasWastedFile(): boolean {
+    return this.#validFrom === Number.POSITIVE_INFINITY;
+  }
+
+  /** All whole commands that have arrived are applied. */
+  get isIdle(): boolean {
+    const hasMore = this.#sync !== null || !this.#backlog.isEmpty || (this.#cutter?.ready ?? 0) > 0;
+    return (
+      (this.#isOver || !hasMore) && this.#replica.applied >= (this.#unapplied.at(-1) ?? NO_INDEX)
+    );
+  }
+
+  send(bytes: Buffer): void {
+    this.#socket.write(bytes);
+  }
+
+  members(told: readonly string[]): void {
+    const members = standIns(
+      this.#state,
+      { address: this.address, remote: this.#socket.remote },
+      told,
+    );
+    if (members.join() !== (this.#state.members ?? []).join()) this.#newMembers = members;
+  }
+
+  continues(id: string): void {
+    const { position } = this.#state;
+    this.#answered('partial', id, position?.offset ?? 0);
+    this.#isRenamed = id !== position?.id;
+    this.#beginStream();
+  }
+
+  fileBegins(id: string, offset: number): void {
+    this.#validFrom = Number.POSITIVE_INFINITY;
+    if (id === this.#replica.keyspace.feed?.id)
+      throw new SourceError('it is this cluster, or one of its replicas');
+    this.#answered('full', id, offset);
+    this.#db = 0;
+    this.#file = new SpoolFile(this.#host.world.files, spoolPaths(this.#host, this.#replica).rdb);
+  }
+
+  fileBytes(bytes: Buffer): void {
+    this.#file?.add(bytes);
+  }
+
+  fileEnds(surplus: number): void {
+    const file = this.#file;
+    if (file === null) return;
+    file.truncate(file.size - surplus);
+    const received = {
+      path: file.path,
+      id: this.#id,
+      offset: this.#start,
+      before: this.#state.position,
+    };
+    this.#sync = fullSync(this.#host, this.#replica.keyspace, received);
+    this.#beginStream();
+  }
+
+  stream(bytes: Buffer): void {
+    this.#backlog.push(bytes);
+  }
+
+  /** After entries were applied, and periodically. `state`: as of now. */
+  look(state: FollowState): void {
+    const now = this.#host.now();
+    if (this.#isPaused) this.heardAt = now;
+    const patience = this.#isConnected ? 1000 * this.#host.settings.replTimeout : CONNECT_MS;
+    if (now - this.heardAt > patience) this.#disconnect(`silent for ${patience / 1000} s`);
+    if (this.#cutter === null || this.failure !== null) {
+      this.#work();
+      return;
+    }
+    // Beyond the offset of its file, the source hears only of what is committed: so WAIT there means durable.
+    const isValid = this.#replica.applied >= this.#validFrom;
+    const offset = (isValid ? state.position?.offset : undefined) ?? this.#start;
+    if (isValid && this.isIdle && state.position?.offset !== this.#cutter.taken) {
+      // As after raft.skip-entry. All later entries of this link would do nothing.
+      this.#disconnect('an entry with its writes was not applied');
+    } else if (offset !== this.#acknowledged.offset || now - this.#acknowledged.at >= ACK_MS) {
+      this.#acknowledged = { offset, at: now };
+      this.send(encodeCommand(['REPLCONF', 'ACK', String(offset)]));
+    }
+    this.#work();
+  }
+
+  /** Nothing more is appended. */
+  close(): void {
+    this.#isOver = true;
+    this.#disconnect('the link was closed');
+    this.#endSync();
+    this.#backlog.close();
+  }
+
+  #answered(kind: 'full' | 'partial', id: string, offset: number): void {
+    this.kind = kind;
+    this.#id = id;
+    this.#start = offset;
+    const how = kind === 'full' ? 'Full resynchronization' : 'Partial resynchronization';
+    this.#host.logger.notice(`${how} with ${sourceName(this.address)}: id ${id}, offset ${offset}`);
+  }
+
+  #beginStream(): void {
+    this.#cutter = new StreamCutter(
+      this.#host.table,
+      this.#replica.keyspace,
+      this.#start,
+      (item, args) => this.#show(item, args),
+    );
+    this.#replica.touch();
+  }
+
+  #show(item: SourceItem, args: Args): void {
+    const { monitors } = this.#host.statistics.observer;
+    if (item.kind === 'select') this.#db = item.db;
+    if (monitors.isOn && item.kind !== 'mark')
+      monitors.showLine(this.#db, sourceName(this.address), monitoredWords(args));
+  }
+
+  #disconnect(why: string): void {
+    if (this.failure !== null) return;
+    this.failure = why;
+    this.#socket.destroy();
+  }
+
+  /** A refusal, a bad file or a full disk ends the link, and nothing else. */
+  #attempt(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (error instanceof AssertionError) throw error;
+      this.failure = null;
+      const hint = refusesLogin(error) ? ' (check masteruser and masterauth)' : '';
+      this.#disconnect(`${messageOf(error)}${hint}`);
+      this.close();
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#host.world.timers.turnEnd(() => {
+      this.#isScheduled = false;
+      if (!this.#isOver) this.#attempt(() => this.#advance());
+    });
+  }
+
+  #work(): void {
+    if (!this.isIdle || this.#isRenamed || this.#newMembers !== null) this.#schedule();
+  }
+
+  /** Does a few milliseconds of work, and asks for another turn if there is more. */
+  #advance(): void {
+    const { applied, servesReads, raft, space } = this.#replica;
+    if (this.#isPaused !== this.#backlog.isFull && this.failure === null) {
+      this.#isPaused = !this.#isPaused;
+      if (this.#isPaused) this.#socket.pause();
+      else this.#socket.resume();
+    }
+    this.#unapplied = this.#unapplied.filter((index) => index > applied);
+    const mayAppend =
+      servesReads && raft.term === this.term && raft.acceptsProposals && space.refusal === null;
+    if (!mayAppend || this.#unapplied.length >= MAX_UNAPPLIED || this.#cutter === null) return;
+    if (this.#replica.snapshots.bound.holdsWrites) return;
+    if (this.#newMembers !== null)
+      this.#append({ step: { kind: 'members', members: this.#newMembers } });
+    this.#newMembers = null;
+    // A load begins by freeing the memory of the old dataset.
+    const needsMemory = this.#sync === null || this.#replica.keyspace.isImporting;
+    if (needsMemory && this.#host.facts.outOfMemory !== null) return;
+    if (this.#sync === null ? this.#forward(this.#cutter) : this.#load(this.#sync))
+      this.#schedule();
+  }
+
+  #load(sync: Generator<Proposed | null, void>): true {
+    const next = sync.next();
+    if (next.done === true) this.#endSync();
+    else if (next.value !== null) this.#append(next.value);
+    return true;
+  }
+
+  /** Returns whether there may be more. */
+  #forward(cutter: StreamCutter): boolean {
+    for (let bytes = 0; bytes < BATCH_BYTES && cutter.obstacle === null; ) {
+      const chunk = this.#backlog.shift();
+      if (chunk === null) break;
+      cutter.push(chunk);
+      bytes += chunk.length;
+    }
+    if (cutter.ready > 0 || this.#isRenamed) {
+      const { from, to, commands } = cutter.take();
+      this.#append({ step: { kind: 'stream', id: this.#id, from, to }, bytes: commands });
+      this.#isRenamed = false;
+    }
+    if (cutter.obstacle !== null)
+      this.#append({ step: { kind: 'halt', why: cutter.obstacle, forgets: false } });
+    return !this.#backlog.isEmpty;
+  }
+
+  #append({ step, bytes }: Proposed): void {
+    const index = this.#replica.appender.own(followArgs({ ...step, attempt: this.attempt }, bytes));
+    this.#unapplied.push(index);
+    this.#replica.touch();
+    if (step.kind === 'loaded') this.#validFrom = index;
+    if (step.kind === 'halt') this.#isOver = true;
+  }
+
+  #endSync(): void {
+    this.#sync?.return();
+    this.#sync = null;
+    this.#file?.remove();
+    this.#file = null;
+  }
+}

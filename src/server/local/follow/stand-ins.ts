@@ -1,0 +1,46 @@
+import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
+import { SourceError } from '../../../redis-files/source-protocol.ts';
+import type { Reply } from '../../../resp/reply.ts';
+import type { Address } from '../../../world/world.ts';
+
+// Every node of a balsa group serves the same stream, so the others stand in for the one that was named.
+
+const MAX_MEMBERS = 32;
+
+function addressOf(member: string): Address {
+  const colon = member.lastIndexOf(':');
+  const host = member.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
+  return { host, port: Number(member.slice(colon + 1)) };
+}
+
+/** Where the source is looked for, in turn. */
+export function addressesOf(state: FollowState): readonly Address[] {
+  const others = (state.members ?? []).filter((member) => member !== sourceName(state));
+  return [state, ...others.map(addressOf)];
+}
+
+/**
+ * The members to remember, of those that the server at `address` has `told`. Throws if that server stands
+ * in and is of another group.
+ */
+export function standIns(
+  state: FollowState,
+  { address, remote }: { readonly address: Address; readonly remote: Address },
+  told: readonly string[],
+): readonly string[] {
+  const valid = told.map(addressOf).filter(({ port }) => port >= 1 && port <= 65_535);
+  const members = valid.slice(0, MAX_MEMBERS).map(sourceName).sort();
+  const name = sourceName(address);
+  if (name === sourceName(state)) {
+    // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
+    return members.includes(name) || members.includes(sourceName(remote)) ? members : [];
+  }
+  if (members.some((member) => member !== name && state.members?.includes(member))) return members;
+  throw new SourceError(`it is no longer in one group with ${sourceName(state)}`);
+}
+
+/** The member that a follower's INFO replication names as its leader; null: it names none. */
+export function leaderNamedIn(info: Reply, { members = [] }: FollowState): Address | null {
+  const [, host, port] = /^master_host:(\S+)\r\nmaster_port:(\d+)/m.exec(String(info)) ?? [];
+  return members.includes(`${host}:${port}`) ? addressOf(`${host}:${port}`) : null;
+}

@@ -1,0 +1,107 @@
+import type { CommandTable } from '../../../commands/command-table.ts';
+import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
+import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
+import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import { printable, quoted } from '../../../redis-files/problem.ts';
+import { Args } from '../../../resp/args.ts';
+import { encodeArgs } from '../../../resp/command-encoder.ts';
+import { CommandParser } from '../../../resp/command-parser.ts';
+import { DEFAULT_PARSER_LIMITS } from '../../../resp/parser-limits.ts';
+import { isError } from '../../../resp/reply.ts';
+
+/** A transaction is one entry, which must fit a frame between nodes. */
+const MAX_TRANSACTION_BYTES: number = 1000 * 1000 * 1000;
+
+/** Whole commands and transactions, and the offsets of the stream around them. */
+export interface Batch {
+  readonly from: number;
+  readonly to: number;
+  readonly commands: Buffer;
+}
+
+/** Hears of each command that is accepted. */
+type Seen = (item: SourceItem, args: Args) => void;
+
+/** Cuts a source's stream into what may be an entry. Every command in it is known to parse. */
+export class StreamCutter {
+  /** Why the stream cannot be followed beyond what {@link take} gives; null: it can. */
+  obstacle: string | null = null;
+  readonly #table: CommandTable;
+  readonly #keyspace: Keyspace;
+  readonly #seen: Seen;
+  readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
+  readonly #args: Args = new Args();
+  /** Offsets: where the next batch begins, where it would end, and the end of all bytes. */
+  #from: number;
+  #to: number;
+  #pushed: number;
+  #commands: Buffer[] = [];
+  /** How many of them are complete: the rest are an open transaction. */
+  #complete = 0;
+  #isInTransaction = false;
+
+  constructor(table: CommandTable, keyspace: Keyspace, offset: number, seen: Seen) {
+    this.#table = table;
+    this.#keyspace = keyspace;
+    this.#seen = seen;
+    this.#from = offset;
+    this.#to = offset;
+    this.#pushed = offset;
+  }
+
+  /** The offset at which the last batch has ended. */
+  get taken(): number {
+    return this.#from;
+  }
+
+  /** Bytes of the stream that the next batch covers. */
+  get ready(): number {
+    return this.#to - this.#from;
+  }
+
+  push(chunk: Buffer): void {
+    const parser = this.#parser;
+    this.#pushed += chunk.length;
+    parser.push(chunk);
+    while (this.obstacle === null) {
+      const status = parser.next(this.#args);
+      if (status === 'more') return;
+      const problem = status === 'error' ? printable(parser.error) : this.#command(this.#args);
+      if (problem !== null) this.obstacle = `after offset ${this.#to}: ${problem}`;
+    }
+  }
+
+  take(): Batch {
+    const commands = Buffer.concat(this.#commands.slice(0, this.#complete));
+    const batch = { from: this.#from, to: this.#to, commands };
+    this.#commands = this.#commands.slice(this.#complete);
+    this.#complete = 0;
+    this.#from = this.#to;
+    return batch;
+  }
+
+  /** Returns what is wrong with it, or null. */
+  #command(args: Args): string | null {
+    const item = readSourceItem(this.#table, args);
+    if (isError(item)) {
+      const key = args.count > 1 ? ` on ${quoted(args.string(1))}` : '';
+      return `balsa cannot run ${quoted(args.string(0))}${key} (${printable(item.text.slice(0, 200))})`;
+    }
+    if (item.kind === 'select' && item.db >= this.#keyspace.count) {
+      return `it uses database ${item.db}, which this cluster lacks`;
+    }
+    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args)) {
+      const what = `${quoted(args.string(0))} on ${quoted(args.string(1))}`;
+      return `${what} is for a slot that this group does not serve`;
+    }
+    const end = this.#pushed - this.#parser.buffered;
+    if (end - this.#to > MAX_TRANSACTION_BYTES) return 'a transaction of more than 1 GB';
+    if (item.kind === 'run' || item.kind === 'select') this.#commands.push(encodeArgs(args));
+    else if (item.kind !== 'mark') this.#isInTransaction = item.kind === 'multi';
+    this.#seen(item, args);
+    if (this.#isInTransaction) return null;
+    this.#complete = this.#commands.length;
+    this.#to = end;
+    return null;
+  }
+}

@@ -1,0 +1,46 @@
+import type { NodeId } from '../../base/ids.ts';
+import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
+import type { RunningFeed } from '../../replica/feed/feed.ts';
+import type { Access } from '../access/access.ts';
+import type { ElectionHold } from '../dispatch/election-hold.ts';
+import type { NodeFacts } from '../dispatch/facts.ts';
+import type { Pause } from '../dispatch/pause.ts';
+import type { Groups } from '../groups/groups.ts';
+import type { Shared } from '../node/shared.ts';
+import type { ProxyClient } from '../proxy/client.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
+
+/** The parts of a server that its status is read from. */
+export interface StatusSource extends Shared {
+  readonly access: Pick<Access, 'denialCounts'>;
+  readonly dispatcher: { readonly pause: Pause };
+  readonly admin: { isInactive(id: NodeId): boolean };
+  readonly groups: Groups;
+  readonly backpressure: { readonly count: number };
+  readonly held: ElectionHold;
+  readonly facts: NodeFacts;
+  readonly proxy: ProxyClient;
+  readonly pubsub: Exchange;
+  readonly saving: {
+    readonly isRunning: boolean;
+    readonly lastSave: number;
+    readonly files: {
+      readonly following: {
+        readonly linkState: string;
+        readonly heardAt: number | null;
+        readonly problem: string;
+      };
+      readonly replicas: {
+        readonly feed: RunningFeed | null;
+        readonly syncs: Readonly<Record<'full' | 'partialOk' | 'partialErr', number>>;
+        list(): readonly ReplicaFacts[];
+      };
+    };
+    readonly backups: { readonly lastCompletedAt: number | null };
+  };
+  readonly status: {
+    readonly startedAt: number;
+    readonly timeline: { readonly elections: number; readonly leaderChanges: number };
+  };
+  readonly isStopping: boolean;
+}

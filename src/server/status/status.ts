@@ -1,0 +1,140 @@
+import { AssertionError } from '../../base/assert.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { isSensitive } from '../../config/parameters.ts';
+import { FrameReader } from '../../replica/links/frame.ts';
+import type { Counters, GroupReports, NodeStatus } from '../../status/types.ts';
+import type { Socket } from '../../world/world.ts';
+import type { Done } from '../groups/host.ts';
+import { REDACTED } from '../observe/words.ts';
+import type { Upgraded } from '../session/connection.ts';
+import {
+  type Answer,
+  FRAME_STATUS,
+  type Question,
+  readStatusFrame,
+  statusFrame,
+} from './questions.ts';
+import { diskSpace, logStatus, raftStatus, snapshotStatus } from './raft-status.ts';
+import { Readiness } from './readiness.ts';
+import { feedStatus, replicationStatus } from './replication-status.ts';
+import {
+  clientsStatus,
+  counters,
+  databasesStatus,
+  memoryStatus,
+  proxyStatus,
+  serverStatus,
+} from './server-status.ts';
+import { shardingStatus } from './sharding-status.ts';
+import type { StatusSource } from './source.ts';
+import { Timeline } from './timeline.ts';
+
+/** A peer that leaves more bytes of answers unread loses its link. */
+const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
+
+export type Answerer = (question: Question, done: (answer: Answer) => void) => void;
+
+/** This node's status, for its own views and for other nodes. */
+export class Status {
+  readonly #source: StatusSource;
+  /** By the wall clock. */
+  readonly startedAt: number;
+  readonly timeline: Timeline;
+  readonly readiness: Readiness;
+  /** By kind of question. With `http-port` there are more. */
+  readonly answerers: Map<string, Answerer>;
+
+  constructor(source: StatusSource) {
+    this.#source = source;
+    this.startedAt = source.world.clock.wall();
+    this.timeline = new Timeline(source);
+    this.readiness = new Readiness(source);
+    // This keeps the reading of the disk's space current, however seldom it is asked for.
+    source.events.tick.add(() => diskSpace(source));
+    const tells = (read: (parameters: Question['parameters']) => unknown): Answerer => {
+      return ({ parameters }, done) => done({ status: 200, value: read(parameters) });
+    };
+    this.answerers = new Map([
+      ['node', tells(() => this.read())],
+      ['group', tells((): GroupReports => ({ reports: [this.read()], hasAskedAll: false }))],
+      ['events', tells(({ since }) => this.timeline.list(Number(since ?? 0)))],
+      ['commit', tells(() => source.node.member?.raft.commit ?? 0)],
+    ]);
+    const relay = (kind: string, parameters: Question['parameters'], done: Done): void =>
+      this.answer({ kind, parameters, user: '', from: '' }, (answer) =>
+        done(Buffer.from(JSON.stringify(answer), 'utf8')),
+      );
+    const { requests } = source.groups;
+    requests.add('REPORTS', 'group', 1, (_args, done) => relay('group', {}, done));
+    requests.add('SERIES', 'group', 4, (args, done) => {
+      const parameters = { interval: args.string(1), from: args.string(2), to: args.string(3) };
+      relay('group-stats', parameters, done);
+    });
+  }
+
+  read(): NodeStatus {
+    const source = this.#source;
+    return {
+      time: source.world.clock.wall(),
+      server: serverStatus(source),
+      raft: raftStatus(source),
+      log: logStatus(source),
+      snapshot: snapshotStatus(source),
+      memory: memoryStatus(source),
+      clients: clientsStatus(source),
+      counters: this.counters(),
+      proxy: proxyStatus(source),
+      databases: databasesStatus(source),
+      sharding: shardingStatus(source),
+      replication: replicationStatus(source),
+      feed: feedStatus(source),
+      notReady: this.readiness.problem,
+    };
+  }
+
+  counters(): Counters {
+    return counters(this.#source);
+  }
+
+  /** Names and values of all parameters, without passwords. */
+  settings(): (readonly [string, string])[] {
+    return this.#source.config
+      .get(['*'])
+      .map(([name, value]) => [name, value !== '' && isSensitive(name) ? REDACTED : value]);
+  }
+
+  answer(question: Question, done: (answer: Answer) => void): void {
+    const answerer = this.answerers.get(question.kind);
+    try {
+      if (answerer !== undefined) answerer(question, done);
+      else done({ status: 409, error: 'That node has no http-port, or runs an older release' });
+    } catch (error) {
+      if (error instanceof AssertionError) throw error;
+      this.#source.logger.warning(
+        `A bug in the status of kind ${question.kind}: ${messageOf(error)}`,
+      );
+      done({ status: 500, error: 'Internal error, see the log of the node' });
+    }
+  }
+
+  /** Takes over a link on which another node asks questions. A hosted witness answers none. */
+  accept(socket: Socket, isForThisNode: boolean): Upgraded {
+    const reader = new FrameReader();
+    const data = (chunk: Buffer): void => {
+      reader.push(chunk);
+      for (let frame = reader.next(); frame !== null; frame = reader.next()) {
+        const asked =
+          frame !== 'malformed' &&
+          frame.type === FRAME_STATUS &&
+          readStatusFrame<Question>(frame.header);
+        if (!asked || !isForThisNode || socket.buffered > MAX_UNREAD_ANSWERS) {
+          socket.destroy();
+          return;
+        }
+        const [id, question] = asked;
+        this.answer(question, (answer) => socket.write(statusFrame(id, answer)));
+      }
+    };
+    return { data, drained: () => {}, closed: () => {} };
+  }
+}

@@ -1,0 +1,233 @@
+import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import type { HostPort } from '../../commands/local.ts';
+import { peerCredentials } from '../../config/address.ts';
+import type { Settings } from '../../config/settings.ts';
+import { encryptsLinks } from '../../replica/links/peer-link.ts';
+import type { ReplicaEvents } from '../../replica/replica-setup.ts';
+import { Join } from '../node/join.ts';
+import type { Identity } from '../node/member-files.ts';
+import { Node } from '../node/node.ts';
+import type { Shared } from '../node/shared.ts';
+
+export interface WitnessHost extends Shared, Omit<ReplicaEvents, 'statistics'> {
+  readonly table: CommandTable;
+  readonly peerDoor: { closeLinksTo(node: Node): void };
+}
+
+interface HostedSetup {
+  readonly server: WitnessHost;
+  readonly clusterId: string;
+  /** Of its log, like `raft.log-filename`. */
+  readonly filename: string;
+  /** It has no files any more. */
+  readonly gone: () => void;
+}
+
+const REMOVED = 'it was removed from its cluster';
+
+/** Gets null, or why it failed. */
+type Done = (failure: string | null) => void;
+
+/**
+ * A witness of another cluster inside this server: a node with files of its own, behind the server's
+ * port. Whatever happens to it, the server goes on.
+ */
+export class HostedWitness {
+  readonly #setup: HostedSetup;
+  #node: Node;
+  /** `failed`: its files cannot be used. They stay until the cluster has replaced this witness. */
+  #state: 'empty' | 'busy' | 'up' | 'failed' | 'closed' = 'empty';
+  #isJoining = false;
+
+  constructor(setup: HostedSetup) {
+    this.#setup = setup;
+    this.#node = this.#newNode();
+  }
+
+  get clusterId(): string {
+    return this.#setup.clusterId;
+  }
+
+  /** Undefined unless it runs. */
+  get node(): Node | undefined {
+    return this.#state === 'up' ? this.#node : undefined;
+  }
+
+  /** As INFO shows it. */
+  get status(): 'up' | 'failed' | 'starting' {
+    return this.#state === 'up' || this.#state === 'failed' ? this.#state : 'starting';
+  }
+
+  /** It is opening or closing its files, or joining. */
+  get isBusy(): boolean {
+    return this.#isJoining || this.#state === 'busy' || this.#state === 'closed';
+  }
+
+  #newNode(): Node {
+    const { server, filename } = this.#setup;
+    const own = { raftWitness: true, raftLogFilename: filename, raftId: 0, raftClusterSecret: '' };
+    // All other settings stay the server's, also when they change.
+    const settings: Settings = Object.assign(Object.create(server.settings), own);
+    const { world, table, logger } = server;
+    const hosted = {
+      removed: () => this.discard(REMOVED),
+      unfit: (why: string) => this.#fail(why),
+      warning: (text: string) => server.warning(this.#named(text)),
+      notice: (text: string) => server.notice(this.#named(text)),
+      verbose: (text: string) => server.verbose(this.#named(text)),
+    };
+    const address = (): HostPort => server.address();
+    const started = (): void => {};
+    return new Node({ world, settings, table, logger, address, events: server, hosted, started });
+  }
+
+  #named(text: string): string {
+    return `Witness of cluster ${this.clusterId}: ${text}`;
+  }
+
+  /** Takes over the files of an earlier process. */
+  open(): void {
+    this.#state = 'busy';
+    this.#node.open((error) => {
+      if (this.#state === 'closed') {
+        this.#node.stop(() => {});
+        return;
+      }
+      this.#state = this.#node.member === null ? 'empty' : 'up';
+      if (error !== null) this.#fail(error.message);
+      else if (this.#state === 'empty') this.discard('its log is gone');
+    });
+  }
+
+  #fail(why: string): void {
+    this.#setup.server.warning(this.#named(`stopped until it joins again: ${why}`));
+    this.#halt(() => {
+      this.#state = 'failed';
+    });
+  }
+
+  /** Stops the node, if it runs. Does not call back once the server stops. */
+  #halt(done: () => void): void {
+    const isUp = this.#state === 'up';
+    this.#state = 'busy';
+    const halted = (): void => {
+      if (this.#state !== 'closed') done();
+    };
+    if (isUp) this.#node.stop(halted);
+    this.#setup.server.peerDoor.closeLinksTo(this.#node);
+    if (!isUp) halted();
+  }
+
+  /** Stops it, and deletes its files: they are as large as a dataset, and nobody needs them. */
+  discard(why: string, done: Done = () => {}): void {
+    const { server, gone } = this.#setup;
+    server.notice(this.#named(`deleting its files: ${why}`));
+    this.#erase((failure) => {
+      if (failure === null) gone();
+      done(failure);
+    });
+  }
+
+  /** Stops it, and moves its files aside: they may be the last copy of its cluster's data. */
+  archive(why: string): void {
+    const { server, gone } = this.#setup;
+    server.notice(this.#named(`stopping: ${why}`));
+    this.#halt(() => {
+      try {
+        this.#node.archive();
+        this.#state = 'empty';
+        gone();
+      } catch (error) {
+        this.#state = 'failed';
+        server.warning(this.#named(`cannot archive its files: ${messageOf(error)}`));
+      }
+    });
+  }
+
+  #erase(done: Done): void {
+    this.#halt(() =>
+      this.#node.destroy((error) => {
+        if (this.#state === 'closed') return;
+        this.#state = error === null ? 'empty' : 'failed';
+        if (error === null) this.#node = this.#newNode();
+        else this.#setup.server.warning(this.#named(`cannot delete its files: ${error.message}`));
+        done(error?.message ?? null);
+      }),
+    );
+  }
+
+  /** Asks the cluster to take it in. One that runs is replaced if it is no longer a member. */
+  join(addresses: readonly HostPort[], done: Done): void {
+    this.#ask(addresses, done, () =>
+      this.#erase((failure) => (failure === null ? this.join(addresses, done) : done(failure))),
+    );
+  }
+
+  /** One that was removed before it knew any other member hears of that only by asking. */
+  checkMembership(addresses: readonly HostPort[]): void {
+    const removed = (): void => this.discard(REMOVED);
+    this.#ask(addresses, () => {}, removed);
+  }
+
+  /** Calls `removed` instead of `done` if it runs under an id that the cluster has removed. */
+  #ask(addresses: readonly HostPort[], done: Done, removed: () => void): void {
+    const { server, gone } = this.#setup;
+    const { world, settings } = server;
+    const known = this.node?.member?.self;
+    const finish: Done = (failure) => {
+      this.#isJoining = false;
+      if (this.#state === 'empty') gone();
+      done(failure);
+    };
+    this.#isJoining = true;
+    new Join({
+      world,
+      addresses,
+      id: known ?? this.#node.newNodeId(new Set(), 0),
+      self: server.address(),
+      witness: 'hosted',
+      replaces: 0,
+      isEncrypted: encryptsLinks(settings),
+      credentials: peerCredentials(settings),
+      timeoutMs: settings.raftConnectionTimeout,
+      patienceMs: settings.raftElectionTimeout,
+      initTimeoutMs: 0,
+      log: () => {},
+      joined: ({ identity }, leave) => {
+        if (identity.clusterId !== this.clusterId) {
+          leave();
+          finish(`these nodes belong to cluster ${identity.clusterId}`);
+        } else if (known !== undefined || this.#state === 'closed') finish(null);
+        else this.#erase((failure) => finish(failure ?? this.#create(identity, leave)));
+      },
+      failed: (isUsedUp, why) => {
+        this.#isJoining = false;
+        if (isUsedUp && this.#state === 'up') removed();
+        else finish(why);
+      },
+    });
+  }
+
+  #create(identity: Identity, leave: () => void): string | null {
+    try {
+      requireSupported('the cluster', identity.contentVersion ?? FIRST_LEVEL);
+      this.#node.create(identity, 'join');
+    } catch (error) {
+      leave();
+      return messageOf(error);
+    }
+    this.#state = 'up';
+    this.#setup.server.notice(this.#named(`joined as node ${identity.nodeId}`));
+    return null;
+  }
+
+  /** The server stops. */
+  close(done: () => void): void {
+    const { node } = this;
+    this.#state = 'closed';
+    if (node === undefined) done();
+    else node.stop(done);
+  }
+}
