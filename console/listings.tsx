@@ -1,0 +1,122 @@
+import { Fragment, h, type VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ClientView, Listing, SettingView, SlowCommandView } from '../src/status/api-types.ts';
+import { get, usePolling } from './api.ts';
+import { age, bytes, count, latency, moment, NO_VALUE } from './format.ts';
+import type { ViewProps } from './overview.tsx';
+import { type Column, Table } from './table.tsx';
+
+const PAUSE = 2000;
+
+interface ListingProps<T> extends ViewProps {
+  readonly title: string;
+  readonly path: string;
+  /** What to say when there is nothing. */
+  readonly empty: string;
+  readonly columns: readonly Column<T>[];
+  readonly keyOf: (row: T) => string | number;
+}
+
+/** A table of one member of the group, which that member searches. */
+function NodeListing<T>({ cluster, title, path, empty, columns, keyOf }: ListingProps<T>): VNode {
+  const all = cluster.groups.find(({ isOwn }) => isOwn)?.nodes ?? [];
+  const nodes = all.filter(({ role }) => role !== 'witness');
+  const [node, setNode] = useState(
+    `${nodes.find((one) => one.address === cluster.node)?.id ?? ''}`,
+  );
+  const [search, setSearch] = useState('');
+  const target = `${path}?${new URLSearchParams({ search, ...(node !== '' && { node }) })}`;
+  const { value, error } = usePolling(
+    target,
+    () => get<Listing<T>>(target),
+    () => PAUSE,
+  );
+  const rows = value?.items ?? [];
+  return (
+    <Fragment>
+      <div class="toolbar">
+        <h1>{title}</h1>
+        <label>
+          Node
+          <select value={node} onChange={(event) => setNode(event.currentTarget.value)}>
+            {nodes.map(({ id, address, role }) => (
+              <option key={id} value={id}>
+                {role === 'leader' ? `${address} (leader)` : address}
+              </option>
+            ))}
+          </select>
+        </label>
+        <label>
+          Search
+          <input type="search" onInput={(event) => setSearch(event.currentTarget.value)} />
+        </label>
+      </div>
+      <p class="error" role="alert">
+        {error?.message}
+      </p>
+      {value !== null && (
+        <section class="card">
+          {rows.length > 0 && <Table label={title} columns={columns} rows={rows} keyOf={keyOf} />}
+          {rows.length === 0 && <p class="empty">{search === '' ? empty : 'Nothing matches.'}</p>}
+          {value.total > rows.length && (
+            <p class="empty">
+              {count(rows.length)} of {count(value.total)} shown. Search for the others.
+            </p>
+          )}
+        </section>
+      )}
+    </Fragment>
+  );
+}
+
+/** As redis-cli would take it, so that the borders of arguments show. */
+const quoted = (word: string): string => (/^[^\s"]+$/.test(word) ? word : `"${word}"`);
+
+const SLOW_COLUMNS: readonly Column<SlowCommandView>[] = [
+  { title: 'Time', cell: ({ time }) => moment(time) },
+  { title: 'Duration', kind: 'number', cell: ({ microseconds }) => latency(microseconds / 1e6) },
+  {
+    title: 'Command',
+    kind: 'wide',
+    cell: ({ words }) => <code>{words.map(quoted).join(' ')}</code>,
+  },
+  { title: 'Client', cell: ({ client }) => (client === '?:0' ? 'of another node' : client) },
+  { title: 'Name', cell: ({ clientName }) => <span class="name">{clientName || NO_VALUE}</span> },
+];
+
+export function SlowLog(props: ViewProps): VNode {
+  const empty = 'No command has taken longer than slowlog-log-slower-than.';
+  const own = { title: 'Slow log', path: 'slowlog', empty, columns: SLOW_COLUMNS };
+  return <NodeListing {...props} {...own} keyOf={({ id }) => id} />;
+}
+
+const CLIENT_COLUMNS: readonly Column<ClientView>[] = [
+  { title: 'Address', cell: ({ address }) => address },
+  { title: 'Name', kind: 'wide', cell: ({ name }) => name || NO_VALUE },
+  { title: 'User', cell: ({ user }) => <span class="name">{user}</span> },
+  { title: 'Library', cell: ({ library }) => <span class="name">{library || NO_VALUE}</span> },
+  { title: 'Last command', cell: ({ lastCommand }) => <code>{lastCommand}</code> },
+  { title: 'Flags', cell: ({ flags }) => <code>{flags}</code> },
+  { title: 'Db', kind: 'number', cell: ({ db }) => db },
+  { title: 'Commands', kind: 'number', cell: ({ commands }) => count(commands) },
+  { title: 'Buffers', kind: 'number', cell: ({ bufferBytes }) => bytes(bufferBytes) },
+  { title: 'Idle', kind: 'number', cell: ({ idleSeconds }) => age(idleSeconds) },
+  { title: 'Age', kind: 'number', cell: ({ ageSeconds }) => age(ageSeconds) },
+];
+
+export function Clients(props: ViewProps): VNode {
+  const empty = 'No client is connected to this node.';
+  const own = { title: 'Clients', path: 'clients', empty, columns: CLIENT_COLUMNS };
+  return <NodeListing {...props} {...own} keyOf={({ id }) => id} />;
+}
+
+const SETTING_COLUMNS: readonly Column<SettingView>[] = [
+  { title: 'Parameter', cell: ({ name }) => <code>{name}</code> },
+  { title: 'Value', kind: 'wide', cell: ({ value }) => <code>{value || '""'}</code> },
+  { title: 'Source', cell: ({ isChosen }) => (isChosen ? <b>set</b> : 'default') },
+];
+
+export function Settings(props: ViewProps): VNode {
+  const own = { title: 'Settings', path: 'config', empty: '', columns: SETTING_COLUMNS };
+  return <NodeListing {...props} {...own} keyOf={({ name }) => name} />;
+}

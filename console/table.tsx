@@ -1,0 +1,48 @@
+import { type ComponentChildren, h, type VNode } from 'preact';
+import { NO_VALUE } from './format.ts';
+
+export interface Column<T> {
+  readonly title: string;
+  readonly cell: (row: T) => ComponentChildren;
+  /** `wide` takes the remaining width, and wraps. */
+  readonly kind?: 'number' | 'wide' | 'actions';
+}
+
+interface TableProps<T> {
+  readonly label: string;
+  readonly columns: readonly Column<T>[];
+  readonly rows: readonly T[];
+  readonly keyOf: (row: T) => string | number;
+}
+
+/** On a narrow screen each row becomes a card, with the titles as labels. */
+export function Table<T>({ label, columns, rows, keyOf }: TableProps<T>): VNode {
+  return (
+    <table aria-label={label}>
+      <thead>
+        <tr>
+          {columns.map(({ title, kind }) => (
+            <th key={title} scope="col" class={kind}>
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={keyOf(row)}>
+            {columns.map(({ title, cell, kind }) => {
+              const content = cell(row);
+              const isBlank = content === NO_VALUE || undefined;
+              return (
+                <td key={title} class={kind} data-label={title} data-blank={isBlank}>
+                  {content}
+                </td>
+              );
+            })}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
