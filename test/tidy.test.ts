@@ -25,14 +25,42 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   base: [],
   raft: ['base'],
   resp: ['base'],
-  keyspace: ['base'],
+  slots: ['base'],
+  status: [],
+  keyspace: ['base', 'slots'],
   lua: ['base', 'resp'],
-  commands: ['base', 'resp', 'keyspace', 'lua'],
+  commands: ['base', 'resp', 'slots', 'keyspace', 'lua'],
   world: ['base', 'raftlog', 'lua'],
-  config: ['base', 'resp', 'keyspace', 'commands'],
-  replica: ['base', 'raft', 'resp', 'keyspace', 'commands', 'world', 'raftlog'],
-  server: ['base', 'raft', 'resp', 'keyspace', 'commands', 'world', 'raftlog', 'config', 'replica'],
-  admin: ['base', 'raft', 'resp', 'keyspace', 'world', 'raftlog', 'config', 'replica'],
+  config: ['base', 'resp', 'slots', 'keyspace', 'commands'],
+  'redis-files': ['base', 'resp', 'slots', 'keyspace', 'lua', 'commands', 'world'],
+  replica: ['base', 'raft', 'resp', 'slots', 'keyspace', 'commands', 'world', 'raftlog'],
+  server: [
+    'base',
+    'raft',
+    'resp',
+    'slots',
+    'keyspace',
+    'commands',
+    'world',
+    'raftlog',
+    'config',
+    'replica',
+    'redis-files',
+    'status',
+  ],
+  admin: [
+    'base',
+    'raft',
+    'resp',
+    'slots',
+    'keyspace',
+    'world',
+    'raftlog',
+    'config',
+    'replica',
+    'redis-files',
+    'status',
+  ],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
   'main.ts': ['base', 'world', 'replica', 'threads.ts'],
@@ -41,7 +69,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
 const SERVER_LAYERS: readonly string[] = [
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
-  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'dispatch', 'local', 'sentinel'],
+  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'dispatch', 'status', 'local'],
+  ...['sentinel', 'witness', 'http'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */
@@ -50,7 +79,7 @@ const MAINS: readonly string[] = ['src/main.ts', 'src/server-thread.ts', 'src/ad
 /** A tool does one thing after another, and may wait for it; and it formats dates for people. */
 const ADMIN_MAY: readonly string[] = ['Promise', 'await', 'Date'];
 
-const PURE = ['base', 'raft', 'resp', 'keyspace', 'lua', 'commands'];
+const PURE = ['base', 'raft', 'resp', 'slots', 'status', 'keyspace', 'lua', 'commands'];
 
 /** Files that wrap a deterministic library function, and what each may use to load it. */
 const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
@@ -59,8 +88,8 @@ const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
   'src/base/xxh3.ts': ['hash-wasm', 'node:module', 'await'],
 };
 
-/** For the snapshot store; of `classic-level`, only its types. */
-const WORLD_PACKAGES: readonly string[] = ['ldapts', 'level', 'classic-level'];
+/** For LDAP, the snapshot store and metrics; of `classic-level`, only its types. */
+const WORLD_PACKAGES: readonly string[] = ['ldapts', 'level', 'classic-level', 'prom-client'];
 
 /** Rooms that use `world` for all of this. */
 const WORLDLY: readonly string[] = [
@@ -68,12 +97,14 @@ const WORLDLY: readonly string[] = [
   ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'Promise', 'await'],
 ];
 
-/** Started by name: by files in bin, by make, or as a process of its own. */
+/** Started by name: by files in bin, by make, on demand, or as a process of its own. */
 const ENTRY_POINTS: readonly string[] = [
   ...MAINS,
   'src/admin/describe-entry.ts',
   'src/commands/docs.ts',
   'src/config/docs.ts',
+  'src/world/http/bridge.ts',
+  'src/world/http/real-http.ts',
   'raftlog/cli.ts',
   'raftlog/index.ts',
   'test/jepsen/main.ts',

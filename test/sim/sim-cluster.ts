@@ -2,8 +2,10 @@ import { Logger } from '../../src/base/logger.ts';
 import { launch } from '../../src/config/launch.ts';
 import { ProofOfLife } from '../../src/replica/proof-of-life.ts';
 import { isError, type PushReply, type Reply } from '../../src/resp/reply.ts';
+import { HttpPort } from '../../src/server/http/http-port.ts';
 import { Server } from '../../src/server/server.ts';
 import type { World } from '../../src/world/world.ts';
+import { SimHttp } from './machine/sim-http.ts';
 import type { SimMachine } from './machine/sim-machine.ts';
 import type { Simulation } from './machine/sim-world.ts';
 import { type Outcome, SimClient, type Words } from './sim-client.ts';
@@ -17,6 +19,8 @@ export class SimNode {
   readonly machine: SimMachine;
   readonly options: readonly string[];
   server: Server | null = null;
+  /** Listens with `--http-port`. */
+  http: SimHttp | null = null;
   exitCode: number | null = null;
   /** Changes the world that later processes see, for tests that plant a bug. */
   view: (world: World) => World = (world) => world;
@@ -46,12 +50,15 @@ export class SimNode {
       () => '',
     );
     if (asked.kind !== 'run') throw new Error(JSON.stringify(asked));
+    const second = this.machine.secondThread();
+    this.http =
+      asked.config.settings.httpPort > 0 ? new SimHttp(this.machine, second.timers) : null;
     const life = new ProofOfLife({
-      world: this.machine.secondThread(),
+      world: second,
       standsStillFor: () => this.machine.standsStillFor,
     });
     const server = new Server({
-      world,
+      world: this.http === null ? world : { ...world, http: this.http },
       vouch: (orders) => this.machine.tellSecond(() => life.follow(orders)),
       config: asked.config,
       logger: new Logger({
@@ -70,6 +77,7 @@ export class SimNode {
         this.machine.exit();
       },
     });
+    if (this.http !== null) new HttpPort(server).open(() => {});
     server.start((error) => {
       if (error !== null) throw error;
     });
@@ -169,7 +177,7 @@ export class SimCluster {
   }
 
   /** INIT on the first node, JOIN on the others, until all vote. */
-  form(): void {
+  form(id: string = 'c'.repeat(32)): void {
     const [first, ...others] = this.nodes;
     if (first === undefined) return;
     const ask = (node: SimNode, words: Words): void => {
@@ -177,7 +185,7 @@ export class SimCluster {
       this.ask(client, words);
       client.close();
     };
-    ask(first, ['RAFT.CLUSTER', 'INIT', 'c'.repeat(32)]);
+    ask(first, ['RAFT.CLUSTER', 'INIT', id]);
     for (const node of others) {
       ask(node, ['RAFT.CLUSTER', 'JOIN', `${first.address.host}:${first.address.port}`]);
     }

@@ -6,7 +6,8 @@ What is indented is called by what stands above it, in another file. -> leads ou
 Left out: what a node does without a command too, functions that only hand on, calls that would add no
 file to the list; and src/base and src/world, which are not counted either.`;
 
-const CLIENT = 'test/sim/sim-client.ts';
+/** Where calls begin that are not the node's: the client, and the checksum of the simulator's trace. */
+const BYSTANDERS = ['test/sim/sim-client.ts', 'raftlog/bytes.ts'];
 
 export interface Call {
   readonly file: string;
@@ -43,7 +44,7 @@ export class CallRecorder implements CallReceiver {
 
 /** Leaves out the client, and the simulator around the node. */
 function callsOfNode(call: Call): Call[] {
-  if (call.file === CLIENT) return [];
+  if (BYSTANDERS.includes(call.file)) return [];
   return isOutside(call) ? call.calls.flatMap(callsOfNode) : [call];
 }
 

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { rmdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { createLog, readOnlyNodeFiles } from '../../raftlog/index.ts';
@@ -54,6 +54,7 @@ export async function admin(
     world,
     look: readOnlyNodeFiles,
     view: openLevelMirror,
+    removeDirectory: rmdirSync,
     out: (text) => {
       out += `${text}\n`;
     },

@@ -1,3 +1,4 @@
+import type { LocalFiles } from '../../src/commands/load/local-files.ts';
 import type {
   LocalBackups,
   LocalSaving,
@@ -32,6 +33,22 @@ class FakeBackups implements LocalBackups {
 class FakeSaving implements LocalSaving {
   readonly calls: string[] = [];
   readonly backups: FakeBackups = new FakeBackups();
+  readonly files: LocalFiles = {
+    whyTooLarge: () => null,
+    following: {
+      linkState: 'connect',
+      promote: (_isForced, done) => done(OK),
+      takeOver: (_place, done) => done(OK),
+    },
+    replicas: { attach: () => null, list: () => [], offsetOf: (index) => index, members: () => [] },
+    outOfMemory: null,
+    beginExport: (_session, form) => this.calls.push(`export ${form}`),
+    nextOfExport: (_session, done) => done(0),
+    keepExport: () => OK,
+    sync: (_session, wishes) => this.calls.push(`sync ${JSON.stringify(wishes)}`),
+  };
+  isRewriting = false;
+  lastRewriteFailed = false;
   outcome: SaveOutcome = 'begun';
   isRunning = false;
   lastSave = 1_700_000_000;
@@ -43,6 +60,10 @@ class FakeSaving implements LocalSaving {
 
   compact(done: (failure: string | null) => void): SaveOutcome {
     return this.#begin('compact', done);
+  }
+
+  rewrite(): SaveOutcome {
+    return this.#begin('rewrite', () => {});
   }
 
   compactLater(): SaveOutcome {

@@ -179,6 +179,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
   readonly mode = 'standalone';
   readonly answersStrangers = false;
   readonly admin: FakeAdmin = new FakeAdmin();
+  readonly groups = { shownView: () => null, isAwaited: false, shardGroups: { asks: () => {} } };
   readonly monitors: LocalMonitors = { add: () => {}, remove: () => {} };
   readonly observer: LocalObserver = {
     slowLog: { commands: [], clear: () => {} },
@@ -323,7 +324,7 @@ export class FakeContext implements LocalContext {
   }
 
   waitForCopies(_wanted: CopiesWanted, reply: (copies: Copies) => Reply): Reply {
-    return reply({ leader: 1, others: 2 });
+    return reply({ leader: 1, others: 2, replicas: 0 });
   }
 
   internal(args: Args): Reply | Deferred {

@@ -48,7 +48,8 @@ process.on('beforeExit', () => {
 });
 
 function say(report: Report): void {
-  process.send?.(report);
+  // The runner may have stopped listening, and then ends this process.
+  process.send?.(report, () => {});
 }
 
 process.on('disconnect', () => process.exit());

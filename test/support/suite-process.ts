@@ -50,8 +50,8 @@ export class SuiteProcess {
     return connected && exitCode === null && signalCode === null;
   }
 
-  /** A file that ends its process has failed, and so has one that keeps it from ending. */
-  run(order: Order): Promise<Outcome> {
+  /** A file that ends its process has failed, and so has one that keeps it from ending, unless it may. */
+  run(order: Order, mayLinger: boolean): Promise<Outcome> {
     const child = this.#child;
     const limit = order.seconds * PATIENCE;
     let end = 'ended its process';
@@ -72,7 +72,10 @@ export class SuiteProcess {
         if (message === 'begun') timer = limit === 0 ? undefined : setTimeout(stop, limit * 1000);
         else if (message === 'over') finish();
         // tap sends messages of its own.
-        else if ('failures' in message) outcome = message;
+        else if ('failures' in message) {
+          outcome = message;
+          if (mayLinger) finish();
+        }
       });
       child.once('exit', (code, signal) => {
         const failures = [

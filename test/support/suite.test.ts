@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
@@ -13,13 +13,18 @@ const SUITE = fileURLToPath(new URL('./suite.js', import.meta.url));
 function suite(
   t: Test,
   files: Readonly<Record<string, string>>,
+  ...options: string[]
 ): { code: number | null; output: string } {
   const sources = Object.entries(files).map(([name, text]) => [
     name,
     `import t from 'tap';\n${text}`,
   ]);
-  const cwd = t.testdir(Object.fromEntries(sources));
-  const words = [SUITE, '-t', '2', '--jobs', '2', ...Object.keys(files)];
+  const cwd = t.testdir();
+  for (const [name, source] of sources) {
+    mkdirSync(path.dirname(path.join(cwd, name)), { recursive: true });
+    writeFileSync(path.join(cwd, name), source);
+  }
+  const words = [SUITE, '-t', '2', '--jobs', '2', ...options, ...Object.keys(files)];
   const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
   t.equal(readFileSync(path.join(cwd, '.tap/summary'), 'utf8'), `${stdout.split('\n').at(-2)}\n`);
   const failed = (text: string): string[] => text.match(/^FAILED .*/gm) ?? [];
@@ -98,4 +103,21 @@ t.test('whatever a file does, it is named, and those behind it are run', async (
   for (const name of Object.keys(broken)) t.match(output, new RegExp(`^FAILED ${name}`, 'm'), name);
   t.notMatch(output, /FAILED behind/);
   t.match(output, /^The slowest, in seconds:\n +\d/m);
+});
+
+t.test('what a library leaves behind is ended, after the teardown', async (t) => {
+  const { code, output } = suite(t, {
+    'system/libraries/stays.test.js': `${PASSES} setInterval(() => {}, 100);
+      t.teardown(() => new Promise((done) => setTimeout(() => done(console.log('torn down')), 200)));`,
+  });
+  t.equal(code, 0);
+  t.match(output, /^torn down$/m);
+});
+
+t.test('after the deadline only files that may be left out are skipped, by name', async (t) => {
+  const files = { 'system/walk.test.js': PASSES, 'a.js': PASSES };
+  const { output } = suite(t, files, '--deadline=-5');
+  t.match(output, /^SKIPPED system\/walk\.test\.js: no time/m);
+  t.match(output, /^1 passed, 0 failed, 1 skipped$/m);
+  t.match(suite(t, files, '--deadline=60').output, /^2 passed, 0 failed$/m);
 });

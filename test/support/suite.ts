@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { ISOLATED, isListed, LONG, WAITING } from '../plan.ts';
+import { IF_TIME, ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**
@@ -10,6 +10,7 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *
  *     -t SECONDS          timeout of each file; 0: none
  *     --set quick|long    only the files of that set (see `../plan.ts`)
+ *     --deadline SECONDS  files in IF_TIME come last, and are skipped if they would begin later than this
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
@@ -33,6 +34,7 @@ const { values, positionals } = parseArgs({
   options: {
     time: { type: 'string', short: 't', default: '480' },
     set: { type: 'string' },
+    deadline: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
   },
   allowPositionals: true,
@@ -43,6 +45,10 @@ if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive 
 const files = positionals.filter(
   (file) => values.set === undefined || values.set === (isListed(LONG, file) ? 'long' : 'quick'),
 );
+const deadline = Number(values.deadline ?? Number.POSITIVE_INFINITY);
+if (Number.isNaN(deadline)) throw new Error('--deadline must be a number of seconds');
+const isOptional = (file: string): boolean =>
+  values.deadline !== undefined && isListed(IF_TIME, file);
 const seconds = Number(values.time);
 const begin = performance.now();
 const running = new Set<string>();
@@ -69,18 +75,31 @@ function remembered(): Record<string, Times> {
 async function work(queue: string[], isBackground: boolean): Promise<void> {
   let shared: SuiteProcess | undefined;
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+    if (isOptional(file) && elapsed() >= deadline) {
+      console.log(`SKIPPED ${file}: no time is left before the deadline`);
+      total.skipped++;
+      continue;
+    }
     const alone = isListed(ISOLATED, file);
     if (!alone && !shared?.alive) shared = new SuiteProcess(isBackground);
     const runner = alone || shared === undefined ? new SuiteProcess(isBackground) : shared;
     const start = performance.now();
     running.add(file);
-    const outcome = await runner.run({ path: file, seconds });
+    const outcome = await runner.run({ path: file, seconds }, isListed(LINGERING, file));
     count(outcome);
     running.delete(file);
     took.set(file, { wall: (performance.now() - start) / 1000, cpu: outcome.cpuSeconds });
     if (alone) runner.end();
   }
   shared?.end();
+}
+
+async function runAll(some: readonly string[]): Promise<void> {
+  const waiting = some.filter((file) => isListed(WAITING, file));
+  const computing = some.filter((file) => !isListed(WAITING, file));
+  const hasWaiting = waiting.length > 0;
+  const jobs = Array.from({ length: Number(values.jobs) });
+  await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
 }
 
 function count({ passed, failed, skipped, failures }: Outcome): void {
@@ -121,11 +140,8 @@ function summarize(): void {
 }
 
 const timer = setInterval(progress, PROGRESS_SECONDS * 1000);
-const waiting = inOrder().filter((file) => isListed(WAITING, file));
-const computing = inOrder().filter((file) => !isListed(WAITING, file));
-const hasWaiting = waiting.length > 0;
-const jobs = Array.from({ length: Number(values.jobs) });
-await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
+await runAll(inOrder().filter((file) => !isOptional(file)));
+await runAll(inOrder().filter(isOptional));
 clearInterval(timer);
 summarize();
 if (total.passed === 0 || total.failed > 0) process.exitCode = 1;

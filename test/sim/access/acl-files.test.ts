@@ -110,20 +110,28 @@ t.test('level 1 logs only what balsa 0.1 knows, and raising it changes no user',
   for (const command of [
     'LOAD',
     'SAVE',
-    'SETUSER app resetpass >b alldbs (+cluster|myshardid -@json +get)',
+    'SETUSER app resetpass >b alldbs (+cluster|myshardid +raft.slots -@json +get)',
   ]) {
     t.equal(acl.admin(`ACL ${command}`), 'OK');
   }
   const replica = acl.cluster.leader()?.server?.node.replica;
   const log = Buffer.concat(replica?.store.pieces(1, replica.raft.last) ?? []).latin1Slice();
   t.match(log, /raft.user-first.*raft.user-replace.*\(\+get\)/s);
-  t.notMatch(log, /psync|alldbs|myshardid|json|user-source/);
+  t.notMatch(log, /psync|alldbs|myshardid|raft.slots|json|user-source/);
   acl.options.splice(-2);
   for (const i of [0, 1, 2]) acl.restart(i);
   t.same(acl.settle().valid('app', 'a', 'b'), ['b']);
   acl.restart(1, fileWith('c'));
   t.same(acl.valid('app', 'a', 'b', 'c'), ['c']);
   t.match(String(acl.admin('ACL LIST')), '-@all +ping +psync');
+});
+
+t.test('at level 1 scripts know no command that balsa 0.1 lacks', async (t) => {
+  const acl = new AclCluster([...PEERS, '--raft.max-feature-level', '1']).settle();
+  const call = (name) => acl.admin(`EVAL return(redis.pcall('${name}','x').err) 0`);
+  t.match(call('nosuchcommand'), /Unknown Redis command/);
+  for (const name of ['raft.slots', 'raft.shardgroup', 'raft.load', 'migrate', 'replicaof'])
+    t.equal(call(name), call('nosuchcommand'), name);
 });
 
 t.test('one rule cannot become several, at any level', async (t) => {

@@ -86,5 +86,34 @@ const batches: Scenario = {
   },
 };
 
-export const ONE_NODE: readonly Scenario[] = [checkpoints, restarts, batches];
+const reclaim: Scenario = {
+  title: 'the store gives back the space of deleted records',
+  nodes: 1,
+  options: ['--raft.log-max-file-size', '1mb'],
+  prepare: (trial) => {
+    trial.form();
+    trial.step(['SETRANGE', 'large', '599999', 'x'], ['HSET', 'hash', 'kept', 'field']);
+    save(trial);
+  },
+  run: (trial) => {
+    trial.step(['DEL', 'large']);
+    save(trial);
+    const size = (): number | undefined =>
+      trial.subject.server?.node.replica?.snapshots.disk.store?.size();
+    trial.until('the store is small', () => (size() ?? Number.POSITIVE_INFINITY) < 100_000);
+    trial.step(['SET', 'after', '1']);
+  },
+};
+
+const fullLog: Scenario = {
+  title: 'a write waits for the snapshot and the cut of a full log',
+  nodes: 1,
+  options: ['--raft.log-max-file-size', '1000000'],
+  run: (trial) => {
+    trial.step(['SET', 'large', 'v'.repeat(1_400_000)], ['DEL', 'large']);
+    trial.step(['SET', 'after', '1']);
+  },
+};
+
+export const ONE_NODE: readonly Scenario[] = [checkpoints, restarts, batches, reclaim, fullLog];
 export const TRUNCATION: readonly Scenario[] = [truncation];

@@ -139,11 +139,18 @@ class Clients {
   }
 }
 
+/** The keys of the clients. */
+export const KEYS = ['n1', 'n2', 'n3', 'jobs', 'log'];
+
+function oneGroup(simulation, options) {
+  return new CheckedCluster(simulation, simulation.random.chance(0.7) ? 3 : 5, options);
+}
+
 /** One run: every outage ends within the hold time, so the clients must see nothing but slow replies. */
-export function seamless(seed) {
+export function seamless(seed, makeCluster = oneGroup) {
   const simulation = new Simulation({ seed });
   const { random } = simulation;
-  const cluster = new CheckedCluster(simulation, random.chance(0.7) ? 3 : 5, [
+  const cluster = makeCluster(simulation, [
     ...['--raft.follower-proxy', 'yes', '--raft.election-hold', '15000'],
     ...['--raft.follower-reads', random.chance(0.4) ? 'yes' : 'no'],
     ...(random.chance(0.4) ? checkpointOptions(random) : []),
@@ -171,7 +178,9 @@ export function seamless(seed) {
   } catch (error) {
     clients.problems.push(error.stack);
   }
-  const { resent, recovered } = home.server.proxy.stats;
+  const { proxy, groups } = home.server;
+  const resent = proxy.stats.resent + groups.proxy.stats.resent;
+  const recovered = proxy.stats.recovered + groups.proxy.stats.recovered;
   const { replies, snapshots, heard } = clients;
   const problems = [...clients.problems, ...cluster.problems];
   return { problems, replies, resent, recovered, snapshots, heard: heard.length };

@@ -244,10 +244,10 @@ t.test('only outcomes that their node has not seen are kept', async (t) => {
   }
   s.cluster.ask(s.relayed, ['INCR', 'n']);
   s.cluster.converge();
-  for (const { server } of s.cluster.nodes) {
+  for (const node of s.cluster.nodes) {
     t.same(
-      server.node.replica.outcomes.save().map(({ outcomes }) => outcomes.length),
-      [1],
+      node.server.node.replica.outcomes.save().map(({ outcomes }) => outcomes.length),
+      [node === s.home ? 0 : 1],
     );
   }
 });

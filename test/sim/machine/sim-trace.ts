@@ -1,3 +1,5 @@
+import { crc32c } from '../../../raftlog/index.ts';
+
 /** Kinds of trace lines. Their indices go into the hash, so only append. */
 const TRACE_KINDS = [
   'note',
@@ -74,11 +76,7 @@ export class Trace {
 
   /** Adds bytes to the hash only. */
   mixBytes(bytes: Uint8Array): void {
-    let sum = 0x811c9dc5 | 0;
-    for (let i = 0; i < bytes.length; i++) {
-      sum = Math.imul(sum ^ (bytes[i] as number), 0x01000193);
-    }
-    this.#mix(sum);
+    this.#mix(crc32c(bytes, 0, bytes.length, 0) | 0);
     this.#mix(bytes.length);
   }
 

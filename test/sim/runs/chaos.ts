@@ -212,6 +212,8 @@ function textOf(reply: Reply): string {
 /** What a run does besides the usual. */
 export interface ChaosVariant {
   readonly options?: (random: Prng) => readonly string[];
+  /** Instead of three or five equal nodes. */
+  readonly cluster?: (simulation: Simulation, options: readonly string[]) => CheckedCluster;
   readonly faults?: readonly Fault[];
   /** Errors besides those that every fault causes. */
   readonly expects?: ExpectedErrors;
@@ -235,7 +237,9 @@ export function chaos(seed: number, faults = 12, variant: ChaosVariant = {}): Ch
     ...(variant.options?.(random) ?? []),
   ];
   const kinds = [...FAULTS, ...(variant.faults ?? [])];
-  const cluster = new CheckedCluster(simulation, random.chance(0.7) ? 3 : 5, options);
+  const cluster =
+    variant.cluster?.(simulation, options) ??
+    new CheckedCluster(simulation, random.chance(0.7) ? 3 : 5, options);
   if (variant.expects !== undefined) cluster.expects = variant.expects;
   const problems: string[] = [];
   const workload = new Workload(cluster);

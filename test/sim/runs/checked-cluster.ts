@@ -1,5 +1,6 @@
 import { LOG_HANGS } from '../../../src/replica/log-space.ts';
 import { isError, type Reply } from '../../../src/resp/reply.ts';
+import { logExcess } from '../disks/bound/log-size.ts';
 import type { SimClient, Words } from '../sim-client.ts';
 import { SimCluster } from '../sim-cluster.ts';
 
@@ -17,7 +18,7 @@ const MAX_PROBLEMS = 10;
 /** Whether a workload expects this error for this command. */
 export type ExpectedErrors = (error: string, words: Words) => boolean;
 
-/** The cluster of a random run. It notes every divergence, and every error reply that is not expected. */
+/** The cluster of a random run. It notes divergences, unexpected errors, and logs that are too large. */
 export class CheckedCluster extends SimCluster {
   readonly problems: string[] = [];
   /** Besides the errors that faults cause. */
@@ -34,6 +35,7 @@ export class CheckedCluster extends SimCluster {
     client.send = (words, done) =>
       send(words, (outcome) => {
         if (outcome.kind === 'reply') this.#check(words, outcome.reply);
+        this.#checkLogs();
         done(outcome);
       });
     return client;
@@ -48,6 +50,13 @@ export class CheckedCluster extends SimCluster {
     this.#note(
       `unexpected error: ${text}, for ${words.join(' ').replace(/\s+/g, ' ').slice(0, 200)}`,
     );
+  }
+
+  #checkLogs(): void {
+    for (const node of this.nodes) {
+      const excess = logExcess(node);
+      if (excess !== null) this.#note(excess);
+    }
   }
 
   #note(problem: string): void {

@@ -48,7 +48,7 @@ class Caretaker {
   #lookWhetherTold(node: SimNode): void {
     const { simulation } = this.#cluster;
     const leader = this.#cluster.leader()?.server?.node.replica ?? null;
-    const id = node.server?.node.replica?.self;
+    const id = node.server?.node.member?.self;
     const isOutside =
       leader?.servesReads === true &&
       !simulation.network.isTouched(node.machine.name) &&
@@ -74,7 +74,7 @@ function allVote(cluster: SimCluster): boolean {
   const voting = votingMembers(cluster);
   return (
     voting.length === cluster.nodes.length &&
-    cluster.nodes.every(({ server }) => voting.includes(server?.node.replica?.self ?? 0))
+    cluster.nodes.every(({ server }) => voting.includes(server?.node.member?.self ?? 0))
   );
 }
 
@@ -98,7 +98,7 @@ const remove: Fault = (cluster) => {
 /** A removal that waits for a disk already counts in the log: one node fewer may be missing. */
 function hasPendingRemoval({ nodes }: SimCluster): boolean {
   return nodes.some(({ server }) => {
-    const members = server?.node.replica?.raft.configuration.members ?? [];
+    const members = server?.node.member?.raft.configuration.members ?? [];
     return members.filter(({ voting }) => voting).length < nodes.length;
   });
 }

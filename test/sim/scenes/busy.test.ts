@@ -35,6 +35,24 @@ t.test('a leader that is busy for 20 s keeps its place', async (t) => {
   t.equal(term(), before);
 });
 
+t.test('so does one that gets busy just after the others have joined', async (t) => {
+  const cluster = new SimCluster(new Simulation({ seed: 1 }), 3, []);
+  const { simulation } = cluster;
+  const leader = cluster.node(0);
+  const ask = (node, ...words) => cluster.ask(cluster.client([node.address]), words);
+  ask(leader, 'RAFT.CLUSTER', 'INIT');
+  simulation.run(simulation.now + 150);
+  const { host, port } = leader.address;
+  for (const node of cluster.nodes.slice(1)) ask(node, 'RAFT.CLUSTER', 'JOIN', `${host}:${port}`);
+  const { raft } = leader.server.node.replica;
+  cluster.until('all vote', () => raft.configuration.members.filter((m) => m.voting).length === 3);
+  simulation.run(simulation.now + 20);
+  leader.machine.keepBusy(10_000);
+  simulation.run(simulation.now + 13_000);
+  t.ok(leader.leads);
+  t.equal(raft.term, 1);
+});
+
 t.test('without a word from it, it would not', async (t) => {
   const { cluster, pass } = scene(1, '--raft.busy-timeout', '0');
   const leader = cluster.leader();

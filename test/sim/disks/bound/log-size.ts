@@ -1,0 +1,26 @@
+import { SimInode } from '../../machine/sim-inode.ts';
+import type { SimNode } from '../../sim-cluster.ts';
+
+/** Smaller settings are bounded like this one. */
+export const LEAST_LIMIT = 1_000_000;
+
+/** Bytes of a node's log, and of its copy while it is compacted. */
+export function logBytes(node: SimNode): number {
+  const log = node.machine.running ? node.server?.node.member?.store.log : undefined;
+  if (log === undefined) return 0;
+  const copy = node.machine.disk.names.node(`${log.path}.new`);
+  return log.bytes + (copy instanceof SimInode ? copy.size : 0);
+}
+
+/** How a node's log breaks the bound of docs/persistence.md; null: it does not. */
+export function logExcess(node: SimNode, largestEntry = 0): string | null {
+  const member = node.machine.running ? (node.server?.node.member ?? null) : null;
+  if (member === null || member.store.log.bytes <= LEAST_LIMIT) return null;
+  const { raftLogMaxFileSize, raftSnapshotDisable } = member.settings;
+  if (raftLogMaxFileSize === 0 || raftSnapshotDisable) return null;
+  const snapshot = member.isWitness ? member.snapshots.disk.stored?.meta.facts.totals.bytes : 0;
+  const limit = Math.max(raftLogMaxFileSize, LEAST_LIMIT, snapshot ?? 0);
+  const bytes = logBytes(node);
+  if (bytes <= 2 * limit + (largestEntry > limit / 16 ? 2 * largestEntry : 0)) return null;
+  return `${node.machine.name}: the log has ${bytes} bytes, with a limit of ${limit}`;
+}

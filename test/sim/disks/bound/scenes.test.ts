@@ -1,0 +1,184 @@
+import t from 'tap';
+import { Simulation } from '../../machine/sim-world.ts';
+import { Pending, pass } from '../../scene.ts';
+import { SimCluster, type SimNode } from '../../sim-cluster.ts';
+import { memberOf, nameOf, WitnessCluster } from '../../witness/witness-cluster.ts';
+import { bounded, Flood } from './flood.ts';
+import { LEAST_LIMIT as LIMIT, logBytes } from './log-size.ts';
+
+const SEED = Number(process.env['SEED'] ?? 1);
+const OPTIONS = ['--raft.log-max-file-size', String(LIMIT)];
+const SLOW_SNAPSHOTS = ['--raft.snapshot-delay', '1'];
+const SLOW_LINK = { minimum: 20, mean: 1, spikeChance: 0, spike: 0 };
+
+function formed(size: number, options: (node: number) => string[] = () => []): SimCluster {
+  const simulation = new Simulation({ seed: SEED });
+  const cluster = new SimCluster(simulation, size, (i) => [...OPTIONS, ...options(i)]);
+  cluster.form();
+  return cluster;
+}
+
+function flood(cluster: SimCluster, keys = 40): Flood {
+  return new Flood(cluster, cluster.client([cluster.node(0).address]), { keys });
+}
+
+function isEqualAfter(cluster: SimCluster, writes: Flood): boolean {
+  writes.stop();
+  bounded(cluster, 'all have the same', () => cluster.isConverged);
+  return new Set(cluster.digests).size === 1 && writes.errors.length === 0;
+}
+
+function ask(cluster: SimCluster, node: SimNode, ...words: string[]): unknown {
+  return cluster.ask(cluster.client([node.address]), words);
+}
+
+/** One member with 3 MB of data, and a second that joins over a slow link while writes go on. */
+function joining(): { cluster: SimCluster; writes: Flood; newcomer: SimNode } {
+  const options = [...OPTIONS, '--raft.snapshot-req-max-count', '1'];
+  const cluster = new SimCluster(new Simulation({ seed: SEED }), 2, options);
+  const [leader, newcomer] = [cluster.node(0), cluster.node(1)];
+  ask(cluster, leader, 'RAFT.CLUSTER', 'INIT');
+  const writes = flood(cluster, 150);
+  writes.write(3 * LIMIT);
+  cluster.simulation.network.setLatency(leader.machine.name, newcomer.machine.name, SLOW_LINK);
+  new Pending(cluster.client([newcomer.address]), 'RAFT.CLUSTER', 'JOIN', nameOf(leader));
+  return { cluster, writes, newcomer };
+}
+
+t.test('writers wait for slow snapshots, and readers do not', async (t) => {
+  const cluster = formed(1, () => SLOW_SNAPSHOTS);
+  const writes = flood(cluster);
+  const { bound } = memberOf(cluster.node(0)).snapshots;
+  bounded(cluster, 'the log is full', () => bound.holdsWrites);
+  t.equal(ask(cluster, cluster.node(0), 'EXISTS', 'flood:0'), 1);
+  t.ok(bound.holdsWrites);
+  writes.write(5 * LIMIT);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
+t.test('followers with slow snapshots keep the bound, and need none from the leader', async (t) => {
+  const cluster = formed(3, (i) => (i === 0 ? [] : SLOW_SNAPSHOTS));
+  const writes = flood(cluster);
+  writes.write(5 * LIMIT);
+  t.ok(isEqualAfter(cluster, writes));
+  t.same(
+    cluster.nodes.map((node) => [memberOf(node).snapshots.received, memberOf(node).raft.term]),
+    cluster.nodes.map(() => [0, 1]),
+  );
+});
+
+t.test('a follower with a slow disk is waited for, and one whose disk hangs is not', async (t) => {
+  const cluster = formed(3);
+  const slow = cluster.node(2);
+  slow.machine.disk.slowSyncs(50);
+  const writes = flood(cluster);
+  writes.write(4 * LIMIT);
+  t.equal(memberOf(slow).snapshots.received, 0);
+  slow.machine.disk.slowSyncs(30_000);
+  writes.write(4 * LIMIT);
+  t.ok(writes.longestWait < 10_000, `${writes.longestWait} ms`);
+  slow.machine.disk.slowSyncs(0);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
+t.test('a node joins with one snapshot, while writers go on more slowly', async (t) => {
+  const { cluster, writes, newcomer } = joining();
+  const { raft } = memberOf(cluster.node(0));
+  const started = cluster.simulation.now;
+  const voters = (): number => raft.committedConfiguration.members.filter((m) => m.voting).length;
+  bounded(cluster, 'it votes', () => voters() === 2);
+  const took = cluster.simulation.now - started;
+  t.equal(memberOf(newcomer).snapshots.received, 1);
+  t.ok(writes.longestWait < took / 3, `${writes.longestWait} of ${took} ms`);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
+t.test('a node that dies while it joins holds up writers only briefly', async (t) => {
+  const { cluster, writes, newcomer } = joining();
+  const arrived = (): number => newcomer.server?.node.member?.snapshots.receiver.stats.bytes ?? 0;
+  bounded(cluster, 'some has arrived', () => arrived() > LIMIT / 2);
+  newcomer.crash('power');
+  writes.write(3 * LIMIT);
+  t.ok(writes.longestWait < 4000, `${writes.longestWait} ms`);
+  newcomer.restart();
+  t.ok(isEqualAfter(cluster, writes));
+});
+
+t.test('entries larger than the limit pass, one after the other', async (t) => {
+  const cluster = formed(3);
+  const client = cluster.client([cluster.node(0).address]);
+  const value = 'v'.repeat(2.2 * LIMIT);
+  const writes = [1, 2, 3].map(() => new Pending(client, 'SET', 'large', value));
+  const isDone = (): boolean => writes.every(({ reply }) => reply === 'OK');
+  bounded(cluster, 'all are written', isDone, value.length);
+  pass(cluster, 2000);
+  for (const node of cluster.nodes) t.ok(logBytes(node) < LIMIT);
+});
+
+t.test('while snapshots fail, writers do not wait for them', async (t) => {
+  const cluster = formed(1, () => ['--raft.snapshot-fail', 'yes']);
+  const node = cluster.node(0);
+  const writes = flood(cluster);
+  cluster.until('the log has grown', () => logBytes(node) > 2.5 * LIMIT);
+  ask(cluster, node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
+  writes.stop();
+  cluster.until('it is cut', () => logBytes(node) < LIMIT);
+  t.same(writes.errors, []);
+});
+
+t.test('a snapshot that failed earlier does not lift the bound', async (t) => {
+  const cluster = formed(1, () => ['--raft.snapshot-fail', 'yes']);
+  const node = cluster.node(0);
+  ask(cluster, node, 'SET', 'key', 'value');
+  ask(cluster, node, 'BGSAVE');
+  cluster.until('it has failed', () => memberOf(node).snapshots.checkpoints.isFailing);
+  ask(cluster, node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no', 'raft.snapshot-delay', '1');
+  const writes = flood(cluster);
+  writes.write(5 * LIMIT);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
+t.test('a leader whose disk hangs while writers wait hands over', async (t) => {
+  const cluster = formed(3, (i) => (i === 0 ? ['--raft.snapshot-delay', '50'] : []));
+  const leader = cluster.node(0);
+  flood(cluster);
+  bounded(cluster, 'the log is full', () => memberOf(leader).snapshots.bound.holdsWrites);
+  pass(cluster, 300);
+  leader.machine.disk.slowSyncs(100_000);
+  const started = cluster.simulation.now;
+  cluster.until('another leads', () => cluster.node(1).leads || cluster.node(2).leads);
+  t.ok(cluster.simulation.now - started < 10_000);
+});
+
+t.test('a witness keeps the bound, and its full log does not prevent an election', async (t) => {
+  const cluster = new WitnessCluster(new Simulation({ seed: SEED }), OPTIONS);
+  cluster.form();
+  const [leader, other] = [cluster.node(0), cluster.node(1)];
+  other.crash('kill');
+  const writes = flood(cluster);
+  writes.write(4 * LIMIT);
+  t.same(writes.errors, []);
+  const { appends } = memberOf(cluster.witness).snapshots;
+  bounded(cluster, 'appends wait', () => appends.count > 0);
+  leader.crash('kill');
+  leader.restart();
+  writes.write(2 * LIMIT);
+  writes.stop();
+  other.restart();
+  t.equal(new Set(cluster.converge()).size, 1);
+});
+
+t.test('what is deleted leaves the disks of all members, without a command', async (t) => {
+  const cluster = new WitnessCluster(new Simulation({ seed: SEED }), [
+    ...['--raft.log-max-file-size', '8mb'],
+  ]);
+  cluster.form();
+  const leader = cluster.node(0);
+  const stored = (node: SimNode): number => memberOf(node).snapshots.disk.store?.size() ?? 0;
+  ask(cluster, leader, 'SETRANGE', 'large', String(36 * LIMIT), 'x');
+  for (let i = 0; i < 9; i++) ask(cluster, leader, 'SET', 'small', 'v'.repeat(LIMIT));
+  cluster.until('all have stored it', () => cluster.nodes.every((n) => stored(n) > 36 * LIMIT));
+  ask(cluster, leader, 'DEL', 'large');
+  cluster.until('all have freed it', () => cluster.nodes.every((n) => stored(n) < 2 * LIMIT));
+  t.equal(new Set(cluster.converge()).size, 1);
+});
