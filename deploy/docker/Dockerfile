@@ -1,0 +1,21 @@
+# In the root of the repository: docker build -f deploy/docker/Dockerfile -t balsa:0.2.0 .
+FROM node:24-slim AS build
+WORKDIR /source
+COPY . .
+RUN npm pack && npm install --global --prefix /opt/balsa ./balsa-*.tgz
+
+FROM node:24-slim
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends ca-certificates curl rclone redis-tools \
+ && rm -rf /var/lib/apt/lists/* \
+ && install -d -o node -g node -m 0700 /data
+COPY --from=build /opt/balsa /opt/balsa
+COPY deploy/backup/balsa-backup deploy/docker/balsa-entrypoint /usr/local/bin/
+ENV PATH=/opt/balsa/bin:$PATH
+# The user "node", by number so that Kubernetes can see that it is not root.
+USER 1000:1000
+WORKDIR /data
+VOLUME /data
+EXPOSE 6379 8001
+HEALTHCHECK --interval=10s --start-period=1m CMD ["curl", "-fsS", "http://127.0.0.1:8001/readyz"]
+ENTRYPOINT ["balsa-entrypoint"]
