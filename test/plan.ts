@@ -18,6 +18,7 @@ export const LONG: readonly string[] = [
   'keyspace/list/snapshot-form',
   'keyspace/sorted-set/snapshot-form',
   'keyspace/stream/snapshot-form',
+  'keyspace/transfer/large-value',
   'keyspace/undo/journal',
   'keyspace/weight',
   'lua/level-1/patterns',
@@ -34,6 +35,13 @@ export const LONG: readonly string[] = [
   '!sim/disks/damaged-log',
   'sim/failover/planted',
   'sim/failover/seamless',
+  'sim/feed/effects',
+  'sim/http/faults',
+  'sim/http/probes',
+  'sim/groups/moving-chaos',
+  'sim/groups/plain-clients',
+  'sim/groups/planted',
+  'sim/groups/power-cuts',
   'sim/runs/',
   '!sim/runs/queue',
   'sim/scenes/busy',
@@ -45,11 +53,34 @@ export const LONG: readonly string[] = [
   'sim/scenes/tracking',
   'sim/scenes/walks',
   'sim/scripts/determinism',
+  'sim/witness/placement-runs',
+  'sim/witness/runs',
   'support/suite',
   'system/',
   '!system/pubsub',
   'world/level-mirror',
   'world/real-snapshot-store',
+];
+
+/** With `--deadline`, as in CI, these run last and only while there is time. Others cover their areas. */
+export const IF_TIME: readonly string[] = [
+  'examples/local-cluster',
+  'jepsen/main',
+  'raft/planted-bugs',
+  'sim/failover/planted',
+  'sim/groups/planted',
+  'sim/runs/planted-bugs',
+  'support/suite',
+  'system/applications/',
+  'system/backup',
+  'system/chaos',
+  'system/failover/haproxy',
+  'system/libraries/',
+  '!system/libraries/bullmq',
+  'system/sharding/admin',
+  'system/shutdown',
+  'system/snapshots',
+  'system/walk',
 ];
 
 /** These mostly wait for real processes, so they run beside the files that compute. */
@@ -75,6 +106,12 @@ export const ISOLATED: readonly string[] = [
   'world/level-mirror',
   'world/real-snapshot-store',
 ];
+
+/**
+ * These run libraries that leave timers or connections behind when their server dies. Their process is
+ * ended once the results are in; any other file fails if it keeps its process busy. All are isolated.
+ */
+export const LINGERING: readonly string[] = ['system/applications/', 'system/libraries/'];
 
 /** `file` is the path of a test file, as source or compiled. */
 export function isListed(list: readonly string[], file: string): boolean {

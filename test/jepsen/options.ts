@@ -12,6 +12,7 @@ export interface Options {
   readonly faults: readonly Fault[];
   readonly seed: number;
   readonly nodes: number;
+  readonly groups: number;
   readonly hosts: 'auto' | 'namespaces' | 'proxies';
   readonly system: SystemName;
   /** `host:port` of servers that run already; null: start some. */
@@ -38,6 +39,7 @@ violation, or 3 if one proved nothing.
   FAULTS=all           by name or first word, with commas; none
   SEED=1               repeats the choice of faults and operations
   NODES=5 CLIENTS=10   how many
+  GROUPS=1             a sharded cluster; NODES= is the total, by default three for each group
   EVERY=10             seconds from one fault to the next; without it as chance has it
   HOSTS=auto           namespaces (root, Linux) or proxies
   PROXY=some           every other node proxies; all; reads: all, and followers answer reads
@@ -88,7 +90,8 @@ export function readOptions(args: readonly string[]): Options | null {
       workload: { ...TEXT, default: 'appends' },
       faults: { ...TEXT, default: 'all' },
       seed: { ...TEXT, default: '1' },
-      nodes: { ...TEXT, default: '5' },
+      nodes: { ...TEXT, default: '' },
+      groups: { ...TEXT, default: '' },
       clients: { ...TEXT, default: '10' },
       every: { ...TEXT, default: '' },
       hosts: { ...TEXT, default: 'auto' },
@@ -111,12 +114,15 @@ export function readOptions(args: readonly string[]): Options | null {
   if (workloads.length === 0) throw new Error('WORKLOAD names none');
   const servers = words(values.servers);
   const system = oneOf('SYSTEM', values.system, ['balsa', 'redis']);
+  const groups = whole('GROUPS', values.groups || '1', 1, system === 'balsa' ? MAX_NODES : 1);
+  values.nodes ||= groups === 1 ? '5' : String(3 * groups);
   return {
+    groups,
     time: whole('TIME', values.time, 1),
     workloads,
-    faults: faultsNamed(servers.length > 0 ? ['none'] : words(values.faults), system),
+    faults: faultsNamed(servers.length > 0 ? ['none'] : words(values.faults), system, groups),
     seed: whole('SEED', values.seed, 0),
-    nodes: whole('NODES', values.nodes, 1, MAX_NODES),
+    nodes: whole('NODES', values.nodes, groups, MAX_NODES),
     clients: whole('CLIENTS', values.clients, 1),
     every: values.every === '' ? null : whole('EVERY', values.every, 1),
     hosts: oneOf('HOSTS', values.hosts, ['auto', 'namespaces', 'proxies']),

@@ -16,6 +16,7 @@ import type { RunRecord } from './record.ts';
 import { Balsa } from './systems/balsa.ts';
 import { Given } from './systems/given.ts';
 import { Redis } from './systems/redis.ts';
+import { Sharded } from './systems/sharded.ts';
 import type { System } from './systems/system.ts';
 import type { Workload } from './workload.ts';
 import { makeWorkload, WORKLOADS } from './workloads/workloads.ts';
@@ -69,7 +70,8 @@ function systemFor(
   const words = ['--raft.log-max-file-size', LOG_BYTES];
   if (options.proxy !== 'some') words.push('--raft.follower-proxy', 'yes');
   if (options.proxy === 'reads') words.push('--raft.follower-reads', 'yes');
-  return new Balsa({ hosts, folder, words, environment, planted: options.planted });
+  const setup = { hosts, folder, words, environment, planted: options.planted };
+  return options.groups === 1 ? new Balsa(setup) : new Sharded(setup, options.groups);
 }
 
 interface Stage {
@@ -118,6 +120,7 @@ class Run {
       },
       loseClients: () => this.#load.loseClients(random),
       promote: () => system.promote(),
+      move: () => system.move?.(random) ?? Promise.reject(new Error('there is one group')),
       recover: () => system.recover(),
       expel: (node) => system.expel(node),
       join: (node) => system.join(node),

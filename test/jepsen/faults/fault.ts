@@ -17,6 +17,8 @@ export interface Ground {
   expel(node: Node): Promise<void>;
   join(node: Node): Promise<void>;
   promote(): Promise<string>;
+  /** Moves some slots to another group. */
+  move(): Promise<void>;
   /** All nodes run and are connected: makes them one system again. */
   recover(): Promise<void>;
   /** Where nodes keep their data. */
@@ -43,6 +45,8 @@ export interface Fault {
   readonly about: string;
   /** Set: what nodes must be prepared with at their start. */
   readonly needs?: 'clocks' | 'small-disks';
+  /** It needs several groups. */
+  readonly isSharded?: boolean;
   /** The only system that has it. */
   readonly system?: SystemName;
   begin(ground: Ground): Promise<Ongoing>;

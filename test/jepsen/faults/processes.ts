@@ -136,6 +136,25 @@ export const processFaults: readonly Fault[] = [
     begin: async (ground) => again(() => renew(ground, pick(ground.random, ground.nodes))),
   },
   {
+    name: 'moves',
+    about: 'slots move between groups again and again (GROUPS=2 or more)',
+    system: 'balsa',
+    isSharded: true,
+    begin: async ({ move }) => again(move),
+  },
+  {
+    name: 'moves-kill',
+    about: 'the same, and kill -9 of a leader in the middle',
+    system: 'balsa',
+    isSharded: true,
+    async begin({ move, leader, random }) {
+      const moving = again(move);
+      await sleep(BETWEEN + random.below(BETWEEN));
+      const killed = await kill([await leader()]);
+      return { detail: killed.detail, end: () => Promise.resolve(killed.end()).then(moving.end) };
+    },
+  },
+  {
     name: 'clients',
     about: 'clients die, whatever they were waiting for',
     begin: async ({ loseClients }) => again(async () => loseClients()),

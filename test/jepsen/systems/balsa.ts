@@ -138,8 +138,9 @@ export class Balsa implements System {
     for (const field of ['raft_leader_id', 'raft_current_term', 'raft_last_applied_index']) {
       if (values(field).length !== 1) return `${field} is ${values(field).join(', ')}`;
     }
+    // A witness may vote too.
     const [voting = ''] = values('raft_num_voting_nodes');
-    return Number(voting) === this.nodes.length ? '' : `${voting} nodes vote`;
+    return Number(voting) >= this.nodes.length ? '' : `${voting} nodes vote`;
   }
 
   async inspect(): Promise<readonly string[]> {

@@ -1,3 +1,4 @@
+import type { Prng } from '../../../src/base/prng.ts';
 import type { Address } from '../client.ts';
 import type { LeaderChange } from '../record.ts';
 import type { Node } from './node.ts';
@@ -20,6 +21,8 @@ export interface System {
   expel(node: Node): Promise<void>;
   /** A node without data becomes a member. */
   join(node: Node): Promise<void>;
+  /** Moves some slots to another group. */
+  move?(random: Prng): Promise<void>;
   /** Returns when all nodes run and follow one leader; rejects if they do not. */
   recover(): Promise<void>;
   /** What is wrong with the nodes' data after a run, when they are left in peace: one line each. */

@@ -15,9 +15,9 @@ export class Appends implements Workload<Transaction> {
   #value = 0;
 
   async operate({ client, random }: Task): Promise<Done<Transaction>> {
+    const age = Math.floor(this.#value / (APPENDS_PER_KEY * KEYS));
     const steps = Array.from({ length: 1 + random.below(MAX_STEPS) }, (): Step => {
-      const age = Math.floor(this.#value / (APPENDS_PER_KEY * KEYS));
-      const key = `list:${age}:${random.below(KEYS)}`;
+      const key = `{list:${age}}:${random.below(KEYS)}`;
       if (random.below(2) === 0) return { kind: 'read', key, values: null };
       return { kind: 'append', key, value: ++this.#value };
     });
@@ -39,7 +39,7 @@ export class Appends implements Workload<Transaction> {
     const last = Math.floor(this.#value / (APPENDS_PER_KEY * KEYS));
     const done: Done<Transaction>[] = [];
     for (let key = 0; key < KEYS * (last + 1); key++) {
-      const name = `list:${Math.floor(key / KEYS)}:${key % KEYS}`;
+      const name = `{list:${Math.floor(key / KEYS)}}:${key % KEYS}`;
       const answer = await read(client, 'LRANGE', name, '0', '-1');
       const step = seen({ kind: 'read', key: name, values: null }, replyOf(answer));
       done.push({ ...outcomeOf(answer), action: { steps: [step] } });

@@ -5,7 +5,7 @@ import { type Done, outcomeOf, type Task, type Workload } from '../workload.ts';
 
 const ACCOUNTS = 8;
 const START = 100;
-const KEYS = Array.from({ length: ACCOUNTS }, (_, i) => `account:${i}`);
+const KEYS = Array.from({ length: ACCOUNTS }, (_, i) => `{bank}account:${i}`);
 
 /** `audit` is a hash of all that the scripts saw, so the nodes' digests differ if any of it did. */
 const TRANSFER = `
@@ -15,9 +15,9 @@ if from < amount then return 0 end
 for key, change in pairs({ [KEYS[1]] = -amount, [KEYS[2]] = amount }) do
   redis.call('INCRBY', key, change)
 end
-local seen = cmsgpack.pack(redis.call('GET', 'audit'), redis.call('TIME'), math.random(),
+local seen = cmsgpack.pack(redis.call('GET', '{bank}audit'), redis.call('TIME'), math.random(),
   redis.call('SCAN', 0, 'COUNT', 3), redis.call('PUBLISH', 'transfers', amount))
-redis.call('SET', 'audit', redis.sha1hex(seen))
+redis.call('SET', '{bank}audit', redis.sha1hex(seen))
 return 1
 `;
 

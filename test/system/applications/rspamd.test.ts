@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { skipWithoutRedis } from '../../commands/redis-server.ts';
-import { eventually, freePort } from '../../support/real-cluster.ts';
+import { eventually, freePort, RealCluster } from '../../support/real-cluster.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
 import { type Backend, daemon, http, sameAsOnRedis } from './backends.ts';
 
@@ -17,7 +17,7 @@ type Kind = keyof typeof TEXTS;
 const KINDS: readonly Kind[] = ['spam', 'ham'];
 
 /** Only Bayes and its expiry: none of the default modules, which ask DNS lists, maps and fuzzy servers. */
-function configuration(dir: string, port: number, redis: number): string {
+function configuration(dir: string, port: number, redis: number, replica = redis): string {
   return `options {
       filters = ""; explicit_modules = ["bayes_expiry"]; disable_hyperscan = true; disable_monitoring = true;
       tempdir = "${dir}"; hs_cache_dir = "${dir}"; pidfile = "${dir}/pid";
@@ -31,7 +31,8 @@ function configuration(dir: string, port: number, redis: number): string {
     modules { path = "$PLUGINSDIR/bayes_expiry.lua"; }
     bayes_expiry { interval = 1; count = 500; }
     classifier "bayes" {
-      backend = "redis"; servers = "127.0.0.1:${redis}"; timeout = 10;
+      backend = "redis"; timeout = 10;
+      write_servers = "127.0.0.1:${redis}"; read_servers = "127.0.0.1:${replica}";
       new_schema = true; expire = 8640000; min_tokens = 11; min_learns = 2;
       tokenizer { name = "osb"; }
       cache { type = "redis"; }
@@ -85,14 +86,23 @@ async function tokens(backend: Backend): Promise<Token[]> {
   }));
 }
 
-async function scenario(t: Test, backend: Backend): Promise<unknown> {
+/** `ports`: of the server that it writes to, and of another that it reads from. */
+async function rspamd(
+  t: Test,
+  ...ports: [number, number?]
+): Promise<{ port: number; output: () => string }> {
   const port = await freePort();
   const output = daemon(t, 'rspamd', (dir) => {
     writeFileSync(path.join(dir, 'tlds'), 'test\n');
-    writeFileSync(path.join(dir, 'rspamd.conf'), configuration(dir, port, backend.port));
+    writeFileSync(path.join(dir, 'rspamd.conf'), configuration(dir, port, ...ports));
     return ['--no-fork', '--insecure', `--var=DBDIR=${dir}`, '-c', path.join(dir, 'rspamd.conf')];
   });
   await eventually('rspamd to listen', () => http(port, '/ping'), 60_000);
+  return { port, output };
+}
+
+async function scenario(t: Test, backend: Backend): Promise<unknown> {
+  const { port, output } = await rspamd(t, backend.port);
   await learn(port, 0, MESSAGES / 2);
   const before = await classify(port);
   await backend.failOver();
@@ -131,3 +141,24 @@ const skip = isIsolated
 t.test('rspamd learns, classifies and expires tokens through a failover', { skip }, (t) =>
   sameAsOnRedis(t, scenario),
 );
+
+t.test('rspamd learns on a master, and classifies from its replica', { skip }, async (t) => {
+  const cluster = await RealCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const master = await cluster.leader();
+  const replica = await cluster.newcomer(['--replicaof', '127.0.0.1', `${master.port}`]);
+  await replica.start();
+  const { port, output } = await rspamd(t, master.port, replica.port);
+  await learn(port, 0, MESSAGES);
+  await eventually(
+    'the replica has all',
+    async () => {
+      const [sent, applied] = [await master.info('replication'), await replica.info('replication')];
+      return sent['master_repl_offset'] === applied['slave_repl_offset'] || undefined;
+    },
+    60_000,
+  );
+  t.notMatch(output(), /user_script|READONLY/, 'no command failed');
+  await master.stop();
+  t.match(await classify(port), [{ name: 'BAYES_SPAM' }, { name: 'BAYES_HAM' }]);
+});

@@ -32,7 +32,7 @@ async function talk(path: string, ...commands: string[]): Promise<string> {
 
 t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (t) => {
   const dir = directory(t);
-  writeFileSync(`${dir}/dump.rdb`, 'REDIS');
+  writeFileSync(`${dir}/appendonly.aof`, 'REDIS');
   const input = [
     `port ${await freePort()}`,
     `dir ${dir}`,
@@ -43,7 +43,7 @@ t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (
     'unixsocketperm 770',
     'loglevel warning',
     'raft.init yes',
-    'raft.sharding yes',
+    'raft.response-timeout 5',
     'syslog-enabled yes',
   ].join('\n');
   const options = { input, encoding: 'utf8', env: { PATH: dir } } as const;
@@ -51,7 +51,7 @@ t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (
   const pid = Number(readFileSync(`${dir}/pid`, 'utf8'));
   try {
     t.equal(first.status, 0);
-    t.match(first.stderr, /NOT loaded: dump.rdb/);
+    t.match(first.stderr, /NOT loaded: appendonly.aof/);
     t.equal(statSync(`${dir}/s`).mode & 0o777, 0o770);
     const second = spawnSync(process.execPath, [SERVER, '-'], options);
     t.equal(second.status, 1);
@@ -65,7 +65,7 @@ t.test('a daemon serves its Unix socket, and warns at loglevel warning', async (
     await shows(
       t,
       `${dir}/log`,
-      /# raft.sharding yes has no effect.*# replica-priority 0 has no effect/s,
+      /# raft.response-timeout 5 has no effect.*# replica-priority 0 has no effect/s,
     );
     await shows(t, `${dir}/log`, /needs a working 'logger' program/);
   } finally {
