@@ -37,13 +37,19 @@ export function residentBytes(pid: number): number {
  * A redis-server without snapshots. `logging`: it writes its append-only file, which like the log
  * of {@link startBalsa} is never fsynced, and not rewritten either.
  */
-export async function startRedis({ logging }: { readonly logging: boolean }): Promise<Peer> {
+export async function startRedis({
+  logging,
+  program = 'redis-server',
+}: {
+  readonly logging: boolean;
+  readonly program?: string;
+}): Promise<Peer> {
   const port = await freePort();
   const dir = temporaryFolder('redis');
   const options = ['--port', String(port), '--bind', '127.0.0.1', '--dir', dir];
   const log = ['--appendonly', 'yes', '--appendfsync', 'no', '--auto-aof-rewrite-percentage', '0'];
   const child = spawn(
-    'redis-server',
+    program,
     [...options, '--save', '', '--loglevel', 'warning', ...(logging ? log : [])],
     { stdio: 'ignore' },
   );

@@ -1,0 +1,93 @@
+import { Queue, Worker } from 'bullmq';
+import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
+import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
+import {
+  type Cost,
+  costOf,
+  countFrom,
+  quiet,
+  SCALE,
+  type Side,
+  syncedBalsa,
+  syncedRedis,
+} from './compare/sides.ts';
+import { median } from './peers.ts';
+
+/**
+ * BullMQ jobs a second, from the first `add` to the last completion: three balsa nodes beside Redis 8
+ * with `appendfsync always`. Producers and a worker run in this process, and a job does nothing.
+ * The first round, in which V8 compiles, does not count. SCALE=10, ROUNDS=3, CONCURRENCY=50, NODES=3.
+ */
+const BAR = 0.4;
+const JOBS: number = 5000 * SCALE;
+const FIRST_JOBS: number = countFrom('FIRST_JOBS', 10_000);
+const ROUNDS: number = countFrom('ROUNDS', SCALE === 1 ? 3 : 1);
+const CONCURRENCY: number = countFrom('CONCURRENCY', 50);
+const NODES: number = countFrom('NODES', 3);
+const KEPT_JOBS = 1000;
+
+async function runJobs(side: Side, jobs: number): Promise<Cost> {
+  const connection = { host: '127.0.0.1', port: side.port };
+  const queue = new Queue('mail', { connection });
+  const worker = new Worker('mail', async () => 'sent', { connection, concurrency: CONCURRENCY });
+  const finished = new Promise<void>((resolve, reject) => {
+    let completed = 0;
+    worker.on('completed', () => ++completed === jobs && resolve());
+    worker.on('failed', (_job, error) => reject(error));
+    worker.on('error', reject);
+  });
+  await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);
+  await quiet(side);
+  let added = 0;
+  const produce = async (): Promise<void> => {
+    while (added < jobs) {
+      const data = { to: `user${added++}@example.com`, text: 'x'.repeat(200) };
+      await queue.add('welcome', data, { removeOnComplete: KEPT_JOBS });
+    }
+  };
+  const cost = await costOf(side, () =>
+    Promise.all([finished, ...Array.from({ length: CONCURRENCY }, produce)]),
+  );
+  await worker.close();
+  await queue.close();
+  return cost;
+}
+
+async function compare(redis: Side, balsa: Side): Promise<void> {
+  const ratios: number[] = [];
+  console.log(`${JOBS} jobs, ${CONCURRENCY} at a time`);
+  console.log(
+    '   redis/s   balsa/s     ratio   CPU per job of redis, leader, follower, their clients (µs)',
+  );
+  for (let round = 0; round <= ROUNDS; round++) {
+    const jobs = round === 0 ? FIRST_JOBS : JOBS;
+    const theirs = await runJobs(redis, jobs);
+    const ours = await runJobs(balsa, jobs);
+    const ratio = theirs.seconds / ours.seconds;
+    if (round > 0) ratios.push(ratio);
+    const rates = [theirs, ours].map(({ seconds }) => (jobs / seconds).toFixed(0));
+    const cpu = [theirs.leader, ours.leader, ours.follower, theirs.client, ours.client];
+    const cells = [...rates, ratio.toFixed(2), ...cpu.map((all) => (all / jobs).toFixed(0))];
+    const note = round === 0 ? `   first ${jobs} jobs` : '';
+    console.log(cells.map((cell) => cell.padStart(10)).join('') + note);
+  }
+  const group = "Rate, as a multiple of Redis's";
+  const row: Ratio = { group, label: `BullMQ, ${JOBS} jobs`, ratio: median(ratios), bar: BAR };
+  console.log(`median ${row.ratio.toFixed(2)}, bar ${BAR} ${meetsBar(row) ? 'ok' : 'BELOW'}`);
+  recordRatios([row]);
+}
+
+async function main(): Promise<void> {
+  const redis = await syncedRedis();
+  const balsa = await syncedBalsa(NODES);
+  try {
+    await compare(redis, balsa);
+  } finally {
+    await balsa.stop();
+    await redis.stop();
+  }
+}
+
+const missing: string | false = skipWithoutRedis8();
+if (missing) console.log(`Skipped: ${missing}`);
+else await main();
