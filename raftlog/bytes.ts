@@ -46,11 +46,33 @@ const remembered: { bytes: Uint8Array; view: DataView } = {
   view: new DataView(new ArrayBuffer(0)),
 };
 
+/** The CRC-32C of all `bytes`, after bytes whose CRC is `seed`. Both are unsigned. */
+export type Crc32c = (bytes: Uint8Array, seed: number) => number;
+
+/** A call out of JavaScript takes about as long as this many bytes do here. */
+const CALL_WORTH_BYTES = 512;
+let accelerated: Crc32c | null = null;
+
+/**
+ * Has long ranges checksummed by `faster` in this thread, if that agrees with the built-in code on a sample.
+ * Returns whether it does.
+ */
+export function accelerateCrc32c(faster: Crc32c): boolean {
+  const sample = new Uint8Array(TABLES.buffer, 3, 5001);
+  const seed = 0xfedcba98;
+  if (faster(sample, seed) !== ~advance(~seed, sample, 0, sample.length) >>> 0) return false;
+  accelerated = faster;
+  return true;
+}
+
 /**
  * CRC-32C of `bytes[from .. to)`, as an unsigned 32-bit number. `seed` is the CRC of the preceding
  * bytes, or 0 to start.
  */
 export function crc32c(bytes: Uint8Array, from: number, to: number, seed: number): number {
+  if (to - from > CALL_WORTH_BYTES && accelerated !== null) {
+    return accelerated(bytes.subarray(from, to), seed >>> 0);
+  }
   // Half of all unsigned numbers would be objects on their way through a call.
   return ~advance(~seed, bytes, from, to) >>> 0;
 }

@@ -1,4 +1,4 @@
-export { crc32c, getU32, putU32 } from './bytes.ts';
+export { accelerateCrc32c, type Crc32c, crc32c, getU32, putU32 } from './bytes.ts';
 export type { Compaction } from './compaction.ts';
 export { RaftLogError, type RaftLogErrorCode } from './errors.ts';
 export { FileReader } from './file-reader.ts';

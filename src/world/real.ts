@@ -6,6 +6,7 @@ import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
 import { sharedScripts } from './lua-scripts.ts';
 import { availableMemory, usableMemory } from './memory-limits.ts';
+import { useNativeCrc } from './native-crc.ts';
 import { RealNetwork } from './network/real-network.ts';
 import { RealClock, RealTimers } from './real-clock.ts';
 import { RealDirectory } from './real-directory.ts';
@@ -24,6 +25,7 @@ export interface RealWorldOptions {
 
 /** The world of this machine and this process. */
 export function openRealWorld(options: RealWorldOptions = {}): World {
+  useNativeCrc();
   const facts = new RealProcess(options);
   return {
     clock: new RealClock(),
