@@ -1,3 +1,4 @@
+import { textAt } from '../base/text-at.ts';
 import type { Prices } from './prices.ts';
 import type { LuaExports } from './wasm.ts';
 
@@ -112,7 +113,7 @@ export class Lua {
    */
   text(index: number): string | null {
     const start = this.textStart(index);
-    return start === 0 ? null : textAt(this.memory, start, this.textLength);
+    return start === 0 ? null : textAt(this.memory, start, start + this.textLength);
   }
 
   /** Where the bytes of such a text begin in {@link memory}; 0 for other types. */
@@ -266,16 +267,8 @@ export class Lua {
   }
 }
 
-/** Up to these lengths a loop is quicker than a call out of JavaScript. */
-const SHORT_TEXT = 12;
+/** Up to this length a loop is quicker than a call out of JavaScript. */
 const SHORT_WRITE = 32;
-
-function textAt(memory: Buffer, start: number, length: number): string {
-  if (length > SHORT_TEXT) return memory.latin1Slice(start, start + length);
-  let text = '';
-  for (let i = start; i < start + length; i++) text += String.fromCharCode(memory[i] as number);
-  return text;
-}
 
 function putText(memory: Buffer, text: string, start: number): void {
   if (text.length > SHORT_WRITE) memory.latin1Write(text, start);

@@ -1,4 +1,5 @@
 import { Block, type Span } from '../../base/bytes.ts';
+import { textAt } from '../../base/text-at.ts';
 
 /** A record holds something that cannot have been written. */
 export class Malformed extends Error {
@@ -61,7 +62,7 @@ export class ByteReader {
     this.#demand(length);
     const start = this.#at;
     this.#at += length;
-    return this.#bytes.latin1Slice(start, this.#at);
+    return textAt(this.#bytes, start, this.#at);
   }
 
   /** Like {@link text}, but leaves it where it is. */

@@ -1,4 +1,5 @@
 import { putText, type Span } from '../../base/bytes.ts';
+import { textAt } from '../../base/text-at.ts';
 import { keySlot, slotOfKey } from '../../slots/key-slot.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
 import { LARGE_STRING_BYTES } from '../string/value.ts';
@@ -77,7 +78,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     const at = this.word(id, CELL);
     const length = nameLength(slab, at);
     if (length === IN_COLUMN) return super.key(id);
-    return slab.bytes.latin1Slice(at + HEAD_BYTES, at + HEAD_BYTES + length);
+    return textAt(slab.bytes, at + HEAD_BYTES, at + HEAD_BYTES + length);
   }
 
   /** The hash slot of the key, without making a string. */
@@ -110,7 +111,7 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     if (length === IN_COLUMN) return super.value(id);
     const start = textStart(slab, at);
     const end = start + (length & LENGTH_MASK);
-    const text = slab.bytes.latin1Slice(start, end);
+    const text = textAt(slab.bytes, start, end);
     if (length < PACKED) return text;
     const size = slab.view.getUint16(end, true);
     return unpackedValue(this.#hash, { form: slab.view.getUint16(end + 2, true), size, text });
