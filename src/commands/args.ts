@@ -9,8 +9,9 @@ import { refusesFarDeadlines } from './level-1/data-rules.ts';
 
 /** Argument `i` as a string value of its own, in the cheapest form. */
 export function readValue(args: Args, i: number): StringValue {
-  if (args.size(i) > LARGE_STRING_BYTES) return RawString.ofBytes(args.bytes(i));
-  return stringOf(args.string(i));
+  if (args.size(i) <= LARGE_STRING_BYTES) return stringOf(args.string(i));
+  const shared = args.shared(i);
+  return shared === null ? RawString.ofBytes(args.bytes(i)) : RawString.ofShared(shared);
 }
 
 /** Argument `i` as a part to put into a string: text, or a copy of its bytes if it is long. */

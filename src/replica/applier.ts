@@ -380,6 +380,7 @@ export class Applier {
     const args = this.#args;
     const parsed = parseCommand(buffer, start, end, args);
     assert(parsed === end, 'an entry holds one whole command');
+    args.lasts(0);
     const command = this.#table.resolveInternal(args);
     assert(!isError(command), 'a command in the log is in the table');
     // A command about a connection (RAFT PING) has an entry, but no effect here.

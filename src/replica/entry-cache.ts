@@ -71,11 +71,10 @@ export class EntryCache {
     return this.#openEnd;
   }
 
-  /** The record of `last + 1` has been encoded at {@link openEnd}. */
-  commitRoom(size: number): void {
-    const start = this.#openEnd;
-    this.#openEnd += size;
-    this.push(this.#open, start, this.#openEnd);
+  /** The record of `last + 1` has been encoded: in its {@link room}, or in memory of its own. */
+  add(chunk: Buffer, start: number, size: number): void {
+    if (chunk === this.#open) this.#openEnd += size;
+    this.push(chunk, start, start + size);
   }
 
   /** Adds the record of `last + 1`, which is in `chunk` and will not change there. */

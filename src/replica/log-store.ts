@@ -3,6 +3,7 @@ import {
   RECORD_HEADER_BYTES,
   recordBytes,
   recordChain,
+  recordIndex,
   recordKind,
   sealRecord,
 } from '../../raftlog/index.ts';
@@ -117,12 +118,15 @@ export class LogStore implements LogSizes {
       if (endsRun) terms.append(asLogIndex(index), asTerm(term));
     }
     const unknown = Math.max(first, (snapshot?.index ?? 0) + 1);
-    this.visit(unknown, log.lastIndex, (index, buffer, start, end) => {
-      if (recordKind(buffer, start) === ENTRY_CONFIGURATION) {
-        configurations.push(configurationOf(index, buffer, start, end));
-      } else if (recordKind(buffer, start) === ENTRY_LEVEL) {
-        const body = buffer.subarray(start + RECORD_HEADER_BYTES + TIME_BYTES, end);
-        requireSupported(log.path, unpackLevel(body));
+    // Opening the log has just checked these records.
+    log.replay(unknown, (buffer, at) => {
+      const kind = recordKind(buffer, at);
+      if (kind !== ENTRY_CONFIGURATION && kind !== ENTRY_LEVEL) return;
+      const record = Buffer.from(buffer.subarray(at, at + recordBytes(buffer, at)));
+      if (kind === ENTRY_CONFIGURATION) {
+        configurations.push(configurationOf(recordIndex(record, 0), record, 0, record.length));
+      } else {
+        requireSupported(log.path, unpackLevel(record.subarray(RECORD_HEADER_BYTES + TIME_BYTES)));
       }
     });
     return {
@@ -148,8 +152,8 @@ export class LogStore implements LogSizes {
   }
 
   /**
-   * The hot path of {@link append}: a command, copied as received. Returns the record's size in
-   * bytes.
+   * The hot path of {@link append}: a command as received, which is copied unless it has room for the
+   * headers before it. Returns the record's size in bytes.
    */
   appendCommand(
     index: LogIndex,
@@ -163,18 +167,22 @@ export class LogStore implements LogSizes {
     const headBytes = header.bytes;
     const payloadBytes = headBytes + commandLength;
     const size = RECORD_HEADER_BYTES + payloadBytes;
-    const chunk = this.cache.room(size);
-    const at = this.cache.openEnd;
+    const inPlace = args.withHead(RECORD_HEADER_BYTES + headBytes);
+    const chunk = inPlace ?? this.cache.room(size);
+    const at = inPlace === null ? this.cache.openEnd : 0;
     const payload = at + RECORD_HEADER_BYTES;
     chunk.writeDoubleLE(time, payload);
     header.write(chunk, payload);
-    const to = payload + headBytes;
-    if (!raw) writeCommand(args, 0, chunk, to);
-    // Copying a part would make a view first.
-    else if (commandLength === args.buffer.length) chunk.set(args.buffer, to);
-    else this.#copier.copy(args.buffer, args.rawStart, args.rawEnd, chunk, to);
+    if (inPlace === null) this.#copyCommand(args, chunk, payload + headBytes);
     this.#seal(chunk, at, index, term, ENTRY_COMMAND, payloadBytes);
     return size;
+  }
+
+  #copyCommand(args: Args, chunk: Buffer, to: number): void {
+    if (args.rawStart < 0) writeCommand(args, 0, chunk, to);
+    // Copying a part would make a view first.
+    else if (args.rawEnd - args.rawStart === args.buffer.length) chunk.set(args.buffer, to);
+    else this.#copier.copy(args.buffer, args.rawStart, args.rawEnd, chunk, to);
   }
 
   #seal(
@@ -187,7 +195,7 @@ export class LogStore implements LogSizes {
   ): void {
     assert(index === this.#last + 1, 'entries are encoded in order');
     this.#chain = sealRecord(chunk, at, index, term, kind, payloadBytes, this.#chain);
-    this.cache.commitRoom(RECORD_HEADER_BYTES + payloadBytes);
+    this.cache.add(chunk, at, RECORD_HEADER_BYTES + payloadBytes);
     this.#gathered += RECORD_HEADER_BYTES + payloadBytes;
     this.#last = index;
   }

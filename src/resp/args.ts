@@ -1,8 +1,11 @@
 import { assert } from '../base/assert.ts';
+import { textAt } from '../base/text-at.ts';
 
 const FIRST_BOUNDS = 32;
 /** {@link Args.relax} frees a larger array. Enough for thousands of arguments. */
 const MAX_IDLE_BOUNDS = 16_384;
+/** A view keeps all its memory alive, so it is shared only if it spans this much of it. */
+const SHARED_PART = 7 / 8;
 
 /**
  * The arguments of one command, as views on the buffer they arrived in. Index 0 is the command
@@ -21,6 +24,34 @@ export class Args {
    */
   rawStart = -1;
   rawEnd = -1;
+  /** If this is `buffer`, the command's bytes never change, and need no copy to be kept. */
+  #lasting: Buffer | null = null;
+  /** Then so many bytes of memory before `buffer` are unused. */
+  #headroom = 0;
+
+  /** Declares that the command in `buffer` never changes, and that the bytes before it are unused. */
+  lasts(headroom: number): void {
+    this.#lasting = this.buffer;
+    this.#headroom = headroom;
+  }
+
+  /** The bytes of argument `i` without a copy, if they last and little else would be kept alive. */
+  shared(i: number): Buffer | null {
+    return this.#isWorthSharing(this.size(i))
+      ? this.buffer.subarray(this.start(i), this.end(i))
+      : null;
+  }
+
+  /** The raw command after `bytes` for the caller to fill, if that needs no copy. Given only once. */
+  withHead(bytes: number): Buffer | null {
+    if (bytes > this.#headroom || this.rawStart !== 0 || this.#lasting !== this.buffer) return null;
+    this.#headroom = 0;
+    return Buffer.from(this.buffer.buffer, this.buffer.byteOffset - bytes, bytes + this.rawEnd);
+  }
+
+  #isWorthSharing(bytes: number): boolean {
+    return this.#lasting === this.buffer && bytes >= SHARED_PART * this.buffer.buffer.byteLength;
+  }
 
   /** Makes room for `count` arguments and keeps those already there. */
   reserve(count: number): void {
@@ -32,6 +63,7 @@ export class Args {
 
   /** Frees memory that only a very long command needed. Forgets the arguments. */
   relax(): void {
+    this.#lasting = null;
     if (this.bounds.length > MAX_IDLE_BOUNDS) this.bounds = new Int32Array(FIRST_BOUNDS);
   }
 
@@ -57,7 +89,7 @@ export class Args {
 
   /** Argument `i` as a latin1 string: one char per byte. */
   string(i: number): string {
-    return this.buffer.latin1Slice(this.start(i), this.end(i));
+    return textAt(this.buffer, this.start(i), this.end(i));
   }
 
   /** A copy of the bytes of argument `i`. */
@@ -98,12 +130,18 @@ export class Args {
     into.rawEnd = -1;
   }
 
-  /** A copy that owns its bytes. */
+  /** A copy whose bytes never change. */
   copy(): Args {
     const from = this.rawStart >= 0 ? this.rawStart : this.start(0);
     const to = this.rawStart >= 0 ? this.rawEnd : this.end(this.count - 1);
     const copy = new Args();
-    copy.buffer = Buffer.from(this.buffer.subarray(from, to));
+    if (from === 0 && this.#isWorthSharing(to)) {
+      copy.buffer = this.buffer.subarray(0, to);
+      copy.lasts(this.#headroom);
+      this.#headroom = 0;
+    } else {
+      copy.buffer = Buffer.from(this.buffer.subarray(from, to));
+    }
     copy.count = this.count;
     copy.bounds = this.bounds.slice(0, 2 * this.count).map((bound) => bound - from);
     if (this.rawStart >= 0) {

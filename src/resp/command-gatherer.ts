@@ -20,6 +20,10 @@ const IDLE_BYTES = 4096;
 /** Once so many bytes have arrived, an argument that ends within so many gets all its room at once. */
 const EARNEST_BYTES = 32 * 1024;
 const AT_ONCE_BYTES = 2 * 1024 * 1024;
+/** Room after a large argument, for the options that usually follow it. */
+const TAIL_BYTES = 128;
+/** Room before a large command, so that the log can put its header there instead of copying it. */
+const HEADROOM_BYTES = 256;
 const FIRST_BOUNDS = 32;
 
 const STAR = 42;
@@ -80,7 +84,10 @@ export class CommandGatherer {
    */
   take(chunk: Buffer, start: number, end: number): number {
     const missing = this.#bulk < 0 ? 0 : this.#position + this.#bulk + 2 - this.#length;
-    const room = this.#maxBytes() - this.#length;
+    const spare = this.#own.length - this.#length;
+    // The next command of a pipeline must not make a large buffer grow.
+    const fits = this.#own.length > IDLE_BYTES && spare > 0 && missing <= spare;
+    const room = Math.min(this.#maxBytes() - this.#length, fits ? spare : MAX_POSITION);
     const size = Math.min(Math.max(missing, this.#nextCopy), end - start, room);
     if (size <= 0) return 0;
     this.#nextCopy *= 2;
@@ -115,6 +122,8 @@ export class CommandGatherer {
     args.count = this.#count;
     args.rawStart = this.#canonical ? 0 : -1;
     args.rawEnd = this.#canonical ? this.#position : -1;
+    // Such a buffer is not used again.
+    if (this.#own.length > IDLE_BYTES) args.lasts(this.#own.byteOffset);
     return 'command';
   }
 
@@ -137,16 +146,20 @@ export class CommandGatherer {
   }
 
   /**
-   * Doubles the buffer, so that a header alone reserves nothing, but not past the end of an
+   * Doubles the buffer, so that a header alone reserves nothing, but not far past the end of an
    * argument that makes up most of the command.
    */
   #grow(needed: number): void {
     let capacity = Math.max(needed, this.#length * 2, FIRST_COPY_BYTES);
-    const end = this.#position + this.#bulk + 2;
+    const end = this.#position + this.#bulk + 2 + TAIL_BYTES;
     if (this.#bulk > end / 2 && needed <= end) {
       capacity = needed >= EARNEST_BYTES && end <= AT_ONCE_BYTES ? end : Math.min(capacity, end);
     }
-    const grown = Buffer.allocUnsafeSlow(Math.min(capacity, this.#maxBytes()));
+    capacity = Math.min(capacity, this.#maxBytes());
+    const grown =
+      capacity < EARNEST_BYTES
+        ? Buffer.allocUnsafeSlow(capacity)
+        : Buffer.allocUnsafeSlow(HEADROOM_BYTES + capacity).subarray(HEADROOM_BYTES);
     this.#own.copy(grown, 0, 0, this.#length);
     this.#own = grown;
   }

@@ -67,6 +67,13 @@ export class RawString {
     return new RawString('', bytes, bytes.length);
   }
 
+  /** Refers to `bytes`, which others may read too, and never change. The first edit copies them. */
+  static ofShared(bytes: Buffer): RawString {
+    const value = RawString.ofBuffer(bytes);
+    value.#shared = true;
+    return value;
+  }
+
   /** `length` zeros, with room to grow. They take no memory until they are written. */
   static ofZeros(length: number): RawString {
     return new RawString('', Buffer.alloc(length + spareFor(length)), length);
