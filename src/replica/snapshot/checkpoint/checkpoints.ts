@@ -20,6 +20,7 @@ interface Running {
   readonly writer: CheckpointWriter;
   readonly meta: Omit<SnapshotMeta, 'facts'>;
   readonly startedAt: number;
+  readonly reason: CheckpointReason;
   /** It is the first since most of the dataset was deleted. */
   readonly isShrunk: boolean;
   /** Number of changes to the dataset before it. */
@@ -53,10 +54,13 @@ export class Checkpoints {
   isBlocked = true;
   /** Last applied entry when the running checkpoint last asked. */
   #seen: LogIndex = NO_INDEX;
+  /** The last entry that the log had at the start. */
+  readonly #found: number;
   readonly history: CheckpointHistory = new CheckpointHistory();
 
   constructor(setup: CheckpointSetup) {
     this.#setup = setup;
+    this.#found = setup.store.last;
     this.#cut = new LogCut(setup);
     const { world, disk, settings, warn, touch } = setup;
     this.#keeper = new StoreKeeper({
@@ -181,7 +185,9 @@ export class Checkpoints {
   }
 
   #due(): CheckpointReason | null {
-    if (this.#keeper.isOverfull) return null;
+    // A snapshot during the replay would delay the start, and be outdated at its end.
+    const isReplaying = this.#setup.applied() < Math.min(this.#found, this.#setup.raft.commit);
+    if (isReplaying || this.#keeper.isOverfull) return null;
     // Entries that are not applied, perhaps for lack of a majority, cannot be in a snapshot yet.
     const applied = this.#setup.applied() - this.#snapshotIndex;
     const isShrunk = this.#shrinkage.isUnsaved && !this.#setup.settings.raftSnapshotDisable;
@@ -268,6 +274,7 @@ export class Checkpoints {
       writer,
       meta,
       startedAt,
+      reason,
       isShrunk,
       dirty: keyspace.dirty,
       isWritten: false,
@@ -342,7 +349,8 @@ export class Checkpoints {
     this.#isUnusable = false;
     this.#keeper.discard(superseded);
     if (running.isShrunk) this.whenTidy(this.#setup.shrunk);
-    const how = this.#requests.wantCut ? 'all' : 'most';
+    const usual = running.reason === 'new keys' ? 'if-long' : 'most';
+    const how = this.#requests.wantCut ? 'all' : usual;
     const answer = this.#requests.stored();
     this.#cut.start(index, how, (failure) => {
       answer(failure);

@@ -54,13 +54,18 @@ export class LogCut {
   }
 
   /**
-   * `all`: drops everything that no node needs; `most`: keeps a part for nodes that come back soon.
-   * `done` gets null or why it failed, unless {@link stop} comes first. Nothing is cut while there is no
-   * room for the copy.
+   * `all`: drops everything that no node needs; `most`: keeps a part for nodes that come back soon;
+   * `if-long`: the same, once the log has half its maximum size. `done` gets null or why it failed, unless
+   * {@link stop} comes first. Nothing is cut while there is no room for the copy.
    */
-  start(index: LogIndex, how: 'all' | 'most', done: Answer): void {
-    const { store, bound } = this.#setup;
+  start(index: LogIndex, how: 'all' | 'most' | 'if-long', done: Answer): void {
+    const { store, bound, settings } = this.#setup;
     const { log } = store;
+    if (how === 'if-long') {
+      if (log.bytes < settings.raftLogMaxFileSize / 2) done(null);
+      else this.start(index, 'most', done);
+      return;
+    }
     this.hasFailed = false;
     bound.look();
     const base = bound.baseFor(Math.min(index, log.durableIndex), this.#base(index, how));

@@ -1,4 +1,5 @@
 import type { LogIndex } from '../../../base/ids.ts';
+import { PAGE_KEYS } from '../../../keyspace/key-pages.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import type { ConfigurationAt } from '../../../raft/setup.ts';
@@ -48,10 +49,12 @@ export interface CheckpointSetup {
   readonly touch: () => void;
 }
 
-export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'deletions' | 'lost';
+export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'new keys' | 'deletions' | 'lost';
 
 /** Typical size of a part of the dataset, to estimate how much there is to write. */
 const USUAL_PART_BYTES = 1024;
+/** A start loads so many keys from a snapshot in a fraction of the second that their replay takes. */
+const MANY_NEW_KEYS: number = 2 ** 17;
 /** Part of a limit by which the checkpoints of two nodes are apart, and how many nodes differ. */
 const STAGGER = 0.05;
 const STAGGERED_NODES = 5;
@@ -61,10 +64,11 @@ const STAGGERED_NODES = 5;
  * null: it is not.
  */
 export function dueReason(
-  { settings, store, keyspace, raft, bound }: CheckpointSetup,
+  setup: CheckpointSetup,
   snapshot: LogIndex,
   entries: number,
 ): CheckpointReason | null {
+  const { settings, store, keyspace, raft, bound } = setup;
   if (bound.needsSnapshot) return 'log size';
   if (settings.raftSnapshotDisable || entries <= 1) return null;
   const share = shareOfLimits(raft);
@@ -74,7 +78,16 @@ export function dueReason(
   if (size > 0 && bytes > size && store.log.bytesAfter(snapshot) > size / 2) return 'log size';
   const dirty = keyspace.changes.dirtyParts * USUAL_PART_BYTES;
   const most = settings.raftSnapshotMaxDirty * share;
-  return most > 0 && dirty > most ? 'changes' : null;
+  if (most === 0) return null;
+  if (dirty > most) return 'changes';
+  return entries > MANY_NEW_KEYS * share && isMostlyNew(setup) ? 'new keys' : null;
+}
+
+/** Whether most of what is unsaved is new keys. Some snapshot must write those, so an early one is cheap. */
+function isMostlyNew({ keyspace, disk }: CheckpointSetup): boolean {
+  let added = keyspace.size;
+  for (const { keys } of disk.stored?.meta.keyspace.databases ?? []) added -= keys;
+  return added > MANY_NEW_KEYS && (2 * added) / PAGE_KEYS > keyspace.changes.dirtyParts;
 }
 
 /**

@@ -197,3 +197,19 @@ t.test('a cut that keeps megabytes, and syncs them in steps, keeps all of them',
   t.equal(log?.firstIndex, index + 1);
   t.equal(log?.read(index + 1, index + 60, 2 ** 22).last, index + 60);
 });
+
+t.test('a snapshot that is due at a start waits for the end of the replay', async (t) => {
+  const { simulation, cluster, leader, node } = oneNode(40, [
+    ...['--raft.log-max-file-size', '1000', '--raft.log-delay-apply', '1000'],
+  ]);
+  node.ask('CONFIG SET raft.snapshot-disable yes');
+  for (let i = 0; i < 100; i++) node.ask(`SET key${i} value`);
+  const last = Number(node.info('raft_current_index'));
+  leader.crash('power');
+  leader.restart();
+  const replica = () => leader.server?.node.replica;
+  cluster.until('a snapshot begins', () => Boolean(replica()?.snapshots.checkpoints.inProgress));
+  t.ok(replica().snapshots.checkpoints.inProgress.index >= last);
+  simulation.run(simulation.now + 1000);
+  t.ok(replica().store.log.firstIndex > 50, 'and the log is cut');
+});
