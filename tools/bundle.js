@@ -14,8 +14,17 @@ const compiledSources = {
   // What is loaded on demand stays out of the bundle, and comes from dist/src.
   resolveDynamicImport: (id, importer) =>
     id.startsWith('.') ? { id: path.resolve(path.dirname(importer), id), external: true } : false,
-  load: (file) => ({ code: readFileSync(file, 'utf8'), map: readFileSync(`${file}.map`, 'utf8') }),
+  load: (file) => ({
+    code: toAscii(readFileSync(file, 'utf8')),
+    map: readFileSync(`${file}.map`, 'utf8'),
+  }),
 };
+
+/** V8 keeps the source in memory, at two bytes a character if one of them needs that. */
+function toAscii(code) {
+  const escaped = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return code.replace(/[\u0080-\uffff]/g, escaped);
+}
 
 for (const program of process.argv.slice(2)) {
   const bundle = await rollup({

@@ -6,7 +6,9 @@ import { MEMORY_FULL } from './errors.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Bytes of the heap that V8 keeps for new objects. */
-const YOUNG_GENERATION = 48 * MEGABYTE;
+const YOUNG_GENERATION = 24 * MEGABYTE;
+/** Most bytes beyond a limit that may be used until it is known how much is garbage. */
+const MOST_DOUBT = 48 * MEGABYTE;
 /** Safe part of the rest, for old objects. */
 const SAFE_PART = 0.78;
 /** Heap pages are never quite full. */
@@ -122,7 +124,7 @@ export class MemoryGuard {
     const coming = GROWTH * unappliedBytes();
     this.#isFull =
       isAbove(this.#heapLimit, heap + coming, liveHeap, this.#heapDoubt) ||
-      isAbove(usable, total + coming, live, YOUNG_GENERATION);
+      isAbove(usable, total + coming, live, MOST_DOUBT);
     const wanted =
       this.#mayHelp(this.#heapLimit, heap, liveHeap) || this.#mayHelp(usable, total, live);
     if (!wanted || this.#askedAt !== null || now() < this.#nextCollection) return;
@@ -171,5 +173,5 @@ function safeHeap(heap: number): number {
 }
 
 function doubtFor(heap: number): number {
-  return Math.min(YOUNG_GENERATION, safeHeap(heap) / 8);
+  return Math.min(MOST_DOUBT, safeHeap(heap) / 8);
 }

@@ -10,9 +10,11 @@ const PROGRAM = 128 * MEGABYTE;
 const UNCOLLECTED_PART = 1 / 32;
 const MOST_UNCOLLECTED = 64 * MEGABYTE;
 /** The memory guard counts on this young generation. V8's default depends on version and machine. */
-export const SEMI_SPACE_MEGABYTES = 16;
+export const SEMI_SPACE_MEGABYTES = 8;
 /** With less, a node cannot see in time that its memory is nearly full. */
-export const SMALLEST_HEAP: number = 128 * MEGABYTE;
+export const SMALLEST_HEAP: number = (80 + 3 * SEMI_SPACE_MEGABYTES) * MEGABYTE;
+/** The least that a node chooses by itself for old objects. */
+const SMALLEST_CHOSEN_HEAP = 128 * MEGABYTE;
 
 /** Memory of this machine, or of the container if that has less, in bytes. */
 export function availableMemory(): number {
@@ -57,7 +59,7 @@ export function smallerOf(machine: number, constrained: number | undefined): num
 
 /** Heap size for a node with this much memory, in whole megabytes. */
 export function heapMegabytes(memory: number): number {
-  return Math.floor(Math.max(memory * HEAP_PART, SMALLEST_HEAP) / MEGABYTE);
+  return Math.floor(Math.max(memory * HEAP_PART, SMALLEST_CHOSEN_HEAP) / MEGABYTE);
 }
 
 /** Bytes that heap and buffers can take together before the system ends the process. */

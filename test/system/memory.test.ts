@@ -27,7 +27,7 @@ t.test('a node whose memory is full', async (t) => {
   const node = await nodeWithHeap(128, '--enable-debug-command', 'yes');
   await node.start();
   await node.call('RAFT.CLUSTER', 'INIT');
-  t.match(node.log, /heap limit 176 MB/, 'the young generation is 48 MB on every Node.js');
+  t.match(node.log, /heap limit 152 MB/, 'the young generation is 24 MB on every Node.js');
   const client = await node.client();
   const say = async (...words: string[]): Promise<unknown> => plain(await client.call(...words));
 

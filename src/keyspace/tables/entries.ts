@@ -74,6 +74,7 @@ export class Entries<V> {
         this.#stride,
         this.#empty,
       );
+      this.#chunks.at(-2)?.dropEmptyValues();
       this.#chunks.push(chunk);
     } else if (at >= chunk.capacity) {
       chunk = chunk.resized(chunk.capacity * 2, this.#stride);
@@ -175,6 +176,11 @@ class Chunk<V> {
     if (this.#values === null && value === this.#empty) return;
     this.#values ??= new Array<V>(this.capacity).fill(this.#empty);
     this.#values[at] = value;
+  }
+
+  /** New collections are objects only until they are packed into their cells. */
+  dropEmptyValues(): void {
+    if (this.#values?.every((value) => value === this.#empty)) this.#values = null;
   }
 
   resized(capacity: number, stride: number): Chunk<V> {
