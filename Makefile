@@ -25,7 +25,7 @@ DIR ?= .cluster
 TLS ?= no
 ONLY ?=
 FROM ?= 472b76a
-BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk calls jobs etcd
+BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk latency calls jobs etcd
 FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
   sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts raft/witness sim/witness/runs sim/witness/placement-runs \

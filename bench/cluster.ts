@@ -4,6 +4,7 @@ import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { TestCertificates } from '../test/support/test-certificates.ts';
+import { recordRatios } from './compare/ratios.ts';
 import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './peers.ts';
 import { canCount, systemCalls } from './system-calls.ts';
 
@@ -117,6 +118,7 @@ function print(rows: readonly Row[], rounds: number): void {
         `${median(balsa.rates).toFixed(0).padStart(11)}${ratio.toFixed(2).padStart(8)} ${range}` +
         `${load.bar.toFixed(2).padStart(10)} ${ratio >= load.bar ? 'ok' : 'BELOW'}`,
     );
+    recordRatios([{ group: "Rate, as a multiple of Redis's", label: load.name, ratio }]);
   }
   console.log(
     '\nper request             CPU of redis, leader, follower (µs)   system calls of redis, leader',

@@ -1,5 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { recordRatios } from './compare/ratios.ts';
 import { Server, type ServerName } from './datasets/server.ts';
 import { batchOf, Pipeline } from './pipeline.ts';
 
@@ -106,6 +107,12 @@ const LOADS = [
   { name: 'cache', title: `sessions in ${MAXMEMORY / MB} MB`, run: cache, options: EVICTING },
 ];
 
+/** The rows that a chart shows, and their headings there. */
+const CHARTED: Readonly<Record<string, string>> = {
+  'peak RSS, MB': "Peak memory, as a multiple of Redis's",
+  'restart after kill -9, CPU s': "CPU time of a start after kill -9, as a multiple of Redis's",
+};
+
 function cell(value: number | undefined): string {
   const shown = value === undefined || value === 0 ? '' : value.toFixed(value < 10 ? 2 : 0);
   return shown.padStart(8);
@@ -125,5 +132,9 @@ for (const { name, title, run, options } of LOADS) {
     const bar = barOf?.(redis);
     const verdict = bar !== undefined && value > bar ? '  missed' : '';
     console.log(`  ${row.padEnd(42)}${cell(value)}${cell(redis)}${cell(bar)}${verdict}`);
+    const group = CHARTED[row];
+    if (group === undefined || bar === undefined) continue;
+    const share = Number((bar / redis).toFixed(1));
+    recordRatios([{ group, label: title, ratio: value / redis, bar: share, better: 'lower' }]);
   }
 }

@@ -118,14 +118,14 @@ export class Server {
   #spawn(isWatched: boolean): void {
     const words = ['--port', `${this.port}`, '--bind', '127.0.0.1', '--dir', this.#dir];
     words.push(...this.#options);
-    const probe = isWatched ? ['--import', PROBE] : [];
+    const probe = isWatched ? { NODE_OPTIONS: `--import=${PROBE}` } : {};
     const [program, ...args] =
       this.name === 'redis'
         ? [redis8(), ...words, '--save', '', '--appendonly', 'yes', '--appendfsync', 'always']
-        : [process.execPath, ...probe, process.env['BALSA_SERVER'] ?? SERVER, ...words];
+        : [process.env['BALSA_SERVER'] ?? SERVER, ...words];
     this.#process = spawn(program as string, args, {
       stdio: 'ignore',
-      env: { ...process.env, PAUSES: this.#pauses },
+      env: { ...process.env, ...probe, PAUSES: this.#pauses },
     });
   }
 
