@@ -8,6 +8,10 @@ const MIN_BUCKETS = 16;
 const MAX_RESERVED = 0x1000000;
 /** Up to this size a table scans exactly like the flat form that a hash may be loaded in. */
 const SMALL_TABLE = 64;
+/** Getting the memory for more buckets at once would be a pause: 100 ms for eight million. */
+const MANY_BUCKETS = 0x40000;
+/** So it is touched in steps of this many, one for each key that is added before it is needed. */
+const TOUCH_STEP = 64;
 /** Positions of a scan are 0 … this - 1. */
 export const SCAN_POSITIONS: number = 0x100000000;
 
@@ -26,6 +30,8 @@ export class KeyTable<V> {
   readonly #hash: KeyHash;
   /** First entry of each bucket or -1. Its length is a capacity, a power of two. */
   #heads: Int32Array = new Int32Array(MIN_BUCKETS).fill(-1);
+  /** Twice as long, once {@link #heads} is large and nearly full. */
+  #nextHeads: Int32Array | null = null;
   #buckets = MIN_BUCKETS;
   #level = MIN_BUCKETS;
   /**
@@ -50,6 +56,7 @@ export class KeyTable<V> {
     while (this.#level * 2 <= this.#buckets) this.#level *= 2;
     const capacity = this.#level === this.#buckets ? this.#level : this.#level * 2;
     this.#heads = new Int32Array(capacity).fill(-1);
+    this.#nextHeads = null;
   }
 
   /** The entry of `key`, or -1. */
@@ -173,11 +180,7 @@ export class KeyTable<V> {
   #split(): void {
     const level = this.#level;
     const added = this.#buckets;
-    if (added === this.#heads.length) {
-      const heads = new Int32Array(added * 2).fill(-1, added);
-      heads.set(this.#heads);
-      this.#heads = heads;
-    }
+    this.#makeRoom(added);
     const source = added - level;
     let id = this.#heads[source] as number;
     let stay = -1;
@@ -199,6 +202,18 @@ export class KeyTable<V> {
     if (this.#buckets === 2 * level) this.#level = 2 * level;
   }
 
+  #makeRoom(bucket: number): void {
+    const { length } = this.#heads;
+    const ahead = (length - bucket) * TOUCH_STEP;
+    if (ahead >= (length < MANY_BUCKETS ? 1 : length)) return;
+    this.#nextHeads ??= new Int32Array(2 * length);
+    this.#nextHeads[ahead] = -1;
+    if (ahead > 0) return;
+    this.#nextHeads.set(this.#heads);
+    this.#heads = this.#nextHeads;
+    this.#nextHeads = null;
+  }
+
   /** Removes the last bucket: the reverse of {@link #split}. */
   #merge(): void {
     const removed = this.#buckets - 1;
@@ -217,6 +232,7 @@ export class KeyTable<V> {
     this.#heads[removed] = -1;
     if (removed * 4 === this.#heads.length && removed > MIN_BUCKETS) {
       this.#heads = this.#heads.slice(0, removed * 2);
+      this.#nextHeads = null;
     }
   }
 }

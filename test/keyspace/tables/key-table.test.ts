@@ -172,3 +172,17 @@ t.test('bits are reversed', async (t) => {
   t.equal(reverseBits(0x12345678), 0x1e6a2c48);
   t.equal(reverseBits(-1), 0xffffffff);
 });
+
+t.test('a large table keeps its keys while it nears, leaves and passes a doubling', async (t) => {
+  const table = new KeyTable<Value>(hash, new KeyEntries());
+  const border = 2 ** 18;
+  for (const count of [border - 10, border / 10, border + 5000]) {
+    while (table.entries.count > count) table.remove(table.entries.count - 1);
+    while (table.entries.count < count) table.add(`key${table.entries.count}`, 1);
+    let wrong = 0;
+    for (let i = 0; i < count + 1000; i++) {
+      if (table.find(`key${i}`) !== (i < count ? i : -1)) wrong++;
+    }
+    t.equal(wrong, 0, `${count} keys`);
+  }
+});
