@@ -263,7 +263,7 @@ export class Snapshots {
     });
   }
 
-  #loaded(stored: StoredMeta, garbage: readonly Buffer[]): void {
+  #loaded(stored: StoredMeta, garbage: readonly string[]): void {
     const { waiters, raft, loaded, touch } = this.#setup;
     waiters.clear();
     for (const saved of stored.meta.waiters) waiters.restore(saved, this.#setup.table);

@@ -152,7 +152,7 @@ export class Checkpoints {
   }
 
   /** The snapshot in the store has become the state; it does not need the records of `garbage`. */
-  loaded(garbage: readonly Buffer[]): void {
+  loaded(garbage: readonly string[]): void {
     this.isBlocked = false;
     this.#keeper.sweep(garbage);
     this.history.loaded(this.#setup.keyspace.dirty);

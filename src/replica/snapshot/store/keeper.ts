@@ -53,7 +53,7 @@ export class StoreKeeper {
   readonly #setup: StoreKeeperSetup;
   /** Records of failed snapshots: they must be gone before the next one is written. */
   #leftovers: Leftover[] = [];
-  #garbage: Buffer[] = [];
+  #garbage: string[] = [];
   /** Records that newer ones have replaced. */
   #superseded: Discarded[] = [];
   /** No records are left of a first snapshot that was never finished. */
@@ -159,7 +159,7 @@ export class StoreKeeper {
   }
 
   /** Records that the loaded snapshot does not need: some may be of a failed one. */
-  sweep(keys: readonly Buffer[]): void {
+  sweep(keys: readonly string[]): void {
     for (const key of keys) this.#garbage.push(key);
     this.#setup.touch();
   }
@@ -238,7 +238,7 @@ export class StoreKeeper {
     const { generation } = disk;
     this.#leftovers = this.#leftovers.filter((left) => left.generation === generation);
     const some = this.#leftovers.slice(-RECORDS_PER_BATCH).map(({ place }) => place);
-    const keys = this.#garbage.slice(-RECORDS_PER_BATCH);
+    const keys = this.#garbage.slice(-RECORDS_PER_BATCH).map((key) => Buffer.from(key, 'latin1'));
     if (some.length > 0) {
       disk.remove(
         some,

@@ -28,9 +28,9 @@ interface Candidate {
 
 /**
  * Gets the error that prevents loading or, on success, the keys of records that the snapshot does
- * not need.
+ * not need. Those are latin1 strings: a million buffers would slow down every collection of the heap.
  */
-export type LoadDone = (error: Error | null, garbage: readonly Buffer[]) => void;
+export type LoadDone = (error: Error | null, garbage: readonly string[]) => void;
 
 /** Loads the current snapshot into a keyspace, slice by slice. */
 export class SnapshotLoader {
@@ -44,7 +44,7 @@ export class SnapshotLoader {
   #told = 0;
   #view: StoreView | null;
   #candidate: Candidate | null = null;
-  readonly #garbage: Buffer[] = [];
+  readonly #garbage: string[] = [];
   /** What the store has read while the previous entries were still being loaded. */
   #ahead: readonly SnapshotEntry[] | null = null;
   #isSlicing = false;
@@ -170,14 +170,14 @@ export class SnapshotLoader {
     this.loadedBytes += entry.value.length;
     if (piece.place.snapshot > this.#stored.meta.facts.snapshot) {
       // Left by a snapshot that was never finished.
-      this.#garbage.push(entry.key);
+      this.#discard([entry.key]);
       return;
     }
     const candidate = this.#candidate;
     if (candidate !== null && !isSame(candidate.place, piece.place)) this.#deliver();
     else if (candidate !== null && candidate.place.snapshot !== piece.place.snapshot) {
       // A newer snapshot has replaced it.
-      this.#garbage.push(...candidate.keys);
+      this.#discard(candidate.keys);
       this.#candidate = null;
     }
     this.#take(entry, piece);
@@ -205,7 +205,7 @@ export class SnapshotLoader {
     if (candidate === null) return;
     const { place, payloads, pieces, keys, sum } = candidate;
     if (pieces === 0) {
-      this.#garbage.push(...keys);
+      this.#discard(keys);
       return;
     }
     if (payloads.length !== pieces) {
@@ -216,7 +216,11 @@ export class SnapshotLoader {
     }
     const payload = pieces === 1 ? (payloads[0] as Buffer) : Buffer.concat(payloads);
     if (this.#loading.record(place, sum, payload)) this.#disk.notePieces(place, pieces);
-    else this.#garbage.push(...keys);
+    else this.#discard(keys);
+  }
+
+  #discard(keys: readonly Buffer[]): void {
+    for (const key of keys) this.#garbage.push(key.latin1Slice());
   }
 
   #finish(): void {
