@@ -81,7 +81,8 @@ async function sessions(server: Server): Promise<Row[]> {
   await send(server, REFRESHES, () => ['EXPIRE', `session:${randomInt(SESSIONS)}`, '90000']);
   // Redis has them for good in its log.
   if (server.name === 'balsa') await server.compact();
-  rows.push([`written for ${REFRESHES} EXPIREs, MB`, (server.written - before) / MB, () => 50]);
+  const written = (server.written - before) / MB;
+  rows.push([`written for ${REFRESHES} EXPIREs, MB`, written, () => 50 * SCALE]);
   await send(server, SESSIONS, (i) => ['DEL', `session:${i}`]);
   for (let i = 0; i < RETURN_SECONDS && server.resident > RETURNED; i++) await sleep(1000);
   rows.push(['RSS after deleting all, MB', server.resident / MB, () => RETURNED / MB]);
