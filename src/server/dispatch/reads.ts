@@ -43,6 +43,7 @@ import { askNode } from '../scripts/ask-node.ts';
 import { REPLY_OF_READ } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
+import type { NodeFacts } from './facts.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
@@ -54,6 +55,7 @@ interface Publisher {
 }
 
 interface ReadsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'clients'> {
+  readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly table: CommandTable;
   readonly proxy: ProxyClient;
   readonly access: {
@@ -160,6 +162,13 @@ export class Reads {
     pending.barrier = quorum && !isLeased ? this.#barrier : 0;
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? replica.raft.commit : NO_INDEX, pending.session.lastWrite);
+    if (pending.session.tracking !== null) {
+      // As in Redis, it hears of what its last write has evicted before this reply.
+      pending.index = maxIndex(
+        pending.index,
+        this.#host.facts.evictor.lastEntry(replica.raft.term),
+      );
+    }
     pending.route = routeOf(command, args, pending.request);
     if (!this.#seesDue(command, args, pending.db, this.#time)) return;
     if (!replica.raft.acceptsProposals || replica.space.isStuck) {

@@ -82,6 +82,11 @@ export class Evictor {
     return this.#exceeded + this.exceededTime;
   }
 
+  /** The last entry of this term that evicts keys. */
+  lastEntry(term: Term): LogIndex {
+    return term === this.#term ? this.#index : NO_INDEX;
+  }
+
   /** Entries were applied, or settings changed. */
   advance(): void {
     const { replica } = this.#host.node;

@@ -114,3 +114,22 @@ t.test('a broadcast names only keys that the user may read', async (t) => {
   pass(cluster, 100);
   t.same(heard, [['box:1']]);
 });
+
+t.test('what a write has evicted is invalidated before the next read is answered', async (t) => {
+  for (const seed of [1, 2, 3]) {
+    const { cluster } = scene(seed);
+    const heard = [];
+    const greeting = [['HELLO', '3'], MODES['of all that is read']];
+    const client = cluster.client(undefined, 0, true, greeting, ({ items }) =>
+      heard.push(items[0]),
+    );
+    const ask = (line: string): Reply => cluster.ask(client, line.split(' '));
+    ask('SETEX volatile 10000 x');
+    ask('GET volatile');
+    const used = cluster.leader().server.facts.evictor.used;
+    ask(`CONFIG SET maxmemory ${used + 100_000} maxmemory-policy volatile-random`);
+    ask('SETBIT big 1600000 0');
+    t.equal(ask('GETBIT big 0'), 0);
+    t.same(heard, ['invalidate'], `seed ${seed}`);
+  }
+});
