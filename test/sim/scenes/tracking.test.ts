@@ -118,9 +118,11 @@ t.test('a broadcast names only keys that the user may read', async (t) => {
 t.test('what a write has evicted is invalidated before the next read is answered', async (t) => {
   for (const seed of [1, 2, 3]) {
     const { cluster } = scene(seed);
+    // A read needs no disk, so it could overtake the eviction.
+    for (const { machine } of cluster.nodes) machine.disk.slowSyncs(20);
     const heard = [];
     const greeting = [['HELLO', '3'], MODES['of all that is read']];
-    const client = cluster.client(undefined, 0, true, greeting, ({ items }) =>
+    const client = cluster.client([cluster.leader().address], 0, true, greeting, ({ items }) =>
       heard.push(items[0]),
     );
     const ask = (line: string): Reply => cluster.ask(client, line.split(' '));
