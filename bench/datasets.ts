@@ -135,7 +135,7 @@ for (const { name, title, run, options } of LOADS) {
     console.log(`  ${row.padEnd(42)}${cell(value)}${cell(redis)}${cell(bar)}${verdict}`);
     const group = CHARTED[row];
     if (group === undefined || bar === undefined) continue;
-    const share = Number((bar / redis).toFixed(1));
+    const share = Number((bar / redis).toFixed(2));
     recordRatios([{ group, label: title, ratio: value / redis, bar: share, better: 'lower' }]);
   }
 }
