@@ -322,6 +322,18 @@ t.test('a reset reaches closed as an error with its code', async (t) => {
   t.match(closed, [{ code: 'ECONNRESET' }]);
 });
 
+both('a reset closes the connection at any moment after end', async (t, tls) => {
+  const moments = { 'at once': queueMicrotask, 'a tick later': process.nextTick, setImmediate };
+  for (const [moment, later] of Object.entries(moments)) {
+    const { near, far, listener } = await pair(tls);
+    near.socket.end();
+    later(() => near.socket.reset());
+    await until(() => near.closed.length > 0 && far.closed.length > 0, `a reset ${moment}`);
+    t.same(near.closed, [null], moment);
+    listener.close();
+  }
+});
+
 both('no data comes after end or destroy', async (t, tls) => {
   for (const how of ['end', 'destroy'] as const) {
     const { near, far, listener } = await pair(tls);
