@@ -2,6 +2,9 @@ import { assert } from '../../base/assert.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
 const FIRST_PARTS = 8;
+/** Room for so many parts is never returned; room for more, once it is `SPARSE` times what is needed. */
+export const KEPT_PARTS = 1024;
+const SPARSE = 4;
 /** If at least one part in this many has changed, all are gone through to find them in order. */
 const SWEPT_ONE_IN = 256;
 
@@ -50,6 +53,8 @@ export abstract class Parts {
   #sums: Uint32Array = new Uint32Array(FIRST_PARTS);
   /** By part: the bytes of that record. */
   #sizes: Uint32Array = new Uint32Array(FIRST_PARTS);
+  /** Parts that have a record. */
+  #records = 0;
   /** Parts that changed for the snapshot `changes.epoch`, each once. */
   dirty: number[] = [];
   /** Parts that changed for the snapshot being written; those before `#next` are done. */
@@ -102,6 +107,7 @@ export abstract class Parts {
   /** Sets the part's record. */
   wrote(part: number, { snapshot, sum, bytes }: WrittenRecord): void {
     this.#grow(part);
+    this.#records += Math.sign(snapshot) - Math.sign(this.writtenIn(part));
     this.#written[part] = snapshot;
     this.#sums[part] = sum;
     this.#sizes[part] = bytes;
@@ -191,6 +197,15 @@ export abstract class Parts {
     }
   }
 
+  /** A snapshot is complete: returns the memory of the last parts, if most are gone. */
+  trim(): void {
+    const most = this.capacity / SPARSE;
+    if (this.capacity <= KEPT_PARTS || this.#records > most) return;
+    let end = this.capacity;
+    while (end > 0 && this.#changed[end - 1] === 0 && this.#written[end - 1] === 0) end--;
+    if (end <= most) this.#resize(Math.max(end, FIRST_PARTS));
+  }
+
   #first(part: number): void {
     const { changes } = this;
     this.#grow(part);
@@ -203,16 +218,19 @@ export abstract class Parts {
 
   #grow(part: number): void {
     if (part < this.#changed.length) return;
-    const length = Math.max(part + 1, this.#changed.length * 2);
-    this.#changed = grown(this.#changed, length);
-    this.#written = grown(this.#written, length);
-    this.#sums = grown(this.#sums, length);
-    this.#sizes = grown(this.#sizes, length);
+    this.#resize(Math.max(part + 1, this.#changed.length * 2));
+  }
+
+  #resize(length: number): void {
+    this.#changed = resized(this.#changed, length);
+    this.#written = resized(this.#written, length);
+    this.#sums = resized(this.#sums, length);
+    this.#sizes = resized(this.#sizes, length);
   }
 }
 
-function grown(words: Uint32Array, length: number): Uint32Array {
-  const longer = new Uint32Array(length);
-  longer.set(words);
-  return longer;
+function resized(words: Uint32Array, length: number): Uint32Array {
+  const copy = new Uint32Array(length);
+  copy.set(words.length > length ? words.subarray(0, length) : words);
+  return copy;
 }

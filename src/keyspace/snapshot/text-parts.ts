@@ -1,7 +1,7 @@
 import { type KeyEntries, NO_PART } from '../tables/key-entries.ts';
 import { type ByteReader, Malformed } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
-import type { ChangeLog } from './parts.ts';
+import { type ChangeLog, KEPT_PARTS } from './parts.ts';
 import { TAG_TEXT_APART } from './text-reference.ts';
 import { KIND_TEXTS, ValueParts } from './value-parts.ts';
 
@@ -20,9 +20,9 @@ export class TextParts extends ValueParts {
   #entries: KeyEntries | null;
   /** By part: the entry that has the text. */
   #owners: Int32Array = new Int32Array(FIRST_PARTS).fill(NO_OWNER);
-  /** Parts from this on have never been used. */
+  /** Parts from this on are unused. */
   #end = 0;
-  /** The unused ones below. */
+  /** The unused ones below it. */
   readonly #free: number[] = [];
   /** Texts that have a part. */
   count = 0;
@@ -56,6 +56,10 @@ export class TextParts extends ValueParts {
     this.#owners[part] = NO_OWNER;
     this.#free.push(part);
     this.count--;
+    if (this.count > 0 || this.#end <= KEPT_PARTS) return;
+    this.#owners = new Int32Array(FIRST_PARTS).fill(NO_OWNER);
+    this.#free.length = 0;
+    this.#end = 0;
   }
 
   /** Entry `id` has taken over the cell of an entry with another id. */

@@ -39,6 +39,8 @@ export class SnapshotWriting {
   readonly #keys: Parts[] = [];
   readonly #values: Parts[] = [];
   #dead: Set<Parts>;
+  /** Those that have lost a part. */
+  readonly #shrunk: Set<Parts> = new Set();
   #dropping: { readonly parts: Parts; part: number }[] | null = null;
   /** The previous records of the parts that this snapshot has changed. */
   readonly #replaced = new ReplacedRecords();
@@ -121,6 +123,7 @@ export class SnapshotWriting {
       if (hasRecord) this.#sink.tombstone({ id: parts.id, part, snapshot });
       this.#replace(parts, part, NO_RECORD, hasRecord);
       parts.wasGone(part);
+      this.#shrunk.add(parts);
       return;
     }
     const payload = bytes.view();
@@ -150,6 +153,7 @@ export class SnapshotWriting {
   commit(): Iterable<RecordPlace> {
     for (const parts of this.#dead) this.#changes.forget(parts);
     this.#changes.thaw();
+    for (const parts of this.#shrunk) parts.trim();
     return this.#superseded();
   }
 

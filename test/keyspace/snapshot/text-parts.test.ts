@@ -69,6 +69,23 @@ t.test('a flush leaves no record of a text', async (t) => {
   t.equal(store.keyspace.database(0).pages.texts, null);
 });
 
+t.test('the memory for the parts of deleted texts is returned', async (t) => {
+  const store = sessions(2);
+  const { pages } = store.keyspace.database(0);
+  const names = Array.from({ length: 10_000 }, (_, i) => `k${i}`);
+  for (const name of names) store.run(['SET', name, name.padEnd(600, 'v')]);
+  store.beginSnapshot(0)();
+  t.ok(pages.capacity >= names.length / 8 && Number(pages.texts?.capacity) >= names.length);
+  store.run(['DEL', ...names]);
+  store.run(['SET', 'late', 'w'.repeat(600)]);
+  store.beginSnapshot(0)();
+  t.same([pages.capacity, pages.texts?.capacity], [8, 8]);
+  for (const name of names.slice(0, 100)) store.run(['SET', name, name.padEnd(600, 'x')]);
+  const before = digest(store.keyspace);
+  store.restart();
+  t.equal(digest(store.keyspace), before);
+});
+
 function anyCommand(random: Prng): string[] {
   const key = (): string => `k${random.below(40)}`.padEnd(random.chance(0.05) ? 600 : 0, 'k');
   const length = LENGTHS[random.below(LENGTHS.length)] ?? 0;
