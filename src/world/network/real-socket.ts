@@ -278,7 +278,7 @@ export class RealSocket implements Socket {
   reset(): void {
     this.#ending = true;
     const raw = this.#below ?? this.#raw;
-    // A reset fails while a shutdown is pending, and then Node.js can never close the socket or end the thread.
+    // A reset fails during a shutdown, and then Node.js can never close the socket or end the thread.
     const isShuttingDown = this.#raw?.writableEnded === true && this.#raw.writableLength === 0;
     // Node.js would wait for the connection, perhaps for minutes, only to reset it.
     if (raw?.connecting === true || isShuttingDown || this.#unixPath !== null) raw?.destroy();
