@@ -6,7 +6,16 @@ export const raftPeer: LocalCommand = raftCommand({
   name: 'raft.peer',
   summary: 'Internal: turns this connection into a link between nodes.',
   syntax: 'greeting | proof proof',
-  flags: ['admin', 'noscript', 'loading', 'stale', 'module', 'no_auth'],
+  flags: [
+    'admin',
+    'noscript',
+    'loading',
+    'stale',
+    'module',
+    'no_auth',
+    'skip_monitor',
+    'skip_slowlog',
+  ],
   run({ node, session }, args) {
     if (args.count !== 2 && args.count !== 3) return wrongArity('raft.peer');
     const words: string[] = [];

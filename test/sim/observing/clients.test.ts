@@ -95,3 +95,11 @@ t.test('subcommands refuse surplus arguments', async (t) => {
   const lines = ['CLIENT PAUSE 1 ALL x', 'SLOWLOG GET 1 2', 'PUBSUB CHANNELS a b', 'ACL LOG 1 2'];
   t.strictSame(new Listener(cluster, leader).send(...lines), ['ERR', 'ERR', 'ERR', 'ERR']);
 });
+
+t.test('the handshakes of nodes stay out of the slow log', async (t) => {
+  const { cluster, leader } = scene(12, ['--slowlog-log-slower-than', '0']);
+  const [entries] = new Listener(cluster, leader).send('SLOWLOG GET -1');
+  const names = entries.map(([, , , [name]]) => name.toUpperCase());
+  t.ok(names.includes('RAFT.CLUSTER'), 'it reaches back to before the nodes met');
+  t.notOk(names.includes('RAFT.PEER'));
+});
