@@ -303,7 +303,6 @@ export class Server
 
   dispatch(session: Session, args: Args): void {
     this.statistics.commands++;
-    if (session.remote !== null) this.statistics.proxiedCommands++;
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
   }

@@ -57,6 +57,7 @@ export interface ProxyServerHost {
   readonly applied: LogIndex;
   now(): MonotonicMs;
   readonly node: { readonly replica: Replica | null };
+  readonly statistics: { proxiedCommands: number };
 }
 
 /** The link that a relayed client shares with others. */
@@ -122,6 +123,7 @@ class ProxiedClient implements Transport, RemoteClient {
 
   dispatch(args: Args): void {
     const before = this.session.lastWrite;
+    this.#host.statistics.proxiedCommands++;
     this.#host.dispatch(this.session, args);
     const index = this.session.lastWrite;
     if ((this.observation & NO_LOOP) === 0 || index <= before) return;
