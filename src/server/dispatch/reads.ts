@@ -2,101 +2,53 @@ import { assert } from '../../base/assert.ts';
 import {
   asUnixMs,
   type LogIndex,
-  laterOf,
   maxIndex,
   NO_INDEX,
   NO_NODE,
   type UnixMs,
 } from '../../base/ids.ts';
-import { Prng } from '../../base/prng.ts';
-import { runAs } from '../../commands/acl/internal-users.ts';
-import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
-import type {
-  DataCommand,
-  KeySpec,
-  RunContext,
-  ScriptNode,
-  Stopwatch,
-} from '../../commands/command.ts';
-import type { CommandTable } from '../../commands/command-table.ts';
-import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
+import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
-import { loadingRefusal } from '../../commands/load/state.ts';
 import { movedTo } from '../../commands/slots/errors.ts';
-import { StepContext } from '../../commands/step.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
-import type { Message } from '../../keyspace/outbox.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
-import { ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
-import { keySlot } from '../../slots/key-slot.ts';
+import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Shared } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
-import { wordsOf } from '../observe/words.ts';
 import type { ProxyClient } from '../proxy/client.ts';
-import { askNode } from '../scripts/ask-node.ts';
 import { REPLY_OF_READ } from '../session/reply-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
+import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
+import { routeOf, slotOf } from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
-interface Publisher {
-  /** Sends messages to the subscribers of all nodes. */
-  publish(messages: readonly Message[]): void;
-  /** The dataset has come. */
-  attach(keyspace: Keyspace): void;
-}
-
-interface ReadsHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'clients'> {
+interface ReadsHost extends ReadRunnerHost, Pick<Shared, 'events' | 'settings' | 'clients'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
-  readonly table: CommandTable;
   readonly proxy: ProxyClient;
   readonly access: {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
     restricts(pending: PendingReply): boolean;
   };
-  readonly pubsub: Publisher;
-  readonly statistics: { readonly observer: Stopwatch };
-  /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
-  onBug(command: string, error: unknown): ErrorReply;
-}
-
-class ReadContext implements RunContext {
-  readonly keyspace: Keyspace;
-  readonly stopwatch: Stopwatch;
-  readonly #prng: Prng;
-  readonly budget: Budget = new Budget();
-  readonly isAnswered = true;
-  scriptNode: ScriptNode | undefined = undefined;
-  db: Database;
-  now: UnixMs = asUnixMs(0);
-
-  constructor(keyspace: Keyspace, { world, statistics }: ReadsHost) {
-    this.keyspace = keyspace;
-    this.stopwatch = statistics.observer;
-    this.db = keyspace.database(0);
-    this.#prng = new Prng(world.random.uint32(), world.random.uint32());
-  }
-
-  random(): Prng {
-    return this.#prng;
-  }
+  readonly pubsub: ReadRunnerHost['pubsub'] & {
+    /** The dataset has come. */
+    attach(keyspace: Keyspace): void;
+  };
 }
 
 /** Reads: one barrier for all that arrive in a turn, run when it is confirmed and applied. */
 export class Reads {
   readonly #world: World;
-  /** Bytes of memory a read may use. */
-  readonly #bytes: number;
   readonly #host: ReadsHost;
-  #attached: { readonly replica: Replica; readonly context: ReadContext } | null = null;
+  #attached: { readonly replica: Replica; readonly runner: ReadRunner } | null = null;
   /** The barrier of this turn; 0 until a read needs one. */
   #barrier = 0;
   /** Index of the time entry appended in this turn for a read. */
@@ -106,17 +58,13 @@ export class Reads {
   #waiting: Session[] = [];
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: { readonly session: Session; readonly since: number }[] = [];
-
-  readonly #stopwatch: Stopwatch;
   #wasStalled = false;
   /** Reads that this node has taken as a follower. */
   onFollower = 0;
 
   constructor(host: ReadsHost) {
     this.#world = host.world;
-    this.#bytes = readBytesFor(host.world.process.limits.heap);
     this.#host = host;
-    this.#stopwatch = host.statistics.observer;
     host.events.tick.add(() =>
       this.#expireParked(NO_LEADER, (waited) =>
         holdHasEnded(this.#attached?.replica ?? null, host.settings, waited),
@@ -135,7 +83,7 @@ export class Reads {
   attach(replica: Replica): void {
     this.#host.pubsub.attach(replica.keyspace);
     replica.keyspace.storedBy = () => storedBy(replica);
-    this.#attached = { replica, context: new ReadContext(replica.keyspace, this.#host) };
+    this.#attached = { replica, runner: new ReadRunner(replica, this.#host) };
   }
 
   /** Gives a read on the leader its barrier. */
@@ -262,14 +210,12 @@ export class Reads {
     }
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;
-    const { request, time } = pending;
-    const startedAt = this.#stopwatch.start(command, command.arity > 0);
-    if (command.runsOthers === true) this.#answerScripts(pending.session);
-    const reply = this.#run(command, request, pending, time, pending.isRestricted);
-    if (this.#stopwatch.stop(command, startedAt, reply)) {
-      this.#stopwatch.explain(wordsOf(command.name, request), pending);
-    }
-    return reply;
+    return this.#runner.run(command, pending, pending);
+  }
+
+  get #runner(): ReadRunner {
+    assert(this.#attached !== null, 'only a node with a dataset reads');
+    return this.#attached.runner;
   }
 
   /** Runs the waiting reads of these slots now. An entry appended after they arrived is committed. */
@@ -301,56 +247,8 @@ export class Reads {
   /** Runs a read on what is applied here, whichever node leads. */
   runStale(command: DataCommand, request: unknown, session: Session, isRestricted: boolean): Reply {
     const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
-    const startedAt = this.#stopwatch.start(command, command.arity > 0);
-    if (command.runsOthers === true) this.#answerScripts(session);
-    const reply = this.#run(command, request, session, time, isRestricted);
-    if (this.#stopwatch.stop(command, startedAt, reply)) {
-      this.#stopwatch.explain(wordsOf(command.name, request), session);
-    }
-    return reply;
-  }
-
-  /** The scripts of the next read run on this node alone, so they may ask it anything. */
-  #answerScripts(session: Session): void {
-    if (this.#attached === null) return;
-    const { replica, context } = this.#attached;
-    context.scriptNode = {
-      mode: replica.isLeader ? 'leader-read' : 'follower-read',
-      answer: (command, args, db) => askNode(this.#host, session, context, { command, args, db }),
-    };
-  }
-
-  /**
-   * `time`: when the read arrived; it was checked that no key is due by then without an entry. A
-   * later time could show a key as expired that comes back when another node leads.
-   */
-  #run(
-    command: DataCommand,
-    request: unknown,
-    { db, user }: Pick<PendingReply, 'db' | 'user'>,
-    time: UnixMs,
-    isRestricted: boolean,
-  ): Reply {
-    const context = this.#attached?.context;
-    assert(context !== undefined, 'only a node with a dataset reads');
-    const { keyspace } = context;
-    if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
-    const refusal = keyspace.isImporting ? loadingRefusal(command) : null;
-    if (refusal !== null) return refusal;
-    context.db = keyspace.database(db);
-    context.now = laterOf(time, keyspace.clock);
-    context.budget.begin(this.#bytes);
-    try {
-      const reply = isRestricted
-        ? runAs(this.#host.table, user, new StepContext(context), { command, request })
-        : command.run(context, request);
-      if (!keyspace.outbox.isEmpty) this.#host.pubsub.publish(keyspace.outbox.take());
-      // A read never waits: on a single node nothing would wake it.
-      return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
-    } catch (error) {
-      if (error instanceof Overspent) return error.reply;
-      return this.#host.onBug(command.name, error);
-    }
+    const { db, user } = session;
+    return this.#runner.run(command, { request, session, db, user, time, isRestricted }, session);
   }
 
   /** The turn's barrier is under way; the next read takes a new one. */
@@ -453,24 +351,4 @@ export class Reads {
 /** Whether some keys are only found by running the command. */
 function isUnknown(spec: KeySpec): boolean {
   return 'unknown' in spec;
-}
-
-/** The slot is hardly ever needed. If the request is just the key, that is kept in its place. */
-function routeOf(command: DataCommand, args: Args, request: unknown): PendingReply['route'] {
-  const isKey = typeof request === 'string' && command.arity === 2 && command.keys !== undefined;
-  return isKey ? request : firstKeySlot(command, args);
-}
-
-/** The cluster slot that MOVED names for a read. */
-function slotOf({ route, slot }: PendingReply): number {
-  if (slot >= 0) return slot;
-  return typeof route === 'number' ? route : keySlot(Buffer.from(route, 'latin1'), 0, route.length);
-}
-
-/** The cluster slot of the first key; 0 if there is none. */
-export function firstKeySlot(command: DataCommand, args: Args): number {
-  const spec = command.keys?.[0];
-  const first =
-    spec !== undefined && 'first' in spec ? spec.first : (getKeys(command, args)[0] ?? args.count);
-  return first < args.count ? keySlot(args.buffer, args.start(first), args.end(first)) : 0;
 }

@@ -4,7 +4,7 @@ import { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import { firstKeySlot } from '../dispatch/reads.ts';
+import { firstKeySlot } from '../dispatch/read-slots.ts';
 import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
 

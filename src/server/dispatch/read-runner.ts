@@ -1,0 +1,114 @@
+import { asUnixMs, laterOf, type UnixMs } from '../../base/ids.ts';
+import { Prng } from '../../base/prng.ts';
+import { runAs } from '../../commands/acl/internal-users.ts';
+import { Budget, Overspent, readBytesFor } from '../../commands/budget.ts';
+import type { DataCommand, RunContext, ScriptNode, Stopwatch } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
+import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
+import { loadingRefusal } from '../../commands/load/state.ts';
+import { StepContext } from '../../commands/step.ts';
+import type { Database, Keyspace } from '../../keyspace/keyspace.ts';
+import type { Message } from '../../keyspace/outbox.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { type ErrorReply, type Reply, WaitReply } from '../../resp/reply.ts';
+import type { World } from '../../world/world.ts';
+import { wordsOf } from '../observe/words.ts';
+import { askNode } from '../scripts/ask-node.ts';
+import type { PendingReply, Session } from '../session/session.ts';
+
+export interface ReadRunnerHost {
+  readonly world: World;
+  readonly table: CommandTable;
+  /** Sends messages to the subscribers of all nodes. */
+  readonly pubsub: { publish(messages: readonly Message[]): void };
+  readonly statistics: { readonly observer: Stopwatch };
+  /** A read changes nothing, so a bug in one need not stop the node: its client gets an error. */
+  onBug(command: string, error: unknown): ErrorReply;
+}
+
+/**
+ * `time`: when the read arrived; it was checked that no key is due by then without an entry. A
+ * later time could show a key as expired that comes back when another node leads.
+ */
+type Read = Pick<PendingReply, 'request' | 'session' | 'db' | 'user' | 'time' | 'isRestricted'>;
+
+class ReadContext implements RunContext {
+  readonly keyspace: Keyspace;
+  readonly stopwatch: Stopwatch;
+  readonly #prng: Prng;
+  readonly budget: Budget = new Budget();
+  readonly isAnswered = true;
+  scriptNode: ScriptNode | undefined = undefined;
+  db: Database;
+  now: UnixMs = asUnixMs(0);
+
+  constructor(keyspace: Keyspace, { world, statistics }: ReadRunnerHost) {
+    this.keyspace = keyspace;
+    this.stopwatch = statistics.observer;
+    this.db = keyspace.database(0);
+    this.#prng = new Prng(world.random.uint32(), world.random.uint32());
+  }
+
+  random(): Prng {
+    return this.#prng;
+  }
+}
+
+/** Runs reads on this node's dataset, within a budget. `Reads` decides when. */
+export class ReadRunner {
+  readonly #replica: Replica;
+  readonly #host: ReadRunnerHost;
+  readonly #context: ReadContext;
+  /** Bytes of memory a read may use. */
+  readonly #bytes: number;
+
+  constructor(replica: Replica, host: ReadRunnerHost) {
+    this.#replica = replica;
+    this.#host = host;
+    this.#context = new ReadContext(replica.keyspace, host);
+    this.#bytes = readBytesFor(host.world.process.limits.heap);
+  }
+
+  /** `from`: for the slow log. */
+  run(command: DataCommand, read: Read, from: PendingReply | Session): Reply {
+    const { stopwatch } = this.#context;
+    const startedAt = stopwatch.start(command, command.arity > 0);
+    if (command.runsOthers === true) this.#answerScripts(read.session);
+    const reply = this.#run(command, read);
+    if (stopwatch.stop(command, startedAt, reply)) {
+      stopwatch.explain(wordsOf(command.name, read.request), from);
+    }
+    return reply;
+  }
+
+  /** The scripts of the next read run on this node alone, so they may ask it anything. */
+  #answerScripts(session: Session): void {
+    const context = this.#context;
+    context.scriptNode = {
+      mode: this.#replica.isLeader ? 'leader-read' : 'follower-read',
+      answer: (command, args, db) => askNode(this.#host, session, context, { command, args, db }),
+    };
+  }
+
+  #run(command: DataCommand, { request, db, user, time, isRestricted }: Read): Reply {
+    const context = this.#context;
+    const { keyspace } = context;
+    if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
+    const refusal = keyspace.isImporting ? loadingRefusal(command) : null;
+    if (refusal !== null) return refusal;
+    context.db = keyspace.database(db);
+    context.now = laterOf(time, keyspace.clock);
+    context.budget.begin(this.#bytes);
+    try {
+      const reply = isRestricted
+        ? runAs(this.#host.table, user, new StepContext(context), { command, request })
+        : command.run(context, request);
+      if (!keyspace.outbox.isEmpty) this.#host.pubsub.publish(keyspace.outbox.take());
+      // A read never waits: on a single node nothing would wake it.
+      return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;
+    } catch (error) {
+      if (error instanceof Overspent) return error.reply;
+      return this.#host.onBug(command.name, error);
+    }
+  }
+}
