@@ -2,14 +2,8 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import { GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
-import {
-  DEFAULT_USER,
-  findUser,
-  REPLACED_DEFAULT,
-  rulesOf,
-  userNames,
-} from '../../commands/acl/stored-users.ts';
-import { User } from '../../commands/acl/user.ts';
+import { DEFAULT_USER, findUser, userNames } from '../../commands/acl/stored-users.ts';
+import type { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.ts';
@@ -20,7 +14,6 @@ import { ldapProblem } from '../../config/parameters-ldap.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
-import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { hashOfPassword, isSameProof } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';
@@ -36,13 +29,12 @@ import { DirectoryLogins } from './directory-logins.ts';
 import { Door } from './door.ts';
 import { EffectiveUsers } from './effective-users.ts';
 import { whenAllKnow } from './news.ts';
+import { NOBODY, revokeSessions } from './revocation.ts';
 
 const REFUSALS = {
   key: new ErrorReply('NOPERM No permissions to access a key'),
   channel: new ErrorReply('NOPERM No permissions to access a channel'),
 } as const;
-/** For clients whose user has just been deleted. */
-const NOBODY = new User();
 const DIGITS_PER_WORD = 8;
 /** A follower hears of a new user, or another password, this many ms late at most, unless it is busy. */
 const NEWS_DELAY = 100;
@@ -50,7 +42,6 @@ const NEWS_DELAY = 100;
 const USERS_PATIENCE = 10_000;
 /** In ms: between two checks of a waiting login. */
 const LOGIN_INTERVAL = 10;
-const LISTENING = ['channel', 'pattern', 'shard'] as const;
 
 interface AccessHost extends OwnSessionHost {
   readonly config: Config;
@@ -249,46 +240,15 @@ export class Access implements LocalUsers {
       this.#users.set(name, user);
       if (!user.isUnlimited) this.#isLimited = true;
     }
-    for (const { session } of [...this.#host.clients.all()]) {
-      const user = this.#users.get(session.user);
-      // A new user of the same name is somebody else. The default user is always there.
-      const isGone = session.user !== DEFAULT_USER && gone?.has(session.user) === true;
-      const isOther =
-        stored !== undefined && assumed !== null && isRedefined(session, assumed, keyspace);
-      if (gone?.has(REPLACED_DEFAULT) === true) this.#logOutDefault(session);
-      const mayStay = user !== undefined && !isGone && !isOther && mayWait(user, session);
-      if (!mayStay || !this.#mayListen(user, session)) this.#end(session);
-    }
-    for (const session of this.#host.relayed) {
-      if (session.blockedOn === null || session.isNode) continue;
-      if (mayWait(this.#users.get(session.user) ?? NOBODY, session)) continue;
-      this.#host.node.replica?.blocked.end(session.blockedOn.index, 'error');
-    }
+    const change = {
+      users: this.#users,
+      keyspace,
+      gone,
+      assumed: stored === undefined ? null : assumed,
+    };
+    revokeSessions(this.#host, change);
     stored?.goneUsers.clear();
     this.#directory.usersChanged();
-  }
-
-  /** A login as the default user of a new group counts only if its password is also the cluster's. */
-  #logOutDefault(session: Session): void {
-    if (session.user !== DEFAULT_USER || session.isNode) return;
-    const user = this.#users.get(DEFAULT_USER) ?? NOBODY;
-    if (user.isOn && (user.needsNoPassword || user.passwords.has(session.passwordHash))) return;
-    session.authenticated = false;
-    if (session.subscriptions !== null || session.isMonitor) this.#host.clients.kill(session.id);
-  }
-
-  /** Who has deleted himself still hears that it worked. Who waits for something hears no more. */
-  #end(session: Session): void {
-    if (session.blockedOn === null && session.subscriptions === null) session.closeAfterReply();
-    else this.#host.clients.kill(session.id);
-  }
-
-  /** Whether the client may still subscribe to all that it has subscribed to. */
-  #mayListen(user: User, { subscriptions }: Session): boolean {
-    if (subscriptions === null || user.isUnlimited) return true;
-    return LISTENING.every((kind) =>
-      [...subscriptions[kind]].every((name) => user.opensChannel(name, kind === 'pattern')),
-    );
   }
 
   /** A new connection may do something without a password. */
@@ -466,21 +426,4 @@ export class Access implements LocalUsers {
   writeFile(text: string): ErrorReply | null {
     return this.#effective.saveFile(text);
   }
-}
-
-function isRedefined(
-  { authenticated, isNode, user }: Session,
-  before: Keyspace,
-  now: Keyspace,
-): boolean {
-  return authenticated && !isNode && rulesOf(before, user) !== rulesOf(now, user);
-}
-
-/** Whether a client that waits for data, perhaps for days, might still send its command. */
-function mayWait(user: User, { blockedOn }: Session): boolean {
-  if (blockedOn === null || blockedOn.sent === null || user.isUnlimited) return true;
-  const { command, sent } = blockedOn;
-  const args = new Args();
-  parseCommand(sent, 0, sent.length, args);
-  return user.check(command, args) === null;
 }
