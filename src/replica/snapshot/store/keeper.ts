@@ -95,6 +95,7 @@ export class StoreKeeper {
 
   /** Called periodically: finds space that an earlier process, or a reader, has kept from being freed. */
   look(now: number): void {
+    this.#reclaimer.followCompaction();
     if (now < this.#lookAt || this.isDeleting || !this.#isGood || this.#setup.isWriting()) return;
     this.#lookAt = now + LOOK_MS;
     this.#reclaimer.run();

@@ -85,6 +85,14 @@ export class StoreReclaimer {
     if (!this.isWasteful) this.#setback = null;
   }
 
+  /**
+   * Takes note of what a running compaction has freed so far. The whole of it takes longer with every
+   * gigabyte, and writers may be waiting for the next checkpoint.
+   */
+  followCompaction(): void {
+    if (this.isRunning && this.isOverfull) this.#size.all = this.#runningIn?.size() ?? 0;
+  }
+
   /** Compacts the store if that is worth it. All records that nobody needs must be deleted by now. */
   run(): void {
     const { world, disk, isWriting, ended } = this.#setup;

@@ -1,0 +1,32 @@
+import t from 'tap';
+import { StoreKeeper } from '../../../../src/replica/snapshot/store/keeper.ts';
+
+const MB = 1_000_000;
+
+t.test(
+  'a checkpoint waits only until a compaction has freed enough, not for its end',
+  async (t) => {
+    let size = 2300 * MB;
+    let compactions = 0;
+    const store = { size: () => size, reclaim: () => compactions++ };
+    const stored = { meta: { facts: { totals: { bytes: 1000 * MB, records: 0 } } } };
+    const keeper = new StoreKeeper({
+      world: {},
+      disk: { store, stored, generation: 1 },
+      settings: { raftLogMaxFileSize: 128 * MB, raftSnapshotDisable: false },
+      isWriting: () => false,
+    });
+    const isOverfullAt = (megabytes) => {
+      size = megabytes * MB;
+      keeper.look(0);
+      return keeper.isOverfull;
+    };
+    t.same([2300, 2350, 2100, 2060].map(isOverfullAt), [true, true, true, false]);
+    t.equal(compactions, 1);
+    size = 2200 * MB;
+    keeper.discard([]);
+    t.ok(keeper.isOverfull, 'after that checkpoint, the next one waits again');
+    t.notOk(isOverfullAt(2000));
+    t.equal(compactions, 1);
+  },
+);
