@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap';
-import { eventually } from '../../../support/real-cluster.ts';
+import { eventually, type RealCluster } from '../../../support/real-cluster.ts';
 import {
   FAILOVERS,
   Faults,
@@ -40,6 +40,17 @@ async function drain(
   for (const queue of queues) queue.isProducing = false;
   const areDone = () => queues.every((queue) => queue.isProducerIdle && due(queue).length === 0);
   await eventually('all jobs', () => areDone() || undefined, DRAIN_MS).catch(() => {});
+}
+
+/** Workers record a job's result after it has completed. RQ, alone in using BLPOP, takes longest. */
+async function idle(cluster: RealCluster, queues: readonly JobQueue[]): Promise<void> {
+  if (queues.some(({ name }) => name === 'RQ')) {
+    await eventually('RQ to wait for a job', async () => {
+      const lists = await Promise.all(cluster.running.map((node) => node.call('CLIENT', 'LIST')));
+      return /flags=\w*b.* cmd=blpop /.test(lists.join('\n')) || undefined;
+    });
+  }
+  await cluster.converged();
 }
 
 /** Prints the figures, also when the test has failed before. */
@@ -90,8 +101,7 @@ t.test('HAProxy, and leaders die between jobs', { timeout, skip: skipBalanced },
       await faults.transfer();
       await working(queues);
       await drain(queues);
-      // Workers record a job's result after it has completed.
-      await cluster.converged();
+      await idle(cluster, queues);
       await faults.kill();
       await working(queues);
     }
