@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { eventually } from '../support/real-cluster.ts';
+import { eventually, freePort, isFree } from '../support/real-cluster.ts';
 import { RespClient } from '../support/resp-client.ts';
 
 t.setTimeout(60_000);
@@ -56,23 +56,6 @@ function start(...words: string[]): Running {
   return run;
 }
 
-/** The first of `count` consecutive free ports. */
-async function freePorts(count: number): Promise<number> {
-  for (let base = 20_000 + (process.pid % 20_000); ; base += count) {
-    const ports = Array.from({ length: count }, (_, i) => base + i);
-    const taken = await Promise.all(ports.map(isTaken));
-    if (!taken.includes(true)) return base;
-  }
-}
-
-function isTaken(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = net.createServer();
-    server.once('error', () => resolve(true));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(false)));
-  });
-}
-
 async function ask(port: number, ...words: string[]): Promise<unknown> {
   const client = await RespClient.connect(port);
   try {
@@ -85,7 +68,7 @@ async function ask(port: number, ...words: string[]): Promise<unknown> {
 t.test('a local cluster whose clients must log in starts again, and is not removed', async (t) => {
   const folder = path.join(mkdtempSync(path.join(tmpdir(), 'balsa-local-')), 'cluster');
   t.teardown(() => rmSync(path.dirname(folder), { recursive: true }));
-  const port = await freePorts(1);
+  const port = await freePort(1);
   const words = ['--port', `${port}`, '--dir', folder, '--nodes', '1'];
   const first = start(...words);
   await first.printed('Ctrl-C stops');
@@ -103,7 +86,7 @@ t.test('a local cluster whose clients must log in starts again, and is not remov
 t.test('a local cluster keeps its data from one start to the next', async (t) => {
   const folder = path.join(mkdtempSync(path.join(tmpdir(), 'balsa-local-')), 'cluster');
   t.teardown(() => rmSync(path.dirname(folder), { recursive: true }));
-  const port = await freePorts(3);
+  const port = await freePort(3);
   const words = ['--port', `${port}`, '--dir', folder];
 
   const first = start(...words);
@@ -142,17 +125,16 @@ t.test('a local cluster keeps its data from one start to the next', async (t) =>
 t.test('a cluster whose output nobody reads any more stops', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'balsa-local-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  const port = await freePorts(3);
+  const port = await freePort(3);
   const run = start('--port', `${port}`, '--dir', folder);
   await run.printed('Forming the cluster');
   run.hangUp();
   t.equal(await run.exited, 0);
-  const taken = await Promise.all([0, 1, 2].map((i) => isTaken(port + i)));
-  t.same(taken, [false, false, false]);
+  t.same(await Promise.all([0, 1, 2].map((i) => isFree(port + i))), [true, true, true]);
 });
 
 t.test('a port in use is told before anything is started', async (t) => {
-  const port = await freePorts(3);
+  const port = await freePort(3);
   const server = net.createServer().listen(port + 1, '127.0.0.1');
   t.teardown(() => server.close());
   const run = start('--port', `${port}`, '--dir', path.join(tmpdir(), `balsa-none-${port}`));
@@ -175,7 +157,7 @@ t.test('options that make no sense are told', async (t) => {
 t.test('a command runs while the cluster is up, and its exit code counts', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'balsa-local-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
-  const port = await freePorts(1);
+  const port = await freePort(1);
   const script = `require('net').connect(${port}).once('connect', () => process.exit(7))`;
   const words = ['--port', `${port}`, '--nodes', '1', '--dir', folder, '--'];
   const run = start(...words, process.execPath, '-e', script);
@@ -186,7 +168,7 @@ t.test('a command runs while the cluster is up, and its exit code counts', async
 t.test('more groups grow a cluster, and a restart keeps its data', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'balsa-groups-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-  const port = await freePorts(2);
+  const port = await freePort(2);
   const words = ['--port', `${port}`, '--http-port', '0', '--nodes', '1', '--dir', folder];
   const session = async (groups: number, ...command: string[]) => {
     const run = start(...words, '--groups', `${groups}`);
@@ -194,7 +176,7 @@ t.test('more groups grow a cluster, and a restart keeps its data', async (t) => 
     const client = await RespClient.connect(port);
     const reply = await client.ok(...command);
     client.close();
-    t.equal(await run.stop(), 0);
+    t.equal(await run.stop(), 0, 'the nodes stop in order', { output: run.output });
     return { reply, output: run.output };
   };
   await session(1, 'SET', 'foo', 'kept');

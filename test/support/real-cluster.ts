@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
@@ -8,29 +9,56 @@ import { RealNode } from './real-node.ts';
 export { RealNode, ROOT, SERVER } from './real-node.ts';
 export { eventually };
 
-/** Below the system's ephemeral ports: no outgoing connection can take the port of a node that is down. */
-const FIRST_PORT = 11_000;
-const PORTS = 20_000;
-const given: Set<number> = new Set();
+/**
+ * Below the system's ephemeral ports: no outgoing connection can take the port of a node that is down.
+ * The gaps are for the HTTP ports of `balsa-cluster`, which lie 3,000 above its others.
+ */
+const PORT_RANGES = [11_000, 17_000, 23_000];
+const BLOCKS_PER_RANGE = 60;
+const BLOCK_PORTS = 50;
+/** What is left of this process's last block. */
+let block = { next: 0, end: 0 };
+let lastGiven = Promise.resolve(0);
 
-function isFree(port: number): Promise<boolean> {
+function listenOn(port: number): Promise<net.Server | null> {
   return new Promise((resolve) => {
-    const server = net.createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ port, host: '127.0.0.1', exclusive: true }, () => {
-      server.close(() => resolve(true));
-    });
+    const server = net.createServer((socket) => socket.destroy());
+    server.once('error', () => resolve(null));
+    server.listen({ port, host: '127.0.0.1', exclusive: true }, () => resolve(server));
   });
 }
 
-/** A free port of the loopback interface that was not handed out before. */
-export async function freePort(): Promise<number> {
+export async function isFree(port: number): Promise<boolean> {
+  const server = await listenOn(port);
+  if (server !== null) await new Promise((resolve) => server.close(resolve));
+  return server !== null;
+}
+
+/** A process owns a block until it ends, by listening on the block's first port. */
+async function claimBlock(): Promise<typeof block> {
   for (;;) {
-    const port = FIRST_PORT + Math.floor(Math.random() * PORTS);
-    if (given.has(port) || !(await isFree(port))) continue;
-    given.add(port);
-    return port;
+    const range = PORT_RANGES[randomInt(PORT_RANGES.length)] ?? 0;
+    const first = range + randomInt(BLOCKS_PER_RANGE) * BLOCK_PORTS;
+    const lock = await listenOn(first);
+    lock?.unref();
+    if (lock !== null) return { next: first + 1, end: first + BLOCK_PORTS };
   }
+}
+
+async function takePorts(count: number): Promise<number> {
+  for (;;) {
+    if (block.next + count > block.end) block = await claimBlock();
+    const ports = Array.from({ length: count }, () => block.next++);
+    const areFree = await Promise.all(ports.map(isFree));
+    if (!areFree.includes(false)) return ports[0] ?? 0;
+  }
+}
+
+/** The first of `count` consecutive free loopback ports, which no other running test is given. */
+export function freePort(count = 1): Promise<number> {
+  // One after the other, or each would claim a block.
+  lastGiven = lastGiven.then(() => takePorts(count));
+  return lastGiven;
 }
 
 export function temporaryFolder(prefix: string): string {

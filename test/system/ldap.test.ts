@@ -13,7 +13,7 @@ const GROUP = `cn=all readers,ou=groups,${BASE}`;
 t.test('people of a directory', { skip: NO_SLAPD }, async (t) => {
   const certificates = await TestCertificates.create();
   const folder = temporaryFolder('slapd');
-  const slapd = new Slapd(folder, await freePort(), certificates);
+  const slapd = new Slapd(folder, await freePort(2), certificates);
   t.teardown(() => {
     slapd.signal('SIGKILL');
     for (const one of [folder, certificates.folder]) rmSync(one, { recursive: true, force: true });

@@ -60,6 +60,8 @@ export class Balsa implements System {
 
   async start(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.start()));
+    const failures = this.nodes.flatMap(({ surprises }) => surprises);
+    if (failures.length > 0) throw new Error(failures.join('\n'));
     const [first, ...others] = this.nodes;
     if (first === undefined) throw new Error('a cluster needs nodes');
     await first.order('RAFT.CLUSTER', 'INIT');

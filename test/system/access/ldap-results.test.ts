@@ -13,7 +13,7 @@ const PEOPLE = `ou=people,${BASE}`;
 async function startSlapd(t: Test): Promise<{ slapd: Slapd; folder: string }> {
   const certificates = await TestCertificates.create();
   const folder = temporaryFolder('slapd');
-  const slapd = new Slapd(folder, await freePort(), certificates);
+  const slapd = new Slapd(folder, await freePort(2), certificates);
   t.teardown(() => {
     slapd.signal('SIGKILL');
     for (const one of [folder, certificates.folder]) rmSync(one, { recursive: true, force: true });

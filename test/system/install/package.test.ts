@@ -45,7 +45,7 @@ async function node(...args: string[]): Promise<string> {
 
 /** Runs a script that writes on a new three-node cluster, then stops the cluster. */
 async function useCluster(bin: string): Promise<string> {
-  const port = String(await freePort());
+  const port = String(await freePort(3));
   const client = `const socket = net.connect(${port}, '127.0.0.1');
     socket.write("EVAL \\"return redis.call('INCRBY', 'n', 42)\\" 0\\r\\n");
     socket.once('data', (reply) => { console.log('reply', String(reply)); socket.end(); });`;

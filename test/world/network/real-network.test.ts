@@ -4,6 +4,7 @@ import t, { type Test } from 'tap';
 import { Config } from '../../../src/config/config.ts';
 import { openRealWorld } from '../../../src/world/real.ts';
 import type { Address, Listener, Socket, SocketEvents } from '../../../src/world/world.ts';
+import { freePort } from '../../support/real-cluster.ts';
 import { TestCertificates } from '../../support/test-certificates.ts';
 
 const world = openRealWorld();
@@ -18,16 +19,6 @@ interface Peer {
   drained: number;
   onData?: (chunk: Buffer) => void;
   onClosed?: (error: Error | null) => void;
-}
-
-function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = net.createServer();
-    probe.listen(0, '127.0.0.1', () => {
-      const { port } = probe.address() as net.AddressInfo;
-      probe.close(() => resolve(port));
-    });
-  });
 }
 
 function peerEvents(makePeer: () => Peer, connected?: () => void): SocketEvents {
