@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
 import { SnapshotStoreError } from './level-errors.ts';
@@ -74,19 +74,6 @@ async function syncFolder(folder: string): Promise<void> {
   } finally {
     await handle.close();
   }
-}
-
-/** Total bytes of the files in a folder; files may come and go meanwhile. */
-export function folderSize(folder: string): number {
-  let total = 0;
-  try {
-    for (const name of readdirSync(folder)) {
-      total += statSync(path.join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
-    }
-  } catch {
-    // The size is only for people to look at: ignore what cannot be read.
-  }
-  return total;
 }
 
 async function unlessMissing<T>(promise: Promise<T>): Promise<T | null> {

@@ -1,12 +1,12 @@
 import { crc32c } from '../../raftlog/index.ts';
 
 /** LevelDB's log consists of blocks; no record crosses the end of its block, long ones are split. */
-const BLOCK = 32 * 1024;
+export const BLOCK: number = 32 * 1024;
 /** Checksum (u32), length (u16), type (u8). */
-const HEADER = 7;
-const WHOLE = 1;
+export const HEADER = 7;
+export const WHOLE = 1;
 const FIRST_PART = 2;
-const LAST_TYPE = 4;
+export const LAST_TYPE = 4;
 
 /**
  * Finds batches that LevelDB would skip silently. A batch is written only when the one before it is

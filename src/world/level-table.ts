@@ -109,7 +109,7 @@ function handlesIn(block: Buffer): readonly Handle[] | string {
   return handles;
 }
 
-class Cursor {
+export class Cursor {
   readonly #bytes: Buffer;
   at = 0;
 

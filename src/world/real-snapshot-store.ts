@@ -5,13 +5,8 @@ import { Level } from 'level';
 import { assert } from '../base/assert.ts';
 import { LevelBatches, type NativeBatch } from './level-batches.ts';
 import { snapshotStoreError } from './level-errors.ts';
-import {
-  checkLevel,
-  folderSize,
-  holdsLevel,
-  makeSafeFolder,
-  removeFolder,
-} from './level-folder.ts';
+import { Inventory } from './level-files/inventory.ts';
+import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
 import type {
@@ -33,7 +28,7 @@ const NativeLevel: typeof ClassicLevel = Level as unknown as typeof ClassicLevel
  * cache would hold blocks that are not read again. Larger write buffers would save some compaction,
  * but their log is read at every start. Blocks are compressed: that takes less time than writing
  * them. Open tables are mapped into memory, where a load would leave a second copy of the dataset, so
- * as few stay open as LevelDB allows.
+ * as few stay open, and they are as small, as LevelDB allows.
  */
 const OPTIONS = {
   keyEncoding: 'buffer',
@@ -43,6 +38,7 @@ const OPTIONS = {
   cacheSize: 4 * 1024 * 1024,
   compression: true,
   maxOpenFiles: 74,
+  maxFileSize: 1024 * 1024,
 } as const;
 
 /** Maximum age of a size in ms, unless computing it takes longer than 10 ms. */
@@ -81,7 +77,8 @@ async function openStore(path: string): Promise<SnapshotStore> {
   const database = new NativeLevel<Buffer, Buffer>(path, OPTIONS);
   await database.open();
   try {
-    return new RealSnapshotStore(path, database, await openFolder(path));
+    const inventory = new Inventory(path);
+    return new RealSnapshotStore(path, database, inventory, await openFolder(path));
   } catch (error) {
     await database.close();
     throw error;
@@ -100,14 +97,6 @@ async function openFolder(path: string): Promise<number> {
   }
 }
 
-/** For a table its number, which is all that LevelDB reports. */
-type FileName = number | string;
-
-function nameOf(file: string): FileName {
-  const found = /^(\d+)\.(ldb|sst)$/.exec(file);
-  return found === null ? file : Number(found[1]);
-}
-
 interface Write {
   readonly batch: NativeBatch;
   readonly bytes: number;
@@ -118,6 +107,7 @@ class RealSnapshotStore implements SnapshotStore {
   readonly #path: string;
   readonly #database: Database;
   readonly #batches: LevelBatches;
+  readonly #inventory: Inventory;
   /** Its descriptor. */
   readonly #folder: number;
   /** In order; the first one is being written. */
@@ -126,13 +116,15 @@ class RealSnapshotStore implements SnapshotStore {
   #writing: Promise<void> = Promise.resolve();
   #failure: Error | null = null;
   #closed = false;
+  #views = 0;
   #size = 0;
   #sizeUntil = Number.NEGATIVE_INFINITY;
 
-  constructor(path: string, database: Database, folder: number) {
+  constructor(path: string, database: Database, inventory: Inventory, folder: number) {
     this.#path = path;
     this.#database = database;
     this.#batches = new LevelBatches(database);
+    this.#inventory = inventory;
     this.#folder = folder;
   }
 
@@ -148,16 +140,24 @@ class RealSnapshotStore implements SnapshotStore {
 
   view(): StoreView {
     this.#use();
-    return new LevelView(this.#database, (found, done) => {
+    const view = new LevelView(this.#database, (found, done) => {
       this.#use();
       this.#answer(found, (error, entries) => done(error, entries ?? []));
     });
+    this.#views++;
+    return {
+      read: (query, done) => view.read(query, done),
+      close: () => {
+        view.close();
+        this.#views--;
+      },
+    };
   }
 
   size({ isFresh } = { isFresh: false }): number {
     const now = performance.now();
     if (isFresh || now >= this.#sizeUntil) {
-      this.#size = folderSize(this.#path);
+      this.#size = this.#inventory.size();
       const end = performance.now();
       this.#sizeUntil = end + Math.max(SIZE_AGE, (end - now) * SIZE_SHARE);
     }
@@ -169,25 +169,14 @@ class RealSnapshotStore implements SnapshotStore {
       const there = fs.statSync(this.#path);
       const opened = fs.fstatSync(this.#folder);
       const isSameFolder = there.ino === opened.ino && there.dev === opened.dev;
-      return isSameFolder && this.#missing(this.#missing(null)).length === 0;
+      return isSameFolder && this.#inventory.isComplete();
     } catch {
       return false;
     }
   }
 
-  /**
-   * Files that the store needs and that are missing; only those in `among`, if given. LevelDB may
-   * delete files that it no longer needs at any time, so a file is really gone only if LevelDB
-   * still names it after it was missed.
-   */
-  #missing(among: readonly FileName[] | null): readonly FileName[] {
-    if (among?.length === 0) return among;
-    const tables = this.#database.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm);
-    const needed = new Set<FileName>(['CURRENT']);
-    for (const [, number] of tables) needed.add(Number(number));
-    if (among !== null) return among.filter((name) => needed.has(name));
-    const there = new Set(fs.readdirSync(this.#path).map(nameOf));
-    return [...needed].filter((name) => !there.has(name));
+  needsReopening(): boolean {
+    return this.#views === 0 && this.#inventory.hasLongHistory();
   }
 
   reclaim(range: SnapshotRange, done: (error: Error | null) => void): void {

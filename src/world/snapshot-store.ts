@@ -25,6 +25,8 @@ export interface SnapshotStore {
   size(options?: { readonly isFresh: boolean }): number;
   /** Whether the folder that was opened is still in place, with everything in it. */
   isInPlace(): boolean;
+  /** Whether it has gathered files that only reopening removes, and no view is open. */
+  needsReopening?(): boolean;
   /** Frees the disk space of what was deleted in this range. */
   reclaim(range: SnapshotRange, done: (error: Error | null) => void): void;
   /** After this, only `done` is called back. */

@@ -1,3 +1,5 @@
+import { appendFileSync, readdirSync, statSync } from 'node:fs';
+import path from 'node:path';
 import t from 'tap';
 import { eventually, RealCluster, type RealNode } from '../support/real-cluster.ts';
 
@@ -153,4 +155,24 @@ t.test('while a snapshot is loaded clients are told LOADING, and INFO how far it
   t.ok(Number(last['loading_total_bytes']) > 300_000 * 100);
   t.ok(Number(last['loading_loaded_bytes']) > 0);
   t.equal(await (await node.client()).ok('DBSIZE'), 300_000);
+});
+
+t.test("LevelDB's own history is dropped once it is long, and no data with it", async (t) => {
+  const cluster = await RealCluster.start(1, NEVER);
+  t.teardown(() => cluster.stop());
+  const node = await cluster.leader();
+  const folder = path.join(node.dir, 'redisraft.db.image');
+  const manifests = new Set<string | undefined>();
+  for (let round = 0; round < 6; round++) {
+    for (const name of ['a', 'b']) await node.call('SET', `${name}${round}`, 'v');
+    await node.call('RAFT.DEBUG', 'COMPACT');
+    manifests.add(readdirSync(folder).find((name) => name.startsWith('MANIFEST')));
+    if (round % 2 === 0) appendFileSync(path.join(folder, 'LOG'), Buffer.alloc(3 * MB));
+  }
+  t.equal(manifests.size, 4, 'the store was reopened three times');
+  t.ok(statSync(path.join(folder, 'LOG')).size < MB);
+  await node.stop('SIGKILL');
+  await node.start();
+  await cluster.leader();
+  t.equal(await node.call('DBSIZE'), 12);
 });

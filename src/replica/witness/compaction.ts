@@ -52,6 +52,7 @@ export class WitnessCompaction {
         if (failure === null) this.#compacted = index;
       });
     } else checkpoints.makeRoom();
+    if (snapshots.wantsNewer) checkpoints.renewStore();
     const link = snapshots.wantsNewer && !checkpoints.isBusy ? peers.link(raft.leader) : undefined;
     link?.send([numbersFrame(FRAME_REPAIR, [])]);
     link?.flush();

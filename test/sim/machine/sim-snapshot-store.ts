@@ -26,6 +26,7 @@ const READ: Delay = { minimum: 0.02, mean: 0.05, spikeChance: 0.002, spike: 10 }
 
 /** A file is rewritten when it is larger than this, and than its live content times the factor. */
 const REWRITE_SIZE = 8 * 1024;
+const BATCHES_PER_OPENING = 25;
 const REWRITE_FACTOR = 4;
 
 export interface SimSnapshotParts {
@@ -109,6 +110,8 @@ class SimSnapshotStore implements SnapshotStore {
   readonly #jobs: { readonly run: Job; readonly done: Done }[] = [];
   /** A job is running, or about to. */
   #busy = false;
+  #batches = 0;
+  #views = 0;
   #failure: Error | null = null;
   #closing: Done | null = null;
 
@@ -119,6 +122,7 @@ class SimSnapshotStore implements SnapshotStore {
 
   batch(): SnapshotBatch {
     return new CollectedBatch((changes, done) => {
+      this.#batches++;
       this.#add((end) => this.#append(changes, end), done);
       this.#rewriteIfWorth();
     });
@@ -132,11 +136,19 @@ class SimSnapshotStore implements SnapshotStore {
 
   view(): StoreView {
     this.#use();
-    return new MemoryView(this.#snapshot.records.view(), (read, done) => {
+    const view = new MemoryView(this.#snapshot.records.view(), (read, done) => {
       const error = this.#snapshot.file.touch();
       const entries = error === null ? read() : [];
       this.#answer('read', () => done(error, entries));
     });
+    this.#views++;
+    return {
+      read: (query, done) => view.read(query, done),
+      close: () => {
+        view.close();
+        this.#views--;
+      },
+    };
   }
 
   size(): number {
@@ -145,6 +157,11 @@ class SimSnapshotStore implements SnapshotStore {
 
   isInPlace(): boolean {
     return this.#parts.files.exists(batchesName(this.#snapshot.path));
+  }
+
+  /** Far more often than a real store, so that simulations meet it. */
+  needsReopening(): boolean {
+    return this.#views === 0 && this.#batches >= BATCHES_PER_OPENING;
   }
 
   reclaim(_range: SnapshotRange, done: Done): void {

@@ -240,6 +240,7 @@ export class Checkpoints {
 
   #begin(reason: CheckpointReason): boolean {
     const { world, disk, raft, store, keyspace, settings, clusterId, bound } = this.#setup;
+    this.#keeper.renew();
     if (!this.#keeper.isReady) return false;
     const index = this.#setup.applied();
     this.#seen = index;
@@ -416,6 +417,11 @@ export class Checkpoints {
   /** Reopens a failed store while no checkpoint may begin, so that a snapshot can be received. */
   mendStore(): void {
     if (!this.isBusy) this.#keeper.mend();
+  }
+
+  /** For a node that makes no checkpoints. It is {@link isBusy} if the store is being reopened. */
+  renewStore(): void {
+    if (!this.isBusy) this.#keeper.renew();
   }
 
   /**

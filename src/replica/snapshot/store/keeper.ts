@@ -137,6 +137,14 @@ export class StoreKeeper {
     if (!this.#isGood && this.#retry === null) this.#reopen();
   }
 
+  /** Before a snapshot is written or fetched: reopens the store, if it asks for that. */
+  renew(): void {
+    const { disk, isWriting } = this.#setup;
+    if (!this.#isGood || isWriting() || disk.store?.needsReopening?.() !== true) return;
+    this.#mustReopen = true;
+    this.#reopen();
+  }
+
   /** The store gave an error, and must be reopened before further use. */
   failed(): void {
     this.#mustReopen = true;
