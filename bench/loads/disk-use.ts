@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { folderSize } from '../../src/world/level-folder.ts';
 import { batchOf, Pipeline } from '../pipeline.ts';
 import { keyOf } from './steady.ts';
 
@@ -10,17 +9,21 @@ const CONNECTIONS = 4;
 const BATCH_BYTES = 2_000_000;
 const LOG = 'redisraft.db';
 
-/** Bytes of a data directory, whose folders have none of their own. */
+function fileBytes(file: string): number {
+  return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+}
+
+/** Bytes of a data directory, whose files may come and go meanwhile. */
 export function directoryBytes(dir: string): number {
-  const folders = readdirSync(dir, { withFileTypes: true }).filter((item) => item.isDirectory());
-  return folders.reduce((sum, { name }) => sum + folderSize(path.join(dir, name)), folderSize(dir));
+  return readdirSync(dir, { withFileTypes: true }).reduce((sum, item) => {
+    const inside = path.join(dir, item.name);
+    return sum + (item.isDirectory() ? directoryBytes(inside) : fileBytes(inside));
+  }, 0);
 }
 
 /** The log, and its copy while it is compacted. */
 function logBytes(dir: string): number {
-  const size = (name: string): number =>
-    statSync(path.join(dir, name), { throwIfNoEntry: false })?.size ?? 0;
-  return size(LOG) + size(`${LOG}.new`);
+  return fileBytes(path.join(dir, LOG)) + fileBytes(path.join(dir, `${LOG}.new`));
 }
 
 /** The largest log and the largest data directory among some nodes, from now until `stop`. */
