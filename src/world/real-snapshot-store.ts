@@ -170,8 +170,9 @@ class RealSnapshotStore implements SnapshotStore {
       const opened = fs.fstatSync(this.#folder);
       const isSameFolder = there.ino === opened.ino && there.dev === opened.dev;
       return isSameFolder && this.#inventory.isComplete();
-    } catch {
-      return false;
+    } catch (error) {
+      // Running out of file descriptors says nothing about the files.
+      return error instanceof Error && 'code' in error && /^E[MN]FILE$/.test(String(error.code));
     }
   }
 

@@ -200,6 +200,26 @@ t.test('what a callback throws is no rejected promise', async (t) => {
   );
 });
 
+t.test('a store is in place without file descriptors, but not without its files', async (t) => {
+  const { folder } = driver(t as Tap);
+  const program = `import fs from 'node:fs';
+    import { RealSnapshotStores } from '${SOURCE}';
+    new RealSnapshotStores().open(process.argv[1], (_, store) => {
+      const taken = [];
+      try { for (;;) taken.push(fs.openSync('/dev/null')); } catch {}
+      const whenFull = store.isInPlace();
+      for (const descriptor of taken) fs.closeSync(descriptor);
+      fs.rmSync(process.argv[1] + '/CURRENT');
+      console.log([whenFull, store.isInPlace()].join(' '));
+    });`;
+  const node = [process.execPath, '--input-type=module', '-e', program, folder];
+  const { stdout } = spawnSync('sh', ['-c', 'ulimit -n 200 && exec "$@"', 'sh', ...node], {
+    encoding: 'utf8',
+    timeout: 30_000,
+  });
+  t.equal(stdout, 'true false\n');
+});
+
 t.test('a folder that cannot be is an error with the code of the system', async (t) => {
   const at = driver(t as Tap);
   writeFileSync(at.folder, 'a file');
