@@ -93,8 +93,8 @@ typecheck: $(ALL_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/, exam
 lint: $(ALL_PACKAGES)  ## checks the format and style of sources and tests
 	@$(BIN)/biome check --diagnostic-level=warn
 
-test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path also finds long ones; JOBS=)
-	@$(MAKE) $(PARALLEL) typecheck lint $(PACKAGE) $(COMPILED_TESTS)
+test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path: just those tests, long ones too; JOBS=)
+	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(ALL_PACKAGES),typecheck lint) $(PACKAGE) $(COMPILED_TESTS)
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
 test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts (DEADLINE=seconds)
