@@ -9,8 +9,11 @@ export type FeatureLevel = number;
 /** balsa 0.1. A log or snapshot that names no level has this one. */
 export const FIRST_LEVEL: FeatureLevel = 1;
 
+/** balsa 0.2. */
+export const SECOND_LEVEL: FeatureLevel = 2;
+
 /** The highest level that this build supports. It supports all lower ones too. */
-export const NEWEST_LEVEL: FeatureLevel = 2;
+export const NEWEST_LEVEL: FeatureLevel = 3;
 
 export class UnsupportedLevel extends Error {
   override readonly name = 'UnsupportedLevel';
