@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import { slotOfKey } from '../slots/key-slot.ts';
 import { accessWord } from './accesses.ts';
@@ -121,7 +122,8 @@ export class Database extends ReadableDatabase {
 
   /** Returns whether the key existed. */
   delete(key: string, changes = 1): boolean {
-    const id = this.#findLive(key);
+    // A followed server may delete a hash that only its own HDEL has made count as gone.
+    const id = this.#findLive(key, this.state.isForSource && this.state.level > SECOND_LEVEL);
     if (id === -1) return false;
     this.#remove(id);
     this.state.dirty += changes;
@@ -225,6 +227,7 @@ export class Database extends ReadableDatabase {
     this.revision++;
     this.entries.setValue(id, value);
     this.#follow(id, this.entries.key(id), value);
+    this.expiry.keepIfEmptied(id);
   }
 
   /**
@@ -275,12 +278,13 @@ export class Database extends ReadableDatabase {
     this.state.noteDeletion(this.index, this.entries.word(id, HASH), version);
   }
 
-  #findLive(key: string): number {
+  #findLive(key: string, takesGone = false): number {
     const id = this.table.find(key);
     if (id === -1) return id;
     this.#meet(id);
     if (this.#journal !== undefined) this.#recordKey(this.#journal, id, key);
-    if (!this.expiry.isGone(id)) return id;
+    if (takesGone || !this.expiry.isGone(id)) return id;
+    if (this.state.isForSource) this.expiry.keepIfEmptied(id);
     if (this.state.isFollowing) return -1;
     this.expiry.count(id);
     this.#remove(id, 'expired');
@@ -319,6 +323,8 @@ export class Database extends ReadableDatabase {
   }
 
   #add(key: string, value: Value, changes: number): void {
+    // Level 2 keeps a hash that a followed server has emptied.
+    if (this.state.isForSource && this.table.find(key) !== -1) this.#remove(this.table.find(key));
     if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
     this.#pages.beforeKey(this.size);
     const id = this.table.add(key, value);

@@ -81,6 +81,17 @@ export class Expiry {
     this.#state.noteDeadline(deadline);
   }
 
+  /**
+   * At level 2, a hash stays in the table when a followed server deletes its last field after the deadline.
+   * Snapshots lack that deadline, so all nodes give it the earliest one, and it counts as gone.
+   */
+  keepIfEmptied(id: number): void {
+    const value = this.#entries.value(id);
+    if (!(value instanceof HashValue) || value.fields > 0) return;
+    this.#fields.set(id, 0);
+    this.#state.noteDeadline(0);
+  }
+
   /** Whether any field of the value expires. */
   hasFields(id: number): boolean {
     return this.#entries.word(id, FIELD_DEADLINE) !== 0;
@@ -125,6 +136,7 @@ export class Expiry {
     // Told the time, or the size that goes into the checksum would depend on this node's last read.
     const hash = this.value(id);
     assert(hash instanceof HashValue, 'only hashes have fields that expire');
+    if (hash.fields === 0) return { gone: 1, isEmpty: true };
     const gone = hash.expire(this.#state.clock, limit, this.#state.expiredNames);
     assert(gone > 0, 'a deadline of a hash is that of a field');
     this.#state.expiredFields += gone;

@@ -49,6 +49,7 @@ export class Restoring {
     this.#weigh(id, keyBytes(key, value));
     if (typeof value === 'object') {
       expiry.follow(id, value);
+      expiry.keepIfEmptied(id);
       unpacked.pack(id);
     }
     return id;
