@@ -9,6 +9,9 @@ const MEMORY_WARNING = 0.8;
 const CERTIFICATE_WARNING_DAYS = 14;
 const DAY_MS = 86_400_000;
 
+/** A reason in {@link NodeStatus.notReady}. Nodes of all releases use these words. */
+export const IMPORTING = 'importing a dataset';
+
 const critical = (text: string): Problem => ({ level: 'critical', text });
 const warning = (text: string): Problem => ({ level: 'warning', text });
 
@@ -76,7 +79,7 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
 
 /** What the nodes that have answered say is wrong. `informed` is the leader, if there is one. */
 export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[]): Problem[] {
-  return [...sourceProblems(informed), ...all.flatMap(nodeProblems)];
+  return [...importProblems(informed), ...sourceProblems(informed), ...all.flatMap(nodeProblems)];
 }
 
 const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
@@ -156,6 +159,16 @@ function quorumProblems(
     ];
   }
   return leaderId === null ? [critical('No leader: an election is under way')] : [];
+}
+
+function importProblems({ notReady, replication }: NodeStatus): Problem[] {
+  if (notReady !== IMPORTING || replication) return [];
+  return [
+    critical(
+      'An import has not ended, so no keys are served. If it was interrupted, run balsa-admin import ' +
+        'with --replace or --abort',
+    ),
+  ];
 }
 
 function sourceProblems({ replication }: NodeStatus): Problem[] {

@@ -1,16 +1,18 @@
 /** The internal commands behind RedisRaft's sharding interface: see FORMAT.md. */
+
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
-import { rangeAt, type SlotRange } from '../../slots/ranges.ts';
-import { firstState } from '../../slots/state.ts';
+import { formatRanges, rangeAt, type SlotRange } from '../../slots/ranges.ts';
+import { firstState, heldBy, type SlotState } from '../../slots/state.ts';
 import { keepText, storedText } from '../acl/stored-users.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { namesWith, setStanding, standingOf } from '../definitions/stamps.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { dump, restore } from '../keys/dump.ts';
+import { entryExclusion, type Operation } from '../load/exclusions.ts';
 import { scanSome } from '../scan-options.ts';
 import { CROSS_SLOT } from '../slots/errors.ts';
 import { StepContext } from '../step.ts';
@@ -41,6 +43,29 @@ export interface ShardGroupChange {
   readonly change: { readonly add: ShardGroup } | { readonly replace: readonly ShardGroup[] };
 }
 
+/** The map after a change, unless that is invalid or `excluded` objects to what it amounts to. */
+export function changedMap(
+  keyspace: Keyspace,
+  { cluster, isExternal, change }: ShardGroupChange,
+  excluded: (keyspace: Keyspace, wanted: Operation) => ErrorReply | null,
+): SlotState | ErrorReply {
+  const before = keyspace.slots?.state ?? firstState(cluster, [{ first: 0, last: SLOTS - 1 }]);
+  const isOrchestrated = isExternal || before.external !== undefined;
+  const state =
+    'add' in change
+      ? addGroup(before, change.add, isOrchestrated)
+      : replaceGroups(before, change.replace, isOrchestrated);
+  if (isError(state)) return state;
+  const ownSlots = (one: SlotState): string => formatRanges(heldBy(one, one.self));
+  const { importing = [], migrating = [] } = state.external ?? {};
+  const wanted: Operation[] = [];
+  if (keyspace.slots === null) wanted.push('first-sharding');
+  if (importing.length + migrating.length > 0) wanted.push('key-migration');
+  if (ownSlots(state) !== ownSlots(before) || (isOrchestrated && before.external === undefined))
+    wanted.push('new-map');
+  return wanted.map((one) => excluded(keyspace, one)).find(isError) ?? state;
+}
+
 const setShardGroups = dataCommand<ShardGroupChange>({
   ...COMMON,
   name: SET_SHARD_GROUPS,
@@ -49,13 +74,8 @@ const setShardGroups = dataCommand<ShardGroupChange>({
   complexity: 'O(N) with N slots',
   syntax: 'change',
   parse: (args) => JSON.parse(args.string(1)),
-  run({ keyspace }, { cluster, isExternal, change }): Reply {
-    const before = keyspace.slots?.state ?? firstState(cluster, [{ first: 0, last: SLOTS - 1 }]);
-    const isOrchestrated = isExternal || before.external !== undefined;
-    const state =
-      'add' in change
-        ? addGroup(before, change.add, isOrchestrated)
-        : replaceGroups(before, change.replace, isOrchestrated);
+  run({ keyspace }, change): Reply {
+    const state = changedMap(keyspace, change, entryExclusion);
     if (isError(state)) return state;
     keyspace.setSlots(state);
     if (standingOf(keyspace) === 'waiting') setStanding(keyspace, 'apart');

@@ -1,10 +1,10 @@
 import { unreachable } from '../../base/assert.ts';
 import { asUnixMs } from '../../base/ids.ts';
-import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
+import { entryExclusion } from '../load/exclusions.ts';
 import { emptyDatabases, emptyDataset, loadPiece } from '../load/load-entry.ts';
 import { loadState, setLoadState } from '../load/state.ts';
 import { readSourceItems, runSourceItems, type SourceItem } from './source-stream.ts';
@@ -41,8 +41,6 @@ const NO_BYTES: Buffer = Buffer.alloc(0);
 const LOAD_ID = 'source';
 
 const ALREADY = new SimpleString('OK Already connected to specified master');
-const MOVING = new ErrorReply('ERR slots are being moved: send REPLICAOF when that has ended');
-const IMPORTING = new ErrorReply('ERR an import is under way: let it end, or abort it');
 const OUTDATED = new ErrorReply('ERR the state of replication has changed meanwhile: try again');
 
 export function followArgs(operation: Operation, bytes: Buffer = NO_BYTES): Args {
@@ -89,12 +87,6 @@ function run(context: RunContext, table: CommandTable, entry: FollowEntry): Repl
   return OK;
 }
 
-/** The keys of such a group are not all its source's to replace. */
-export function movesSlots({ slots }: Keyspace): boolean {
-  const { importing = [], migrating = [] } = slots?.state.external ?? {};
-  return slots?.isMoving === true || importing.length + migrating.length > 0;
-}
-
 /** Groups share their functions, so one of several must not drop what the others' sources have sent. */
 function dropCopy(context: RunContext): void {
   if ((context.keyspace.slots?.state.groups.length ?? 1) > 1) emptyDatabases(context.keyspace);
@@ -107,8 +99,8 @@ function follow(
   state: FollowState | null,
   { host, port }: Operation & { kind: 'follow' },
 ): Reply {
-  if (movesSlots(keyspace)) return MOVING;
-  if (state === null && keyspace.isImporting) return IMPORTING;
+  const refusal = entryExclusion(keyspace, 'following');
+  if (refusal !== null) return refusal;
   if (state?.host === host && state.port === port && state.halt === null) return ALREADY;
   const position = state?.position ?? null;
   setFollowState(keyspace, { host, port, attempt: keyspace.index, position, halt: null });

@@ -8,6 +8,7 @@ import { type CommandLookup, type DataCommand, dataCommand, type RunContext } fr
 import { FLUSH_LIBRARIES, noteFlush } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { dropLibraries, listLibraries } from '../scripting/libraries.ts';
+import { entryExclusion } from './exclusions.ts';
 import { type Piece, PieceLoader } from './piece.ts';
 import {
   isLoadDone,
@@ -35,7 +36,6 @@ const ID = /^[\w-]{1,64}$/;
 const BAD_ID = new ErrorReply('ERR the id of a load has 1 to 64 letters, digits and dashes');
 const NOT_EMPTY = new ErrorReply('NOTEMPTY the cluster has keys or functions');
 const BUSY = new ErrorReply('NOTEMPTY another import is under way, or was interrupted');
-const MOVING = new ErrorReply('TRYAGAIN slots are being moved');
 const SUPERSEDED = new ErrorReply('NOLOAD this import was aborted, or replaced by another');
 
 function parseStep(args: Args): Step | ErrorReply {
@@ -102,7 +102,8 @@ function begin(
 ): Reply {
   const founder = typeof condition === 'object' ? condition.founder : 0;
   if (typeof condition === 'object' && state?.founder !== founder) return SUPERSEDED;
-  if (context.keyspace.slots?.isMoving === true) return MOVING;
+  const refusal = entryExclusion(context.keyspace, 'import');
+  if (refusal !== null) return refusal;
   if (condition === 'empty' && state !== null) return BUSY;
   if (condition === 'empty' && servedKeys(context.keyspace) + libraries(context) > 0)
     return NOT_EMPTY;

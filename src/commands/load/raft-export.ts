@@ -4,6 +4,7 @@ import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
 import { DEFERRED } from '../local.ts';
 import { raftCommand } from '../raft/facts.ts';
 import { matchSubcommand } from '../raft/subcommand.ts';
+import { exclusion } from './exclusions.ts';
 import type { FieldDeadlineForm } from './local-files.ts';
 
 const WRONG_ARITY: ErrorReply = wrongArity('raft.export');
@@ -29,7 +30,8 @@ export const raftExport: LocalCommand = raftCommand({
     }
     const form = FORMS.find((one) => args.is(2, one.toUpperCase()));
     if (form === undefined) return SYNTAX_ERROR;
-    const refusal = node.admin.stateError();
+    const refusal =
+      node.admin.stateError() ?? (node.keyspace && exclusion(node.keyspace, 'export'));
     if (refusal !== null) return refusal;
     node.saving.files.beginExport(session, form, context.defer());
     return DEFERRED;

@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -7,6 +7,7 @@ import { wrongArity } from '../errors.ts';
 import type { Deferred } from '../local.ts';
 import { raftCommand } from '../raft/facts.ts';
 import { matchSubcommand } from '../raft/subcommand.ts';
+import { exclusion } from './exclusions.ts';
 import { LOAD_STATUS, LOAD_STEP } from './load-entry.ts';
 
 const WRONG_ARITY: ErrorReply = wrongArity('raft.load');
@@ -37,9 +38,16 @@ export const raftLoad: LocalCommand = raftCommand({
     if (word === 'FITS') return fits(context, args);
     if (word === 'STATUS')
       return args.count === 2 ? context.internal(Args.of([LOAD_STATUS])) : WRONG_ARITY;
-    return step(context, args, word);
+    return (word === 'BEGIN' ? refusalAtLevel2(context) : null) ?? step(context, args, word);
   },
 });
+
+/** Entries of that level miss some exclusions. While it follows, they answer READONLY. */
+function refusalAtLevel2({ node: { keyspace } }: LocalContext): ErrorReply | null {
+  return keyspace?.level === SECOND_LEVEL && !keyspace.isFollowing
+    ? exclusion(keyspace, 'import')
+    : null;
+}
 
 function fits({ node }: LocalContext, args: Args): Reply {
   if (args.count !== 5) return WRONG_ARITY;

@@ -3,6 +3,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { exclusion } from '../load/exclusions.ts';
 import { DEFERRED, type Deferred } from '../local.ts';
 import { raftCommand } from './facts.ts';
 import { matchSubcommand } from './subcommand.ts';
@@ -35,7 +36,7 @@ export const raftBackup: LocalCommand = raftCommand({
 function begin(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count !== 2) return WRONG_ARITY;
   const { node, session } = context;
-  const refused = node.admin.stateError();
+  const refused = node.admin.stateError() ?? (node.keyspace && exclusion(node.keyspace, 'backup'));
   if (refused !== null) return refused;
   node.saving.backups.begin(session, context.defer());
   return DEFERRED;

@@ -26,6 +26,7 @@ import {
 } from '../../slots/state.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
+import { entryExclusion } from '../load/exclusions.ts';
 
 /** What a leader appends to change its group's {@link SlotState}. Stored in logs as JSON. */
 export type SlotOperation =
@@ -52,10 +53,6 @@ const NAME = 'raft.slot-entry';
 const NOT_SHARDED = new ErrorReply('ERR this group is not sharded');
 const HAS_KEYS = new ErrorReply('ERR a group that has keys must begin with all slots');
 const NOT_RELEASED = new ErrorReply('ERR the slots are no longer served by this group');
-const FOLLOWING = new ErrorReply(
-  'ERR slots cannot move while a group follows a source: end that with REPLICAOF NO ONE',
-);
-const IMPORTING = new ErrorReply('ERR slots cannot move during an import');
 const IN_THE_WAY = new ErrorReply('TRYAGAIN keys of an unfinished move are still being deleted');
 const MALFORMED = new ErrorReply('ERR malformed keys in a slot move');
 
@@ -112,9 +109,8 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     case 'restored':
       return change(restoredAs(state, operation.cluster));
     case 'release': {
-      if (keyspace.isFollowing) return FOLLOWING;
-      // The target would serve half a load.
-      if (keyspace.isImporting) return IMPORTING;
+      const refusal = entryExclusion(keyspace, 'move-out');
+      if (refusal !== null) return refusal;
       const next = release(state, operation.target, operation.slots, keyspace.clock);
       return next === null ? NOT_RELEASED : change(next);
     }
@@ -149,7 +145,8 @@ function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buf
   const hasKeys = (slots: readonly SlotRange[]): boolean => occupied(keyspace, slots).length > 0;
   const { state, verdict, isNew } = receive(before, piece, hasKeys);
   if (isNew) {
-    if (keyspace.isFollowing) return FOLLOWING;
+    const refusal = entryExclusion(keyspace, 'move-in');
+    if (refusal !== null) return refusal;
     const belongs = (key: string): boolean => rangeAt(piece.slots, slotOfKey(key)) !== undefined;
     if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
       const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);

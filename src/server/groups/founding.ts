@@ -1,4 +1,5 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { exclusion } from '../../commands/load/exclusions.ts';
 import { parseSlotConfig } from '../../config/formats.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../resp/reply.ts';
@@ -93,10 +94,20 @@ export class Founding {
     admin.init(state.self, (reply) => (isError(reply) ? done(reply) : finish()), nodeId);
   }
 
+  /** On the leader: why this group, which is not sharded, must stay so for now; null: it need not. */
+  get refusal(): ErrorReply | null {
+    const keyspace = this.#store.leader?.keyspace;
+    return keyspace?.slots === null && !this.isPending
+      ? exclusion(keyspace, 'first-sharding')
+      : null;
+  }
+
   /** On the leader: a group that was not sharded holds all slots from now on. */
   ensureSharded(done: Done): void {
     const { leader, decides } = this.#store;
+    const { refusal } = this;
     if (decides) done(OK);
+    else if (refusal !== null) done(refusal);
     else if (leader === null) done(LEADER_CHANGED);
     else if (this.isPending || leader.keyspace.slots !== null) done(NOT_FOUNDED);
     else

@@ -210,8 +210,9 @@ export class Gossip {
   /** CLUSTER MEET: links this group with that of the node at `address`. */
   meet(address: HostPort, done: Done): void {
     const ours = this.#introduction();
-    if (ours === null) {
-      done(LEADER_CHANGED);
+    const { refusal } = this.#founding;
+    if (ours === null || refusal !== null) {
+      done(refusal ?? LEADER_CHANGED);
       return;
     }
     const options = { timeout: this.#calls.timeout / 2 };

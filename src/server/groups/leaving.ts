@@ -1,3 +1,4 @@
+import { exclusion } from '../../commands/load/exclusions.ts';
 import type { Config } from '../../config/config.ts';
 import { dataMembers, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -34,7 +35,7 @@ export function mayRestartEmpty(
 
 /** No key is in the dataset, or on its way to or from it. */
 export function isEmpty({ keyspace }: Replica): boolean {
-  return keyspace.size === 0 && keyspace.slots?.isMoving !== true;
+  return keyspace.size === 0 && exclusion(keyspace, 'leaving') === null;
 }
 
 interface LeavingParts {

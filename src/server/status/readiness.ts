@@ -1,6 +1,7 @@
 import { NO_NODE } from '../../base/ids.ts';
 import { isVoter } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { IMPORTING } from '../../status/health.ts';
 import type { StatusSource } from './source.ts';
 
 /** A busy node is always a few entries behind: it is ready if it has kept up within this many ms. */
@@ -42,7 +43,7 @@ export class Readiness {
     // A leader that cannot hand over still serves reads. A follower must hold up a rolling restart.
     if (replica.space.isStuck && !replica.isLeader)
       return `the disk ${replica.space.isFull ? 'is full' : 'does not answer'}`;
-    if (replica.keyspace.isImporting) return 'importing a dataset';
+    if (replica.keyspace.isImporting) return IMPORTING;
     if (!isVoter(raft.configuration, replica.self)) return 'catching up: not a voter yet';
     if (this.#source.groups.store.view?.state.ranges.length === 0) {
       return 'no slots: this group is not linked to a cluster';

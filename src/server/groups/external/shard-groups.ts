@@ -5,10 +5,15 @@ import {
   type ShardGroup,
   ShardGroupReader,
 } from '../../../commands/external/arguments.ts';
-import { SET_SHARD_GROUPS, type ShardGroupChange } from '../../../commands/external/entries.ts';
+import {
+  changedMap,
+  SET_SHARD_GROUPS,
+  type ShardGroupChange,
+} from '../../../commands/external/entries.ts';
 import type { LocalShardGroups } from '../../../commands/external/local-shard-groups.ts';
 import { ownRange } from '../../../commands/external/open-slots.ts';
 import { clashOfAdded, INVALID_GROUP, typedRanges } from '../../../commands/external/shard-map.ts';
+import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { LocalSession } from '../../../commands/local.ts';
 import type { MigrateOptions } from '../../../commands/migrate/local-migrations.ts';
 import { parseAddress } from '../../../commands/raft/address.ts';
@@ -142,9 +147,11 @@ export class ShardGroups implements LocalShardGroups {
     });
   }
 
-  #change({ clusterId }: Replica, change: ShardGroupChange['change'], done: Done): void {
+  #change({ clusterId, keyspace }: Replica, change: ShardGroupChange['change'], done: Done): void {
     const entry: ShardGroupChange = { cluster: clusterId, isExternal: this.isExternal, change };
-    this.#parts.own.run([SET_SHARD_GROUPS, JSON.stringify(entry)], 0, done);
+    const map = changedMap(keyspace, entry, exclusion);
+    if (isError(map)) done(map);
+    else this.#parts.own.run([SET_SHARD_GROUPS, JSON.stringify(entry)], 0, done);
   }
 
   #link(leader: Replica, text: string, done: Done): void {

@@ -1,9 +1,10 @@
 import { standingOf } from '../../../commands/definitions/stamps.ts';
+import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
-import { sweepable } from '../../../slots/hand-over.ts';
+import { type Piece, sweepable } from '../../../slots/hand-over.ts';
 import { slotsOf } from '../../../slots/ranges.ts';
-import type { SlotState } from '../../../slots/state.ts';
+import { outdated, type SlotState } from '../../../slots/state.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
@@ -44,7 +45,9 @@ export class Intake {
   piece({ piece, needs }: PieceMessage, keys: Buffer, done: Done): void {
     const { leader } = this.#store;
     const refusal =
-      leader === null ? LEADER_CHANGED : needs && this.#refusal(leader, piece.clock, needs);
+      leader === null
+        ? LEADER_CHANGED
+        : (excluded(leader, piece) ?? (needs && this.#refusal(leader, piece.clock, needs)));
     if (refusal !== null) {
       done(refusal);
       return;
@@ -122,4 +125,10 @@ export class Intake {
       if (heardAt !== undefined) this.#store.change({ kind: 'drop', source, attempt }, () => {});
     }
   }
+}
+
+/** A repeated last piece must still get its answer, `taken`. */
+function excluded({ keyspace }: Replica, { slots }: Piece): ErrorReply | null {
+  const isTaken = keyspace.slots !== null && outdated(keyspace.slots.state, slots).length > 0;
+  return isTaken ? null : exclusion(keyspace, 'move-in');
 }

@@ -1,3 +1,4 @@
+import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { MoveFacts } from '../../../commands/slots/local-groups.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -81,9 +82,11 @@ export class Moves {
 
   /** Why these slots cannot go to that group; null: they can, or are there already. */
   refusal(target: string, slots: readonly SlotRange[]): ErrorReply | null {
-    const { view, decides } = this.#store;
-    if (view === null || !decides) return LEADER_CHANGED;
+    const { leader, view, decides } = this.#store;
+    if (leader === null || view === null || !decides) return LEADER_CHANGED;
     if (this.#store.isExternal) return EXTERNAL;
+    const excluded = exclusion(leader.keyspace, 'move-out');
+    if (excluded !== null) return excluded;
     const { state } = view;
     const status = view.group(target)?.status ?? 'forgotten';
     if (status === 'forgotten')

@@ -1,6 +1,7 @@
 import { FIRST_LEVEL } from '../../../base/feature-level.ts';
-import { followArgs, movesSlots } from '../../../commands/follow/follow-entry.ts';
+import { followArgs } from '../../../commands/follow/follow-entry.ts';
 import { followState, notedLine, sourceName } from '../../../commands/follow/state.ts';
+import { exclusion } from '../../../commands/load/exclusions.ts';
 import { parseSource } from '../../../config/formats.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Shared } from '../../node/shared.ts';
@@ -34,9 +35,8 @@ export class ConfiguredSource {
     const { keyspace, raft, space } = replica;
     if (!replica.servesReads) return;
     if (notedLine(keyspace) !== this.#line) {
-      const isFounding = keyspace.isImporting && !keyspace.isFollowing;
-      if (isFounding || movesSlots(keyspace) || !raft.acceptsProposals || space.refusal !== null)
-        return;
+      const isExcluded = exclusion(keyspace, 'following') !== null;
+      if (isExcluded || !raft.acceptsProposals || space.refusal !== null) return;
       if (keyspace.level === FIRST_LEVEL) this.#ignore('it needs feature level 2');
       else if (this.#hasHadPeers || !isAlone(replica)) this.#withPeers(replica);
       else this.#obey(replica);
