@@ -8,6 +8,7 @@ import { type GroupRecord, heldBy } from '../../slots/state.ts';
 import type { LocalContext } from '../command.ts';
 import type { ClusterFacts, ClusterNode } from '../local.ts';
 
+const NO_MEMBERS = new ErrorReply('LOADING this node has not received the list of members yet');
 const LOADING = new ErrorReply('LOADING this node has not applied the slot map yet');
 /** A node's name begins with the id of its group. */
 export const GROUP_DIGITS = 32;
@@ -47,6 +48,7 @@ export function clusterLayout({ node, session }: LocalContext): Layout | ErrorRe
   if (view === null) {
     if (facts.unavailable !== null) return facts.unavailable;
     if (node.groups.isAwaited) return LOADING;
+    if (facts.nodes.length === 0) return NO_MEMBERS;
     const slots = [{ first: 0, last: SLOTS - 1 }];
     const own = shardOf(facts.nodes, {
       slots,
@@ -57,6 +59,7 @@ export function clusterLayout({ node, session }: LocalContext): Layout | ErrorRe
     return { facts, own, shards: [own] };
   }
   const own = ownShard(view, facts, session.isSecure);
+  if (own === null) return NO_MEMBERS;
   const others = view.state.groups
     .filter(
       ({ id, status, nodes }) =>
@@ -91,8 +94,8 @@ function holdings(view: SlotView, id: string): Pick<Shard, 'slots' | 'epoch' | '
   return { slots: normalized(held), epoch, failedMasters: failed.map(({ name }) => name) };
 }
 
-/** A guest, or a node that has just joined, has no members to list: it stands for itself. */
-function ownShard(view: SlotView, facts: ClusterFacts, isSecure: boolean): Shard {
+/** A guest, or a node that has just joined, has no members to list: it stands for itself. Null: no node is known. */
+function ownShard(view: SlotView, facts: ClusterFacts, isSecure: boolean): Shard | null {
   const { self } = view.state;
   const record = view.group(self);
   if (
@@ -101,8 +104,10 @@ function ownShard(view: SlotView, facts: ClusterFacts, isSecure: boolean): Shard
     (facts.nodes.length === 0 || record.status === 'guest')
   ) {
     const nodes = nodesOf(record, isSecure, true).map((node) => ({ ...node, myself: true }));
+    if (nodes.length === 0) return null;
     return shardOf(nodes, { ...holdings(view, self), isHealthy: true });
   }
+  if (facts.nodes.length === 0) return null;
   const nodes = facts.nodes.map((node) => ({
     ...node,
     name: self + node.name.slice(GROUP_DIGITS),
