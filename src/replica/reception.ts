@@ -13,6 +13,7 @@ import {
   FRAME_LEVEL,
   FRAME_MESSAGE,
   FRAME_PLACES,
+  FRAME_PREPARING,
   FRAME_PUBLISHED,
   FRAME_READ_INDEX,
   FRAME_READ_INDEX_REQUEST,
@@ -112,6 +113,9 @@ export class Reception {
         return this.#setup.readIndexes.answered(frame.header);
       case FRAME_REPAIR:
         this.#setup.repair.requested(from);
+        return true;
+      case FRAME_PREPARING:
+        this.#setup.snapshots.awaited.promised();
         return true;
       default:
         return false;

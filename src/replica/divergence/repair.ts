@@ -1,6 +1,7 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { type LogIndex, NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Raft } from '../../raft/raft.ts';
-import { FRAME_REPAIR, numbersFrame } from '../links/frame.ts';
+import { FRAME_PREPARING, FRAME_REPAIR, numbersFrame } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
 import type { Proposals } from '../proposals.ts';
 import type { ReplicaEvents } from '../replica-setup.ts';
@@ -79,8 +80,9 @@ export class Repair {
   /** A diverged peer, or a witness, asks for a current snapshot. It asks again until it has one. */
   requested(by: NodeId): void {
     const { snapshots } = this.#setup;
-    if (this.#preparing.has(by) || snapshots.senders.has(by)) return;
     const { checkpoints } = snapshots;
+    if (this.#preparing.has(by) && !checkpoints.isFailing) this.#promise(by);
+    if (this.#preparing.has(by) || snapshots.senders.has(by)) return;
     const send = (): void => {
       this.#preparing.delete(by);
       this.#send(by);
@@ -92,6 +94,14 @@ export class Repair {
     });
     if (outcome === 'nothing') checkpoints.whenTidy(send);
     else if (outcome === 'blocked') this.#preparing.delete(by);
+  }
+
+  /** Without this the peer stops waiting, and lets its log grow. */
+  #promise(to: NodeId): void {
+    const link = this.#setup.peers.link(to);
+    if (link === undefined || link.level <= SECOND_LEVEL) return;
+    link.send([numbersFrame(FRAME_PREPARING, [])]);
+    link.flush();
   }
 
   #send(to: NodeId): void {

@@ -56,6 +56,8 @@ export const FRAME_PROXY_FENCE = 28;
 export const FRAME_READ_INDEX_REQUEST = 29;
 /** Leader to follower: the same, and the index that its reads must wait for. */
 export const FRAME_READ_INDEX = 30;
+/** To builds above level 2, in answer to {@link FRAME_REPAIR}: that snapshot is being written. */
+export const FRAME_PREPARING = 31;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

@@ -12,6 +12,7 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { witnessesOf } from '../../raft/configuration.ts';
 import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
+import { AwaitedSnapshot } from './bound/awaited-snapshot.ts';
 import { Laggards } from './bound/laggards.ts';
 import { LogBound } from './bound/log-bound.ts';
 import { WaitingAppends } from './bound/waiting-appends.ts';
@@ -73,6 +74,7 @@ export class Snapshots {
   readonly senders: SnapshotSenders;
   readonly receiver: SnapshotReceiver;
   readonly bound: LogBound;
+  readonly awaited: AwaitedSnapshot = new AwaitedSnapshot();
   readonly appends: WaitingAppends;
   readonly writers: WaitingWriters;
   readonly #setup: SnapshotsSetup;
@@ -125,7 +127,7 @@ export class Snapshots {
       ...setup,
       laggards,
       cutting: () => this.checkpoints.cutting,
-      isFailing: () => this.checkpoints.isFailing,
+      isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
     });
     this.appends = new WaitingAppends(raft, this.bound);
     this.writers = new WaitingWriters(this.bound, setup.warn);
@@ -140,9 +142,21 @@ export class Snapshots {
 
   /** Periodic work, before the core's effects are performed. */
   turnBegins(): void {
+    if (this.#setup.isWitness || this.donor !== null || this.awaited.isOverdue) this.#await();
     this.bound.look();
     if (this.acceptsEntries) this.appends.release();
     this.writers.look(this.#setup.raft.now);
+  }
+
+  #await(): void {
+    const { raft } = this.#setup;
+    const needsOne = this.donor !== null || (this.wantsNewer && raft.leader !== NO_NODE);
+    this.awaited.look(raft.now, {
+      isAsking: needsOne && !this.#isInstalling && !this.checkpoints.isBusy,
+      bytes: this.receiver.progress?.bytes ?? 0,
+      installed: this.received,
+    });
+    if (this.awaited.isOverdue) this.bound.failed();
   }
 
   /** A witness cannot tell from its log that most of its snapshot has been deleted. */
@@ -225,6 +239,7 @@ export class Snapshots {
 
   /** The state has diverged: it is not read, changed, saved or sent until a snapshot replaces it. */
   discardState(): void {
+    this.#await();
     this.donor = NO_NODE;
     this.senders.abandon();
     this.#suspend();

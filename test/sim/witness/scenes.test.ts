@@ -242,3 +242,36 @@ t.test('a witness without a login of its own does not join a cluster that has on
   cluster.ask(client, ['RAFT.CLUSTER', 'JOIN', nameOf(a)]);
   t.match(said(cluster, w, 'GET', 'k'), /^NOAUTH/);
 });
+
+t.test(
+  "writes go on while the leader's snapshots fail, and the log shrinks afterwards",
+  async (t) => {
+    const { cluster, a, b, w } = group(30, ['--raft.log-max-file-size', '1000000']);
+    b.crash('kill');
+    said(cluster, a, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+    const client = cluster.client([a.address]);
+    const write = (count: number): void => {
+      for (let i = 0; i < count; i++) cluster.ask(client, ['SET', 'k', 'v'.repeat(50_000)], 3000);
+    };
+    write(60);
+    t.ok(memberOf(w).store.log.bytes > 2_500_000);
+    said(cluster, a, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
+    pass(cluster, 3000);
+    write(60);
+    t.ok(memberOf(w).store.log.bytes < 1_500_000);
+  },
+);
+
+t.test("a witness's log stays bounded while the leader's snapshot is only slow", async (t) => {
+  const { cluster, a, b, w } = group(31, ['--raft.log-max-file-size', '1000000']);
+  b.crash('kill');
+  said(cluster, a, 'CONFIG', 'SET', 'raft.log-max-file-size', '100000000');
+  said(cluster, a, 'CONFIG', 'SET', 'raft.snapshot-delay', '8');
+  const client = cluster.client([a.address]);
+  let longest = 0;
+  for (let i = 0; i < 60; i++) {
+    cluster.ask(client, ['SET', 'k', 'v'.repeat(50_000)]);
+    longest = Math.max(longest, memberOf(w).store.log.bytes);
+  }
+  t.ok(longest < 1_500_000, `${longest} bytes`);
+});
