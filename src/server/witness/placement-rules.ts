@@ -8,7 +8,7 @@ import {
   voterIds,
   witnessesOf,
 } from '../../raft/configuration.ts';
-import type { GroupRecord } from '../../slots/state.ts';
+import type { GroupNode, GroupRecord } from '../../slots/state.ts';
 import { nameOf } from '../node/request.ts';
 
 /** The groups of a sharded cluster, as this group knows them. */
@@ -36,9 +36,12 @@ export type Step =
   /** It is to be dropped, so that another can be placed. */
   | { readonly kind: 'move'; readonly witness: Member; readonly why: string }
   /** It does not answer: its host may have lost it, or be gone. */
-  | { readonly kind: 'revive'; readonly witness: Member };
+  | { readonly kind: 'revive'; readonly witness: Member; readonly host: NamedServer };
 
-export interface Host extends HostPort {
+/** Addresses are reused, so whoever answers at this one must also have the name. */
+export type NamedServer = Pick<GroupNode, 'name' | 'host' | 'port'>;
+
+export interface Host extends NamedServer {
   /** Lower is better. Among hosts of one rank, the one with the fewest witnesses is. */
   readonly rank: number;
 }
@@ -62,12 +65,14 @@ export function nextStep(situation: Situation): Step {
   const why = whyNeedless(situation, witness);
   if (why !== null) return { kind: 'drop', witness, why };
   if (!isInUse) return NONE;
-  const isListed = serversOf(directory).some((server) => nameOf(server) === nameOf(witness));
+  const host = serversOf(directory).find((server) => nameOf(server) === nameOf(witness));
   if (!answers(witness.id)) {
-    return isListed ? { kind: 'revive', witness } : { kind: 'drop', witness, why: HOST_HAS_LEFT };
+    if (host === undefined) return { kind: 'drop', witness, why: HOST_HAS_LEFT };
+    return { kind: 'revive', witness, host };
   }
   const [best] = hostsFor(situation, directory);
-  if (!isListed && best !== undefined) return { kind: 'move', witness, why: HOST_HAS_LEFT };
+  if (host === undefined && best !== undefined)
+    return { kind: 'move', witness, why: HOST_HAS_LEFT };
   return best?.rank === 0 && sharesMachine(configuration, witness)
     ? { kind: 'move', witness, why: 'it shares a machine with a data member' }
     : NONE;
@@ -110,7 +115,7 @@ function hostsFor({ configuration, failures }: Situation, directory: Directory):
     .filter((server) => server.down === undefined && !taken.includes(nameOf(server)))
     .map((server) => {
       const rank = 2 * failures(server) + Number(sharesMachine(configuration, server));
-      return { host: server.host, port: server.port, rank };
+      return { name: server.name, host: server.host, port: server.port, rank };
     })
     .toSorted((a, b) => a.rank - b.rank);
 }

@@ -5,6 +5,7 @@ import { peerCredentials } from '../../config/address.ts';
 import { dataMembers, type Member } from '../../raft/configuration.ts';
 import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { encodeCommand } from '../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { nameOf, request } from '../node/request.ts';
 import type { Shared } from '../node/shared.ts';
@@ -12,6 +13,7 @@ import {
   canDoWithout,
   type Directory,
   type Host,
+  type NamedServer,
   nextStep,
   type Situation,
   type Step,
@@ -85,7 +87,7 @@ export class Placement {
     } else if (mayDrop && waited >= SILENCE_LIMIT) {
       this.#noteFailure(witness);
       this.#drop(replica, witness, `it has not answered for ${SILENCE_LIMIT / 1000} seconds`);
-    } else if (mayAsk && waited >= REVIVE_DELAY) this.#askToHost(replica, witness, () => {});
+    } else if (mayAsk && waited >= REVIVE_DELAY) this.#askToHost(replica, step.host, () => {});
   }
 
   #drop({ membership }: Replica, witness: Member, why: string): void {
@@ -127,7 +129,7 @@ export class Placement {
     }
   }
 
-  #askToHost(replica: Replica, host: HostPort, done: (reply: Reply) => void): void {
+  #askToHost(replica: Replica, host: NamedServer, done: (reply: Reply) => void): void {
     const others = dataMembers(replica.raft.configuration).filter(({ id }) => id !== replica.self);
     const addresses = [this.#server.address(), ...others].map(nameOf);
     this.#isAsking = true;
@@ -154,9 +156,12 @@ export class Placement {
     return count;
   }
 
-  /** Calls `done` once: with the reply, or with why there is none as an error. */
+  /**
+   * Sends the command only if the server has the expected name: a host gets all of this group's data.
+   * Calls `done` once: with the reply, or with why there is none as an error.
+   */
   #send(
-    to: HostPort,
+    to: NamedServer,
     command: readonly string[],
     timeout: number,
     done: (reply: Reply) => void,
@@ -168,15 +173,27 @@ export class Placement {
       credentials: peerCredentials(settings),
     };
     let isOver = false;
-    const answered = (reply: Reply): void => {
+    let isIdentified = false;
+    const end = (reply: Reply): void => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
       socket.destroy();
       done(reply);
     };
-    const closed = (why: string): void => answered(new ErrorReply(why));
+    const closed = (why: string): void => end(new ErrorReply(why));
+    const answered = (reply: Reply): void => {
+      if (isIdentified || isOver || isError(reply)) end(reply);
+      else if (reply !== to.name) closed(`the server there is no longer node ${to.name}`);
+      else {
+        isIdentified = true;
+        socket.write(encodeCommand([...command]));
+      }
+    };
     const timer = world.timers.after(timeout, () => closed('no answer'));
-    const socket = request(setup, { host: to.host, port: to.port }, command, { answered, closed });
+    const socket = request(setup, { host: to.host, port: to.port }, ['CLUSTER', 'MYID'], {
+      answered,
+      closed,
+    });
   }
 }

@@ -138,3 +138,19 @@ t.test('the witness of a group that is given up stops, and keeps its files', asy
   t.same(hostedBy(host), []);
   t.match(host.machine.world.files.list('redisraft.db.witnesses').join(), /\.db\.\d+\.bak/);
 });
+
+t.test("another cluster's server at a host's address gets no witness", async (t) => {
+  const s = sharded(10, [2, 2]);
+  untilWitnessed(s, [0, 1]);
+  const stranger = hostOf(s, 0);
+  loseVolume(stranger);
+  stranger.restart();
+  s.pass(100);
+  s.must(stranger, 'RAFT.CLUSTER', 'INIT');
+  for (let second = 0; second < 45; second++) {
+    s.pass(1000);
+    if (hostedBy(stranger).length > 0) break;
+  }
+  t.same(hostedBy(stranger), []);
+  untilWitnessed(s, [0]);
+});
