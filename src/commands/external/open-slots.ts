@@ -1,4 +1,5 @@
 /** What commands may do in a slot that an orchestrator is moving to or from this group. */
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
@@ -8,6 +9,7 @@ import { groupOf, type OpenRange, type SlotState } from '../../slots/state.ts';
 import type { Command } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
+import { unmove } from '../list/move.ts';
 import { WITH_ANSWERS } from '../scripting/answers.ts';
 import { EXEC_READ, EXEC_WRITE, type ExecRequest, refusedStep } from '../transactions/exec.ts';
 
@@ -89,6 +91,8 @@ export function refusalInOpenSlot(
 ): ErrorReply | null {
   const args = new Args();
   parseCommand(bytes, 0, bytes.length, args);
+  // Up to level 2 this command named no keys.
+  if (keyspace.level <= SECOND_LEVEL && args.string(0) === unmove.name) return null;
   const keys = keysOf(table, args, db).filter(([index]) => index < keyspace.count);
   const present = keys.filter(([index, key]) => keyspace.database(index).has(key));
   if (present.some(([index, key]) => keyspace.programs.has(lockName(index, key)))) return TRY_AGAIN;

@@ -47,6 +47,11 @@ function runMove({ db }: RunContext, { source, destination, from, to }: MoveRequ
   return element;
 }
 
+const KEYS: readonly KeySpec[] = [
+  { first: 1, last: 1, step: 1, access: 'RW', effects: ['access', 'delete'] },
+  { first: 2, last: 2, step: 1, access: 'RW', effects: ['insert'] },
+];
+
 interface UnmoveRequest extends MoveRequest {
   readonly element: string;
 }
@@ -60,6 +65,7 @@ export const unmove: DataCommand = dataCommand<UnmoveRequest>({
   kind: 'write',
   arity: 6,
   flags: ['write'],
+  keys: KEYS,
   group: 'list',
   since: '0.2.0',
   summary: 'Moves an element back, if nothing has been put before it.',
@@ -76,11 +82,6 @@ export const unmove: DataCommand = dataCommand<UnmoveRequest>({
     return end === request.element ? runMove(context, request) : null;
   },
 });
-
-const KEYS: readonly KeySpec[] = [
-  { first: 1, last: 1, step: 1, access: 'RW', effects: ['access', 'delete'] },
-  { first: 2, last: 2, step: 1, access: 'RW', effects: ['insert'] },
-];
 
 export const lmove: DataCommand = dataCommand<MoveRequest>({
   name: 'lmove',
