@@ -18,6 +18,11 @@ export class SlotView {
     return this.#isServed[slot] === 1;
   }
 
+  /** Whether every key of the cluster is here. */
+  get servesAll(): boolean {
+    return !this.#isServed.includes(0) && (this.state.external?.migrating.length ?? 0) === 0;
+  }
+
   /** Whether an orchestrator is moving the slot to or from this group, so that it has only some keys. */
   isOpen(slot: number): boolean {
     const { external, self } = this.state;

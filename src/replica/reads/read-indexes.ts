@@ -1,4 +1,11 @@
-import { asLogIndex, type LogIndex, maxIndex, type NodeId, type Term } from '../../base/ids.ts';
+import {
+  asLogIndex,
+  type LogIndex,
+  maxIndex,
+  NO_INDEX,
+  type NodeId,
+  type Term,
+} from '../../base/ids.ts';
 import { Queue } from '../../base/queue.ts';
 import type { Raft } from '../../raft/raft.ts';
 import {
@@ -51,8 +58,9 @@ export class ReadIndexes {
   #sentTo: Term | null = null;
   #answered = 0;
   #progressAt = 0;
-  /** The reads of all requests up to this one may run. */
-  reached = 0;
+  /** The last request whose index has been applied, and the highest such index. */
+  #reached = 0;
+  #reachedIndex: LogIndex = NO_INDEX;
 
   constructor(setup: ReadIndexesSetup) {
     this.#setup = setup;
@@ -60,16 +68,21 @@ export class ReadIndexes {
 
   /** For a read that arrives now: the request that it must wait for, which has not been sent yet. */
   request(now: number): number {
-    if (this.reached >= this.#wanted) this.#progressAt = now;
+    if (this.#reached >= this.#wanted) this.#progressAt = now;
     this.#wanted = this.#sent + 1;
     return this.#wanted;
+  }
+
+  /** Whether the reads of a request may run. `applied` falls when a repair loads an older snapshot. */
+  allows(request: number, applied: LogIndex): boolean {
+    return this.#reached >= request && applied >= this.#reachedIndex;
   }
 
   /** Whether reads have waited for an election timeout, because this node lags or the leader is silent. */
   get isStalled(): boolean {
     const { raft, settings } = this.#setup;
     return (
-      this.reached < this.#wanted && raft.now > this.#progressAt + settings.raftElectionTimeout
+      this.#reached < this.#wanted && raft.now > this.#progressAt + settings.raftElectionTimeout
     );
   }
 
@@ -108,7 +121,8 @@ export class ReadIndexes {
   applied(index: LogIndex): void {
     const answers = this.#answers;
     for (; answers.first !== undefined && answers.first.index <= index; answers.shift()) {
-      this.reached = answers.first.sequence;
+      this.#reached = answers.first.sequence;
+      this.#reachedIndex = maxIndex(this.#reachedIndex, answers.first.index);
       this.#progressAt = this.#setup.raft.now;
     }
   }

@@ -206,6 +206,16 @@ export class Dispatcher {
     return NO_SLOT;
   }
 
+  get #isUnsharded(): boolean {
+    return this.#host.node.replica?.keyspace.slots === null;
+  }
+
+  /** For a command that has been away: the group may have become sharded meanwhile. */
+  #renewSlot(pending: PendingReply, args: Args): void {
+    pending.slot = this.#slotOf(pending.command, args);
+    pending.predatesSlots = this.#isUnsharded;
+  }
+
   /** Sends a dataset command along its route. */
   #data(session: Session, task: Task, mayReadStale = true): void {
     if (this.pause.isOn && this.#isPaused(session, task)) return;
@@ -295,6 +305,7 @@ export class Dispatcher {
   #pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
     pending.slot = slot;
+    pending.predatesSlots = this.#isUnsharded;
     this.#host.statistics.observer.prepare(pending, args);
     if (internal !== null) {
       internal.sent();
@@ -350,7 +361,7 @@ export class Dispatcher {
   runHere(pending: PendingReply, body: Buffer): void {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
-    pending.slot = this.#slotOf(command, args);
+    this.#renewSlot(pending, args);
     const refusal =
       pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : this.#host.access.refuseLate(pending, args);
     if (refusal !== null) {
@@ -371,6 +382,7 @@ export class Dispatcher {
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
+    this.#renewSlot(pending, args);
     return reads.run(pending);
   }
 
@@ -441,7 +453,7 @@ export class Dispatcher {
       const pending = this.#pending(session, task);
       pending.request = request;
       pending.isRestricted = isRestricted;
-      reads.prepareStale(pending);
+      reads.prepareStale(pending, command, args);
       session.enqueue(pending);
       session.addRead(pending);
       reads.wait(session);

@@ -1,8 +1,16 @@
 import type { DataCommand } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
+import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
+import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
-import { keySlot } from '../../slots/key-slot.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+import { keySlot, NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import type { PendingReply } from '../session/session.ts';
+
+const SLOTS_CHANGED = new ErrorReply('TRYAGAIN slots began to move while the command waited');
 
 /** The slot is hardly ever needed. If the request is just the key, that is kept in its place. */
 export function routeOf(command: DataCommand, args: Args, request: unknown): PendingReply['route'] {
@@ -22,4 +30,31 @@ export function firstKeySlot(command: DataCommand, args: Args): number {
   const first =
     spec !== undefined && 'first' in spec ? spec.first : (getKeys(command, args)[0] ?? args.count);
   return first < args.count ? keySlot(args.buffer, args.start(first), args.end(first)) : 0;
+}
+
+/** In a sharded group: computes the slot of a read that arrived before the slot map, if that is possible. */
+export function findSlot(table: CommandTable, read: PendingReply): void {
+  const { command, sent } = read;
+  if (!read.predatesSlots || command.kind === 'local') return;
+  if (sent !== null) read.slot = slotOfCommand(table, command, decodeCommand(sent));
+  // Without its arguments, only its first key is known.
+  else if (command.hasSeveralKeys === true || command.runsOthers === true) return;
+  else if (command.keys !== undefined) read.slot = slotOf(read);
+  read.predatesSlots = false;
+}
+
+/** Why this group's data cannot answer a read now, whatever held when it arrived; null: it can. */
+export function slotRefusal(
+  table: CommandTable,
+  slots: SlotView,
+  read: PendingReply,
+): ErrorReply | null {
+  findSlot(table, read);
+  const { slot, predatesSlots, session } = read;
+  if (predatesSlots) return slots.servesAll ? null : SLOTS_CHANGED;
+  if (slot === NO_SLOT) return null;
+  if (slot === SEVERAL_SLOTS) return slots.servesAll ? null : CROSS_SLOT;
+  if (!slots.serves(slot)) return movedTo(slots, slot, session.isSecure);
+  // Its keys may have left one by one.
+  return slots.isOpen(slot) ? SLOTS_CHANGED : null;
 }

@@ -9,12 +9,12 @@ import {
 } from '../../base/ids.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
-import { movedTo } from '../../commands/slots/errors.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
+import type { SlotView } from '../../slots/slot-view.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
@@ -27,7 +27,7 @@ import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
 import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
-import { routeOf, slotOf } from './read-slots.ts';
+import { findSlot, routeOf, slotOf, slotRefusal } from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
@@ -59,6 +59,8 @@ export class Reads {
   /** Sessions whose reads lost their leader: they have had no effect yet, so they can still be served. */
   #parked: { readonly session: Session; readonly since: number }[] = [];
   #wasStalled = false;
+  /** The slot map at the end of the last turn. */
+  #slots: SlotView | null = null;
   /** Reads that this node has taken as a follower. */
   onFollower = 0;
 
@@ -71,6 +73,7 @@ export class Reads {
       ),
     );
     host.events.turnEnded.add((replica) => {
+      if (replica.keyspace.slots !== this.#slots) this.#slotsChanged(replica);
       this.progressed();
       if (replica.servesReads) this.#resumeParked(replica);
     });
@@ -158,6 +161,19 @@ export class Reads {
     this.#wasStalled = isStalled;
   }
 
+  /** A follower's reads whose keys have left are routed again: a plain client cannot follow MOVED. */
+  #slotsChanged(replica: Replica): void {
+    const { slots } = replica.keyspace;
+    this.#slots = slots;
+    if (slots === null || replica.isLeader) return;
+    const hasLeft = (read: PendingReply): boolean =>
+      read.isFollowerRead && slotRefusal(this.#host.table, slots, read) !== null;
+    for (const session of this.#waiting) {
+      const reads = session.movableReads();
+      if (reads.some(hasLeft)) for (const read of reads) this.#move(replica, read);
+    }
+  }
+
   #leaveTo(replica: Replica): void {
     this.park(this.#host.settings.raftElectionHold);
     if (replica.leader !== NO_NODE) this.#moveParked(replica);
@@ -198,16 +214,16 @@ export class Reads {
     if (replica === undefined || replica.applied < pending.index) return false;
     if (pending.barrier === 0) return !replica.snapshots.isLoading;
     if (!pending.isFollowerRead) return replica.raft.readConfirmed >= pending.barrier;
-    return replica.readIndexes.reached >= pending.barrier && !replica.snapshots.isLoading;
+    const { readIndexes, applied, snapshots } = replica;
+    return readIndexes.allows(pending.barrier, applied) && !snapshots.isLoading;
   }
 
   run(pending: PendingReply): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
     const slots = this.#attached?.replica.keyspace.slots ?? null;
-    if (pending.slot >= 0 && slots?.serves(pending.slot) === false) {
-      return movedTo(slots, pending.slot, pending.session.isSecure);
-    }
+    const moved = slots === null ? null : slotRefusal(this.#host.table, slots, pending);
+    if (moved !== null) return moved;
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;
     return this.#runner.run(command, pending, pending);
@@ -222,6 +238,7 @@ export class Reads {
   runWaiting(isWanted: (slot: number) => boolean): void {
     for (const session of this.#waiting) {
       for (const pending of session.waitingReads()) {
+        findSlot(this.#host.table, pending);
         if (pending.state !== REPLY_OF_READ || !isWanted(pending.slot)) continue;
         session.finish(pending, session.host.runRead(pending));
       }
@@ -238,7 +255,8 @@ export class Reads {
   }
 
   /** A read that waits only until this node has what its session has seen. */
-  prepareStale(pending: PendingReply): void {
+  prepareStale(pending: PendingReply, command: DataCommand, args: Args): void {
+    pending.route = routeOf(command, args, pending.request);
     pending.barrier = 0;
     pending.index = pending.session.lastWrite;
     pending.time = this.#attached?.replica.clock.read() ?? pending.time;

@@ -345,6 +345,8 @@ export class PendingReply implements Proposal {
   readonly user: string;
   /** In a sharded group: the slot of its keys. */
   slot: number = NO_SLOT;
+  /** Read: it arrived before this node had a slot map, so {@link slot} is not computed yet. */
+  predatesSlots = false;
   /** Set if its entry needs more than the database. */
   header: EntryHeader | null = null;
   record: Buffer | null = null;
