@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE, type UnixMs } from '../../base/ids.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
@@ -242,6 +243,7 @@ export class ProxyClient {
 
   /** Removes the first waiting command of a lane. */
   #unwait(lane: Lane): void {
+    assert(lane.waiting.length > 0 && this.#waiting > 0, 'waiting commands are counted');
     lane.waiting.shift();
     this.#waiting--;
     if (lane.waiting.length === 0) this.#lanes.delete(lane);
@@ -293,7 +295,7 @@ export class ProxyClient {
   }
 
   #settle(relay: Relay): void {
-    this.#unanswered.delete(relay.sequence);
+    assert(this.#unanswered.delete(relay.sequence), 'only an unanswered command is settled');
     relay.lane.settle(relay);
   }
 
@@ -369,6 +371,10 @@ export class ProxyClient {
       session.hasSeen(replica?.applied ?? 0);
       this.#answer(relay, relay.reply);
     } else if (verdict === 'resend') {
+      assert(
+        relay.effect === 'none' || relay.fate === 'unseen',
+        'a write in the log is not resent',
+      );
       this.stats.resent++;
       this.#retry(relay, replica?.leader === NO_NODE ? since : this.#host.now());
     } else if (verdict === 'refused') {

@@ -1,3 +1,4 @@
+import { assert } from '../../base/assert.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import { Queue } from '../../base/queue.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
@@ -127,6 +128,11 @@ export class Lane implements RelayLane {
 
   /** Notes that a command is sent; without a `way`, that it was under way on this node. */
   take(relay: Relay, way: Way | null, term: Term): void {
+    assert(relay.sequence !== 0, 'a command that is sent has a sequence number');
+    assert(
+      way === null || this.mayTake(way, term),
+      "a client's commands go to one leader at a time",
+    );
     if (this.sent === 0) {
       this.attempt++;
       this.isRefused = false;
@@ -143,6 +149,7 @@ export class Lane implements RelayLane {
 
   /** A command that was sent is answered, refused or given up. */
   settle(relay: Relay): void {
+    assert(relay.sequence !== 0 && this.sent > 0, 'a proxied command is settled once per attempt');
     relay.sequence = 0;
     this.sent--;
     while (this.reads.first?.sequence === 0) this.reads.shift();
@@ -150,6 +157,7 @@ export class Lane implements RelayLane {
 
   /** Puts a command, new or refused, at its place in the session's order. */
   wait(relay: Relay): void {
+    assert(relay.sequence === 0, 'a command is not sent again while its fate is open');
     relay.way = null;
     const { waiting } = this;
     let at = waiting.length;

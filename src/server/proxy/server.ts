@@ -1,6 +1,8 @@
+import { assert } from '../../base/assert.ts';
 import {
   type LogIndex,
   type MonotonicMs,
+  minIndex,
   NO_TERM,
   type NodeId,
   type Term,
@@ -102,9 +104,12 @@ class ProxiedClient implements Transport, RemoteClient {
   readonly #link: ProxyLink;
   /** Requests in the order of the commands, which is the order of the replies. */
   readonly #requests: number[] = [];
+  /** For each of them, what was applied when it arrived: its entry, if it gets one, is later. */
+  readonly #arrivals: LogIndex[] = [];
   #held: Args | null = null;
   #attempt = 0;
   #term: Term = NO_TERM;
+  #deadline = 0;
   /** A command of this attempt was refused, so all later ones are. */
   #refusedAttempt = 0;
 
@@ -119,6 +124,13 @@ class ProxiedClient implements Transport, RemoteClient {
 
   get isAbandoned(): boolean {
     return this.#link.isClosed && !this.#link.isReplaced;
+  }
+
+  /** The replies of this client's commands that ended at or before this entry have been written. */
+  get answeredUpTo(): LogIndex {
+    // A command that still blocks is ended by an entry that is not applied yet.
+    const isOnlyBlocked = this.#arrivals.length === 1 && this.session.blockedOn !== null;
+    return (isOnlyBlocked ? undefined : this.#arrivals[0]) ?? this.#host.applied;
   }
 
   dispatch(args: Args): void {
@@ -145,8 +157,10 @@ class ProxiedClient implements Transport, RemoteClient {
     const isLate = this.#host.now() > deadline;
     this.#attempt = attempt;
     this.#term = term;
+    this.#deadline = deadline;
     if (attempt !== this.#refusedAttempt && !isLate && this.#host.leads(term)) {
       this.#requests.push(request);
+      this.#arrivals.push(this.#host.applied);
       return true;
     }
     const isBehind = attempt === this.#refusedAttempt;
@@ -156,12 +170,16 @@ class ProxiedClient implements Transport, RemoteClient {
   }
 
   bounce(): void {
+    const request = this.#requests.pop();
+    assert(request !== undefined, 'only an admitted command is bounced');
+    this.#arrivals.pop();
     this.#refusedAttempt = this.#attempt;
-    this.#link.refuse(this.#requests.pop() ?? 0, NOT_RUN);
+    this.#link.refuse(request, NOT_RUN);
   }
 
   /** All commands on the link are for a leader, so those of other clients would have to wait as well. */
   hold(args: Args): void {
+    assert(this.#held === null, 'a link is not read while one of its commands is held');
     this.#held = args.copy();
     this.#link.pause();
   }
@@ -171,6 +189,7 @@ class ProxiedClient implements Transport, RemoteClient {
     this.#held = null;
     if (args === null || this.#link.isClosed) return;
     if (!this.#host.leads(this.#term)) this.session.reply(NOT_RUN_HERE);
+    else if (this.#host.now() > this.#deadline) this.bounce();
     else if (!this.session.gone) this.dispatch(args);
     if (this.#held === null) this.#link.resume();
   }
@@ -189,6 +208,7 @@ class ProxiedClient implements Transport, RemoteClient {
     for (const end of session.takeReplyEnds()) {
       const request = this.#requests.shift();
       if (request === undefined) break;
+      this.#arrivals.shift();
       // NOT_RUN_HERE has no bytes.
       const answered = session.hasWaited ? ANSWERED_LATE : ANSWERED;
       const status = end === start ? NOT_LEADING : answered;
@@ -251,12 +271,14 @@ export class ProxyServer implements ProxyLink {
     if (!this.isClosed) this.writer.flush(this.socket);
   }
 
-  /** Whether the replies of all applied entries have been given to {@link writer}. */
-  get hasWrittenAll(): boolean {
-    for (const { session } of this.#clients.values()) {
-      if (session.isDirty || session.leavesUnread) return false;
-    }
-    return true;
+  /**
+   * The replies of all entries up to this one have been given to {@link writer}. A reply can be held back
+   * long after its entry is applied: for example, until other groups have a changed script.
+   */
+  get answeredUpTo(): LogIndex {
+    let index = this.#host.applied;
+    for (const client of this.#clients.values()) index = minIndex(index, client.answeredUpTo);
+    return index;
   }
 
   close(): void {

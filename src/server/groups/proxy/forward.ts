@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import { publishes } from '../../../commands/pubsub/publish.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import type { RelayLane } from '../../session/flow-state.ts';
@@ -72,24 +73,29 @@ export class GroupLane implements RelayLane {
     );
   }
 
-  take({ isWrite }: Forward, group: string): void {
+  take(forward: Forward, group: string): void {
+    assert(forward.sequence === 0, 'a command is with one group at a time');
+    assert(this.mayTake(forward, group), "a client's commands do not overtake each other");
     if (this.sent++ === 0) {
       this.attempt++;
       this.isRefused = false;
       this.group = group;
       this.groups.add(group);
     }
-    if (!isWrite) this.reads++;
+    if (!forward.isWrite) this.reads++;
   }
 
   settle(forward: Forward): void {
+    assert(forward.sequence !== 0, 'a forwarded command is settled once per attempt');
     forward.sequence = 0;
     this.sent--;
     if (!forward.isWrite) this.reads--;
+    assert(this.reads >= 0 && this.reads <= this.sent, 'the reads are among the sent commands');
   }
 
   /** Puts a command, new or refused, at its place in the session's order. */
   wait(forward: Forward): void {
+    assert(forward.sequence === 0, 'a command is not sent again while its fate is open');
     const { waiting } = this;
     let at = waiting.length;
     while (at > 0 && (waiting[at - 1]?.pending.order ?? 0) > forward.pending.order) at--;

@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import {
   asLogIndex,
   asTerm,
@@ -100,6 +101,7 @@ export class GroupLink {
   }
 
   send(forward: Forward, attempt: number): void {
+    assert(this.isReady, 'nothing is sent before the outcomes of earlier connections are known');
     const { pending, body, isWrite } = forward;
     const { user, session, db, protocol } = pending;
     const now = this.#host.now();

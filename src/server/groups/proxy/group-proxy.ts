@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../../replica/links/frame.ts';
@@ -160,7 +161,11 @@ export class GroupProxy {
   }
 
   #settle(forward: Forward): void {
-    this.#links.get(forward.lane.group)?.unanswered.delete(forward.sequence);
+    const link = this.#links.get(forward.lane.group);
+    assert(
+      link?.unanswered.delete(forward.sequence) === true,
+      "a sent command is on its group's link",
+    );
     forward.lane.settle(forward);
   }
 
@@ -333,7 +338,10 @@ export class GroupProxy {
   #close(): void {
     for (const link of this.#links.values()) {
       link.close();
-      for (const forward of link.unanswered.values()) this.#fail(forward, UNKNOWN);
+      for (const forward of link.unanswered.values()) {
+        this.#settle(forward);
+        this.#fail(forward, UNKNOWN);
+      }
     }
     for (const { waiting } of this.#lanes)
       for (const forward of waiting.splice(0)) this.#fail(forward, NOT_SENT);

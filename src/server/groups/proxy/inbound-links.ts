@@ -1,4 +1,4 @@
-import { asNodeId, type LogIndex, type NodeId, type Term } from '../../../base/ids.ts';
+import { asNodeId, type LogIndex, maxIndex, type NodeId, type Term } from '../../../base/ids.ts';
 import { DEFERRED, type Deferred } from '../../../commands/local.ts';
 import { slotEntryArgs } from '../../../commands/slots/slot-entry.ts';
 import { EntryHeader } from '../../../replica/entry-header.ts';
@@ -24,6 +24,8 @@ interface Inbound {
   /** The entry that follows all commands of its earlier connections. */
   readonly fence: LogIndex;
   heardAt: number;
+  /** The other node has been sent the replies of all entries up to here. */
+  settled: LogIndex;
 }
 
 /** On a leader: the links over which nodes of any group proxy commands for this group's slots. */
@@ -66,7 +68,13 @@ export class InboundLinks {
       header,
     );
     leader.turns.request();
-    const inbound = { link, term: leader.raft.term, fence, heardAt: this.#host.now() };
+    const inbound = {
+      link,
+      term: leader.raft.term,
+      fence,
+      heardAt: this.#host.now(),
+      settled: fence,
+    };
     this.#links.set(node, inbound);
     this.#opening.add(inbound);
     connection.upgrade({
@@ -96,7 +104,7 @@ export class InboundLinks {
     link.flush();
   }
 
-  #tick({ applied, settings }: Replica): void {
+  #tick({ settings }: Replica): void {
     const now = this.#host.now();
     for (const [node, inbound] of this.#links) {
       const { link, heardAt } = inbound;
@@ -105,8 +113,9 @@ export class InboundLinks {
         this.#links.delete(node);
         this.#host.proxyLinks.forget(node);
       } else if (now - heardAt > SILENT_ELECTIONS * settings.raftElectionTimeout) link.close();
-      else if (!this.#opening.has(inbound) && link.hasWrittenAll) {
-        link.writer.head(FRAME_SETTLED, [applied], 0);
+      else if (!this.#opening.has(inbound)) {
+        inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
+        link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
         link.flush();
       }
     }
