@@ -12,6 +12,10 @@ const DAY_MS = 86_400_000;
 /** A reason in {@link NodeStatus.notReady}. Nodes of all releases use these words. */
 export const IMPORTING = 'importing a dataset';
 
+export const ONE_DATA_MEMBER: string =
+  'Only one member holds data. Witnesses can neither serve nor admit a replacement, so the group stops ' +
+  'when that member fails. Join a second data member';
+
 const critical = (text: string): Problem => ({ level: 'critical', text });
 const warning = (text: string): Problem => ({ level: 'warning', text });
 
@@ -79,7 +83,17 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
 
 /** What the nodes that have answered say is wrong. `informed` is the leader, if there is one. */
 export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[]): Problem[] {
-  return [...importProblems(informed), ...sourceProblems(informed), ...all.flatMap(nodeProblems)];
+  return [
+    ...importProblems(informed),
+    ...sourceProblems(informed),
+    ...shapeProblems(informed),
+    ...all.flatMap(nodeProblems),
+  ];
+}
+
+function shapeProblems({ raft: { members } }: NodeStatus): Problem[] {
+  const withData = members.filter(({ isWitness }) => !isWitness).length;
+  return withData === 1 && members.length > 1 ? [warning(ONE_DATA_MEMBER)] : [];
 }
 
 const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;

@@ -17,7 +17,8 @@ balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
             among the servers, such as restored ones, are linked and filled up
   status    shows groups, slots, keys, running moves and problems, and of each member its role,
             version, memory, lag and readiness
-  balance   forms more groups from the empty servers given, then evens out slots and leaders
+  balance   forms more groups from the empty servers given, then evens out slots and leaders.
+            An empty server at the address of a member replaces that member
   remove    moves the slots of GROUP to the others, and removes its members. GROUP is the
             beginning of its id, or the address of a member
 

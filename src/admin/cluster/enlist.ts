@@ -39,14 +39,36 @@ export async function askGiven(nodes: Nodes, addresses: readonly string[]): Prom
   return servers;
 }
 
-/** Empty servers first bring the existing groups up to `copies` members. The rest form new ones. */
+/** The empty servers at the addresses of a group's members. Joining, each replaces its former self. */
+function wipedMembers(group: Group, empty: readonly Server[]): Server[] {
+  const lost = group.members.flatMap(({ address, server }) =>
+    typeof server === 'string' ? [address] : [],
+  );
+  const wiped = empty.filter(
+    ({ address, status }) => lost.includes(address) || lost.includes(status.server.address),
+  );
+  if (wiped[0] !== undefined && group.leader === null) {
+    throw new AdminError(
+      `${wiped[0].address} was a member of group ${shortId(group.id)}, which has no leader: start its ` +
+        'other members. If they are lost too, see "When a group is lost" in docs/sharding.md',
+    );
+  }
+  return wiped;
+}
+
+/**
+ * Members that have lost their data return to their groups. Other empty servers first bring the existing
+ * groups up to `copies` members, and the rest form new ones.
+ */
 export function planTeams(
   groups: readonly Group[],
-  empty: readonly Server[],
+  given: readonly Server[],
   { copies, free }: { readonly copies: number; readonly free: readonly SlotRange[] },
 ): Team[] {
-  const old = groups.map((group) => ({
-    members: serversOf(group),
+  const wiped = groups.map((group) => wipedMembers(group, given));
+  const empty = given.filter((server) => !wiped.flat().includes(server));
+  const old = groups.map((group, i) => ({
+    members: [...serversOf(group), ...(wiped[i] ?? [])],
     seats: Math.max(0, copies - group.members.length),
   }));
   const rest = Math.max(0, empty.length - old.reduce((sum, { seats }) => sum + seats, 0));
@@ -59,7 +81,11 @@ export function planTeams(
   const fresh = Array.from({ length: rest / copies }, () => ({ members: [], seats: copies }));
   const shares = splitSlots(free, fresh.length);
   return placeServers([...old, ...fresh], empty)
-    .map((added, i) => ({ group: groups[i] ?? null, added, slots: shares[i - old.length] ?? [] }))
+    .map((placed, i) => ({
+      group: groups[i] ?? null,
+      added: [...(wiped[i] ?? []), ...placed],
+      slots: shares[i - old.length] ?? [],
+    }))
     .filter(({ added }) => added.length > 0);
 }
 

@@ -114,7 +114,8 @@ async function askMember(nodes: Nodes, name: string, address: string): Promise<M
   try {
     const server = await askServer(nodes, address);
     const isIt = server.group === name.slice(0, GROUP_DIGITS) && server.status.raft.nodeId === id;
-    return { id, address, server: isIt ? server : `${address} is no longer this node` };
+    const remedy = server.group === null ? ': it is empty. Name it in cluster balance' : '';
+    return { id, address, server: isIt ? server : `${address} is no longer this node${remedy}` };
   } catch (error) {
     if (!(error instanceof Unreachable)) throw error;
     return { id, address, server: error.message };

@@ -176,7 +176,10 @@ export class Requests {
       const slots = formatRanges(heldBy(view.state, id));
       const what = slots === '' ? 'is receiving slots' : `holds slots ${slots}`;
       done(
-        new ErrorReply(`ERR group ${id} ${what}. Move them away first: balsa-admin cluster remove`),
+        new ErrorReply(
+          `ERR group ${id} ${what}. Move them away first: balsa-admin cluster remove. If the group is ` +
+            'lost for good, use RAFT.SLOTS SEIZE',
+        ),
       );
     } else if (group.status === 'forgotten') done(OK);
     else store.change({ kind: 'news', news: { ranges: [], groups: [forgotten(group)] } }, done);

@@ -1,6 +1,7 @@
 import { NO_NODE } from '../../base/ids.ts';
-import { dataVoterIds, witnessesOf } from '../../raft/configuration.ts';
+import { dataMembers, dataVoterIds, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { ONE_DATA_MEMBER } from '../../status/health.ts';
 import type { SlotStore } from '../groups/slot-store.ts';
 import type { Fields } from '../local/info-sections.ts';
 import type { Node } from '../node/node.ts';
@@ -9,10 +10,14 @@ import { Hosting } from './hosting.ts';
 import { Placement } from './placement.ts';
 import type { Directory } from './placement-rules.ts';
 
-/** Milliseconds for which two voters may be alone without a warning: a third may be about to join. */
+/** Milliseconds for which a group may be fragile without a warning: a node may be about to join. */
 const WARNING_DELAY = 30_000;
 /** Milliseconds without a leader after which a hosted witness checks whether it is still wanted. */
 const LEADERLESS_DELAY = 10_000;
+
+const NO_WITNESS: string =
+  'This group has two voters and no witness, so it stops when either fails. Join a third node, ' +
+  'or a witness (raft.witness yes)';
 
 /** `missing`: two data voters have none. `none`: there is none, and none is needed. */
 type WitnessStatus = 'none' | 'missing' | 'joining' | 'unreachable' | 'ok';
@@ -21,8 +26,8 @@ type WitnessStatus = 'none' | 'missing' | 'joining' | 'unreachable' | 'ok';
 export class Witnesses {
   readonly hosted: Hosting;
   readonly #server: WitnessHost;
-  /** When to warn that the witness is missing; null: it is not. */
-  #warnAt: number | null = null;
+  /** Why the group does not survive the loss of a node, and when to log that; null: no warning is due. */
+  #warning: { readonly text: string; at: number } | null = null;
   /** Since when hosted witnesses have had no leader. */
   readonly #leaderlessAt: WeakMap<HostedWitness, number> = new WeakMap();
 
@@ -32,7 +37,7 @@ export class Witnesses {
     const directory = (): Directory | null => server.groups.store.view?.state ?? null;
     new Placement(server, directory);
     server.events.tick.add(() => this.#lookAtLeaderless(directory()));
-    server.events.memberTick.add((replica) => this.#warnIfMissing(replica));
+    server.events.memberTick.add((replica) => this.#warnIfFragile(replica));
     server.config.onChange(() => {
       if (server.settings.raftWitness) server.node.member?.reconfigure();
       for (const { node } of this.hosted.all()) node?.member?.reconfigure();
@@ -60,16 +65,14 @@ export class Witnesses {
     }
   }
 
-  #warnIfMissing(replica: Replica): void {
+  #warnIfFragile(replica: Replica): void {
     const now = this.#server.now();
-    if (statusOf(replica) !== 'missing') this.#warnAt = null;
-    else this.#warnAt ??= now + WARNING_DELAY;
-    if (this.#warnAt === null || now < this.#warnAt) return;
-    this.#warnAt = Number.POSITIVE_INFINITY;
-    this.#server.logger.warning(
-      'This group has two voters and no witness, so it stops when either fails. Join a third node, ' +
-        'or a witness (raft.witness yes)',
-    );
+    const text = fragility(replica);
+    if (text === null) this.#warning = null;
+    else if (text !== this.#warning?.text) this.#warning = { text, at: now + WARNING_DELAY };
+    if (this.#warning === null || now < this.#warning.at) return;
+    this.#warning.at = Number.POSITIVE_INFINITY;
+    this.#server.logger.warning(this.#warning.text);
   }
 
   /** For INFO. */
@@ -83,6 +86,13 @@ export class Witnesses {
       ...hosted.map((witness, i) => [`raft_hosted_witness${i}`, describe(witness)] as const),
     ];
   }
+}
+
+function fragility(replica: Replica): string | null {
+  const { configuration } = replica.raft;
+  if (statusOf(replica) === 'missing') return NO_WITNESS;
+  const isAlone = dataMembers(configuration).length === 1 && configuration.members.length > 1;
+  return isAlone ? ONE_DATA_MEMBER : null;
 }
 
 function statusOf({ raft: { configuration }, peers, self }: Replica): WitnessStatus {

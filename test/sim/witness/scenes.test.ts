@@ -1,4 +1,5 @@
 import t from 'tap';
+import { ONE_DATA_MEMBER, reportedProblems } from '../../../src/status/health.ts';
 import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pass } from '../scene.ts';
@@ -274,4 +275,15 @@ t.test("a witness's log stays bounded while the leader's snapshot is only slow",
     longest = Math.max(longest, memberOf(w).store.log.bytes);
   }
   t.ok(longest < 1_500_000, `${longest} bytes`);
+});
+
+t.test('one data member with two witnesses gets a warning', async (t) => {
+  const log: string[] = [];
+  const simulation = new Simulation({ seed: 32, log: (_, line) => log.push(line) });
+  const cluster = new SimCluster(simulation, 3, (i) => (i === 0 ? [] : AS_WITNESS));
+  cluster.form();
+  const { status } = JSON.parse(said(cluster, cluster.node(0), 'RAFT.SLOTS', 'STATE'));
+  t.same(reportedProblems(status, []), [{ level: 'warning', text: ONE_DATA_MEMBER }]);
+  pass(cluster, 31_000);
+  t.ok(log.some((line) => line.includes(ONE_DATA_MEMBER)));
 });

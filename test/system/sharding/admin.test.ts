@@ -114,6 +114,29 @@ t.test(
   },
 );
 
+t.test('members that have lost their disks replace their former selves', async (t) => {
+  const before = await status(first);
+  const hosts = before.groups.flatMap(({ witnesses }) => witnesses.map(({ address }) => address));
+  // A group that lost a member and its witness together would have no majority.
+  const mayGo = (node) => node !== first && !hosts.includes(at(node));
+  const lost = before.groups.flatMap(({ members }) =>
+    nodes.filter((node) => mayGo(node) && members.some(({ address }) => address === at(node))).slice(0, 1),
+  );
+  t.ok(lost.length >= 1);
+  for (const node of lost) {
+    await node.stop('SIGKILL');
+    rmSync(node.dir, { recursive: true });
+    await node.start();
+  }
+  t.match((await tool(['cluster', 'status', at(first)])).out, /it is empty\. Name it in cluster balance/);
+  t.notMatch((await must(['cluster', 'balance', at(first), ...lost.map(at)])).out, /new group|moving/);
+  const shape = ({ groups }) =>
+    groups.map(({ id, members }) => [id, members.map(({ address }) => address).sort()]);
+  const after = await status(first);
+  t.same([shape(after), after.problems], [shape(before), []]);
+  t.same(await values(lost[0]), expected);
+});
+
 t.test('a backup of one group says that it is incomplete', async (t) => {
   const one = await tool(['backup', '--from', at(first), `${backup}.one`]);
   t.equal(one.status, 3);
