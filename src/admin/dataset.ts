@@ -1,3 +1,4 @@
+import { type FollowState, followState } from '../commands/follow/state.ts';
 import { digest } from '../keyspace/digest.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
 import { SnapshotDisk } from '../replica/snapshot/store/disk.ts';
@@ -16,6 +17,10 @@ export interface DatasetFacts {
   readonly digest: string;
   /** Only for a group of a sharded cluster. */
   readonly slotMap?: SlotState;
+  /** Only if the cluster followed another server. */
+  readonly source?: Pick<FollowState, 'host' | 'port' | 'attempt'>;
+  /** Only if an import or a full synchronization was under way, so that keys are missing. */
+  readonly isPartial?: true;
 }
 
 /** Opens the snapshot in a store; `stored` is null if there is none. Rejects with what is damaged. */
@@ -50,6 +55,14 @@ export async function readDataset(
     .map(({ index, servedSize }) => ({ index, keys: servedSize }))
     .filter(({ keys }) => keys > 0);
   const keys = databases.reduce((sum, database) => sum + database.keys, 0);
-  const { slots } = keyspace;
-  return { databases, keys, digest: digest(keyspace), ...(slots && { slotMap: slots.state }) };
+  const { slots, isImporting } = keyspace;
+  const state = followState(keyspace);
+  return {
+    databases,
+    keys,
+    digest: digest(keyspace),
+    ...(slots && { slotMap: slots.state }),
+    ...(state && { source: { host: state.host, port: state.port, attempt: state.attempt } }),
+    ...(isImporting && { isPartial: true }),
+  };
 }

@@ -20,12 +20,21 @@ import { type NodePaths, nodePaths } from './paths.ts';
 import {
   DEFAULT_ADDRESS,
   newNodeId,
+  publishLog,
   readAddress,
   refuseIfInUse,
   sayHowToStart,
 } from './restore.ts';
 import { countText, plainText, sizeText, timeText } from './sizes.ts';
 import { copySnapshot } from './snapshot-copy.ts';
+import { readStoredState } from './source/stored-state.ts';
+import {
+  appendUnfollow,
+  type Followed,
+  followedIn,
+  readFollowing,
+  unfollowText,
+} from './source/unfollow.ts';
 import {
   type AdminCommand,
   AdminError,
@@ -40,7 +49,7 @@ const HELP = `balsa-admin recover --from DIR --dir NEWDIR [options]
 
 Creates a new one-node cluster from a stopped node, after the permanent loss of the majority.
 Copies the snapshot and the whole log, or only the snapshot if the log is unreadable.
-DIR is not changed.
+DIR is not changed. If the cluster followed another server (REPLICAOF), the new one does not.
 
   --from DIR            data directory of the surviving node
   --dir NEWDIR          data directory of the new node; created if missing
@@ -120,10 +129,11 @@ class Recovery {
       world.files.makeDirectory(dir);
       const found = { log: this.#copyLog(source, stored), view, stored };
       this.#explain(found);
+      const { attempts } = await this.#findSource(found);
       if (!isSure && (await ask("Type 'yes' to continue: ")).trim() !== 'yes') {
         throw new AdminError('nothing was done');
       }
-      const id = await this.#build(found);
+      const id = await this.#build(found, attempts);
       out(`${dir} holds node ${id} of the new cluster ${this.#clusterId}. Start it:`);
     } finally {
       if (view !== null) await finished((done) => view.close(done));
@@ -228,7 +238,29 @@ class Recovery {
     out('Do not reuse the files of old nodes in the new cluster.');
   }
 
-  async #build({ log, view, stored }: Found): Promise<NodeId> {
+  /** Tells what becomes of following. */
+  async #findSource({ log, view, stored }: Found): Promise<Followed> {
+    const { out } = this.#tools;
+    const path = this.#plan.from.snapshot;
+    const followed = followedIn(
+      view === null || stored === null
+        ? { source: null, isPartial: false }
+        : await readStoredState(this.#tools, { store: view.store, stored, path }).catch(
+            (error: unknown) => {
+              throw new AdminError(`${path} cannot be read: ${view.spell(messageOf(error))}`);
+            },
+          ),
+    );
+    if (log !== null) readFollowing(log, (stored?.meta.index ?? 0) + 1, followed);
+    if (followed.source !== null) out(unfollowText(followed.source));
+    if (followed.isPartial)
+      out(
+        'A full synchronization had loaded only a part of the keys: the new cluster starts EMPTY.',
+      );
+    return followed;
+  }
+
+  async #build({ log, view, stored }: Found, attempts: readonly number[]): Promise<NodeId> {
     const { to } = this.#plan;
     const { world } = this.#tools;
     // The first half of the id seeds the hash of keys, on which the replayed entries depend.
@@ -240,12 +272,17 @@ class Recovery {
       const made = { generation: 1, meta: { ...meta, clusterId: this.#clusterId } };
       await copySnapshot(this.#tools, { from: view.store, generation, made, into: to.snapshot });
     }
-    await this.#writeLog(log, stored, id);
+    await this.#writeLog(log, stored, id, attempts);
     return id;
   }
 
   /** Writes all later entries, and one that makes the new node the only member. Renamed last. */
-  async #writeLog(old: Log | null, stored: StoredMeta | null, id: NodeId): Promise<void> {
+  async #writeLog(
+    old: Log | null,
+    stored: StoredMeta | null,
+    id: NodeId,
+    attempts: readonly number[],
+  ): Promise<void> {
     const { world, progress } = this.#tools;
     const { to } = this.#plan;
     const meta = stored?.meta;
@@ -276,11 +313,10 @@ class Recovery {
     const record = this.#onlyMember(log, term, id);
     const hardState = { term, vote: id };
     await appended(log, { hardState, first: log.lastIndex + 1, count: 1, buffer: record });
+    await appendUnfollow(log, attempts, readTime(record, RECORD_HEADER_BYTES));
     await finished((done) => log.close(done));
     old?.abandon();
-    world.files.rename(building, to.log);
-    if (world.files.exists(`${building}.idx`)) world.files.remove(`${building}.idx`);
-    world.files.syncDirectory(to.log.slice(0, to.log.lastIndexOf('/')) || '/');
+    publishLog(world.files, building, to.log);
   }
 
   #onlyMember(log: Log, term: number, id: NodeId): Buffer {

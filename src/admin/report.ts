@@ -1,3 +1,4 @@
+import { sourceName } from '../commands/follow/state.ts';
 import type { SnapshotMeta } from '../replica/snapshot/store/meta.ts';
 import { formatRanges } from '../slots/ranges.ts';
 import { heldBy } from '../slots/state.ts';
@@ -108,7 +109,10 @@ function snapshotLines(snapshot: SnapshotReport): string[] {
       sizeText(snapshot.bytes),
   ];
   if (dataset === null) return [...lines, '      not loaded'];
-  const { slotMap } = dataset;
+  const { slotMap, source } = dataset;
+  if (source !== undefined)
+    lines.push(`      follows ${plainText(sourceName(source))}; restore and recover end that`);
+  if (dataset.isPartial === true) lines.push('      a dataset is being imported');
   if (slotMap !== undefined) {
     const slots = formatRanges(heldBy(slotMap, slotMap.self)) || 'none';
     lines.push(`      group ${plainText(slotMap.self)} of a sharded cluster, slots ${slots}`);

@@ -2,13 +2,14 @@ import { createLog } from '../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
+import { sourceName } from '../commands/follow/state.ts';
 import { parseReachable } from '../config/formats.ts';
 import { quoteWord, toByteString } from '../config/words.ts';
 import { nodeIdFromRandom } from '../raft/raft.ts';
 import { newSecret } from '../replica/links/handshake.ts';
 import type { StoredMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
-import type { Address, Random } from '../world/world.ts';
+import type { Address, Files, Random } from '../world/world.ts';
 import type { Place } from './backup-reader.ts';
 import { BackupStore } from './backup-store.ts';
 import { groupFiles, misfit } from './cluster/backup-set.ts';
@@ -18,6 +19,7 @@ import { type NodePaths, nodePaths } from './paths.ts';
 import { damageText, type SnapshotReport } from './report.ts';
 import { countText, timeText } from './sizes.ts';
 import { copySnapshot } from './snapshot-copy.ts';
+import { appendUnfollow, unfollowText } from './source/unfollow.ts';
 import {
   type AdminCommand,
   AdminError,
@@ -50,7 +52,8 @@ lists their addresses. Start them, and link them with balsa-admin cluster create
 The whole file is verified first. The log is written last, so after an interrupted restore
 DIR belongs to no cluster: run the command again.
 
-Keys whose TTL has run out since the backup expire as soon as the new node leads.
+Keys whose TTL has run out since the backup expire as soon as the new node leads. If the cluster
+followed another server (REPLICAOF), the new one does not.
 `;
 
 export const restore: AdminCommand = {
@@ -108,6 +111,7 @@ async function restoreGroups(
   for (const { dir, restoring, checked } of groups) {
     await restoring.write(checked);
     tools.out(`${dir}: ${countText(restoring.dataset?.keys ?? 0, 'key')}`);
+    restoring.tellOfSource();
   }
   tools.out('Move each directory to its machine, and start the servers:\n');
   for (const { dir, address } of groups) tools.out(`  ${startLine(dir, address, logFilename)}`);
@@ -255,9 +259,12 @@ class Restoring {
   async #makeLog({ meta }: StoredMeta): Promise<void> {
     const { files, clock } = this.#tools.world;
     const { index, term, chain, clusterId } = meta;
+    const path = this.#wanted.paths.log;
+    const building = `${path}.restoring`;
     const log = createLog({
       files,
-      path: this.#wanted.paths.log,
+      path: building,
+      replace: true,
       fsync: true,
       clusterId,
       nodeId: this.#nodeId,
@@ -267,7 +274,15 @@ class Restoring {
       base: { index, term, chain },
       hardState: { term, vote: 0 },
     });
+    const source = this.dataset?.source;
+    if (source !== undefined) await appendUnfollow(log, [source.attempt], meta.keyspace.clock);
     await finished((done) => log.close(done));
+    publishLog(files, building, path);
+  }
+
+  tellOfSource(): void {
+    const source = this.dataset?.source;
+    if (source !== undefined) this.#tools.out(unfollowText(sourceName(source)));
   }
 
   /** Tells what there is now and what to do next. */
@@ -279,6 +294,7 @@ class Restoring {
     const keys = countText(report.dataset?.keys ?? 0, 'key');
     out(`${dir} holds entry ${report.index} of cluster ${report.clusterId}: ${keys}`);
     out(`as it was at ${timeText(report.time)}, digest ${report.dataset?.digest}.`);
+    this.tellOfSource();
     out(`It is node ${this.#nodeId} of the new cluster ${this.#clusterId}. Start it:`);
     sayHowToStart(this.#tools, { dir, address, logFilename });
     if (report.dataset?.slotMap === undefined) return;
@@ -287,6 +303,13 @@ class Restoring {
       'This is one group of a sharded cluster. Link it to the others: balsa-admin cluster create',
     );
   }
+}
+
+/** Gives a finished log its name, which makes its folder that of a node. */
+export function publishLog(files: Files, building: string, path: string): void {
+  files.rename(building, path);
+  if (files.exists(`${building}.idx`)) files.rename(`${building}.idx`, `${path}.idx`);
+  files.syncDirectory(folderOf(path));
 }
 
 /** Where others will reach the new node. */

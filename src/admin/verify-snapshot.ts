@@ -18,6 +18,8 @@ import { finished, given } from './waiting.ts';
 const READ = { limit: 2000, maxBytes: 1024 * 1024 } as const;
 /** Further damage is not listed. */
 const MOST_DAMAGES = 100;
+const PARTIAL_DATASET =
+  'it was taken during an import or a full synchronization, and has only a part of the keys. Use another backup';
 
 /** The result of checking a snapshot or a backup. */
 export interface VerifiedSnapshot {
@@ -172,6 +174,7 @@ export async function verifyBackup(tools: AdminTools, path: string): Promise<Ver
       await finished((done) => store.close(done));
     }
   }
+  if (dataset?.isPartial === true) damages.push({ file: path, what: PARTIAL_DATASET });
   const report = snapshotReport(path, stored.meta, { nodeId, dataset });
   return { report, stored, notes: [], damages, places };
 }

@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
-import type { LogIndex, UnixMs } from '../base/ids.ts';
+import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import { SlotView } from '../slots/slot-view.ts';
 import type { SlotState } from '../slots/state.ts';
 import type { Accesses } from './accesses.ts';
@@ -61,6 +61,8 @@ export class Keyspace {
   entryBytes: number | undefined;
   /** Whether {@link LOAD_STATE_KEY} exists, which every command asks. */
   isImporting = false;
+  /** The last entry that this process has applied as part of an import. Not replicated. */
+  importedAt: LogIndex = NO_INDEX;
   /** Set through the log, so the same on every node. */
   streamLimits: StreamLimits = DEFAULT_STREAM_LIMITS;
   /** Null: no replica is fed. */

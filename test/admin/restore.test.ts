@@ -3,9 +3,11 @@ import path from 'node:path';
 import t from 'tap';
 import { finished, given } from '../../src/admin/waiting.ts';
 import { Logger } from '../../src/base/logger.ts';
+import { setLoadState } from '../../src/commands/load/state.ts';
 import { Config } from '../../src/config/config.ts';
 import { type MemberFiles, NodeFiles } from '../../src/server/node/member-files.ts';
 import type { Files } from '../../src/world/world.ts';
+import { Harness } from '../commands/harness.ts';
 import {
   admin,
   CLUSTER_ID,
@@ -229,4 +231,15 @@ t.test('a restore that stops half-way leaves no folder that starts half', async 
       if (last !== null) await close(last);
     }
   }
+});
+
+t.test('a backup that an earlier release took during an import is refused', async (t) => {
+  const harness = new Harness();
+  setLoadState(harness.keyspace, { id: 'x', next: 3, founder: 0 });
+  const file = path.join(folder, 'half');
+  writeBackup(file, await sample(undefined, undefined, harness));
+  const dir = path.join(folder, 'from-half');
+  t.match(await admin(['verify', file]), { status: 1, out: /DAMAGED .* during an import/ });
+  t.match(await admin(['restore', '--dir', dir, file]), { status: 1, error: /during an import/ });
+  t.notOk(existsSync(dir));
 });

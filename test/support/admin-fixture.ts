@@ -146,8 +146,11 @@ async function entriesOf(disk: SnapshotDisk): Promise<readonly SnapshotEntry[]> 
 }
 
 /** A snapshot of {@link fill}, made in two checkpoints. */
-export async function sample(stores?: SnapshotStores, folder = 'snapshot'): Promise<Sample> {
-  const harness = new Harness();
+export async function sample(
+  stores?: SnapshotStores,
+  folder = 'snapshot',
+  harness: Harness = new Harness(),
+): Promise<Sample> {
   const later = (callback: () => void): void => {
     setImmediate(callback);
   };

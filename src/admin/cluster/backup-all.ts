@@ -52,7 +52,8 @@ export async function backUpAll(
       return DONE;
     }
     empty(tools, partial);
-    if (attempt === MAX_ATTEMPTS || /cannot be written|NOPERM/.test(why)) throw new AdminError(why);
+    if (attempt === MAX_ATTEMPTS || /cannot be written|cannot back up|NOPERM/.test(why))
+      throw new AdminError(why);
     tools.error(`balsa-admin: note: starting over: ${why}`);
     await nodes.pause(attempt * 100);
     cluster = await working(nodes, await resurvey(nodes, cluster));

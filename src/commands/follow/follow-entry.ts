@@ -23,14 +23,14 @@ export type FollowStep =
   /** Unless it is forced, not in the middle of a load or after a halt. */
   | { readonly kind: 'promote'; readonly isForced: boolean };
 
-type Operation =
+export type FollowOperation =
   | { readonly kind: 'follow'; readonly host: string; readonly port: number }
   /** A leader has acted on this `replicaof` line of its configuration. */
   | { readonly kind: 'line'; readonly line: string }
   | (FollowStep & { readonly attempt: number });
 
 interface FollowEntry {
-  readonly operation: Operation;
+  readonly operation: FollowOperation;
   /** The records of a piece. */
   readonly bytes: Buffer;
   readonly items: readonly SourceItem[];
@@ -40,10 +40,10 @@ export const FOLLOW_ENTRY = 'raft.follow';
 const NO_BYTES: Buffer = Buffer.alloc(0);
 const LOAD_ID = 'source';
 
-const ALREADY = new SimpleString('OK Already connected to specified master');
+export const ALREADY: SimpleString = new SimpleString('OK Already connected to specified master');
 const OUTDATED = new ErrorReply('ERR the state of replication has changed meanwhile: try again');
 
-export function followArgs(operation: Operation, bytes: Buffer = NO_BYTES): Args {
+export function followArgs(operation: FollowOperation, bytes: Buffer = NO_BYTES): Args {
   return Args.of([FOLLOW_ENTRY, JSON.stringify(operation), bytes]);
 }
 
@@ -60,7 +60,7 @@ export function followEntry(table: CommandTable): DataCommand {
     complexity: 'That of its commands',
     syntax: 'operation bytes',
     parse(args) {
-      const operation = JSON.parse(args.string(1)) as Operation;
+      const operation = JSON.parse(args.string(1)) as FollowOperation;
       if (operation.kind !== 'stream') return { operation, bytes: args.bytes(2), items: [] };
       const items = readSourceItems(table, args.buffer.subarray(args.start(2), args.end(2)));
       return isError(items) ? items : { operation, bytes: NO_BYTES, items };
@@ -97,7 +97,7 @@ function dropCopy(context: RunContext): void {
 function follow(
   { keyspace }: RunContext,
   state: FollowState | null,
-  { host, port }: Operation & { kind: 'follow' },
+  { host, port }: FollowOperation & { kind: 'follow' },
 ): Reply {
   const refusal = entryExclusion(keyspace, 'following');
   if (refusal !== null) return refusal;

@@ -32,6 +32,7 @@ export function loadState({ programs }: Keyspace): LoadState | null {
 /** Null: no load is under way any more. */
 export function setLoadState(keyspace: Keyspace, state: LoadState | null): void {
   const { programs } = keyspace;
+  if (keyspace.isImporting) keyspace.importedAt = keyspace.index;
   keyspace.isImporting = state !== null;
   if (state === null) programs.delete(LOAD_STATE_KEY, 0);
   else programs.set(LOAD_STATE_KEY, JSON.stringify(state), 0);

@@ -19,6 +19,9 @@ export const IDLE_MS = 60_000;
 const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
 const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');
 const ENDED = new ErrorReply('ERR the backup was ended');
+const IMPORTING = new ErrorReply(
+  'ERR cannot back up: an import or a full synchronization is under way, so keys are missing. Try again when it has ended',
+);
 
 type Done = (reply: Reply) => void;
 
@@ -56,15 +59,23 @@ export class BackupRun {
     this.#lastUse = clock.monotonic();
     this.#fresh = new FreshSnapshot(replica, clock, (outcome) => {
       if (isError(outcome)) this.end(outcome);
+      else if (this.#mayBePartial(outcome)) this.end(IMPORTING);
       else this.#open(outcome);
     });
+  }
+
+  /** An import may have begun and ended while the snapshot was written. */
+  #mayBePartial({ stored }: SnapshotSource): boolean {
+    const { isImporting, importedAt } = this.#replica.keyspace;
+    return isImporting || importedAt > stored.meta.index;
   }
 
   /** Called periodically: goes on if it can, or ends if it must. */
   look(): void {
     if (this.isOver) return;
-    if (this.#snapshot === null) this.#fresh.look();
-    else this.#lookAtSnapshot(this.#snapshot);
+    if (this.#snapshot !== null) this.#lookAtSnapshot(this.#snapshot);
+    else if (this.#replica.keyspace.isImporting) this.end(IMPORTING);
+    else this.#fresh.look();
   }
 
   #lookAtSnapshot(snapshot: OutgoingSnapshot): void {

@@ -4,6 +4,7 @@ import type { FeedState } from '../../../keyspace/feed.ts';
 import { RDB_VERSION_7_4 } from '../../../keyspace/rdb/rdb-type.ts';
 import { versionFor } from '../../../redis-files/rdb-writer.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import type { Translating } from '../../../replica/snapshot/store/snapshot-records.ts';
 import type { SnapshotSource } from '../../../replica/snapshot/transfer/outgoing.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
@@ -13,7 +14,6 @@ import type { World } from '../../../world/world.ts';
 import { ALL_SLOTS } from '../../groups/founding.ts';
 import { IDLE_MS } from '../backup-run.ts';
 import { FreshSnapshot } from '../fresh-snapshot.ts';
-import type { Translating } from './snapshot-records.ts';
 import { NotExportable, Translation } from './translation.ts';
 
 /** Limits of one read from the store. */

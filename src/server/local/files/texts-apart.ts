@@ -1,6 +1,9 @@
 import { ByteReader, Malformed } from '../../../keyspace/snapshot/byte-reader.ts';
 import type { TextReference } from '../../../keyspace/snapshot/text-reference.ts';
-import type { SnapshotRecords, Translating } from './snapshot-records.ts';
+import type {
+  SnapshotRecords,
+  Translating,
+} from '../../../replica/snapshot/store/snapshot-records.ts';
 
 interface SavedText {
   readonly key: string;

@@ -23,9 +23,12 @@ import { decodeValue, Reference } from '../../../keyspace/value-codec.ts';
 import { MAX_HELD_BYTES } from '../../../redis-files/window.ts';
 import type { StoredMeta } from '../../../replica/snapshot/store/meta.ts';
 import { recordRange } from '../../../replica/snapshot/store/record.ts';
+import {
+  SnapshotRecords,
+  type Translating,
+} from '../../../replica/snapshot/store/snapshot-records.ts';
 import { slotOfKey } from '../../../slots/key-slot.ts';
 import { SlotView } from '../../../slots/slot-view.ts';
-import { SnapshotRecords, type Translating } from './snapshot-records.ts';
 import { TextsApart } from './texts-apart.ts';
 
 /** The snapshot cannot be exported, though nothing is wrong with it. */

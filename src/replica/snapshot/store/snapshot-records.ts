@@ -1,7 +1,7 @@
 import { Malformed } from '../../../keyspace/snapshot/byte-reader.ts';
-import { type Piece, readPiece } from '../../../replica/snapshot/store/record.ts';
-import { behind } from '../../../replica/snapshot/store/record-scan.ts';
 import type { SnapshotEntry, SnapshotRange } from '../../../world/snapshot-store.ts';
+import { type Piece, readPiece } from './record.ts';
+import { behind } from './record-scan.ts';
 
 /**
  * What a translation needs next: the first entries of a range, with which it is resumed; that these
