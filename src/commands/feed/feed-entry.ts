@@ -19,6 +19,8 @@ export type FeedOperation =
       readonly source: string;
       readonly offset: number;
     }
+  /** From level 3 on: says SELECT 0, because an inherited stream may have selected any database. */
+  | { readonly kind: 'select' }
   /** The node has replicas. They get a PING, or are asked for their offsets. */
   | { readonly kind: 'ping' | 'acks' }
   /** Ends the feed, unless a replica was heard of meanwhile. */
@@ -67,6 +69,7 @@ function run(keyspace: Keyspace, operation: FeedOperation): void {
         start(keyspace, operation.feed, operation.offset);
       return;
     }
+    case 'select':
     case 'ping':
     case 'acks':
       if (feed !== null) feed.keptAt = clock;

@@ -37,8 +37,8 @@ export class Recorder implements FeedRecorder, Call {
   readonly keyspace: Keyspace;
   readonly out: EffectWriter = new EffectWriter();
   readonly expiredNames: string[] = [];
-  /** The entry asks for a PING even if it has no effect, or for acknowledgements. */
-  wants: 'ping' | 'acks' | null = null;
+  /** The entry asks for a PING even if it has no effect, for acknowledgements, or for SELECT 0. */
+  wants: 'ping' | 'acks' | 'select' | null = null;
   // The call. It is reused, as commands with effects do not run each other.
   command: DataCommand = undefined as never;
   request: unknown = null;

@@ -11,6 +11,7 @@ import { Backlog } from './backlog.ts';
 const MULTI: Buffer = encodeCommand(['MULTI']);
 const EXEC: Buffer = encodeCommand(['EXEC']);
 const GETACK: Buffer = encodeCommand(['REPLCONF', 'GETACK', '*']);
+const SELECT: Buffer = encodeCommand(['SELECT', '0']);
 const SECOND = 1000;
 /** Entries whose offsets are remembered. */
 const REMEMBERED = 16_384;
@@ -61,6 +62,7 @@ export class RunningFeed {
     this.#append(out.buffer, out.length);
     if (out.count > 1) this.#append(EXEC);
     if (wants === 'acks') this.#append(GETACK);
+    if (wants === 'select') this.#append(SELECT);
     if (out.hasFieldDeadlines) state.fieldsAt = state.offset;
     recorder.reset();
     this.#last = index;

@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { feedArgs } from '../../../commands/feed/feed-entry.ts';
 import type {
   LocalReplicas,
@@ -127,16 +128,23 @@ export class Replicas implements LocalReplicas {
     return count;
   }
 
-  /** The feed starts ahead of the entry that allows writes, so the old source misses none. */
+  /**
+   * The feed starts ahead of the entry that allows writes, so the old source misses none. Level 2 cannot
+   * reset the database that the source's replicas have selected, so there they all synchronize again.
+   */
   #takeOver(replica: Replica, link: ReplicaLink, { id, offset }: Resumption): void {
     const feed = this.#entries.newIdentity(replica);
-    if (replica.servesReads && replica.raft.acceptsProposals && replica.space.refusal === null) {
+    const { servesReads, raft, space, keyspace } = replica;
+    const inherits = keyspace.level > SECOND_LEVEL;
+    if (inherits && servesReads && raft.acceptsProposals && space.refusal === null) {
       replica.appender.own(feedArgs({ kind: 'inherit', feed, source: id, offset }));
+      replica.appender.own(feedArgs({ kind: 'select' }));
       replica.touch();
     }
     this.#files.following.takeOver({ id, offset }, (reply) => {
       if (isError(reply)) link.refuse(reply);
-      else link.inherits(feed.id);
+      else if (inherits) link.inherits(feed.id);
+      else link.start();
     });
   }
 
