@@ -37,6 +37,7 @@ async function main(): Promise<void> {
     view: openLevelMirror,
     removeDirectory: rmdirSync,
     out: (text) => stdout.write(`${text}\n`),
+    whenWritten: (done) => stdout.write('', (error) => error ?? done()),
     error: (text) => stderr.write(`${text}\n`),
     progress,
     ask,

@@ -17,6 +17,8 @@ export interface AdminTools {
   /** Write to standard output and standard error: whole lines, without line feeds. */
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;
+  /** Calls back once all of {@link out} so far has left this process. Absent: `out` never waits. */
+  readonly whenWritten?: (done: () => void) => void;
   /** Replaces the previous text on a terminal; an empty text clears it. */
   readonly progress: (text: string) => void;
   /** Asks the user, and resolves to the line typed or piped in. */

@@ -66,7 +66,7 @@ function printerOf(tools: AdminTools, { values }: Options): Sink {
   const after = text === undefined ? null : parsePosition(text);
   if (text !== undefined && after === null)
     throw new UsageError(`--after takes the position of a line, ID:OFFSET:DB, not '${text}'`);
-  return new Printer(tools.out, after);
+  return new Printer(tools, after);
 }
 
 async function archiveOf(tools: AdminTools, options: Options): Promise<Sink> {
@@ -112,7 +112,7 @@ async function follow(
       });
     });
     if (!(error instanceof Broken || error instanceof SourceError)) throw error;
-    sink.sync();
+    await new Promise<void>((resolve) => sink.sync(resolve));
     const problem = `cannot follow ${name}: ${error.message}`;
     if (refusesLogin(error))
       throw new AdminError(login.password === '' ? `${problem}: ${login.hint}` : problem);

@@ -146,7 +146,12 @@ export class Archive implements Sink {
     current.position = changes.at(-1)?.position ?? current.position;
   }
 
-  sync(): void {
+  sync(done?: () => void): void {
+    this.#mark();
+    done?.();
+  }
+
+  #mark(): void {
     if (this.#current === null) return;
     const { path, file, position, size, time, usesOwnClock } = this.#current;
     const mark = `${positionText(position)} ${size} ${time} ${usesOwnClock ? 'own' : 'source'}\n`;

@@ -33,8 +33,10 @@ export interface Sink {
   /** `place`: what the file stands for. Its last `surplus` bytes do not belong to it. */
   fileEnds(place: Omit<Position, 'db'>, surplus: number): void;
   take(changes: readonly Change[]): void;
-  /** Makes all that it has taken durable. */
-  sync(): void;
+  /** Makes all that it has taken durable, or hands it to its reader. `done` may be called at once. */
+  sync(done?: () => void): void;
+  /** It holds too much: the source is not read until the next {@link sync} is done. */
+  readonly isFull?: boolean;
 }
 
 export function positionText({ id, offset, db }: Position): string {

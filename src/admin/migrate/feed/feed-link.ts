@@ -36,6 +36,10 @@ export class FeedLink implements SourceEvents {
   #place = { id: '', offset: 0 };
   #reader: ChangeReader | null = null;
   #silentUntil: number;
+  /** The offset of what the sink has finished with. */
+  #durable = 0;
+  #isSyncing = false;
+  #isPaused = false;
   #isOver = false;
 
   constructor(login: Login, address: Address, sink: Sink, events: LinkEvents) {
@@ -94,7 +98,11 @@ export class FeedLink implements SourceEvents {
     const reader = this.#reader;
     if (reader === null) return;
     this.#sink.take(reader.push(bytes));
-    if (reader.isAsked) this.#acknowledge();
+    if (this.#sink.isFull === true && !this.#isPaused) {
+      this.#isPaused = true;
+      this.#socket.pause();
+    }
+    if (reader.isAsked || this.#isPaused) this.#acknowledge();
   }
 
   #begin(hasGap: boolean): void {
@@ -106,16 +114,36 @@ export class FeedLink implements SourceEvents {
   }
 
   #acknowledge(): void {
-    if (this.#reader === null) return;
-    this.#reader.isAsked = false;
-    this.#sink.sync();
-    this.send(encodeCommand(['REPLCONF', 'ACK', String(this.#sink.position?.offset)]));
+    const reader = this.#reader;
+    if (reader === null || this.#isSyncing) return;
+    const offset = this.#sink.position?.offset ?? 0;
+    reader.isAsked = false;
+    this.#isSyncing = true;
+    this.#sink.sync(() => this.#attempt(() => this.#synced(reader, offset)));
+  }
+
+  #synced(reader: ChangeReader, offset: number): void {
+    this.#isSyncing = false;
+    this.#durable = offset;
+    this.#report();
+    if (reader.isAsked || this.#sink.isFull === true) this.#acknowledge();
+    else if (this.#isPaused) {
+      this.#isPaused = false;
+      this.#socket.resume();
+    }
+  }
+
+  #report(): void {
+    this.send(encodeCommand(['REPLCONF', 'ACK', String(this.#durable)]));
   }
 
   #tick(): void {
     const { clock, timers } = this.#login.world;
     this.#timer = timers.after(ACK_MS, () => this.#tick());
+    if (this.#isPaused) this.#silentUntil = clock.monotonic() + SILENCE_MS;
     if (clock.monotonic() > this.#silentUntil) this.#end(new Broken('it does not answer'));
+    // The source drops a replica that is silent.
+    else if (this.#isSyncing) this.#report();
     else this.#attempt(() => this.#acknowledge());
   }
 

@@ -2,20 +2,28 @@ import { FileProblem } from '../../../redis-files/problem.ts';
 import { RdbReader } from '../../../redis-files/rdb-reader.ts';
 import type { Position } from '../../../redis-files/source-protocol.ts';
 import type { Args } from '../../../resp/args.ts';
+import type { AdminTools } from '../../tools.ts';
 import { type Change, positionText, type Sink } from './changes.ts';
 
 /** An RDB file names the database of the stream within so many bytes. */
 const HEAD_BYTES = 4096;
+/** Characters that may wait for a slow reader. */
+const MAX_UNWRITTEN: number = 1024 * 1024;
+
+type Output = Pick<AdminTools, 'out' | 'whenWritten'>;
 
 /** Writes a line of JSON for each change. */
 export class Printer implements Sink {
   readonly wantsKeys = false;
   position: Position | null;
-  readonly #out: (text: string) => void;
+  readonly #output: Output;
+  /** Characters printed, and how many of them are known to have left this process. */
+  #printed = 0;
+  #written = 0;
   #head: Buffer = Buffer.alloc(0);
 
-  constructor(out: (text: string) => void, after: Position | null) {
-    this.#out = out;
+  constructor(output: Output, after: Position | null) {
+    this.#output = output;
     this.position = after;
   }
 
@@ -44,7 +52,25 @@ export class Printer implements Sink {
     this.position = changes.at(-1)?.position ?? this.position;
   }
 
-  sync(): void {}
+  get isFull(): boolean {
+    return this.#printed - this.#written > MAX_UNWRITTEN;
+  }
+
+  sync(done?: () => void): void {
+    const printed = this.#printed;
+    const written = (): void => {
+      this.#written = printed;
+      done?.();
+    };
+    const { whenWritten } = this.#output;
+    if (whenWritten === undefined) written();
+    else whenWritten(written);
+  }
+
+  #out(text: string): void {
+    this.#printed += text.length;
+    this.#output.out(text);
+  }
 }
 
 function lineOf({ position, time, effects }: Change): string {
