@@ -25,6 +25,7 @@ export class AofReader {
   offset: number;
   /** The last `#TS:` annotation before it, in seconds since the epoch; null: there was none. */
   time: number | null = null;
+  firstTime: number | null = null;
   readonly #window: Window;
 
   constructor(window: Window) {
@@ -47,6 +48,7 @@ export class AofReader {
       }
       const stamp = /^#TS:(\d{1,15})\r?\n$/.exec(window.buffer.latin1Slice(window.mark, window.at));
       if (stamp !== null) this.time = Number(stamp[1]);
+      this.firstTime ??= this.time;
     }
     this.#command();
     return true;

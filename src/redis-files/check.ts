@@ -28,6 +28,8 @@ export interface Target {
   readonly databases: number;
   /** Keys that have expired by now take no memory. */
   readonly now: number;
+  /** Hears of each key in the file. */
+  readonly sawKey?: ((db: number, key: string) => void) | undefined;
 }
 
 /** What a file holds. */
@@ -116,6 +118,7 @@ export class RdbCheck implements Contents {
     const isExpired = file.deadline !== undefined && file.deadline <= now;
     const group = groupOf(file, routing);
     if (file.part === WHOLE || file.part === PART_LAST) {
+      this.#target.sawKey?.(file.db, this.#reader().text());
       const counts = this.counts[group];
       if (isExpired) this.expired++;
       else {

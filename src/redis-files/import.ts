@@ -1,5 +1,6 @@
 import type { FeatureLevel } from '../base/feature-level.ts';
 import { PieceLoader } from '../commands/load/piece.ts';
+import type { Renames } from '../commands/policy/renames.ts';
 import type { Scripts } from '../lua/scripts.ts';
 import { beginsCommand } from './aof-reader.ts';
 import { type Contents, RdbCheck, type Target } from './check.ts';
@@ -16,13 +17,15 @@ export interface ImportSetup extends Leniency, Target {
   readonly scripts: (level: FeatureLevel) => Scripts;
   /** An incomplete command at the very end is left out, instead of being refused. */
   readonly dropsTornTail: boolean;
+  /** The `rename-command` lines of the server that wrote the files. */
+  readonly renames: Renames;
   /** In seconds since the epoch: writes that are annotated with a later time are left out. */
   readonly until?: number | undefined;
 }
 
 /** The times that files tell of, in seconds since the epoch; null: they tell none. */
 export interface Span {
-  /** When the RDB data was made. */
+  /** When the RDB data was made, or else the first annotation: nothing earlier can be told. */
   first: number | null;
   /** The last annotation that was read: it is after `until` if writes were left out. */
   last: number | null;
@@ -45,6 +48,8 @@ export class Import {
   /** Known after {@link check}. */
   readonly span: Span = { first: null, last: null };
   readonly #files: readonly InputFile[];
+  /** The only one that a crash may have cut short. It may be empty. */
+  readonly #last: InputFile | undefined;
   readonly #setup: ImportSetup;
   /** For reading again what has been reported once. */
   readonly #quiet: Leniency;
@@ -55,6 +60,7 @@ export class Import {
 
   constructor(files: readonly InputFile[], setup: ImportSetup) {
     this.#files = files.filter(({ size }) => size > 0);
+    this.#last = files.at(-1);
     this.#setup = setup;
     this.#quiet = { skipsUnsupported: setup.skipsUnsupported, warn: () => {} };
   }
@@ -148,17 +154,18 @@ export class Import {
 
   *#replayAll(): Steps<Scratch> {
     const { databases, scripts, dropsTornTail, skipsUnsupported, warn, now } = this.#setup;
-    const { until = Number.POSITIVE_INFINITY } = this.#setup;
+    const { until = Number.POSITIVE_INFINITY, renames } = this.#setup;
     const scratch = new Scratch(databases, scripts);
     this.#replayed = scratch;
     let before = 0;
     for (const file of this.#files) {
       const hasBase = file === this.#files[0] && isRdb(file);
       const window = hasBase ? yield* this.#loadBase(file, scratch) : commandsOf(file);
-      const mayBeTorn = dropsTornTail && file === this.#files.at(-1);
-      const setup = { file: file.path, mayBeTorn, skipsUnsupported, warn, now, until };
+      const mayBeTorn = dropsTornTail && file === this.#last;
+      const setup = { file: file.path, mayBeTorn, skipsUnsupported, warn, now, until, renames };
       const replay = new Replay(window, scratch, setup);
       while (replay.step()) yield (before + window.offset) / this.bytes;
+      this.span.first ??= replay.firstTime;
       this.span.last = replay.time ?? this.span.last;
       if (replay.isCut) break;
       before += file.size;

@@ -4,7 +4,7 @@ import { readManifest } from './manifest.ts';
 import { FileProblem } from './problem.ts';
 import type { ByteSource } from './window.ts';
 
-const MANIFEST = '.manifest';
+export const MANIFEST = '.manifest';
 const MAX_MANIFEST_BYTES: number = 1024 * 1024;
 
 /** A file as long as it was when it was opened: Redis may still append to it, or replace it. */
@@ -86,7 +86,8 @@ function manifestIn(files: Files, path: string): string | null {
   );
 }
 
-function listedIn(files: Files, manifest: string): readonly string[] {
+/** The paths of a manifest's files, in the order of loading. */
+export function listedIn(files: Files, manifest: string): readonly string[] {
   const file = new InputFile(files, manifest);
   try {
     if (file.size > MAX_MANIFEST_BYTES) throw new FileProblem(`${manifest} is not an AOF manifest`);

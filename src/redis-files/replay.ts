@@ -2,6 +2,7 @@ import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
 import { namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
+import type { Renames } from '../commands/policy/renames.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
 import type { Args } from '../resp/args.ts';
 import { type ErrorReply, isError } from '../resp/reply.ts';
@@ -25,6 +26,7 @@ const MAX_SHOWN_CHARS = 200;
 
 export interface ReplaySetup extends Leniency {
   readonly file: string;
+  readonly renames: Renames;
   /** Its last command may be incomplete, as after a crash. */
   readonly mayBeTorn: boolean;
   /** For commands that count from the present. */
@@ -58,6 +60,11 @@ export class Replay {
     return this.#reader.time;
   }
 
+  /** That of the first one. */
+  get firstTime(): number | null {
+    return this.#reader.firstTime;
+  }
+
   /** It has ended before the first write that is later than wanted. */
   get isCut(): boolean {
     return (this.#reader.time ?? 0) > this.#setup.until;
@@ -66,12 +73,12 @@ export class Replay {
   /** Runs some more. False at the end. Throws a `FileProblem`. */
   step(): boolean {
     const reader = this.#reader;
-    const { file, mayBeTorn, warn } = this.#setup;
+    const { file, mayBeTorn, warn, renames } = this.#setup;
     try {
       for (const until = reader.offset + STEP_BYTES; reader.offset < until; ) {
         const hasMore = reader.next();
         if (this.isCut) return false;
-        if (hasMore) this.#take(reader.args, reader.offset);
+        if (hasMore) this.#take(renames.fromSource(reader.args), reader.offset);
         else if (this.#multi === null) return false;
         else throw new Truncated();
       }

@@ -1,5 +1,6 @@
 import { asUnixMs } from '../../src/base/ids.ts';
 import { PieceLoader } from '../../src/commands/load/piece.ts';
+import { Renames } from '../../src/commands/policy/renames.ts';
 import { digest } from '../../src/keyspace/digest.ts';
 import type { Contents } from '../../src/redis-files/check.ts';
 import { Import, type ImportSetup } from '../../src/redis-files/import.ts';
@@ -131,6 +132,7 @@ export function imported(
     scripts,
     skipsUnsupported: false,
     dropsTornTail: true,
+    renames: new Renames(),
     warn: (text) => warnings.push(text),
     ...setup,
   });

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { Renames } from '../../commands/policy/renames.ts';
 import type { Contents } from '../../redis-files/check.ts';
 import { Import, type ImportSetup } from '../../redis-files/import.ts';
 import { type InputFile, openInput } from '../../redis-files/input.ts';
@@ -17,6 +18,7 @@ import {
 import { baseFor } from './archive/bases.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { addressOption, fieldsOf, LOGIN_HELP, LOGIN_OPTIONS, loginOf } from './connection.ts';
+import { wholeDatasets } from './datasets.ts';
 import { type Layout, readLayout } from './layout.ts';
 import { LoadLink } from './load-link.ts';
 import { Meter, percentText } from './meter.ts';
@@ -35,6 +37,7 @@ get a LOADING error.
   --skip-unsupported    list and leave out what balsa lacks, such as the values of modules
   --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
                         Needs an archive, or an append-only file with timestamps
+  --renamed OLD=NEW,... the rename-command lines of the server that wrote an append-only file
   --abort               end an interrupted import, and leave the cluster empty
 ${LOGIN_HELP}
 
@@ -46,7 +49,7 @@ export const importCommand: AdminCommand = {
   help: HELP,
   run: async (args, tools) => {
     const options = readOptions(args, {
-      values: ['to', 'until', ...LOGIN_OPTIONS],
+      values: ['to', 'until', 'renamed', ...LOGIN_OPTIONS],
       flags: ['replace', 'skip-unsupported', 'abort', 'tls'],
     });
     const to = addressOption(options, 'to');
@@ -59,17 +62,21 @@ export const importCommand: AdminCommand = {
     const until = untilOption(options);
     if (aborts && until !== undefined)
       throw new UsageError('--abort and --until exclude each other');
+    const renames = renamesOption(options);
     const inputs: Input[] = [];
     const links: LoadLink[] = [];
     try {
-      for (const path of options.words) inputs.push(open(tools, path, until));
+      const missing = options.words.find((path) => !tools.world.files.exists(path));
+      if (missing !== undefined) throw new LookError(`${missing} does not exist`);
+      for (const path of wholeDatasets(tools.world.files, options.words))
+        inputs.push(open(tools, path, until));
       const login = loginOf(tools, options);
       const layout = await readLayout(login, to);
       if (layout.groups.length === 0)
         throw new AdminError('no group of the cluster holds any slots yet');
       links.push(...layout.groups.map((nodes) => new LoadLink(login, nodes)));
       if (aborts) await abort(tools, links);
-      else await new ImportRun({ tools, options, layout, links, until }).run(inputs);
+      else await new ImportRun({ tools, options, layout, links, until, renames }).run(inputs);
       return DONE;
     } finally {
       for (const each of [...links, ...inputs.flatMap(({ files }) => files)]) each.close();
@@ -77,16 +84,27 @@ export const importCommand: AdminCommand = {
   },
 };
 
+function renamesOption({ values }: Options): Renames {
+  const renames = new Renames();
+  for (const pair of values.get('renamed')?.toLowerCase().split(',') ?? []) {
+    const [, canonical, name] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
+    if (canonical === undefined || name === undefined)
+      throw new UsageError('--renamed takes pairs with commas, such as FLUSHDB=wipe,DEL=drop');
+    renames.set(canonical, name);
+  }
+  return renames;
+}
+
 interface Input {
+  readonly path: string;
   readonly files: readonly InputFile[];
   /** In an archive: when its next base was made. */
   readonly nextBase: number | null;
 }
 
 function open({ world }: AdminTools, path: string, until: number | undefined): Input {
-  if (!world.files.exists(path)) throw new LookError(`${path} does not exist`);
   const base = baseFor(world.files, path, until);
-  return { files: openInput(world.files, base?.path ?? path), nextBase: base?.next ?? null };
+  return { path, files: openInput(world.files, base?.path ?? path), nextBase: base?.next ?? null };
 }
 
 async function abort(tools: AdminTools, links: readonly LoadLink[]): Promise<void> {
@@ -113,6 +131,7 @@ interface RunSetup {
   readonly layout: Layout;
   readonly links: readonly LoadLink[];
   readonly until: number | undefined;
+  readonly renames: Renames;
 }
 
 class ImportRun {
@@ -125,7 +144,7 @@ class ImportRun {
   }
 
   async run(inputs: readonly Input[]): Promise<void> {
-    const { tools, options, layout, until } = this.#setup;
+    const { tools, options, layout, until, renames } = this.#setup;
     const { databases, isEmpty } = await this.#lookAtCluster();
     const setup: ImportSetup = {
       routing: layout.routing,
@@ -135,11 +154,12 @@ class ImportRun {
       skipsUnsupported: options.values.has('skip-unsupported'),
       dropsTornTail: true,
       until,
+      renames,
       warn: (text) => this.#meter.warn(text),
     };
-    const sources = inputs.map(({ files, nextBase }, i) => ({
+    const sources = inputs.map(({ path, files, nextBase }) => ({
       nextBase,
-      path: options.words[i] ?? '',
+      path,
       data: new Import(files, setup),
     }));
     const quick = isEmpty && until === undefined ? await this.#inOnePass(sources) : null;
@@ -156,7 +176,7 @@ class ImportRun {
       sizeText(sum(sources.map(({ data }) => data.bytes))),
       this.#meter.elapsed,
     ];
-    const name = sources.length === 1 ? options.words[0] : `${sources.length} files`;
+    const name = sources.length === 1 ? sources[0]?.path : `${sources.length} files`;
     this.#meter.finish(`${name}: ${parts.join(', ')}`);
   }
 

@@ -32,6 +32,14 @@ export class Renames {
     return this.#canonical.get(name) ?? (this.#names.has(name) ? null : name);
   }
 
+  /**
+   * A command that a Redis with the same renames has logged or replicated. It uses the new name for what a
+   * client has sent, and the canonical one for what it has rewritten.
+   */
+  fromSource(args: Args): Args {
+    return this.isEmpty ? args : (this.translate(args) ?? args);
+  }
+
   /** `args` with the canonical name as argument `at`; null if the name there was taken away. */
   translate(args: Args, at = 0): Args | null {
     const name = args.string(at).toLowerCase();

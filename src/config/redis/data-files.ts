@@ -13,13 +13,29 @@ function inDir({ settings: { dir } }: Config, name: string): string {
   return dir === '' || dir === '.' ? name : `${dir}/${name}`;
 }
 
-/** What a new cluster loads: with `appendonly yes` the append-only file, otherwise the RDB file. */
-export function redisDataPath(config: Config, files: Folder): string | null {
+function aofPaths(config: Config): string[] {
   const aof = setting(config, 'appendfilename');
   const manifest = `${setting(config, 'appenddirname')}/${aof}.manifest`;
-  const names = setting(config, 'appendonly') === 'yes' ? [manifest, aof] : [];
-  const paths = [...names, setting(config, 'dbfilename')].map((name) => inDir(config, name));
+  return [manifest, aof].map((name) => inDir(config, name));
+}
+
+/** What a new cluster loads: with `appendonly yes` the append-only file, otherwise the RDB file. */
+export function redisDataPath(config: Config, files: Folder): string | null {
+  const aofs = setting(config, 'appendonly') === 'yes' ? aofPaths(config) : [];
+  const paths = [...aofs, inDir(config, setting(config, 'dbfilename'))];
   return paths.find((path) => files.exists(path)) ?? null;
+}
+
+/** Null unless the RDB file is loaded although `dir` has an append-only file, which is usually newer. */
+export function ignoredAofWarning(config: Config, files: Folder): string | null {
+  const path = redisDataPath(config, files);
+  if (path !== inDir(config, setting(config, 'dbfilename'))) return null;
+  const found = aofPaths(config).find((aof) => files.exists(aof));
+  if (found === undefined) return null;
+  return (
+    `WARNING: ${found} is NOT loaded, because appendonly is no. It may have later writes than ${path}: ` +
+    'to load it instead, create the cluster with appendonly yes'
+  );
 }
 
 /** For a node without a Raft log: what will become of Redis's data in `dir`. Null: there is none. */
@@ -29,7 +45,8 @@ export function redisDataWarning(config: Config, exists: Folder['exists']): stri
   if (log !== '' && files.exists(log.startsWith('/') ? log : inDir(config, log))) return null;
   const path = redisDataPath(config, files);
   if (path !== null) {
-    return `${path} is loaded if this node creates a cluster, and ignored if it joins one`;
+    const fate = `${path} is loaded if this node creates a cluster, and ignored if it joins one`;
+    return [fate, ignoredAofWarning(config, files) ?? []].flat().join('. ');
   }
   const configured = ['appenddirname', 'appendfilename'].map((name) => setting(config, name));
   const found = [...new Set([...configured, 'dump.rdb', 'appendonlydir', 'appendonly.aof'])].filter(

@@ -132,6 +132,7 @@ export class FoundingLoad {
       now: world.clock.wall(),
       scripts: world.scripts,
       skipsUnsupported: false,
+      renames: config.renames,
       dropsTornTail: config.get(['aof-load-truncated'])[0]?.[1] !== 'no',
       warn: (text) => {
         if (++warnings <= MAX_WARNINGS) logger.warning(text);
