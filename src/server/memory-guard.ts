@@ -95,6 +95,11 @@ export class MemoryGuard {
     return evictor.isFull ? OOM : null;
   }
 
+  /** Whether the heap or the machine is nearly full, whatever `maxmemory` says. */
+  get isExhausted(): boolean {
+    return this.#isFull;
+  }
+
   /**
    * Bytes that all clients together may hold in commands and replies: `maxmemory-clients`, or by
    * default a part of what the node may use, less while that is nearly full.

@@ -4,6 +4,8 @@ import type { Reply } from '../../resp/reply.ts';
 export interface LocalFollowing {
   /** As ROLE names the state of the link. */
   readonly linkState: 'connect' | 'connecting' | 'sync' | 'connected';
+  /** Which node of this cluster has this address; null: none. */
+  memberAt(address: { readonly host: string; readonly port: number }): 'leader' | 'other' | null;
   /** REPLICAOF NO ONE. */
   promote(isForced: boolean, done: (reply: Reply) => void): void;
   /** The source has stopped its writes at this place, and asks to be the replica from now on. */

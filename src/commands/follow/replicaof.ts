@@ -5,10 +5,13 @@ import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { DEFERRED, type Deferred } from '../local.ts';
-import { followArgs } from './follow-entry.ts';
+import { ALREADY, followArgs } from './follow-entry.ts';
 
 const BAD_PORT = new ErrorReply('ERR Invalid master port');
 const BAD_HOST = new ErrorReply('ERR Invalid master host');
+const OWN_NODE = new ErrorReply(
+  'ERR that is a node of this cluster, and not its leader. To make it the leader, send FAILOVER TO host port to the leader',
+);
 const NEEDS_LEVEL_2 = new ErrorReply(
   'ERR following a Redis needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and ' +
     'check raft.max-feature-level',
@@ -29,6 +32,9 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   if (isError(port) || port < 1 || port > 65_535) return BAD_PORT;
   const host = args.string(1);
   if (!/^[\w.:%-]{1,255}$/.test(host)) return BAD_HOST;
+  // Scripts for Redis point each replica at the master. A follower is there already.
+  const member = node.saving.files.following.memberAt({ host, port });
+  if (member !== null) return member === 'leader' ? ALREADY : OWN_NODE;
   const refusal =
     node.admin.stateError() ?? (node.keyspace?.level === FIRST_LEVEL ? NEEDS_LEVEL_2 : null);
   return refusal ?? context.internal(followArgs({ kind: 'follow', host, port }));

@@ -54,6 +54,24 @@ export function setFollowState(keyspace: Keyspace, state: FollowState | null): v
   else keyspace.programs.set(FOLLOW_STATE_KEY, JSON.stringify(state), 0);
 }
 
+/**
+ * Whether the source has continued or replaced the dataset since the last REPLICAOF. Until then the position
+ * is that of the source before. Only an answer makes the leader append an entry that stores the state again.
+ */
+export function hasAnswered({ programs }: Keyspace, { attempt, position }: FollowState): boolean {
+  return position !== null && programs.version(FOLLOW_STATE_KEY) > attempt;
+}
+
+/** As `source_state` in INFO. */
+export function phaseOf(
+  keyspace: Keyspace,
+  state: FollowState,
+): 'halted' | 'following' | 'loading' | 'connecting' {
+  if (state.halt !== null) return 'halted';
+  if (hasAnswered(keyspace, state)) return 'following';
+  return keyspace.isImporting ? 'loading' : 'connecting';
+}
+
 export function sourceName({ host, port }: Pick<FollowState, 'host' | 'port'>): string {
   return `${host}:${port}`;
 }

@@ -1,4 +1,4 @@
-import { followState } from '../../commands/follow/state.ts';
+import { followState, phaseOf } from '../../commands/follow/state.ts';
 import type { FeedStatus, ReplicaStatus, ReplicationStatus } from '../../status/types.ts';
 import type { StatusSource } from './source.ts';
 
@@ -11,8 +11,6 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   if (replica === null || followed === null) return null;
   const { host, port, position, halt } = followed;
   const { linkState, heardAt, problem } = source.saving.files.following;
-  const waits = replica.keyspace.isImporting ? 'loading' : 'connecting';
-  const running = position === null ? waits : 'following';
   const link = {
     isUp: linkState === 'connected',
     isSyncing: linkState === 'sync',
@@ -21,7 +19,7 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   return {
     host,
     port,
-    state: halt === null ? running : 'halted',
+    state: phaseOf(replica.keyspace, followed),
     offset: position?.offset ?? null,
     problem: halt ?? (replica.isLeader && problem !== '' ? problem : null),
     link: replica.isLeader ? link : null,

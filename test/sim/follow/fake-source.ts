@@ -27,6 +27,7 @@ export class FakeSource {
   /** The offset that the file stands for. */
   fileOffset = 0;
   isDiskless = true;
+  role: 'master' | 'slave' = 'master';
   /** How many bytes of the stream the next connection gets before it is cut. */
   cut: () => number = () => Number.POSITIVE_INFINITY;
   readonly syncs = { full: 0, partial: 0 };
@@ -84,7 +85,7 @@ export class FakeSource {
   #answer(link: Link, [name, first = '', second]: readonly string[]): void {
     const say = (text: string): boolean => link.socket.write(Buffer.from(text, 'latin1'));
     if (name === 'INFO') {
-      const text = `master_replid:${this.id}\r\nmaster_repl_offset:${this.offset}\r\n`;
+      const text = `role:${this.role}\r\nmaster_replid:${this.id}\r\nmaster_repl_offset:${this.offset}\r\n`;
       say(`$${text.length}\r\n${text}\r\n`);
     } else if (name === 'REPLCONF' && first === 'ACK') {
       this.acknowledged = Number(second);

@@ -54,13 +54,3 @@ t.test('the standby takes over from a lost site, and hands back', async (t) => {
   t.equal(ask(copy, 'REPLICAOF', named.address.host, `${named.address.port}`), 'OK');
   comesTo(copy, '2');
 });
-
-t.test('a cluster does not copy itself', async (t) => {
-  const { main, named, copy, ask } = sites(3);
-  ask(named, 'REPLICAOF', main.node(1).address.host, `${named.address.port}`);
-  pass(main, 3000);
-  t.match(ask(named, 'INFO', 'replication'), /source_problem:it is this cluster/);
-  t.same([ask(named, 'REPLICAOF', 'NO', 'ONE', 'FORCE'), ask(named, 'INCR', 'n')], ['OK', 1]);
-  pass(main, 1000);
-  t.equal(ask(copy, 'GET', 'n'), '1');
-});

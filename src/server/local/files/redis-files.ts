@@ -28,6 +28,7 @@ const TWICE = new ErrorReply('ERR an export is already in progress on this conne
 const NONE = new ErrorReply('ERR no export is in progress on this connection');
 
 export interface FilesHost extends FoundingLoadHost, FollowHost, FeedHost {
+  readonly facts: FoundingLoadHost['facts'] & FollowHost['facts'];
   forgetClient(connection: Connection): void;
 }
 

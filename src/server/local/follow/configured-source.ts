@@ -5,6 +5,7 @@ import { exclusion } from '../../../commands/load/exclusions.ts';
 import { parseSource } from '../../../config/formats.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Shared } from '../../node/shared.ts';
+import { memberAt } from './own-nodes.ts';
 
 /**
  * Acts on `replicaof` in the configuration. The cluster remembers the line, and only a change of it
@@ -38,10 +39,16 @@ export class ConfiguredSource {
       const isExcluded = exclusion(keyspace, 'following') !== null;
       if (isExcluded || !raft.acceptsProposals || space.refusal !== null) return;
       if (keyspace.level === FIRST_LEVEL) this.#ignore('it needs feature level 2');
+      else if (this.#namesMember()) this.#ignore('that is a node of this cluster');
       else if (this.#hasHadPeers || !isAlone(replica)) this.#withPeers(replica);
       else this.#obey(replica);
     }
     this.isPending = false;
+  }
+
+  #namesMember(): boolean {
+    const source = parseSource(this.#line);
+    return source !== null && memberAt(this.#host, source) !== null;
   }
 
   /** Only a cluster that is still empty follows its first line. */

@@ -16,8 +16,10 @@ const FORCE_HINT = 'REPLICAOF NO ONE FORCE takes writes all the same';
 
 type Done = (reply: Reply) => void;
 
-/** Where the source's stream is; `unreachable`: nobody knows. */
-type Goal = { readonly id: string; readonly offset: number } | 'unreachable';
+/** Where the source's stream is; `unreachable`: nobody knows. A replica may lack its master's last writes. */
+type Goal =
+  | { readonly id: string; readonly offset: number; readonly isReplica: boolean }
+  | 'unreachable';
 
 /** Appends the entry after which the cluster takes writes. `done` gets OK, or why not. */
 export function proposePromotion(
@@ -76,7 +78,12 @@ export class CutOver {
     const isSame = goal !== 'unreachable' && goal.id === position?.id;
     if (goal === 'unreachable' && isIdle)
       this.#promote(`${place}, and it cannot be asked for later writes`);
-    else if (isSame && position.offset >= goal.offset) this.#promote(null);
+    else if (isSame && position.offset >= goal.offset)
+      this.#promote(
+        goal.isReplica
+          ? `${place}, but it is a replica, and its master may have later writes`
+          : null,
+      );
     else if (waited < CATCH_UP_MS) return;
     else if (isSame) this.#refuse(`still behind: ${place}, and the source is at ${goal.offset}`);
     else this.#refuse("the source's present data has not been copied yet");
@@ -109,7 +116,9 @@ export class CutOver {
     const text = typeof reply === 'string' ? reply : '';
     const id = /^master_replid:(\w+)/m.exec(text)?.[1];
     const offset = /^master_repl_offset:(\d+)/m.exec(text)?.[1];
-    if (id !== undefined && offset !== undefined) this.#goal = { id, offset: Number(offset) };
+    const isReplica = /^role:slave/m.test(text);
+    if (id !== undefined && offset !== undefined)
+      this.#goal = { id, offset: Number(offset), isReplica };
     else
       this.#refuse(
         `the source does not tell its offset${isError(reply) ? ` (${printable(reply.text)})` : ''}`,

@@ -2,9 +2,11 @@ import type { LocalFollowing } from '../../../commands/follow/local-following.ts
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
+import type { Address } from '../../../world/world.ts';
 import { LEADER_CHANGED } from '../../groups/own-proposal.ts';
 import { ConfiguredSource } from './configured-source.ts';
 import { CutOver, proposePromotion } from './cut-over.ts';
+import { memberAt } from './own-nodes.ts';
 import { type FollowHost, SourceLink, spoolPaths } from './source-link.ts';
 import { addressesOf } from './stand-ins.ts';
 
@@ -59,9 +61,17 @@ export class Following implements LocalFollowing {
     return this.#link?.state ?? 'connect';
   }
 
+  get lacksMemory(): boolean {
+    return this.#link?.lacksMemory === true;
+  }
+
   /** When the source was last heard of; null without a link. */
   get heardAt(): number | null {
     return this.linkState === 'connect' ? null : (this.#link?.heardAt ?? null);
+  }
+
+  memberAt(address: Address): 'leader' | 'other' | null {
+    return memberAt(this.#host, address);
   }
 
   count(kind: 'full' | 'partial'): number {
@@ -148,9 +158,21 @@ export class Following implements LocalFollowing {
       );
     }
     this.problem = link.failure;
+    if (link.isLoop && state.position === null && !replica.keyspace.isImporting)
+      this.#leaveLoop(replica, state);
     const pause = link.hasWastedFile ? Math.min(2 * this.#retry.pause, MAX_RETRY_MS) : RETRY_MS;
     this.#retry = { attempt: state.attempt, at: now + pause, pause };
     this.#close();
+  }
+
+  /** REPLICAOF has named a node of this cluster by an address that could not be recognized. */
+  #leaveLoop(replica: Replica, state: FollowState): void {
+    proposePromotion(this.#host, replica, { attempt: state.attempt, isForced: false }, (reply) => {
+      if (isError(reply)) return;
+      this.#host.logger.warning(
+        `Stopped following ${sourceName(state)}, which is a node of this cluster: taking writes`,
+      );
+    });
   }
 
   #close(): void {

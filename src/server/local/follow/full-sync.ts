@@ -7,6 +7,7 @@ import { routingOf } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
 import type { Shared } from '../../node/shared.ts';
 import { whyTooLarge } from '../files/capacity.ts';
+import { Overlap } from './overlap.ts';
 
 const MAX_WARNINGS = 20;
 
@@ -22,6 +23,8 @@ export interface Received {
   readonly offset: number;
   /** Where the dataset is now. */
   readonly before: Position | null;
+  /** That position is from before the last REPLICAOF, so other data is to be expected. */
+  readonly isNewSource: boolean;
 }
 
 /**
@@ -29,13 +32,14 @@ export interface Received {
  * Throws a {@link FileProblem} before the first.
  */
 export function* fullSync(
-  { world, settings, logger }: Pick<Shared, 'world' | 'settings' | 'logger'>,
+  { world, settings, logger, config }: Pick<Shared, 'world' | 'settings' | 'logger' | 'config'>,
   keyspace: Keyspace,
-  { path, id, offset, before }: Received,
+  { path, id, offset, before, isNewSource }: Received,
 ): Generator<Proposed | null, void> {
   const file = new InputFile(world.files, path);
   try {
     let warnings = 0;
+    const overlap = before !== null && before.id !== id ? new Overlap(keyspace) : null;
     const source = new Import([file], {
       routing: routingOf(keyspace.slots),
       databases: keyspace.count,
@@ -43,6 +47,8 @@ export function* fullSync(
       scripts: world.scripts,
       skipsUnsupported: false,
       dropsTornTail: false,
+      renames: config.renames,
+      sawKey: overlap === null ? undefined : (db, key) => overlap.found(db, key),
       warn: (text) => {
         if (++warnings <= MAX_WARNINGS) logger.warning(text);
       },
@@ -51,13 +57,18 @@ export function* fullSync(
     let checked = steps.next();
     for (; checked.done !== true; checked = steps.next()) yield null;
     const { keys, sizes, streamDb } = checked.value;
+    // As on a replica of Redis, maxmemory does not count.
+    const limits = { ...settings, maxmemory: 0 };
     for (const size of sizes) {
-      const why = whyTooLarge({ ...size, pieceBytes: 0 }, settings, world.process.limits);
+      const why = whyTooLarge({ ...size, pieceBytes: 0 }, limits, world.process.limits);
       if (why !== null) throw new FileProblem(why);
     }
-    if (keys === 0 && before !== null && before.id !== id && keyspace.size > 0) {
+    if (overlap?.lacksMost === true && (keys === 0 || !isNewSource)) {
+      const how =
+        keys === 0 ? 'empty' : `with ${keys} keys and without most of the ${keyspace.size} here`;
       const why =
-        'it has come back empty, as after a restart without its files, and this copy is kept';
+        `it has come back ${how}, as after a restart without its files, and this copy is kept. ` +
+        'REPLICAOF NO ONE FORCE takes writes; REPLICAOF with its address copies it all the same';
       yield { step: { kind: 'halt', why, forgets: true } };
       return;
     }

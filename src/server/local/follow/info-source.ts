@@ -1,5 +1,6 @@
-import { type FollowState, followState } from '../../../commands/follow/state.ts';
+import { type FollowState, followState, phaseOf } from '../../../commands/follow/state.ts';
 import { printable } from '../../../redis-files/problem.ts';
+import { MEMORY_FULL } from '../../errors.ts';
 import type { Fields, InfoSource } from '../info-sections.ts';
 
 /** INFO replication while the cluster follows a Redis: its leader is that one's replica. */
@@ -8,18 +9,17 @@ export function withSource(source: InfoSource, fields: Fields): Fields {
   const state = replica === null ? null : followState(replica.keyspace);
   if (replica === null || state === null) return fields;
   const { host, port, position, halt } = state;
-  const waits = replica.keyspace.isImporting ? 'loading' : 'connecting';
   const replicated: Fields = [
     ['source_host', host],
     ['source_port', port],
-    ['source_state', halt !== null ? 'halted' : position === null ? waits : 'following'],
+    ['source_state', phaseOf(replica.keyspace, state)],
     ['source_replid', position?.id ?? '?'],
     ['source_offset', position?.offset ?? -1],
   ];
   const { following } = source.saving.files;
   const problem =
     halt ??
-    (replica.isLeader ? following.problem || (source.saving.files.outOfMemory?.text ?? '') : '');
+    (replica.isLeader ? following.problem || (following.lacksMemory ? MEMORY_FULL.text : '') : '');
   const why: Fields = problem === '' ? [] : [['source_problem', printable(problem)]];
   if (!replica.isLeader) return [...fields, ...replicated, ...why];
   // Monitors compare these with the source's. A cluster with replicas of its own shows what those compare.

@@ -5,7 +5,7 @@ import type { CommandTable } from '../../../commands/command-table.ts';
 import { followArgs } from '../../../commands/follow/follow-entry.ts';
 import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
 import type { SourceItem } from '../../../commands/follow/source-stream.ts';
-import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
+import { type FollowState, hasAnswered, sourceName } from '../../../commands/follow/state.ts';
 import {
   refusesLogin,
   SourceError,
@@ -15,7 +15,6 @@ import {
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
-import type { ErrorReply } from '../../../resp/reply.ts';
 import type { Address, Socket } from '../../../world/world.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
@@ -34,7 +33,7 @@ const ACK_MS = 1000;
 
 export interface FollowHost extends Shared {
   readonly table: CommandTable;
-  readonly facts: { readonly outOfMemory: ErrorReply | null };
+  readonly facts: { readonly memory: { readonly isExhausted: boolean } };
 }
 
 /** The files that a node keeps while it receives from a source. */
@@ -57,10 +56,15 @@ export class SourceLink implements SourceEvents {
   /** How the source has answered. */
   kind: 'none' | 'full' | 'partial' = 'none';
   heardAt: number;
+  /** What has arrived waits for memory. */
+  lacksMemory = false;
+  /** The source has turned out to be a node of this cluster. */
+  isLoop = false;
   readonly #host: FollowHost;
   readonly #replica: Replica;
   /** As it was when this connected. */
   readonly #state: FollowState;
+  readonly #hadAnswered: boolean;
   readonly #socket: Socket;
   readonly #backlog: Backlog;
   /** The source's id, and the offset that its answer has named. */
@@ -70,7 +74,7 @@ export class SourceLink implements SourceEvents {
   #sync: Generator<Proposed | null, void> | null = null;
   /** Null until the stream begins. */
   #cutter: StreamCutter | null = null;
-  /** The source has a new id, which an entry must record. */
+  /** The source has a new id or a new address, which an entry must record. */
   #isRenamed = false;
   /** The source's nodes, if an entry must record them. */
   #newMembers: readonly string[] | null = null;
@@ -80,6 +84,7 @@ export class SourceLink implements SourceEvents {
   /** Applied offsets count from this entry on. */
   #validFrom: number = NO_INDEX;
   #acknowledged = { offset: -1, at: 0 };
+  #isBalsa = false;
   #isConnected = false;
   #isScheduled = false;
   #isPaused = false;
@@ -91,6 +96,7 @@ export class SourceLink implements SourceEvents {
     this.#host = host;
     this.#replica = replica;
     this.#state = state;
+    this.#hadAnswered = hasAnswered(replica.keyspace, state);
     this.#db = state.position?.db ?? 0;
     this.attempt = state.attempt;
     this.term = replica.raft.term;
@@ -142,6 +148,7 @@ export class SourceLink implements SourceEvents {
   }
 
   members(told: readonly string[]): void {
+    this.#isBalsa = told.length > 0;
     const members = standIns(
       this.#state,
       { address: this.address, remote: this.#socket.remote },
@@ -153,14 +160,17 @@ export class SourceLink implements SourceEvents {
   continues(id: string): void {
     const { position } = this.#state;
     this.#answered('partial', id, position?.offset ?? 0);
-    this.#isRenamed = id !== position?.id;
+    this.#isRenamed = id !== position?.id || !this.#hadAnswered;
     this.#beginStream();
   }
 
   fileBegins(id: string, offset: number): void {
     this.#validFrom = Number.POSITIVE_INFINITY;
-    if (id === this.#replica.keyspace.feed?.id)
+    if (id === this.#replica.keyspace.feed?.id) {
+      // Redis passes its master's id on, but a balsa cluster has its own.
+      this.isLoop = this.#isBalsa;
       throw new SourceError('it is this cluster, or one of its replicas');
+    }
     this.#answered('full', id, offset);
     this.#db = 0;
     this.#file = new SpoolFile(this.#host.world.files, spoolPaths(this.#host, this.#replica).rdb);
@@ -179,6 +189,7 @@ export class SourceLink implements SourceEvents {
       id: this.#id,
       offset: this.#start,
       before: this.#state.position,
+      isNewSource: !this.#hadAnswered,
     };
     this.#sync = fullSync(this.#host, this.#replica.keyspace, received);
     this.#beginStream();
@@ -198,9 +209,9 @@ export class SourceLink implements SourceEvents {
       this.#work();
       return;
     }
-    // Beyond the offset of its file, the source hears only of what is committed: so WAIT there means durable.
+    // The source hears only of what is committed, so WAIT there means durable. Its file may yet be refused.
     const isValid = this.#replica.applied >= this.#validFrom;
-    const offset = (isValid ? state.position?.offset : undefined) ?? this.#start;
+    const offset = (isValid ? state.position?.offset : undefined) ?? 0;
     if (isValid && this.isIdle && state.position?.offset !== this.#cutter.taken) {
       // As after raft.skip-entry. All later entries of this link would do nothing.
       this.#disconnect('an entry with its writes was not applied');
@@ -229,7 +240,7 @@ export class SourceLink implements SourceEvents {
 
   #beginStream(): void {
     this.#cutter = new StreamCutter(
-      this.#host.table,
+      { table: this.#host.table, renames: this.#host.config.renames },
       this.#replica.keyspace,
       this.#start,
       (item, args) => this.#show(item, args),
@@ -289,12 +300,16 @@ export class SourceLink implements SourceEvents {
       servesReads && raft.term === this.term && raft.acceptsProposals && space.refusal === null;
     if (!mayAppend || this.#unapplied.length >= MAX_UNAPPLIED || this.#cutter === null) return;
     if (this.#replica.snapshots.bound.holdsWrites) return;
-    if (this.#newMembers !== null)
+    // Not before the file is loaded: any entry of this link says that the source has answered.
+    if (this.#newMembers !== null && this.#sync === null) {
       this.#append({ step: { kind: 'members', members: this.#newMembers } });
-    this.#newMembers = null;
+      this.#newMembers = null;
+    }
     // A load begins by freeing the memory of the old dataset.
     const needsMemory = this.#sync === null || this.#replica.keyspace.isImporting;
-    if (needsMemory && this.#host.facts.outOfMemory !== null) return;
+    // As on a replica of Redis, maxmemory does not count: what frees memory may be next in the stream.
+    this.lacksMemory = needsMemory && this.#host.facts.memory.isExhausted;
+    if (this.lacksMemory) return;
     if (this.#sync === null ? this.#forward(this.#cutter) : this.#load(this.#sync))
       this.#schedule();
   }

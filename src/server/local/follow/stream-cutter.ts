@@ -1,5 +1,6 @@
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { readSourceItem, type SourceItem } from '../../../commands/follow/source-stream.ts';
+import type { Renames } from '../../../commands/policy/renames.ts';
 import { reachesForeignKey } from '../../../commands/slots/slot-of.ts';
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
 import { printable, quoted } from '../../../redis-files/problem.ts';
@@ -27,6 +28,7 @@ export class StreamCutter {
   /** Why the stream cannot be followed beyond what {@link take} gives; null: it can. */
   obstacle: string | null = null;
   readonly #table: CommandTable;
+  readonly #renames: Renames;
   readonly #keyspace: Keyspace;
   readonly #seen: Seen;
   readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
@@ -40,8 +42,14 @@ export class StreamCutter {
   #complete = 0;
   #isInTransaction = false;
 
-  constructor(table: CommandTable, keyspace: Keyspace, offset: number, seen: Seen) {
+  constructor(
+    { table, renames }: { readonly table: CommandTable; readonly renames: Renames },
+    keyspace: Keyspace,
+    offset: number,
+    seen: Seen,
+  ) {
     this.#table = table;
+    this.#renames = renames;
     this.#keyspace = keyspace;
     this.#seen = seen;
     this.#from = offset;
@@ -81,7 +89,8 @@ export class StreamCutter {
   }
 
   /** Returns what is wrong with it, or null. */
-  #command(args: Args): string | null {
+  #command(given: Args): string | null {
+    const args = this.#renames.fromSource(given);
     const item = readSourceItem(this.#table, args);
     if (isError(item)) {
       const key = args.count > 1 ? ` on ${quoted(args.string(1))}` : '';

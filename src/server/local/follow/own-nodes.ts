@@ -1,0 +1,24 @@
+import type { Address } from '../../../world/world.ts';
+import type { Shared } from '../../node/shared.ts';
+import { announced } from '../../policy/announcements.ts';
+
+const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+
+/** Which node of this cluster has this address; null: none, as far as names tell. */
+export function memberAt(
+  server: Pick<Shared, 'node' | 'settings'>,
+  { host, port }: Address,
+): 'leader' | 'other' | null {
+  const { replica } = server.node;
+  if (replica === null) return null;
+  const name = host.toLowerCase();
+  const isSame = (other: Address): boolean =>
+    other.port === port &&
+    (other.host.toLowerCase() === name || (LOOPBACK.has(other.host) && LOOPBACK.has(name)));
+  const found = replica.raft.configuration.members.find((member) => {
+    const secure = { ...member, port: replica.roster.portOf(member, true) };
+    return [member, secure, announced(server, member), announced(server, secure)].some(isSame);
+  });
+  if (found === undefined) return null;
+  return found.id === replica.leader ? 'leader' : 'other';
+}
