@@ -52,7 +52,7 @@ export async function backUpAll(
       return DONE;
     }
     empty(tools, partial);
-    if (attempt === MAX_ATTEMPTS || /cannot be written|cannot back up|NOPERM/.test(why))
+    if (attempt === MAX_ATTEMPTS || /cannot be written|cannot make a backup|NOPERM/.test(why))
       throw new AdminError(why);
     tools.error(`balsa-admin: note: starting over: ${why}`);
     await nodes.pause(attempt * 100);

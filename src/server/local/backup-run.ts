@@ -20,7 +20,7 @@ const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
 const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');
 const ENDED = new ErrorReply('ERR the backup was ended');
 const IMPORTING = new ErrorReply(
-  'ERR cannot back up: an import or a full synchronization is under way, so keys are missing. Try again when it has ended',
+  'ERR cannot make a backup: an import was under way while the snapshot was taken. Try again when it has ended',
 );
 
 type Done = (reply: Reply) => void;
@@ -64,7 +64,7 @@ export class BackupRun {
     });
   }
 
-  /** An import may have begun and ended while the snapshot was written. */
+  /** An import may have begun, and even ended, since the backup was admitted. */
   #mayBePartial({ stored }: SnapshotSource): boolean {
     const { isImporting, importedAt } = this.#replica.keyspace;
     return isImporting || importedAt > stored.meta.index;
@@ -73,9 +73,8 @@ export class BackupRun {
   /** Called periodically: goes on if it can, or ends if it must. */
   look(): void {
     if (this.isOver) return;
-    if (this.#snapshot !== null) this.#lookAtSnapshot(this.#snapshot);
-    else if (this.#replica.keyspace.isImporting) this.end(IMPORTING);
-    else this.#fresh.look();
+    if (this.#snapshot === null) this.#fresh.look();
+    else this.#lookAtSnapshot(this.#snapshot);
   }
 
   #lookAtSnapshot(snapshot: OutgoingSnapshot): void {

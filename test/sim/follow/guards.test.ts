@@ -3,7 +3,7 @@ import t from 'tap';
 import { type Command, Dataset } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { Simulation } from '../machine/sim-world.ts';
-import { pass, pipeline, scene } from '../scene.ts';
+import { Pending, pass, pipeline, scene } from '../scene.ts';
 import { SimCluster } from '../sim-cluster.ts';
 import { FakeSource } from './fake-source.ts';
 import { following } from './followed.ts';
@@ -158,4 +158,12 @@ t.test('a replicaof line with a node of the own cluster is ignored', async (t) =
     node.restart();
   }
   t.equal(cluster.ask(cluster.client(), ['INCR', 'n']), 1);
+});
+
+t.test('a backup is refused if an import begins before its snapshot is taken', async (t) => {
+  const { cluster, direct, other } = scene(SEED);
+  const backup = new Pending(direct, 'RAFT.BACKUP', 'BEGIN');
+  t.same(pipeline(cluster, other, ['RAFT.LOAD', 'BEGIN', 'x']), ['OK']);
+  pass(cluster, 2000);
+  t.match(backup.outcome, { reply: { text: /while the snapshot was taken/ } });
 });

@@ -75,7 +75,7 @@ t.test(
     await eventually('it loads', () => node.call('RAFT.LOAD', 'BEGIN', 'x').catch(() => undefined));
     const folder = folderOf(t);
     const backup = ['backup', '--from', `127.0.0.1:${node.port}`, path.join(folder, 'backup')];
-    const refusal = { status: 1, error: /^[^\n]*cannot back up: an import/ };
+    const refusal = { status: 1, error: /^[^\n]*cannot make a backup: an import/ };
     t.match([await admin(backup), await admin([...backup, '--all'])], [refusal, refusal]);
     await node.call('RAFT.LOAD', 'ABORT');
     await follow(node, redis);
