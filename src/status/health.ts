@@ -88,6 +88,7 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     ...sourceProblems(informed),
     ...shapeProblems(informed),
     ...all.flatMap(nodeProblems),
+    ...all.flatMap(alarmsOf),
   ];
 }
 
@@ -173,6 +174,10 @@ function quorumProblems(
     ];
   }
   return leaderId === null ? [critical('No leader: an election is under way')] : [];
+}
+
+function alarmsOf({ server, alarms = [] }: NodeStatus): Problem[] {
+  return alarms.map(({ level, text }) => ({ level, text: `Node ${server.address} ${text}` }));
 }
 
 function importProblems({ notReady, replication }: NodeStatus): Problem[] {

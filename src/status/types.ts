@@ -21,6 +21,14 @@ export interface NodeStatus {
   readonly feed: FeedStatus;
   /** Why the node should get no traffic; null: it is ready. */
   readonly notReady: string | null;
+  /** Absent in reports of 0.2. */
+  readonly alarms?: readonly Alarm[];
+}
+
+/** A problem that only the node itself can see. The text continues "Node host:port". */
+export interface Alarm {
+  readonly level: 'warning' | 'critical';
+  readonly text: string;
 }
 
 export interface ServerStatus {

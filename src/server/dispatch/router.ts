@@ -64,6 +64,9 @@ export class Router {
     }
     if (task.waits && session.hasHungUp) return CLOSE;
     const { groups } = this.#host;
+    const { refusal } = groups.quarantine;
+    if (refusal !== null && session.transport.kind !== 'own')
+      return { kind: 'refuse', reply: refusal };
     const { slots } = replica.keyspace;
     if (slots !== null) {
       const route = routeBySlot(groups, replica, slots, session, task);

@@ -18,11 +18,15 @@ import { LEADER_CHANGED } from './own-proposal.ts';
 import { ownNodes } from './own-record.ts';
 import type { SlotStore } from './slot-store.ts';
 
+/** Least milliseconds between two calls of a group to which there is no connection. */
+const RECALL_INTERVAL = 500;
+
 /** What this node knows of its exchanges with one group. */
 interface Contact {
   /** The text that the group is known to have. */
   known: string;
   dueAt: number;
+  toldAt: number;
   isBusy: boolean;
   failure: string | null;
 }
@@ -131,11 +135,17 @@ export class Gossip {
       const contact = this.#contacts.get(id) ?? {
         known: '',
         dueAt: 0,
+        toldAt: 0,
         isBusy: false,
         failure: null,
       };
       this.#contacts.set(id, contact);
-      if (!contact.isBusy && (contact.known !== this.#text || now >= contact.dueAt))
+      // Nodes that come back empty must hear at once that they are missed, or they may found a cluster.
+      const isMissed =
+        status === 'active' &&
+        !this.#calls.isConnected(id) &&
+        now >= contact.toldAt + RECALL_INTERVAL;
+      if (!contact.isBusy && (contact.known !== this.#text || now >= contact.dueAt || isMissed))
         this.#tell(id, contact);
     }
   }
@@ -143,6 +153,7 @@ export class Gossip {
   #tell(id: string, contact: Contact): void {
     const { settings, logger } = this.#host;
     contact.isBusy = true;
+    contact.toldAt = this.#host.now();
     contact.known = this.#text;
     this.#calls.toGroup(id, ['RAFT.SLOTS', 'NEWS', id, this.#text], (reply) => {
       const news = newsIn(reply);

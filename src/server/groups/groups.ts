@@ -6,6 +6,7 @@ import type { Args } from '../../resp/args.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
+import type { Alarm } from '../../status/types.ts';
 import type { Session } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
 import { OwnCommands } from './calls/own-commands.ts';
@@ -21,6 +22,7 @@ import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
 import { GroupProxy } from './proxy/group-proxy.ts';
 import { InboundLinks } from './proxy/inbound-links.ts';
+import { Quarantine } from './quarantine.ts';
 import { Requests } from './requests.ts';
 import { SlotStore } from './slot-store.ts';
 import { Waits } from './waits.ts';
@@ -31,6 +33,7 @@ export class Groups implements LocalGroups {
   readonly store: SlotStore;
   readonly calls: Calls;
   readonly founding: Founding;
+  readonly quarantine: Quarantine;
   readonly moves: Moves;
   readonly requests: Requests;
   readonly admin: GroupAdmin;
@@ -54,6 +57,7 @@ export class Groups implements LocalGroups {
     const moves = new Moves(host, store, calls);
     const intake = new Intake(host, store);
     const inbound = new InboundLinks(host, store);
+    this.quarantine = new Quarantine(host);
     const describe = (): string => this.#describe();
     const requests = new Requests(host, {
       store,
@@ -62,6 +66,7 @@ export class Groups implements LocalGroups {
       moves,
       intake,
       inbound,
+      quarantine: this.quarantine,
       describe,
     });
     this.store = store;
@@ -84,6 +89,11 @@ export class Groups implements LocalGroups {
 
   get isAwaited(): boolean {
     return this.store.isAwaited;
+  }
+
+  get alarms(): Alarm[] {
+    const texts = [this.quarantine.problem];
+    return texts.flatMap((text) => (text === null ? [] : [{ level: 'critical', text }]));
   }
 
   /** With `cluster-enabled`, an empty server shows itself, as `redis-cli --cluster` expects. */

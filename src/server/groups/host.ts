@@ -3,6 +3,7 @@ import type { HostPort, RaftAdmin } from '../../commands/local.ts';
 import type { Place } from '../../config/address.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
+import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -18,6 +19,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   address(): Place;
   readonly facts: { readonly outOfMemory: ErrorReply | null };
   readonly admin: Pick<RaftAdmin, 'removeNode'> & {
+    readonly bootstrap: { readonly guard: FoundingGuard };
     init(clusterId: string, done: Done, nodeId: number): void;
     join(addresses: readonly HostPort[], done: Done): void;
   };

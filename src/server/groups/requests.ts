@@ -19,6 +19,7 @@ import type { Intake } from './moves/intake.ts';
 import type { Moves } from './moves/moves.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import type { InboundLinks } from './proxy/inbound-links.ts';
+import type { Quarantine } from './quarantine.ts';
 import { EXTERNAL, type SlotStore } from './slot-store.ts';
 
 const SYNTAX = new ErrorReply('ERR unknown subcommand or wrong number of arguments for RAFT.SLOTS');
@@ -35,6 +36,7 @@ export interface RequestParts {
   readonly moves: Moves;
   readonly intake: Intake;
   readonly inbound: InboundLinks;
+  readonly quarantine: Quarantine;
   /** The JSON of RAFT.SLOTS STATE. */
   describe(): string;
 }
@@ -120,6 +122,10 @@ export class Requests {
     const from = handler?.from ?? 'group';
     const needsPassword = from !== 'operator' && this.#host.settings.raftClusterPassword !== '';
     if (needsPassword && !session.isNode) return NODES_ONLY;
+    if (from === 'group' && this.#isOther(args.string(2))) {
+      this.#parts.quarantine.calledAs(args.string(2), name === 'NEWS' ? args.string(3) : null);
+      return wrongGroup(args.string(2));
+    }
     const refusal =
       this.#notLeading(session.isSecure) ??
       (from === 'group' ? this.#notFor(args.string(2)) : null);
@@ -147,10 +153,17 @@ export class Requests {
     return this.#parts.store.leader === null ? LEADER_CHANGED : null;
   }
 
+  /** Whether this node is not in the group, as far as it knows. It must not redirect the caller then. */
+  #isOther(group: string): boolean {
+    const { view, isAwaited } = this.#parts.store;
+    const { state, replica } = this.#host.node;
+    if (isAwaited || (replica === null && state !== 'uninitialized')) return false;
+    return (view?.state.self ?? replica?.clusterId) !== group;
+  }
+
   #notFor(group: string): ErrorReply | null {
     const { view, decides } = this.#parts.store;
-    if (view?.state.self !== group)
-      return new ErrorReply(`WRONGGROUP this node is not in group ${group}`);
+    if (view?.state.self !== group) return wrongGroup(group);
     return decides ? null : LEADER_CHANGED;
   }
 
@@ -205,6 +218,10 @@ export class Requests {
       store.change({ kind: 'seize', group }, done);
     }
   }
+}
+
+function wrongGroup(group: string): ErrorReply {
+  return new ErrorReply(`WRONGGROUP this node is not in group ${group}`);
 }
 
 function valid<T>(value: T | ErrorReply, done: Done, then: (value: T) => void): void {

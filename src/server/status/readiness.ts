@@ -36,6 +36,8 @@ export class Readiness {
     const { state, member: replica } = node;
     if (isStopping) return 'shutting down';
     if (state !== 'up' || replica === null) return STATES[state === 'up' ? 'loading' : state];
+    if (this.#source.groups.quarantine.refusal !== null)
+      return 'created in the place of a lost group';
     const { raft, applied } = replica;
     if (raft.leader === NO_NODE) return 'no leader: a majority of the voters is not reachable';
     if (replica.leader === NO_NODE) return 'no leader: a witness is handing over';

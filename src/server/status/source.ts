@@ -6,6 +6,7 @@ import type { ElectionHold } from '../dispatch/election-hold.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Groups } from '../groups/groups.ts';
+import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -14,7 +15,10 @@ import type { Exchange } from '../pubsub/exchange.ts';
 export interface StatusSource extends Shared {
   readonly access: Pick<Access, 'denialCounts'>;
   readonly dispatcher: { readonly pause: Pause };
-  readonly admin: { isInactive(id: NodeId): boolean };
+  readonly admin: {
+    readonly bootstrap: { readonly guard: FoundingGuard };
+    isInactive(id: NodeId): boolean;
+  };
   readonly groups: Groups;
   readonly backpressure: { readonly count: number };
   readonly held: ElectionHold;

@@ -89,6 +89,7 @@ export class Status {
       replication: replicationStatus(source),
       feed: feedStatus(source),
       notReady: this.readiness.problem,
+      alarms: [...source.admin.bootstrap.guard.alarms, ...source.groups.alarms],
     };
   }
 

@@ -100,6 +100,8 @@ t.test(
     t.same([await last?.call('GET', 'a'), await last?.call('GET', 'b')], ['a', 'b']);
     t.match(await last?.call('INFO', 'keyspace'), 'db0:keys=1,', 'each group has one of them');
     t.same(await last?.call('CONFIG', 'GET', 'maxclients'), ['maxclients', '77']);
+    t.same(await first?.call('CONFIG', 'GET', 'raft.slot-config'), ['raft.slot-config', '']);
+    t.has(await runJob('Job'), { code: 0 }, 'it may run again');
     t.has(await runJob('CronJob'), { code: 0 });
     const dir = path.join(stage.folder, 'restored');
     const restore = ['restore', 'latest', '--dir', dir, '--addr', '127.0.0.1:1,127.0.0.1:2'];

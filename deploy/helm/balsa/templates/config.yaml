@@ -4,7 +4,9 @@ metadata:
   name: {{ include "balsa.name" . }}
   labels: {{- include "balsa.labels" . | nindent 4 }}
 data:
-  balsa.conf: {{ .Values.config | quote }}
+  {{- /* Here and not among the arguments, so that adding the second group restarts no pod of the first. */}}
+  {{- $noSlots := gt (int .Values.groups) 1 | ternary "\nraft.slot-config \"\"\n" "" }}
+  balsa.conf: {{ print .Values.config $noSlots | quote }}
 {{- if not .Values.auth.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "balsa.name" .)).data | default dict }}
 ---

@@ -26,10 +26,13 @@ spec:
               formed() { until cli "$1" INFO raft | grep -q '^raft_leader_id:[1-9]'; do sleep 1; done; }
               first={{ $first }}
               formed $first
+              nodes=$first
               for other in {{- range $group := untilStep 1 (int .Values.groups) 1 }} {{ include "balsa.peers" (list $ $group) | splitList "," | first }}{{ end }}; do
                 formed $other
-                cli $other CLUSTER MEET "${first%:*}" "${first##*:}"
+                nodes="$nodes $other"
               done
+              # Links the groups, and gives out only slots that none of them knows a holder of.
+              balsa-admin cluster create {{ $tls }} $nodes
               balsa-admin cluster balance {{ $tls }} $first
           resources:
             requests: { cpu: 100m, memory: 128Mi }

@@ -64,7 +64,7 @@ spec:
             - --raft.peers
             - {{ include "balsa.peers" (list . $group) }}
             {{- if gt $group 0 }}
-            # It begins without slots, so no slot ever has two holders.
+            # No group takes slots by itself. A new pod may still see the ConfigMap of one group.
             - --raft.slot-config
             - ""
             {{- end }}

@@ -59,6 +59,10 @@ export class Calls {
     );
   }
 
+  isConnected(group: string): boolean {
+    return this.#byGroup.get(group)?.isConnected === true;
+  }
+
   /** Sends an idempotent command to the leader of a group, after all earlier ones for that group. */
   toGroup(group: string, words: Words, done: Done): void {
     let client = this.#byGroup.get(group);

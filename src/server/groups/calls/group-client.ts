@@ -66,6 +66,10 @@ export class GroupClient {
     return this.#calls.length === 0;
   }
 
+  get isConnected(): boolean {
+    return this.#isConnected;
+  }
+
   call(
     words: readonly (string | Uint8Array)[],
     { timeout, isSlow = false, isOnce = false }: CallOptions,

@@ -71,6 +71,7 @@ export class Bootstrap {
   turn(): void {
     const { node, settings } = this.#server;
     if (node.isAboutToInit && this.guard.hasListened) this.#init();
+    if (node.member !== null) this.guard.turn();
     const now = this.#server.now();
     if (settings.raftPeers === '' || now < this.#nextAt || this.#isProbing) return;
     if (node.member !== null) {

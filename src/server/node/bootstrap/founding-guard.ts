@@ -1,4 +1,8 @@
+import { parsePeers } from '../../../config/formats.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { Configuration } from '../../../raft/configuration.ts';
 import type { PeerHello } from '../../../replica/links/handshake.ts';
+import type { Alarm } from '../../../status/types.ts';
 import { nameOf } from '../request.ts';
 import type { Shared } from '../shared.ts';
 
@@ -7,6 +11,12 @@ const LISTEN_MS = 1000;
 /** Milliseconds for which such a call counts, and between two warnings about calls. */
 const CALL_MEMORY = 5000;
 const WARNING_INTERVAL = 60_000;
+const GROUP_DIGITS = 32;
+
+/** Whether a node with these settings creates a cluster without a command, once it is empty. */
+export function foundsByItself({ raftPeers, raftInit }: Settings): boolean {
+  return raftPeers !== '' || raftInit;
+}
 
 /** Evidence that an empty node is a member that has lost its files, and must not found a cluster. */
 export class FoundingGuard {
@@ -14,6 +24,10 @@ export class FoundingGuard {
   #call: { readonly text: string; readonly at: number } | null = null;
   #listensSince: number = Number.POSITIVE_INFINITY;
   #warnAt = 0;
+  #calledAsMemberAt: number = Number.NEGATIVE_INFINITY;
+  /** It was called as a member of a sharded cluster since it is empty. */
+  #isExpected = false;
+  #judged: Configuration | undefined;
 
   constructor(server: Shared) {
     this.#server = server;
@@ -22,6 +36,52 @@ export class FoundingGuard {
   /** The node's port is open. */
   start(): void {
     this.#listensSince = this.#server.now();
+    this.#isExpected = this.#server.node.markers.has('expected');
+  }
+
+  /** Periodic work of a member. */
+  turn(): void {
+    const { node, logger } = this.#server;
+    if (this.#isExpected) node.markers.unmark('expected');
+    this.#isExpected = false;
+    const configuration = node.member?.raft.configuration;
+    if (configuration === this.#judged) return;
+    this.#judged = configuration;
+    const risk = this.#riskOfFoundingAlone;
+    if (risk !== null) logger.warning(`This node ${risk}`);
+  }
+
+  /** What a member's status shows. */
+  get alarms(): Alarm[] {
+    const isCalled = this.#server.now() < this.#calledAsMemberAt + CALL_MEMORY;
+    const call = isCalled ? this.#recentCall : null;
+    const risk = this.#riskOfFoundingAlone;
+    const alarms: Alarm[] = risk === null ? [] : [{ level: 'warning', text: risk }];
+    if (call === null || !foundsByItself(this.#server.settings)) return alarms;
+    const text = `may have created a second cluster: ${call}. If so, stop it, empty its dir and join it again`;
+    return [...alarms, { level: 'critical', text }];
+  }
+
+  /** Once its files are lost, nothing could tell this node that the others exist while they are down. */
+  get #riskOfFoundingAlone(): string | null {
+    const { node, settings } = this.#server;
+    const { member } = node;
+    if (member === null || !foundsByItself(settings)) return null;
+    const others = member.raft.configuration.members
+      .filter(({ id, isHosted }) => id !== member.self && isHosted !== true)
+      .map(nameOf);
+    if (others.length === 0) return null;
+    const peers = parsePeers(settings.raftPeers) ?? [];
+    if (peers.length > 1 || peers.some((peer) => others.includes(nameOf(peer)))) return null;
+    return (
+      'would create a second cluster if it lost its files while the other members are down. List all ' +
+      'members in raft.peers'
+    );
+  }
+
+  get #recentCall(): string | null {
+    const call = this.#call;
+    return call !== null && this.#server.now() < call.at + CALL_MEMORY ? call.text : null;
   }
 
   get hasListened(): boolean {
@@ -30,10 +90,31 @@ export class FoundingGuard {
 
   /** Why this node must not found a cluster; null: nothing is known against it. */
   get objection(): string | null {
-    const call = this.#call;
-    if (call !== null && this.#server.now() < call.at + CALL_MEMORY) return call.text;
-    const file = this.#server.node.markers.formerMembership;
+    const { node, settings } = this.#server;
+    if (this.#recentCall !== null) return this.#recentCall;
+    // The calls end when the lost group is given up, and its slots are another's then.
+    if (this.#isExpected && settings.raftSlotConfig !== '') {
+      return (
+        `${node.markers.pathOf('expected')} shows that a sharded cluster has had a group here, so a new ` +
+        'one must begin without slots. Restore that group, or set raft.slot-config to ""'
+      );
+    }
+    const file = node.markers.formerMembership;
     return file === null ? null : `${file} shows that it was a member of a cluster`;
+  }
+
+  /** Another group has called this node, which has no log, as a member of `group`. */
+  calledAsGroup(group: string): void {
+    const { node, logger } = this.#server;
+    if (node.member !== null) return;
+    const name = group.slice(0, GROUP_DIGITS).replace(/[^ -~]/g, '?');
+    const text = `a sharded cluster expects its group ${name} at this address. Restore that group, or give it up with RAFT.SLOTS SEIZE`;
+    this.#call = { text, at: this.#server.now() };
+    if (this.#isExpected) return;
+    this.#isExpected = true;
+    const failure = node.markers.mark('expected');
+    if (failure !== null)
+      logger.warning(`A restart would forget the call for group ${name}: ${failure}`);
   }
 
   /** A node of a cluster that this one is not in has dialled it. The hello is not authenticated. */
@@ -42,7 +123,9 @@ export class FoundingGuard {
     const at = this.#server.now();
     const caller = `${nameOf(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
     this.#call = { text: `${caller} expects its node ${hello.to} at this address`, at };
-    if (node.member === null || at < this.#warnAt) return;
+    if (node.member === null) return;
+    this.#calledAsMemberAt = at;
+    if (at < this.#warnAt) return;
     this.#warnAt = at + WARNING_INTERVAL;
     logger.warning(
       `Call from another cluster: ${this.#call.text}, but this is cluster ${node.member.clusterId}. ` +

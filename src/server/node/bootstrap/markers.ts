@@ -1,5 +1,12 @@
 import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import type { Files } from '../../../world/world.ts';
+
+/**
+ * - `expected`: while it was empty, another group called it as a member of a sharded cluster.
+ * - `quarantined`: its group was founded in the place of a lost one.
+ */
+export type Mark = 'expected' | 'quarantined';
 
 /** What the files beside a node's log say about the node while it has no log. */
 export class Markers {
@@ -27,6 +34,29 @@ export class Markers {
   /** Where a server keeps what it knows of a sharded cluster outside its log. */
   get groupsFile(): { readonly files: Files; readonly path: string } {
     return { files: this.#files, path: `${this.#logPath}.groups` };
+  }
+
+  pathOf(mark: Mark): string {
+    return `${this.#logPath}.${mark}`;
+  }
+
+  has(mark: Mark): boolean {
+    return this.#files.exists(this.pathOf(mark));
+  }
+
+  /** Returns why the file could not be made, or null. */
+  mark(mark: Mark): string | null {
+    try {
+      this.#files.open(this.pathOf(mark), { create: true }).close();
+      this.#files.syncDirectory(this.#directory);
+      return null;
+    } catch (error) {
+      return `cannot write ${this.pathOf(mark)}: ${messageOf(error)}`;
+    }
+  }
+
+  unmark(mark: Mark): void {
+    if (this.has(mark)) this.#files.remove(this.pathOf(mark));
   }
 
   reserve(id: NodeId): void {

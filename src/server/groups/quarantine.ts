@@ -1,0 +1,81 @@
+import { dataMembers } from '../../raft/configuration.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
+import { groupOf, heldBy } from '../../slots/state.ts';
+import { foundsByItself } from '../node/bootstrap/founding-guard.ts';
+import { nameOf } from '../node/request.ts';
+import type { GroupsHost } from './host.ts';
+import { readNews } from './messages.ts';
+
+const QUARANTINED = new ErrorReply(
+  'CLUSTERDOWN this group was created in the place of a lost group of a sharded cluster, and serves no ' +
+    'keys. See its log',
+);
+
+/**
+ * A group that has lost all its files is founded anew, with the slots of `raft.slot-config`, if no other
+ * group calls in time. A later call shows that these slots are not its own. Each node that gets such a
+ * call serves no keys from then on, also after the calls have ended and after a restart.
+ */
+export class Quarantine {
+  readonly #host: GroupsHost;
+  /** The reply to commands on the dataset; null: they are served. */
+  refusal: ErrorReply | null = null;
+
+  constructor(host: GroupsHost) {
+    this.#host = host;
+    host.events.started.add(() => {
+      const { markers, state } = host.node;
+      if (state === 'uninitialized') markers.unmark('quarantined');
+      else if (markers.has('quarantined'))
+        this.#begin('an earlier process was called as such a group');
+    });
+  }
+
+  /** For the operator; null: all is well. */
+  get problem(): string | null {
+    if (this.refusal === null) return null;
+    return (
+      'serves no keys: its group was created in the place of a lost group of a sharded cluster. Stop the ' +
+      "group's nodes, empty their dirs, and restore or give up the lost group. If this is a cluster of " +
+      `its own, delete ${this.#host.node.markers.pathOf('quarantined')} and restart`
+    );
+  }
+
+  /** Another group has called this node as one of `group`, which it is not. `map`: the caller's, if sent. */
+  calledAs(group: string, map: string | null): void {
+    const { node, admin, settings } = this.#host;
+    if (!foundsByItself(settings) || this.refusal !== null) return;
+    if (node.replica === null) admin.bootstrap.guard.calledAsGroup(group);
+    else if (map !== null && standsInFor(node.replica, group, map)) {
+      this.#begin(`another group expects group ${group} at the addresses of this one`);
+      const failure = node.markers.mark('quarantined');
+      if (failure !== null) this.#host.logger.warning(`A restart would end this: ${failure}`);
+    }
+  }
+
+  #begin(why: string): void {
+    this.refusal = QUARANTINED;
+    this.#host.logger.warning(`This node ${this.problem} (${why})`);
+  }
+}
+
+/** An unrelated cluster may get some addresses of a group, but hardly most of them. */
+function standsInFor(replica: Replica, group: string, map: string): boolean {
+  const { keyspace, raft, snapshots, applied } = replica;
+  // Until its log is applied, a node does not know which group it is in.
+  if (snapshots.isLoading || raft.termAt(applied) !== raft.term) return false;
+  const own = keyspace.slots?.state;
+  if (
+    own !== undefined &&
+    (groupOf(own, group) !== undefined || heldBy(own, own.self).length === 0)
+  )
+    return false;
+  const theirs = readNews(map);
+  const expected = isError(theirs) ? [] : (groupOf(theirs, group)?.nodes.map(nameOf) ?? []);
+  const members = dataMembers(raft.configuration).map((one) =>
+    nameOf(replica.member(one.id) ?? one),
+  );
+  const shared = members.filter((address) => expected.includes(address)).length;
+  return shared * 2 > Math.max(members.length, expected.length);
+}
