@@ -22,7 +22,7 @@ export interface Piece {
   readonly slots: readonly EpochRange[];
   /** The source has released the slots, and the copy is complete with this piece. */
   readonly isLast: boolean;
-  /** The source's time: for the last piece, that of the release. */
+  /** When it was sent, by the target's clock; for the last piece, when the slots were released. */
   readonly clock: number;
 }
 

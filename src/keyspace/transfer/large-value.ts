@@ -59,8 +59,9 @@ export interface ValueCopy {
   /**
    * The next patch, of about `maxBytes` at most or one element; null if the patches so far give the
    * value as it is now. Patches of small elements are shorter, so that they take no longer to apply.
+   * `shift` is added to the times in it.
    */
-  next(maxBytes: number): Buffer | null;
+  next(maxBytes: number, shift?: number): Buffer | null;
   /** Estimate of what is still to send, counted like `maxBytes`. */
   readonly backlog: number;
   close(): void;
@@ -116,14 +117,14 @@ class PartialCopy implements ValueCopy {
     return sender?.isValid === true ? sender.backlog : Math.max(1, bytesOf(this.value));
   }
 
-  next(maxBytes: number): Buffer | null {
+  next(maxBytes: number, shift = 0): Buffer | null {
     if (this.#pass?.sender.isValid === false) this.close();
     const isFirst = this.#pass === undefined;
     this.#pass ??= passOver(this.value);
     scratch.clear();
     scratch.byte(this.#pass.type);
     scratch.byte(isFirst ? REPLACES : CONTINUES);
-    const writer = new PatchWriter(scratch, maxBytes);
+    const writer = new PatchWriter(scratch, maxBytes, shift);
     this.#pass.sender.write(writer);
     const patch = isFirst || !writer.isEmpty ? Buffer.from(scratch.view()) : null;
     scratch.clear();

@@ -56,7 +56,7 @@ export function membersOfHash(hash: HashValue): Members {
       const operation = number === NEVER ? PUT : PUT_EXPIRING;
       if (!writeName(patch, operation, name, MEMBER_COST + text.length)) return false;
       patch.into.text(text);
-      if (number !== NEVER) patch.into.double(number);
+      if (number !== NEVER) patch.into.double(patch.time(number));
       return true;
     },
     remove: (name, patch) => writeName(patch, REMOVE, name, MEMBER_COST),

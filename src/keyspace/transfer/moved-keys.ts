@@ -1,3 +1,5 @@
+import { NEVER } from '../hash/fields.ts';
+import { HashValue } from '../hash/value.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { DataLimits } from '../limits.ts';
 import { buildValue } from '../rdb/build.ts';
@@ -6,8 +8,10 @@ import { encodeValue } from '../rdb/encode.ts';
 import { Allowance, demand, Malformed } from '../rdb/malformed.ts';
 import { Reader } from '../rdb/reader.ts';
 import { Writer } from '../rdb/writer.ts';
+import { Stream } from '../stream/stream.ts';
 import type { Value } from '../value.ts';
-import { applyPatch } from './large-value.ts';
+import { applyPatch, copyInParts } from './large-value.ts';
+import { shifted } from './patch.ts';
 
 /**
  * The keys in a piece of a slot move: records of a kind (u8), a database and a key, as RDB writes lengths
@@ -20,9 +24,18 @@ const DEADLINE = 3;
 /** A patch of a large value follows, as a string. */
 const PATCH = 4;
 
+/** A deadline of 2^63 - 1 is stored as the next double, which has no i64. */
+const LAST_DEADLINE: bigint = 2n ** 63n - 1n;
+
 /** Collects the records of one piece. */
 export class MovedKeys {
   readonly #writer: Writer = new Writer();
+  /** Milliseconds by which the target's clock is ahead. Every time in the piece is by that clock. */
+  readonly shift: number;
+
+  constructor(shift = 0) {
+    this.shift = shift;
+  }
 
   get size(): number {
     return this.#writer.size;
@@ -32,8 +45,18 @@ export class MovedKeys {
     return this.#writer.written();
   }
 
-  /** Replaces the key, and removes its deadline. The value follows in RDB form. */
+  /** Replaces the key, and removes its deadline. */
   value(db: number, key: string, value: Value): void {
+    if (!fitsRdb(value)) {
+      const copy = copyInParts(value);
+      try {
+        const next = (): Buffer | null => copy.next(Number.MAX_SAFE_INTEGER, this.shift);
+        for (let patch = next(); patch !== null; patch = next()) this.patch(db, key, patch);
+      } finally {
+        copy.close();
+      }
+      return;
+    }
     this.#begin(VALUE, db, key);
     encodeValue(value, 'newest', this.#writer);
   }
@@ -44,7 +67,7 @@ export class MovedKeys {
 
   deadline(db: number, key: string, time: number): void {
     this.#begin(DEADLINE, db, key);
-    this.#writer.int64(time);
+    this.#writer.int64(time > LAST_DEADLINE ? LAST_DEADLINE : shifted(time, this.shift));
   }
 
   patch(db: number, key: string, patch: Buffer): void {
@@ -57,6 +80,11 @@ export class MovedKeys {
     this.#writer.length(db);
     this.#writer.text(key);
   }
+}
+
+/** RDB's encoder cannot shift times, and its decoder refuses some streams that commands can build. */
+function fitsRdb(value: Value): boolean {
+  return value instanceof HashValue ? value.nextDeadline() === NEVER : !(value instanceof Stream);
 }
 
 /** Applies the records. False if one is malformed or `accepts` refuses its key; earlier ones stay. */

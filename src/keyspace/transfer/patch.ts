@@ -7,20 +7,35 @@ import type { KeyHash } from '../tables/key-hash.ts';
 export const MAX_CHANGES: number = 2 ** 18;
 export const MAX_CHANGE_BYTES: number = 64 * 1024 * 1024;
 
+/** Later times, from the year 6429 on, stand for "never". */
+const LAST_SHIFTED: number = 2 ** 47;
+
+/** A time by a clock that is `shift` ms ahead. 0 and -1 stand for no time. */
+export function shifted(time: number, shift: number): number {
+  return time <= 0 || time > LAST_SHIFTED ? time : Math.max(1, time + shift);
+}
+
 /**
  * Fills one patch. An operation costs its bytes and an allowance for the work of applying it, so that
  * a patch of many tiny elements takes no longer than one of a few large ones.
  */
 export class PatchWriter {
   readonly into: ByteWriter;
+  readonly #shift: number;
   #room: number;
   #isEmpty = true;
   /** The next operation fits whatever it costs, so that every patch makes progress. */
   #isOpen = true;
 
-  constructor(into: ByteWriter, maxBytes: number) {
+  constructor(into: ByteWriter, maxBytes: number, shift = 0) {
     this.into = into;
     this.#room = maxBytes;
+    this.#shift = shift;
+  }
+
+  /** A time of the value, by the target's clock. */
+  time(time: number): number {
+    return shifted(time, this.#shift);
   }
 
   /** Whether it has no operation yet. */

@@ -202,7 +202,7 @@ class GroupProgress {
     if (!patch.begin(PUT_PENDING, PENDING_COST + consumer.name.length)) return false;
     encodeId(id, patch.into);
     patch.into.text(consumer.name);
-    encodeUint64(time, patch.into);
+    encodeUint64(patch.time(time), patch.into);
     encodeUint64(count, patch.into);
     this.#sentPending++;
     return true;
@@ -225,8 +225,8 @@ class GroupProgress {
     if (!patch.begin(operation, CONSUMER_COST + name.length)) return false;
     patch.into.text(name);
     if (consumer !== undefined) {
-      encodeInt64(consumer.seenTime, patch.into);
-      encodeInt64(consumer.activeTime, patch.into);
+      encodeInt64(patch.time(consumer.seenTime), patch.into);
+      encodeInt64(patch.time(consumer.activeTime), patch.into);
     }
     if (this.#consumers.delete(name)) {
       this.#tally.changes--;

@@ -16,6 +16,10 @@ export interface PieceMessage {
   readonly piece: Piece;
   /** Null: the slots are released, so the piece must be accepted. */
   readonly needs: Needs | null;
+  /** What was added to its times, so that they are by the target's clock. 0.2 adds and says nothing. */
+  readonly shift?: number;
+  /** The message is a question. Its piece is one that 0.2, which ignores this field, cannot store. */
+  readonly asks?: 'time';
 }
 
 const COUNT = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
@@ -57,17 +61,24 @@ const NEWS = object({
   ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
   groups: list(RECORD, MAX_GROUPS),
 });
-const PIECE = object({
-  piece: object({
-    source: GROUP,
-    attempt: { type: 'array', items: COUNT, minItems: 2, maxItems: 2 },
-    number: COUNT,
-    slots: { type: 'array', items: object({ first: SLOT, last: SLOT, epoch: EPOCH }), minItems: 1 },
-    isLast: { type: 'boolean' },
-    clock: { type: 'number', minimum: 0 },
-  }),
-  needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
-});
+const PIECE = object(
+  {
+    piece: object({
+      source: GROUP,
+      attempt: { type: 'array', items: COUNT, minItems: 2, maxItems: 2 },
+      number: COUNT,
+      slots: {
+        type: 'array',
+        items: object({ first: SLOT, last: SLOT, epoch: EPOCH }),
+        minItems: 1,
+      },
+      isLast: { type: 'boolean' },
+      clock: { type: 'number', minimum: 0 },
+    }),
+    needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
+  },
+  { shift: { type: 'number' }, asks: { enum: ['time'] } },
+);
 
 /** The schema is compiled on first use: most servers never get such a message. */
 function reader<T>(

@@ -27,8 +27,8 @@ function textOf(keys, now) {
 }
 
 /**
- * Checks H1 to H4, H6, H7 and H9 of `src/slots/SPEC.md` whenever any node applies a change of its slot map.
- * H5 and H8 show in the clients' history, and H10 when the run ends.
+ * Checks H1 to H4, H6 and H9 of `src/slots/SPEC.md` whenever any node applies a change of its slot map.
+ * H7 is in `clocks.test.ts`. H5 and H8 show in the clients' history, and H10 when the run ends.
  */
 export class Invariants {
   readonly problems: string[] = [];
@@ -37,6 +37,8 @@ export class Invariants {
   readonly #releases = new Map();
   readonly #takes = new Map();
   readonly #attempts = new Map();
+  /** What sources have added to deadlines. */
+  readonly #shifts = new Set([0]);
   /** Of all processes so far. */
   readonly #keyspaces = [];
 
@@ -50,6 +52,12 @@ export class Invariants {
     const set = (server) => {
       current = server;
       if (server === null) return;
+      const { calls } = server.groups;
+      const toGroup = calls.toGroup.bind(calls);
+      calls.toGroup = (group, words, done) => {
+        if (words[1] === 'PIECE') this.#shifts.add(JSON.parse(words[3]).shift ?? 0);
+        toGroup(group, words, done);
+      };
       const attach = server.reads.attach.bind(server.reads);
       server.reads.attach = (replica) => {
         attach(replica);
@@ -98,7 +106,6 @@ export class Invariants {
         source: state.self,
         target: state.departure?.target,
         keys: contentOf(keyspace, slot),
-        clock: keyspace.clock,
       };
       if (!this.#releases.has(name)) this.#releases.set(name, release);
     }
@@ -140,7 +147,6 @@ export class Invariants {
       keyspace.index,
       `H2: ${slot}@${epoch} is taken twice`,
     );
-    if (keyspace.clock < release.clock) this.#fail(`H7: the clock goes back with slot ${slot}`);
     this.#compare('H3', keyspace, slot, { keys: this.#unexpired(release, keyspace, slot) });
   }
 
@@ -149,7 +155,17 @@ export class Invariants {
     const ofSource = this.#keyspaces.filter(({ slots }) => slots?.state.self === source);
     const now = Math.max(...ofSource.map(({ clock }) => clock));
     const arrived = contentOf(target, slot);
-    return new Map([...keys].filter(([name, { deadline }]) => deadline > now || arrived.has(name)));
+    const least = Math.min(...this.#shifts);
+    const moved = (name, key) => {
+      const deadline = arrived.get(name)?.deadline;
+      const isShifted = this.#shifts.has(deadline - key.deadline);
+      return [name, { ...key, deadline: isShifted ? deadline : key.deadline + least }];
+    };
+    return new Map(
+      [...keys]
+        .filter(([name, { deadline }]) => deadline > now || arrived.has(name))
+        .map(([name, key]) => moved(name, key)),
+    );
   }
 
   #compare(invariant, keyspace, slot, { keys }): void {

@@ -1,6 +1,7 @@
 import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
 import { Pending, pipeline } from '../scene.ts';
-import { addressOf, sharded } from './sharded-cluster.ts';
+import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 /** The slot of `{b}`, which the first of two groups has. */
 const SLOT = 3300;
@@ -14,7 +15,14 @@ function startMove(s, from = 0, to = 1, slots = `${SLOT}`) {
 t.test(
   'keys of all types and databases arrive with their deadlines, and leave the source',
   async (t) => {
-    const s = sharded(1, [3, 3]);
+    const s = new ShardedCluster(new Simulation({ seed: 1 }));
+    const machines = [s.start(3), s.start(3)].flatMap(({ nodes }) =>
+      nodes.map((node) => node.machine),
+    );
+    const wall = ({ world }) => world.clock.wall();
+    // With equal clocks, deadlines stay exactly as they are.
+    for (const machine of machines) machine.stepWallClock(wall(machines[0]) - wall(machine));
+    s.form([3, 3]);
     const writes = [
       ['SET', '{b}s', 'v', 'PX', '500000'],
       ['HSET', '{b}h', 'f', '1', 'g', '2'],

@@ -10,9 +10,9 @@ import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import type { SlotStore } from '../slot-store.ts';
 
-/** Milliseconds that the source's clock may be ahead, which this group's then follows; and behind. */
-const MAX_AHEAD = 1000;
-const MAX_BEHIND = 60_000;
+/** Milliseconds by which the time of a piece may differ from this group's, and may be behind after a delay. */
+const MAX_SKEW = 1000;
+const MAX_DELAY = 60_000;
 /** Milliseconds without a piece after which a copy is dropped. */
 const ARRIVAL_TIMEOUT = 60_000;
 /** Bounds of one entry that deletes left-over keys. */
@@ -42,38 +42,37 @@ export class Intake {
     });
   }
 
-  piece({ piece, needs }: PieceMessage, keys: Buffer, done: Done): void {
+  piece(message: PieceMessage, keys: Buffer, done: Done): void {
     const { leader } = this.#store;
+    if (leader === null) done(LEADER_CHANGED);
+    else if (message.asks === 'time') done(leader.clock.read());
+    else this.#admit(leader, message, keys, done);
+  }
+
+  #admit(leader: Replica, message: PieceMessage, keys: Buffer, done: Done): void {
+    const { piece, needs } = message;
     const refusal =
-      leader === null
-        ? LEADER_CHANGED
-        : (excluded(leader, piece) ?? (needs && this.#refusal(leader, piece.clock, needs)));
+      excluded(leader, piece) ??
+      (needs && (this.#refusal(leader, needs) ?? mistimed(leader, message)));
     if (refusal !== null) {
       done(refusal);
       return;
     }
     this.#heardAt.set(piece.source, this.#host.now());
     // Without the cluster's users, anybody could read the keys here.
-    if (leader !== null && standingOf(leader.keyspace) !== 'complete') {
+    if (standingOf(leader.keyspace) !== 'complete') {
       done('busy');
       return;
     }
     const append = (): void => this.#store.change({ kind: 'piece', piece }, done, keys);
-    leader?.snapshots.writers.whenRoom(append);
+    leader.snapshots.writers.whenRoom(append);
   }
 
-  #refusal({ keyspace, clock }: Replica, time: number, needs: Needs): ErrorReply | null {
+  #refusal({ keyspace }: Replica, needs: Needs): ErrorReply | null {
     const { settings, facts, world } = this.#host;
     if (needs.databases > keyspace.count) {
       return new ErrorReply(
         `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
-      );
-    }
-    const ahead = Math.round(time - clock.read());
-    if (ahead > MAX_AHEAD || ahead < -MAX_BEHIND) {
-      return new ErrorReply(
-        `ERR its clock is ${Math.abs(ahead)} ms ${ahead > 0 ? 'behind' : 'ahead of'} the source's, so keys ` +
-          'would expire at the wrong time. Synchronize the clocks of the machines',
       );
     }
     const isCapped = settings.maxmemory > 0 && settings.maxmemoryPolicy === 'noeviction';
@@ -131,4 +130,17 @@ export class Intake {
 function excluded({ keyspace }: Replica, { slots }: Piece): ErrorReply | null {
   const isTaken = keyspace.slots !== null && outdated(keyspace.slots.state, slots).length > 0;
   return isTaken ? null : exclusion(keyspace, 'move-in');
+}
+
+/** `busy` starts another attempt, with a new reading of the clocks. */
+function mistimed({ clock }: Replica, { piece, shift }: PieceMessage): ErrorReply | 'busy' | null {
+  const ahead = Math.round(piece.clock - clock.read());
+  if (shift !== undefined) return ahead > MAX_SKEW ? 'busy' : null;
+  if (ahead > MAX_SKEW || ahead < -MAX_DELAY) {
+    return new ErrorReply(
+      `ERR its clock is ${Math.abs(ahead)} ms ${ahead > 0 ? 'behind' : 'ahead of'} the source's, so keys ` +
+        'would expire at the wrong time. Synchronize the clocks of the machines',
+    );
+  }
+  return piece.number === 0 && ahead < -MAX_SKEW ? 'busy' : null;
 }

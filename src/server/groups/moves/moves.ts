@@ -17,6 +17,7 @@ import type { Calls } from '../calls/calls.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import { EXTERNAL, type SlotStore } from '../slot-store.ts';
+import { ClockOffset } from './clock-offset.ts';
 import { Transfer, type TransferEnd, type TransferSetup } from './transfer.ts';
 
 /** If the leader dies just after a release, the batch waits until it is copied again. */
@@ -52,6 +53,8 @@ export class Moves {
   readonly #queue: Move[] = [];
   readonly #finished: Move[] = [];
   #transfer: Transfer | null = null;
+  /** Of the last target. Slots that move one by one share it. */
+  #clock: { readonly target: string; readonly offset: ClockOffset } | null = null;
   #attempts = 0;
   #numbered = 0;
   #resumesAt = 0;
@@ -149,6 +152,7 @@ export class Moves {
   }
 
   #abandon(): void {
+    this.#clock = null;
     for (const move of [...this.#queue]) this.#finish(move, LEADER_CHANGED);
     this.#transfer?.end(LEADER_CHANGED);
   }
@@ -220,8 +224,11 @@ export class Moves {
     batch: Pick<TransferSetup, 'target' | 'slots' | 'releasedAt' | 'bytes'>,
     batchBytes = 0,
   ): void {
+    const { target } = batch;
+    if (this.#clock?.target !== target) this.#clock = { target, offset: new ClockOffset() };
     const transfer: Transfer = new Transfer({
       ...batch,
+      offset: this.#clock.offset,
       host: this.#host,
       store: this.#store,
       calls: this.#calls,
@@ -249,6 +256,7 @@ export class Moves {
       this.#advance();
       return;
     }
+    this.#clock = null;
     const delay = isError(end) ? this.#host.settings.raftReconnectInterval : RETRY_DELAY;
     this.#resumesAt = now + delay;
     this.#host.world.timers.after(delay + 1, () => this.#advance());

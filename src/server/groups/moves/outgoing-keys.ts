@@ -110,7 +110,7 @@ export class OutgoingKeys implements KeyObserver {
       }
       for (;;) {
         if (piece.size >= this.#room) return false;
-        const patch = copy.next(this.#room - piece.size + KEY_COST);
+        const patch = copy.next(this.#room - piece.size + KEY_COST, piece.shift);
         if (patch === null) break;
         piece.patch(db.index, key, patch);
       }

@@ -5,9 +5,10 @@ import { handedTo, type Piece } from '../../../slots/hand-over.ts';
 import { rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
-import type { GroupsHost } from '../host.ts';
+import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
+import type { ClockOffset } from './clock-offset.ts';
 import { OutgoingKeys } from './outgoing-keys.ts';
 
 /** Building or applying a piece takes a few milliseconds. */
@@ -16,6 +17,7 @@ const MAX_PIECES_IN_FLIGHT = 3;
 /** Milliseconds after which slots are released although their clients write faster than they are copied. */
 const MAX_CATCH_UP = 120_000;
 
+const NO_KEYS: Buffer = Buffer.alloc(0);
 const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
 
 /** `again`: start another attempt. */
@@ -30,6 +32,7 @@ export interface TransferSetup {
   readonly target: string;
   readonly slots: readonly EpochRange[];
   readonly attempt: Attempt;
+  readonly offset: ClockOffset;
   /** Memory that the target needs for these slots and those that follow. */
   readonly bytes: number;
   /** The time of their release, if an earlier attempt has got that far. */
@@ -51,6 +54,7 @@ export class Transfer {
   #stored = 0;
   /** The last piece had room to spare. */
   #hasCaughtUp = false;
+  #isAskingTime = false;
   /** Bytes that the target has stored. */
   bytes = 0;
 
@@ -91,28 +95,53 @@ export class Transfer {
     const inFlight = this.#sent - this.#stored;
     if (inFlight >= (this.#stored === 0 ? 1 : MAX_PIECES_IN_FLIGHT)) return;
     const isLate = this.#setup.host.now() - this.#startedAt > MAX_CATCH_UP + this.bytes / 1000;
-    if (this.#phase === 'released' || !(this.#hasCaughtUp || (isLate && this.#stored > 0)))
-      this.#send();
-    else if (inFlight === 0) this.#release();
+    const { offset, replica } = this.#setup;
+    if (this.#isAskingTime) return;
+    if (this.#phase === 'copying' && (this.#hasCaughtUp || (isLate && this.#stored > 0))) {
+      if (inFlight === 0) this.#release();
+    } else if (offset.isFresh(replica.clock.read())) this.#send();
+    // Behind a piece, the answer would be late.
+    else if (inFlight === 0) this.#askTime();
+  }
+
+  #call(message: PieceMessage, keys: Buffer, done: Done): void {
+    const { calls, replica, target } = this.#setup;
+    calls.toGroup(target, ['RAFT.SLOTS', 'PIECE', target, JSON.stringify(message), keys], done);
+    replica.turns.request();
+  }
+
+  #askTime(): void {
+    const { replica, offset, source, attempt, slots } = this.#setup;
+    const piece: Piece = { source, attempt, number: 0, slots, isLast: false, clock: 0 };
+    const askedAt = replica.clock.read();
+    this.#isAskingTime = true;
+    this.#call({ piece, needs: { bytes: 0, databases: 0 }, asks: 'time' }, NO_KEYS, (reply) => {
+      this.#isAskingTime = false;
+      if (this.#phase === 'over') return;
+      const time = timeIn(reply);
+      if (time === null) this.end(isError(reply) ? reply : 'again');
+      else {
+        offset.observe(askedAt, time, replica.clock.read());
+        this.advance();
+      }
+    });
   }
 
   #send(): void {
-    const { calls, replica, source, target, attempt, slots, bytes } = this.#setup;
-    const keys = new MovedKeys();
+    const { offset, replica, source, attempt, slots, bytes } = this.#setup;
+    const keys = new MovedKeys(offset.shift);
     this.#hasCaughtUp = this.#keys.fill(keys, PIECE_BYTES);
     const isLast = this.#hasCaughtUp && this.#phase === 'released';
     if (isLast) {
       this.#keys.addDeadlines(keys);
       this.#phase = 'sent';
     }
-    const clock = this.#releasedAt ?? replica.clock.read();
+    const clock = offset.reached(this.#releasedAt ?? replica.clock.read());
     const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock };
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
-    const message: PieceMessage = { piece, needs: this.#releasedAt === null ? needs : null };
-    const words = ['RAFT.SLOTS', 'PIECE', target, JSON.stringify(message), keys.bytes];
+    const message = { piece, needs: this.#releasedAt === null ? needs : null, shift: keys.shift };
     const { size } = keys;
-    calls.toGroup(target, words, (reply) => this.#answered(reply, size));
-    replica.turns.request();
+    this.#call(message, keys.bytes, (reply) => this.#answered(reply, size));
   }
 
   #answered(reply: Reply, bytes: number): void {
@@ -171,4 +200,11 @@ export class Transfer {
     this.#keys.close();
     ended(end);
   }
+}
+
+/** The target's time. A node of 0.2 tells it by saying how far it is ahead of a piece of time 0. */
+function timeIn(reply: Reply): number | null {
+  if (typeof reply === 'number') return reply;
+  const ahead = isError(reply) ? /^ERR its clock is (\d+) ms ahead of /.exec(reply.text) : null;
+  return ahead === null ? null : Number(ahead[1]);
 }
