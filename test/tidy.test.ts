@@ -54,6 +54,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'resp',
     'slots',
     'keyspace',
+    'commands',
     'world',
     'raftlog',
     'config',

@@ -27,7 +27,7 @@ export function redisDataPath(config: Config, files: Folder): string | null {
 }
 
 /** Null unless the RDB file is loaded although `dir` has an append-only file, which is usually newer. */
-export function ignoredAofWarning(config: Config, files: Folder): string | null {
+function ignoredAofWarning(config: Config, files: Folder): string | null {
   const path = redisDataPath(config, files);
   if (path !== inDir(config, setting(config, 'dbfilename'))) return null;
   const found = aofPaths(config).find((aof) => files.exists(aof));
