@@ -53,6 +53,7 @@ export const LONG: readonly string[] = [
   'sim/scenes/tracking',
   'sim/scenes/walks',
   'sim/scripts/determinism',
+  'sim/upgrades/skipped-entries',
   'sim/witness/placement-runs',
   'sim/witness/runs',
   'support/suite',

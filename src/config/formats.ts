@@ -175,8 +175,8 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
     reason: "argument can't be empty or a path, just a filename",
   },
   entries: {
-    accepts: (text) => /^(\d{1,15}(:\d{1,15})?([ ,]+|$))*$/.test(text),
-    reason: 'argument must be entries of the log: index or index:term',
+    accepts: (text) => /^(\d{1,15}(:\d{1,15}(:[\da-f]{8})?)?([ ,]+|$))*$/.test(text),
+    reason: 'argument must be entries of the log: index:term:checksum, index:term or index',
   },
   'event-classes': {
     accepts: (text) => parseEventClasses(text) !== null,

@@ -437,6 +437,6 @@ export const RAFT_PARAMETERS: {
     format: 'entries',
     words: true,
     change: 'launch',
-    text: 'Log entry to skip, as `index` or `index:term`, if it crashes every node. Set it on all nodes, or their data diverges. See docs/troubleshooting.md.',
+    text: 'Log entries to skip because they crash every node, as the crash message names them: `index:term:checksum`. Set it on all nodes. `index` and `index:term` are accepted too. See docs/troubleshooting.md.',
   },
 };

@@ -357,6 +357,15 @@ export class Keyspace {
     return deadline;
   }
 
+  /** Deletes the whole key that {@link advance} would expire next, or expire fields of. Null: none is due. */
+  deleteNextDue(): { readonly db: number; readonly key: string } | null {
+    const database = this.#earliest();
+    if (database === undefined || database.nextDeadline() > this.clock) return null;
+    const key = database.nextToExpire();
+    database.delete(key);
+    return { db: database.index, key };
+  }
+
   /** Whether a time entry at `now` would delete anything. */
   hasDue(now: UnixMs): boolean {
     const at = now > this.clock ? now : this.clock;

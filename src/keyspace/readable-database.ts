@@ -193,6 +193,11 @@ export abstract class ReadableDatabase {
     return this.expiry.next();
   }
 
+  /** The key with that deadline, of which there must be one. */
+  nextToExpire(): string {
+    return this.entries.key(this.expiry.first().id);
+  }
+
   /** A random key, all equally likely; undefined if there is none. */
   randomKey(random: Prng): string | undefined {
     const id = sampleId(random, this.size, (at) => this.#isHidden(at));

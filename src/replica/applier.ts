@@ -1,4 +1,4 @@
-import { payloadStart, recordKind, recordTerm } from '../../raftlog/index.ts';
+import { payloadStart, recordChain, recordKind, recordTerm } from '../../raftlog/index.ts';
 import { assert, fail } from '../base/assert.ts';
 import { requireSupported } from '../base/feature-level.ts';
 import {
@@ -35,7 +35,6 @@ import { Args } from '../resp/args.ts';
 import { parseCommand } from '../resp/command-parser.ts';
 import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
 import { NO_SLOT } from '../slots/key-slot.ts';
-import type { ApplyJournal } from './apply-journal.ts';
 import { roundOf } from './divergence/comparisons.ts';
 import {
   ENTRY_COMMAND,
@@ -58,6 +57,8 @@ import { interruption } from './outcomes/interruption.ts';
 import type { Outcomes } from './outcomes/outcomes.ts';
 import type { Proposal, Proposals } from './proposals.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
+import type { ApplyJournal, EntryId } from './skips/apply-journal.ts';
+import { skipEntry } from './skips/skip-entry.ts';
 import type { Waiter, Waiters } from './waiters.ts';
 
 const UNBLOCKED = new ErrorReply(
@@ -94,13 +95,16 @@ export class Applier {
   readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
   /** Messages in entries up to this had their subscribers in an earlier life of this node. */
   #known: LogIndex;
-  /** Whether the journal must see every command. */
+  /** Whether the journal must see every entry. */
   #isWatched = false;
   readonly #stopwatch: Stopwatch;
   #isSmall = false;
   /** The command just run was slow, and the slow log waits for its words. */
   #isSlow = false;
   #term: Term = NO_TERM;
+  #chain = 0;
+  /** What runs now would not run if the entry were skipped. */
+  #isSkippable = false;
   /** At most the commit index. Falls only when a diverged dataset is replaced. */
   applied: LogIndex;
 
@@ -129,7 +133,9 @@ export class Applier {
     this.#waiters = setup.waiters;
     this.#outcomes = setup.outcomes;
     const { observer } = setup.events.statistics;
-    this.#context = new ApplyContext(setup.keyspace, observer, () => this.#noteExpensive());
+    this.#context = new ApplyContext(setup.keyspace, observer, () =>
+      setup.journal.expensive(this.#id),
+    );
     this.#journal = setup.journal;
     this.#onConfiguration = setup.onConfiguration;
     this.#onRound = setup.onRound;
@@ -151,16 +157,26 @@ export class Applier {
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
       this.#store.visit(this.applied + 1, until, (_index, buffer, start, end) => {
-        this.#entry(buffer, start, end);
+        try {
+          this.#entry(buffer, start, end);
+        } catch (error) {
+          if (this.#isSkippable) this.#journal.crashed(this.#id);
+          throw error;
+        }
       });
       if (expired()) return;
     }
+  }
+
+  get #id(): EntryId {
+    return { index: this.applied, term: this.#term, chain: this.#chain };
   }
 
   #entry(buffer: Buffer, start: number, end: number): void {
     const index = nextIndex(this.applied);
     const payload = payloadStart(start);
     this.#term = asTerm(recordTerm(buffer, start));
+    this.#chain = recordChain(buffer, start) | 0;
     const proposal = this.#proposals.take(index, this.#term);
     this.#context.isAnswered = proposal !== undefined;
     proposal?.beforeApply();
@@ -170,24 +186,36 @@ export class Applier {
       kind === ENTRY_COMMAND ? this.#readHeader(buffer, payload, time, proposal) : 0;
     this.applied = index;
     const { clock: before, slots } = this.#keyspace;
+    const skip = this.#isWatched ? this.#journal.begins(this.#id, kind === ENTRY_COMMAND) : null;
+    this.#isSkippable = skip !== 'entry';
+    if (skip === 'entry')
+      this.#skip(time, commandAt === 0 ? null : buffer.subarray(commandAt, end));
     const feed = this.#feed.running;
-    this.#keyspace.advance(time, index);
+    if (skip !== 'entry') this.#keyspace.advance(time, index);
     this.#context.now = this.#keyspace.clock;
     this.#context.index = index;
     if (this.#waiters.count > 0) this.#timeOut(before);
     if (kind === ENTRY_COMMAND) {
       this.#isSmall = end - start < SMALL_BYTES;
       feed?.recorder.begin(buffer, commandAt, end);
-      this.#command(buffer, commandAt, end, proposal);
+      this.#answer(
+        skip === null ? this.#command(buffer, commandAt, end, proposal) : SKIPPED,
+        proposal,
+      );
+      // Replicas may have got its effects before.
+      if (skip !== null) this.#keyspace.feed = null;
       if (feed !== null && this.#keyspace.slots !== slots) this.#feed.slotsChanged(feed, slots);
     } else {
+      this.#isSkippable = false;
       this.#special(kind, buffer.subarray(payload + TIME_BYTES, end), index);
+      this.#isSkippable = skip !== 'entry';
     }
     if (this.#waiters.count > 0) {
       if (this.#keyspace.slots !== slots) this.#interruptForeign();
       this.#serve();
     }
     this.#feed.applied(feed);
+    this.#isSkippable = false;
     const { outbox, clock } = this.#keyspace;
     if (clock !== before && roundOf(clock) !== roundOf(before)) this.#onRound(index);
     if (!outbox.isEmpty) this.#publish(index);
@@ -206,21 +234,26 @@ export class Applier {
     return commandAt;
   }
 
-  #command(buffer: Buffer, start: number, end: number, proposal: Proposal | undefined): void {
+  /** The feed and all waits end, because either may be what has crashed. */
+  #skip(time: UnixMs, command: Buffer | null): void {
+    this.#feed.end();
+    skipEntry(this.#keyspace, this.#journal, { id: this.#id, time, command });
+    for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
+  }
+
+  #command(buffer: Buffer, start: number, end: number, proposal: Proposal | undefined): Reply {
     const index = this.applied;
-    let reply: Reply = SKIPPED;
-    if (!this.#isWatched || !this.#journal.begins(index, this.#term)) {
-      this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
-      const refusal = this.#slotRefusal(buffer, start, end);
-      if (refusal !== null) reply = refusal;
-      else if (proposal === undefined) reply = this.#replay(buffer, start, end, index);
-      else reply = this.#run(proposal.command, proposal.request, index);
-      if (this.#isSlow) this.#explain(buffer.subarray(start, end), proposal);
-      this.#stopwatch.leave();
-    } else {
-      // Replicas may have got its effects before.
-      this.#keyspace.feed = null;
-    }
+    this.#stopwatch.enter(proposal ?? null, index, index <= this.#known);
+    let reply = this.#slotRefusal(buffer, start, end);
+    if (proposal === undefined) reply ??= this.#replay(buffer, start, end, index);
+    else reply ??= this.#run(proposal.command, proposal.request, index);
+    if (this.#isSlow) this.#explain(buffer.subarray(start, end), proposal);
+    this.#stopwatch.leave();
+    return reply;
+  }
+
+  #answer(reply: Reply, proposal: Proposal | undefined): void {
+    const index = this.applied;
     if (reply instanceof WaitReply) {
       if (proposal !== undefined) this.#proposals.park(proposal);
       return;
@@ -443,10 +476,6 @@ export class Applier {
     const args = new Args();
     parseCommand(bytes, 0, bytes.length, args);
     this.#stopwatch.explain(args, proposal ?? null);
-  }
-
-  #noteExpensive(): void {
-    this.#journal.expensive(this.applied, this.#term);
   }
 
   #park(command: DataCommand, request: unknown, db: number, index: LogIndex): void {

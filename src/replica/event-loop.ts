@@ -20,6 +20,7 @@ import type { Membership } from './membership.ts';
 import type { Performer } from './performer.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
 import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
+import type { SkipAgreement } from './skips/skip-agreement.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
 import type { Turns } from './turns.ts';
 import type { Waiters } from './waiters.ts';
@@ -46,6 +47,7 @@ interface DrivenReplica {
   readonly liveness: Liveness;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly skips: SkipAgreement;
   readonly isLeader: boolean;
   readonly servesReads: boolean;
   readonly applied: LogIndex;
@@ -162,6 +164,7 @@ export class EventLoop {
     this.#setup.leadership.settleOutcomes(now, replica.servesReads);
     replica.levels.turn(now);
     replica.repair.turn(now);
+    replica.skips.turn(now);
     if (this.#setup.witness === null) replica.snapshots.checkpoints.turn();
   }
 

@@ -17,7 +17,6 @@ import type { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
 import { Appender } from './appender.ts';
 import { Applier } from './applier.ts';
-import { ApplyJournal } from './apply-journal.ts';
 import { ApplyLoop, type EntryReader } from './apply-loop.ts';
 import { BlockedCommands } from './blocked-commands.ts';
 import { Candidacy } from './candidacy.ts';
@@ -52,6 +51,8 @@ import {
   raftOptions,
 } from './replica-setup.ts';
 import { Roster } from './roster.ts';
+import { ApplyJournal } from './skips/apply-journal.ts';
+import { SkipAgreement } from './skips/skip-agreement.ts';
 import { pointOf, Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
 import type { SnapshotMeta } from './snapshot/store/meta.ts';
 import { Turns } from './turns.ts';
@@ -99,6 +100,7 @@ export class Replica {
   readonly levels: FeatureLevels;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly skips: SkipAgreement;
   #removed = false;
   #stopped = false;
   readonly liveness: Liveness;
@@ -133,7 +135,8 @@ export class Replica {
     const { raft, store, proposals, waiters, keyspace, clock } = this;
     const parts = { raft, store, proposals, waiters, keyspace, clock, world: setup.world };
     const appended = (): void => this.touch();
-    this.#applier = this.#makeApplier(setup);
+    const journal = new ApplyJournal(setup.settings, setup.events);
+    this.#applier = this.#makeApplier(setup, journal);
     const { world, settings } = setup;
     this.peers = this.#makePeers();
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
@@ -155,6 +158,7 @@ export class Replica {
     this.levels = new FeatureLevels(all);
     this.repair = new Repair({ ...all, touch: appended });
     this.divergence = new DivergenceDetector({ ...all, repair: this.repair });
+    this.skips = new SkipAgreement({ ...all, journal, divergence: this.divergence });
     this.membership = new Membership({ ...all, appender, levels: this.levels, appended });
     this.candidacy = new Candidacy({ raft, peers: this.peers, turns: this.turns, world });
     this.#reception = this.#makeReception();
@@ -190,7 +194,7 @@ export class Replica {
     });
   }
 
-  #makeApplier({ table, settings, events }: ReplicaSetup): EntryReader {
+  #makeApplier({ table, events }: ReplicaSetup, journal: ApplyJournal): EntryReader {
     const { store, proposals, waiters, keyspace, outcomes } = this;
     const applied = this.raft.commit;
     const onConfiguration = (configuration: Configuration, index: LogIndex): void =>
@@ -201,7 +205,7 @@ export class Replica {
       ...parts,
       feed: this.feed,
       applied,
-      journal: new ApplyJournal(settings, (text) => events.notice(text)),
+      journal,
       onConfiguration,
       onRound: (index) => this.divergence.roundBegan(index),
       known: this.raft.last,
@@ -269,6 +273,7 @@ export class Replica {
     const { applied } = this;
     this.#applier.continueAfter(meta.index);
     this.divergence.reset();
+    this.skips.reset();
     // Their entries are in the snapshot, if ever committed, but this node does not know the outcome.
     this.proposals.abandon();
     if (this.isWitness) this.#takeClock(meta);
@@ -323,7 +328,7 @@ export class Replica {
   /** Whether this node leads and has applied an entry of its own term: then its reads are current. */
   get servesReads(): boolean {
     const { applied } = this;
-    if (!this.isLeader || this.isWitness) return false;
+    if (!this.isLeader || this.isWitness || this.skips.isPending) return false;
     return applied >= this.raft.leadershipStart && !this.levels.isRising(applied);
   }
   /** Bytes of clients' entries that were proposed here and are not applied yet. */

@@ -64,7 +64,7 @@ export const TESTED_BY: Readonly<Record<string, string>> = {
   'src/server/groups/migrate/': 'test/sim/groups/migration.test.ts',
   'src/commands/definitions/': 'test/sim/groups/definitions.test.ts',
   'src/admin/migrate/': 'test/system/migration',
-  'src/admin/source/': 'test/system/migration/copy-backups.test.ts',
+  'src/replica/skips/': 'test/sim/upgrades/skipped-entries.test.ts',
   'src/admin/cluster/': 'test/system/sharding/admin.test.ts',
   'src/admin/verify-snapshot.ts': 'test/admin/verify.test.ts',
   'src/server/http/': 'test/sim/http',

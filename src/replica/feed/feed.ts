@@ -96,6 +96,12 @@ export class Feed {
     return this.#running;
   }
 
+  /** Called between entries. */
+  end(): void {
+    this.#keyspace.feed = null;
+    this.#adopt();
+  }
+
   /** The entry's command has changed which slots are served. */
   slotsChanged(running: RunningFeed, before: SlotView | null): void {
     running.recorder.sendResults();

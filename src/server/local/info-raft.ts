@@ -1,4 +1,5 @@
 import { VERSION } from '../../base/version.ts';
+import { skippedEntries } from '../../replica/skips/skip-entry.ts';
 import { logStatus, raftStatus } from '../status/raft-status.ts';
 import { proxyStatus } from '../status/server-status.ts';
 import type { Fields, InfoSource } from './info-sections.ts';
@@ -69,6 +70,10 @@ export function raftLog(source: InfoSource): Fields {
     ['raft_checksum_status', log.checksum],
     ['raft_checksum_verified_index', log.verifiedIndex],
     ['raft_divergences', log.divergences],
+    [
+      'raft_skipped_entries',
+      replica?.snapshots.isLoading === false ? skippedEntries(replica.keyspace) : '',
+    ],
   ];
 }
 

@@ -404,6 +404,13 @@ export class Checkpoints {
     });
   }
 
+  /** Drops all entries that are applied and that no node needs, after a snapshot if that takes one. */
+  compactAll(): void {
+    const index = this.#setup.disk.stored?.meta.index;
+    if (this.ask('cut') === 'nothing' && index !== undefined && !this.isBusy)
+      this.#cut.start(index, 'all', this.#setup.touch);
+  }
+
   /** Calls back once the store has only the newest snapshot: all that it has would be sent with it. */
   whenTidy(callback: () => void): void {
     this.#keeper.whenDeleted(callback);
