@@ -1,4 +1,4 @@
-import { countSlots, overlap, type SlotRange, segments, without } from './ranges.ts';
+import { countSlots, joined, overlap, type SlotRange, segments, without } from './ranges.ts';
 import {
   type Arrival,
   type Attempt,
@@ -31,8 +31,9 @@ export interface Piece {
  * - `taken`: the slots have a later epoch.
  * - `busy`: old keys or an older move are in the way; send it again.
  * - `lost`: it does not continue the copy that is here; start another attempt.
+ * - `declined`: the target will never take the slots from this epoch.
  */
-export type Verdict = 'stored' | 'taken' | 'busy' | 'lost';
+export type Verdict = 'stored' | 'taken' | 'busy' | 'lost' | 'declined';
 
 export interface Receipt {
   readonly state: SlotState;
@@ -48,6 +49,7 @@ export function receive(
   hasKeys: (slots: readonly SlotRange[]) => boolean,
 ): Receipt {
   if (outdated(state, piece.slots).length > 0) return { state, verdict: 'taken', isNew: false };
+  if (isDeclined(state, piece.slots)) return { state, verdict: 'declined', isNew: false };
   const arrival = state.arrivals.find(({ source }) => source === piece.source);
   const order = arrival === undefined ? 1 : compareAttempts(piece.attempt, arrival.attempt);
   if (arrival !== undefined && order === 0) {
@@ -58,7 +60,29 @@ export function receive(
   return begin(state, piece, hasKeys);
 }
 
-function compareAttempts(a: Attempt, b: Attempt): number {
+function isDeclined({ declined = [] }: SlotState, slots: readonly EpochRange[]): boolean {
+  return segments(slots, declined).some(
+    ({ a, b }) => a !== undefined && b !== undefined && a.epoch <= b.epoch,
+  );
+}
+
+/** The target's promise never to take these slots from these epochs, unless it has done so already. */
+export function decline(before: SlotState, slots: readonly EpochRange[]): Receipt {
+  if (outdated(before, slots).length > 0) return { state: before, verdict: 'taken', isNew: false };
+  const declined = joined(
+    segments(before.declined ?? [], slots).map(({ first, last, a, b }) => ({
+      first,
+      last,
+      epoch: Math.max(a?.epoch ?? 0, b?.epoch ?? 0),
+    })),
+    (a, b) => a.epoch === b.epoch,
+  );
+  const state = { ...before, declined };
+  const inVain = state.arrivals.filter((arrival) => isDeclined(state, arrival.slots));
+  return { state: inVain.reduce<SlotState>(dropArrival, state), verdict: 'declined', isNew: false };
+}
+
+export function compareAttempts(a: Attempt, b: Attempt): number {
   return a[0] - b[0] || a[1] - b[1];
 }
 
@@ -124,6 +148,22 @@ export function release(
 /** The claim that these slots make once `group` has taken them. */
 export function handedTo(group: string, slots: readonly EpochRange[]): HeldRange[] {
   return slots.map(({ first, last, epoch }) => ({ first, last, group, epoch: epoch + 1 }));
+}
+
+/**
+ * The claim of a source whose target has declined these slots. The epoch that the target would have had
+ * is skipped, so nothing that is said of the hand-over later can outrank it.
+ */
+export function returnedTo(source: string, slots: readonly EpochRange[]): HeldRange[] {
+  return slots.map(({ first, last, epoch }) => ({ first, last, group: source, epoch: epoch + 2 }));
+}
+
+/** Without what has lost its meaning: promises about past epochs, and marks on slots that have returned. */
+export function tidied(state: SlotState): SlotState {
+  const { declined: promised = [], ...rest } = state;
+  const declined = without(promised, outdated(state, promised));
+  const stale = without(state.stale, heldBy(state, state.self));
+  return { ...rest, stale, ...(declined.length > 0 && { declined }) };
 }
 
 /** Takes in claims of other groups. A later epoch shows that a departure is taken, or an arrival in vain. */

@@ -73,6 +73,8 @@ export interface SlotState extends News {
   readonly departure: Departure | null;
   /** Slots whose keys are left over from a move, and are to be deleted. */
   readonly stale: readonly SlotRange[];
+  /** Slots that this group will never take from these epochs. From feature level 3 on. */
+  readonly declined?: readonly EpochRange[];
   /** Present if an orchestrator makes the map. */
   readonly external?: {
     readonly importing: readonly OpenRange[];

@@ -1,11 +1,14 @@
 import { merge } from '../../src/slots/directory.ts';
 import {
+  decline,
   dropArrival,
   handedTo,
   learn,
   receive,
   release,
+  returnedTo,
   sweepable,
+  tidied,
 } from '../../src/slots/hand-over.ts';
 import { firstState, served } from '../../src/slots/state.ts';
 
@@ -15,6 +18,8 @@ import { firstState, served } from '../../src/slots/state.ts';
  */
 export const RULES = {
   receive,
+  decline,
+  returnedTo,
   /** The keys that a change adds to those that the mover still has to send. */
   track: (todo, key) => (todo.includes(key) ? todo : [...todo, key].sort()),
   attempt: (term, number) => [term, number],
@@ -41,7 +46,8 @@ function start(budget) {
 }
 
 function changed(world, i, change, spent) {
-  const groups = world.groups.with(i, { ...world.groups[i], ...change });
+  const group = { ...world.groups[i], ...change };
+  const groups = world.groups.with(i, { ...group, state: tidied(group.state) });
   const budget =
     spent === undefined ? world.budget : { ...world.budget, [spent]: world.budget[spent] - 1 };
   return { ...world, groups, budget };
@@ -88,24 +94,33 @@ function sent(world, i) {
   return { ...next, network: [...new Set([...world.network, message])].sort() };
 }
 
+/** The source gives up after the release, and asks the target to decline. */
+function withdrawn(world, i) {
+  const { mover } = world.groups[i];
+  const piece = { attempt: mover.attempt, slots: mover.slots };
+  const message = JSON.stringify({ from: i, piece, asks: 'decline' });
+  const next = changed(world, i, { mover: { ...mover, next: -1 } }, 'withdrawals');
+  return { ...next, network: [...new Set([...world.network, message])].sort() };
+}
+
 function delivered(world, message, rules, isAnswered) {
-  const { from, piece, key, value } = JSON.parse(message);
+  const { from, piece, key, value, asks } = JSON.parse(message);
   const target = world.groups[1 - from];
-  const { state, verdict, isNew } = rules.receive(
-    target.state,
-    piece,
-    () => Object.keys(target.keys).length > 0,
-  );
+  const { state, verdict, isNew } =
+    asks === 'decline'
+      ? rules.decline(target.state, piece.slots)
+      : rules.receive(target.state, piece, () => Object.keys(target.keys).length > 0);
   const keys = isNew && key !== undefined ? withKey(target.keys, key, value) : target.keys;
   const next = changed(world, 1 - from, { state, keys });
   const { mover, state: source } = world.groups[from];
   if (!isAnswered) return next;
-  if (verdict !== 'taken' || !mover?.isReleased || `${mover.attempt}` !== `${piece.attempt}`)
-    return null;
-  return changed(next, from, {
-    state: learn(source, handedTo(NAMES[1 - from], mover.slots)),
-    mover: null,
-  });
+  if (!mover?.isReleased || `${mover.attempt}` !== `${piece.attempt}`) return null;
+  const returns = asks === 'decline' && verdict === 'declined';
+  if (verdict !== 'taken' && !returns) return null;
+  const claim = returns
+    ? rules.returnedTo(NAMES[from], mover.slots)
+    : handedTo(NAMES[1 - from], mover.slots);
+  return changed(next, from, { state: learn(source, claim), mover: null });
 }
 
 function* eventsOf(world, i, rules) {
@@ -125,6 +140,7 @@ function* eventsOf(world, i, rules) {
       'release',
       changed(world, i, { state: released, mover: { ...mover, isReleased: true } }),
     ];
+  if (mover?.isReleased && budget.withdrawals > 0) yield ['withdraw', withdrawn(world, i)];
   if (mover !== null && budget.elections > 0) {
     yield ['elect', changed(world, i, { term: group.term + 1, mover: null }, 'elections')];
   }
@@ -180,6 +196,10 @@ function recovers(before, rules) {
     const { state } = world.groups[1 - i];
     if (rules.maySweep(state))
       world = changed(world, 1 - i, { state: { ...state, stale: [] }, keys: {} });
+  }
+  if (world.groups[1 - i].state.declined !== undefined && !world.groups.some(serves)) {
+    world = withdrawn({ ...world, network: [] }, i);
+    world = delivered(world, world.network[0], rules, true);
   }
   return world.groups.some(serves) && violation(world) === null;
 }

@@ -1,16 +1,18 @@
 import t from 'tap';
-import { handedTo, receive, release, sweepable } from '../../src/slots/hand-over.ts';
+import { decline, handedTo, receive, release, sweepable } from '../../src/slots/hand-over.ts';
 import { firstState, newest } from '../../src/slots/state.ts';
 import { RULES, search } from './hand-over-search.ts';
 
 /** ROUNDS=, as `make sim` sets it, searches the larger spaces too. */
 const SMALL = { writes: 1, attempts: 2, elections: 1, drops: 1 };
+const WAY_BACK = { writes: 1, attempts: 2, elections: 0, drops: 0, withdrawals: 1 };
 const LARGE = [
+  { writes: 1, attempts: 2, elections: 1, drops: 1, withdrawals: 2 },
   { writes: 2, attempts: 2, elections: 2, drops: 1 },
   { writes: 1, attempts: 3, elections: 0, drops: 0 },
 ];
 
-for (const budget of process.env['ROUNDS'] === undefined ? [SMALL] : LARGE) {
+for (const budget of process.env['ROUNDS'] === undefined ? [SMALL, WAY_BACK] : LARGE) {
   t.test(`no order of ${JSON.stringify(budget)} breaks an invariant`, async (t) => {
     const { problem, path, states, thereAndBack } = search(budget);
     t.same([problem, path], [null, []], `${states} states`);
@@ -58,6 +60,22 @@ for (const [name, mistake] of Object.entries(MISTAKES)) {
       { writes: 1, attempts: 2, elections: 0, drops: 0 },
       { ...RULES, ...mistake },
     );
+    t.match(problem, /^H[1-4]: /, `after ${path.length} steps`);
+  });
+}
+
+const MISTAKES_ON_THE_WAY_BACK = {
+  'the target forgets that it has declined': {
+    decline: (state, slots) => ({ ...decline(state, slots), state }),
+  },
+  'the target declines what it has taken': {
+    decline: (state, slots) => ({ ...decline(state, slots), verdict: 'declined' }),
+  },
+};
+
+for (const [name, mistake] of Object.entries(MISTAKES_ON_THE_WAY_BACK)) {
+  t.test(`the search finds it if ${name}`, async (t) => {
+    const { problem, path } = search({ ...WAY_BACK, attempts: 1 }, { ...RULES, ...mistake });
     t.match(problem, /^H[1-4]: /, `after ${path.length} steps`);
   });
 }

@@ -1,4 +1,5 @@
 import { unreachable } from '../../base/assert.ts';
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { applyMovedKeys } from '../../keyspace/transfer/moved-keys.ts';
@@ -8,12 +9,14 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { claim, merge, restoredAs, seize } from '../../slots/directory.ts';
 import {
+  decline,
   dropArrival,
   learn,
   type Piece,
   receive,
   release,
   sweepable,
+  tidied,
 } from '../../slots/hand-over.ts';
 import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
 import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
@@ -38,6 +41,8 @@ export type SlotOperation =
   | { readonly kind: 'release'; readonly target: string; readonly slots: readonly EpochRange[] }
   /** Its keys follow as another argument. */
   | { readonly kind: 'piece'; readonly piece: Piece }
+  /** From level 3 on. */
+  | { readonly kind: 'decline'; readonly slots: readonly EpochRange[] }
   | { readonly kind: 'drop'; readonly source: string; readonly attempt: Attempt }
   /** Deletes left-over keys. The leader names them, since nodes order the keys of a slot differently. */
   | { readonly kind: 'sweep'; readonly db: number; readonly keys: readonly string[] }
@@ -84,7 +89,7 @@ export const slotEntry: DataCommand = dataCommand<SlotEntry>({
 function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply {
   const state = keyspace.slots?.state;
   const change = (next: SlotState): Reply => {
-    if (next !== state) keyspace.setSlots(next);
+    store(keyspace, next);
     return OK;
   };
   if (operation.kind === 'found') {
@@ -116,6 +121,11 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     }
     case 'piece':
       return runPiece(keyspace, state, operation.piece, keys);
+    case 'decline': {
+      const receipt = decline(state, operation.slots);
+      change(receipt.state);
+      return receipt.verdict;
+    }
     case 'drop':
       return change(dropArrival(state, operation));
     case 'sweep':
@@ -125,6 +135,11 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     default:
       return unreachable(operation);
   }
+}
+
+function store(keyspace: Keyspace, next: SlotState): void {
+  if (next === keyspace.slots?.state) return;
+  keyspace.setSlots(keyspace.level > SECOND_LEVEL ? tidied(next) : next);
 }
 
 export function slotIsBusy(slot: number): ErrorReply {
@@ -150,13 +165,13 @@ function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buf
     const belongs = (key: string): boolean => rangeAt(piece.slots, slotOfKey(key)) !== undefined;
     if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
       const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);
-      keyspace.setSlots(dropArrival(begun, piece));
+      store(keyspace, dropArrival(begun, piece));
       return MALFORMED;
     }
     // What has expired at the source must not come back.
     if (piece.isLast) keyspace.advance(asUnixMs(piece.clock), keyspace.index);
   }
-  if (state !== before) keyspace.setSlots(state);
+  store(keyspace, state);
   return verdict;
 }
 

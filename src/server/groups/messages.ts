@@ -19,7 +19,7 @@ export interface PieceMessage {
   /** What was added to its times, so that they are by the target's clock. 0.2 adds and says nothing. */
   readonly shift?: number;
   /** The message is a question. Its piece is one that 0.2, which ignores this field, cannot store. */
-  readonly asks?: 'time';
+  readonly asks?: 'time' | 'decline';
 }
 
 const COUNT = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
@@ -77,7 +77,7 @@ const PIECE = object(
     }),
     needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
   },
-  { shift: { type: 'number' }, asks: { enum: ['time'] } },
+  { shift: { type: 'number' }, asks: { enum: ['time', 'decline'] } },
 );
 
 /** The schema is compiled on first use: most servers never get such a message. */

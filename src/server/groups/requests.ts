@@ -132,7 +132,8 @@ export class Requests {
     if (refusal !== null) return refusal;
     if (handler === undefined)
       return this.#parts.inbound.accept(session, args.string(3), args.string(4));
-    if (this.#parts.store.isExternal) return EXTERNAL;
+    if (this.#parts.store.isExternal && (name !== 'PIECE' || this.#host.node.replica === null))
+      return EXTERNAL;
     handler.run(args.rest(2), defer());
     return DEFERRED;
   }

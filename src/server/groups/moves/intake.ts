@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -8,7 +9,7 @@ import { outdated, type SlotState } from '../../../slots/state.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
-import type { SlotStore } from '../slot-store.ts';
+import { EXTERNAL, type SlotStore } from '../slot-store.ts';
 
 /** Milliseconds by which the time of a piece may differ from this group's, and may be behind after a delay. */
 const MAX_SKEW = 1000;
@@ -44,9 +45,17 @@ export class Intake {
 
   piece(message: PieceMessage, keys: Buffer, done: Done): void {
     const { leader } = this.#store;
+    // Under an orchestrator's map it is no longer known what was taken.
+    const isExternal =
+      message.asks === 'decline'
+        ? this.#store.view?.state.external !== undefined
+        : this.#store.isExternal;
     if (leader === null) done(LEADER_CHANGED);
+    else if (isExternal) done(EXTERNAL);
     else if (message.asks === 'time') done(leader.clock.read());
-    else this.#admit(leader, message, keys, done);
+    else if (message.asks !== 'decline') this.#admit(leader, message, keys, done);
+    else if (leader.keyspace.level <= SECOND_LEVEL) done('lost');
+    else this.#store.change({ kind: 'decline', slots: message.piece.slots }, done);
   }
 
   #admit(leader: Replica, message: PieceMessage, keys: Buffer, done: Done): void {

@@ -262,9 +262,12 @@ export class Moves {
     this.#host.world.timers.after(delay + 1, () => this.#advance());
     const departure = this.#store.view?.state.departure ?? null;
     if (isError(end) && end !== LEADER_CHANGED && departure !== null) {
+      const remedy = end.text.startsWith('TIMEOUT')
+        ? 'If that group is lost for good, use RAFT.SLOTS SEIZE'
+        : 'They move on when that is corrected, or return once that group is at feature level 3';
       const waiting = new ErrorReply(
         `ERR slots ${formatRanges(departure.slots)} are not served until group ${departure.target} takes ` +
-          `them: ${end.text}. If that group is lost for good, use RAFT.SLOTS SEIZE`,
+          `them: ${end.text}. ${remedy}`,
       );
       if (this.#queue.length === 0) this.#host.logger.warning(waiting.text.slice('ERR '.length));
       for (const one of [...this.#queue]) this.#finish(one, waiting);

@@ -1,10 +1,12 @@
+import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import { handedTo, type Piece } from '../../../slots/hand-over.ts';
-import { rangeAt } from '../../../slots/ranges.ts';
+import { handedTo, type Piece, returnedTo } from '../../../slots/hand-over.ts';
+import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
+import { isPassing } from '../calls/locator.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -17,8 +19,16 @@ const MAX_PIECES_IN_FLIGHT = 3;
 /** Milliseconds after which slots are released although their clients write faster than they are copied. */
 const MAX_CATCH_UP = 120_000;
 
+/** The least `proto-max-bulk-len`. A target may close the connection at a larger piece, without a reply. */
+const SURE_BYTES = 1024 * 1024;
+
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
+
+const DECLINED = new ErrorReply('ERR it has declined these slots');
+const TOO_LARGE = new ErrorReply(
+  'ERR a key has a name or an element of about 512 MB, which fits into no piece. Delete or shorten it',
+);
 
 /** `again`: start another attempt. */
 export type TransferEnd = 'moved' | 'again' | ErrorReply;
@@ -47,7 +57,7 @@ export interface TransferSetup {
 export class Transfer {
   readonly #setup: TransferSetup;
   readonly #keys: OutgoingKeys;
-  #phase: 'copying' | 'releasing' | 'released' | 'sent' | 'over';
+  #phase: 'copying' | 'releasing' | 'released' | 'sent' | 'withdrawing' | 'over';
   #releasedAt: number | null;
   readonly #startedAt: number;
   #sent = 0;
@@ -119,7 +129,7 @@ export class Transfer {
       this.#isAskingTime = false;
       if (this.#phase === 'over') return;
       const time = timeIn(reply);
-      if (time === null) this.end(isError(reply) ? reply : 'again');
+      if (time === null) this.#refused(reply, 0);
       else {
         offset.observe(askedAt, time, replica.clock.read());
         this.advance();
@@ -130,12 +140,18 @@ export class Transfer {
   #send(): void {
     const { offset, replica, source, attempt, slots, bytes } = this.#setup;
     const keys = new MovedKeys(offset.shift);
-    this.#hasCaughtUp = this.#keys.fill(keys, PIECE_BYTES);
-    const isLast = this.#hasCaughtUp && this.#phase === 'released';
-    if (isLast) {
-      this.#keys.addDeadlines(keys);
-      this.#phase = 'sent';
+    try {
+      this.#hasCaughtUp = this.#keys.fill(keys, PIECE_BYTES);
+      if (this.#hasCaughtUp && this.#phase === 'released') {
+        this.#keys.addDeadlines(keys);
+        this.#phase = 'sent';
+      }
+    } catch (error) {
+      if (!(error instanceof TooLarge)) throw error;
+      this.#refused(TOO_LARGE, 0);
+      return;
     }
+    const isLast = this.#phase === 'sent';
     const clock = offset.reached(this.#releasedAt ?? replica.clock.read());
     const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock };
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
@@ -145,13 +161,47 @@ export class Transfer {
   }
 
   #answered(reply: Reply, bytes: number): void {
-    if (this.#phase === 'over') return;
+    if (this.#phase === 'over' || this.#phase === 'withdrawing') return;
     if (reply === 'stored') {
       this.#stored++;
       this.bytes += bytes;
       this.advance();
     } else if (reply === 'taken') this.#taken();
-    else this.end(isError(reply) ? reply : 'again');
+    else this.#refused(reply === 'declined' ? DECLINED : reply, bytes);
+  }
+
+  #refused(reply: Reply, bytes: number): void {
+    if (!isError(reply)) this.end('again');
+    else if (this.#releasedAt === null || (isPassing(reply.text) && bytes < SURE_BYTES))
+      this.end(reply);
+    else this.#withdraw(reply);
+  }
+
+  /** Released slots come back only on the target's promise that it will never take them. */
+  #withdraw(why: ErrorReply): void {
+    const { source, attempt, slots } = this.#setup;
+    this.#phase = 'withdrawing';
+    const number = Number.MAX_SAFE_INTEGER;
+    const piece: Piece = { source, attempt, number, slots, isLast: false, clock: 0 };
+    this.#call({ piece, needs: null, asks: 'decline' }, NO_KEYS, (reply) => {
+      if (this.#phase === 'over') return;
+      if (reply === 'declined') this.#resume(why);
+      else if (reply === 'taken') this.#taken();
+      else this.end(why);
+    });
+  }
+
+  #resume(why: ErrorReply): void {
+    const { host, store, source, target, slots } = this.#setup;
+    const news = { ranges: returnedTo(source, slots), groups: [] };
+    store.change({ kind: 'news', news }, (reply) => {
+      if (!isError(reply)) {
+        host.logger.warning(
+          `Serving slots ${formatRanges(slots)} again, which were released to group ${target}: ${why.text}`,
+        );
+      }
+      this.end(isError(reply) ? reply : why);
+    });
   }
 
   #release(): void {
