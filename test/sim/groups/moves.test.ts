@@ -155,6 +155,8 @@ t.test('a full target, or one with fewer databases, refuses before anything move
   );
   s.must(s.leader(1), 'CONFIG', 'SET', 'maxmemory', '8mb');
   t.match(s.move(0, 1, '0-8191'), /^-ERR cannot move slots to group \w+: OOM it is too full/);
+  s.must(s.leader(1), 'CONFIG', 'SET', 'maxmemory-policy', 'volatile-lru');
+  t.match(s.move(0, 1, '0-8191'), /OOM it is too full/, 'it evicts nothing for them');
   s.link(s.start(1, ['--databases', '2']));
   t.match(s.move(0, 2, '0-8191'), /it has 2 databases, and the source has 16/);
   s.settle();
@@ -255,3 +257,23 @@ t.test('slots that move one by one cost two entries at each side, and share swee
   s.settle();
   t.equal(replicaOf(a).keyspace.size, 0);
 });
+
+t.test(
+  'an attempt of a later term, which a recovered source has forgotten, gives way',
+  async (t) => {
+    const s = sharded(22, [1, 1]);
+    const [a, b] = [s.leader(0), s.leader(1)];
+    s.must(a, 'SET', 'b', 'kept');
+    const slots = [{ first: SLOT, last: SLOT, epoch: 1 }];
+    const piece = { source: s.id(0), attempt: [99, 1], number: 0, slots, isLast: false, clock: 0 };
+    s.pass(1000);
+    t.equal(
+      s.call(b, 'RAFT.SLOTS', 'PIECE', s.id(1), JSON.stringify({ piece, needs: null }), ''),
+      'stored',
+    );
+    const began = s.simulation.now;
+    t.equal(s.move(0, 1, SLOT), 'OK');
+    t.ok(s.simulation.now - began < 5000);
+    t.equal(s.call(b, 'GET', 'b'), 'kept');
+  },
+);

@@ -3,7 +3,7 @@ import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
-import { type Piece, sweepable } from '../../../slots/hand-over.ts';
+import { compareAttempts, type Piece, sweepable } from '../../../slots/hand-over.ts';
 import { slotsOf } from '../../../slots/ranges.ts';
 import { outdated, type SlotState } from '../../../slots/state.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -16,6 +16,8 @@ const MAX_SKEW = 1000;
 const MAX_DELAY = 60_000;
 /** Milliseconds without a piece after which a copy is dropped. */
 const ARRIVAL_TIMEOUT = 60_000;
+/** The same in election timeouts, if it is in the way of an attempt of a lower term. */
+const SILENT_ELECTIONS = 3;
 /** Bounds of one entry that deletes left-over keys. */
 const SWEEP_KEYS = 4000;
 const SWEEP_BYTES = 256 * 1024;
@@ -67,7 +69,7 @@ export class Intake {
       done(refusal);
       return;
     }
-    this.#heardAt.set(piece.source, this.#host.now());
+    this.#heard(piece);
     // Without the cluster's users, anybody could read the keys here.
     if (standingOf(leader.keyspace) !== 'complete') {
       done('busy');
@@ -77,6 +79,17 @@ export class Intake {
     leader.snapshots.writers.whenRoom(append);
   }
 
+  /** A source that was recovered from a lagging node has a lower term than the attempt that it has left here. */
+  #heard({ source, attempt }: Piece): void {
+    const now = this.#host.now();
+    const arrival = this.#store.view?.state.arrivals.find((one) => one.source === source);
+    const silence = now - (this.#heardAt.get(source) ?? now);
+    if (arrival === undefined || compareAttempts(attempt, arrival.attempt) >= 0)
+      this.#heardAt.set(source, now);
+    else if (silence > SILENT_ELECTIONS * this.#host.settings.raftElectionTimeout)
+      this.#store.change({ kind: 'drop', source, attempt: arrival.attempt }, () => {});
+  }
+
   #refusal({ keyspace }: Replica, needs: Needs): ErrorReply | null {
     const { settings, facts, world } = this.#host;
     if (needs.databases > keyspace.count) {
@@ -84,7 +97,8 @@ export class Intake {
         `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
       );
     }
-    const isCapped = settings.maxmemory > 0 && settings.maxmemoryPolicy === 'noeviction';
+    // Whatever the policy: a move that evicts keys to make room has not moved a dataset.
+    const isCapped = settings.maxmemory > 0;
     const limit = Math.min(
       isCapped ? settings.maxmemory : Number.POSITIVE_INFINITY,
       world.process.limits.usable,

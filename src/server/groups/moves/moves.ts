@@ -224,6 +224,8 @@ export class Moves {
     batch: Pick<TransferSetup, 'target' | 'slots' | 'releasedAt' | 'bytes'>,
     batchBytes = 0,
   ): void {
+    // A group that is recovered from old files has some terms again, but not their times.
+    this.#attempts = Math.max(this.#attempts + 1, replica.clock.read());
     const { target } = batch;
     if (this.#clock?.target !== target) this.#clock = { target, offset: new ClockOffset() };
     const transfer: Transfer = new Transfer({
@@ -234,7 +236,7 @@ export class Moves {
       calls: this.#calls,
       replica,
       source: this.#store.view?.state.self ?? '',
-      attempt: [replica.raft.term, ++this.#attempts],
+      attempt: [replica.raft.term, this.#attempts],
       ended: (end) => this.#ended(transfer, move, end, batchBytes),
     });
     this.#transfer = transfer;
