@@ -2,7 +2,12 @@ import t from 'tap';
 import { planTeams } from '../../../src/admin/cluster/enlist.ts';
 
 function server(address: string, announced = address) {
-  return { address, host: address.split(':')[0], zone: '', status: { server: { address: announced } } };
+  return {
+    address,
+    host: address.split(':')[0],
+    zone: '',
+    status: { server: { address: announced } },
+  };
 }
 
 /** A group of three whose last member does not answer as itself. */

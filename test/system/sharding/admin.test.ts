@@ -120,7 +120,9 @@ t.test('members that have lost their disks replace their former selves', async (
   // A group that lost a member and its witness together would have no majority.
   const mayGo = (node) => node !== first && !hosts.includes(at(node));
   const lost = before.groups.flatMap(({ members }) =>
-    nodes.filter((node) => mayGo(node) && members.some(({ address }) => address === at(node))).slice(0, 1),
+    nodes
+      .filter((node) => mayGo(node) && members.some(({ address }) => address === at(node)))
+      .slice(0, 1),
   );
   t.ok(lost.length >= 1);
   for (const node of lost) {
@@ -128,8 +130,14 @@ t.test('members that have lost their disks replace their former selves', async (
     rmSync(node.dir, { recursive: true });
     await node.start();
   }
-  t.match((await tool(['cluster', 'status', at(first)])).out, /it is empty\. Name it in cluster balance/);
-  t.notMatch((await must(['cluster', 'balance', at(first), ...lost.map(at)])).out, /new group|moving/);
+  t.match(
+    (await tool(['cluster', 'status', at(first)])).out,
+    /it is empty\. Name it in cluster balance/,
+  );
+  t.notMatch(
+    (await must(['cluster', 'balance', at(first), ...lost.map(at)])).out,
+    /new group|moving/,
+  );
   const shape = ({ groups }) =>
     groups.map(({ id, members }) => [id, members.map(({ address }) => address).sort()]);
   const after = await status(first);
