@@ -6,13 +6,9 @@ import t from 'tap';
 import { crc32c } from '../../raftlog/index.ts';
 import { NEWEST_LEVEL } from '../../src/base/feature-level.ts';
 import { eventually, RealCluster, type RealNode, SERVER } from '../support/real-cluster.ts';
+import { levelOf, OLD, restart, skip } from './releases/previous.ts';
 
-const previous = process.env['BALSA_PREVIOUS'];
-const OLD = path.resolve(previous ?? '', 'bin/balsa-server');
-const skip = previous === undefined && 'needs a build of the previous release: make upgrade';
-const HELD = ['--raft.max-feature-level', '1'];
-
-/** Stores what it returns, and all of that differs between levels 1 and 2. */
+/** Stores what it returns, and all of that differs between level 1 and later ones. */
 const SCRIPT = `
   local loops = pcall(function() for _ in pairs({a = 1}) do end end)
   local value = table.concat({tostring(loops), math.random(1e6), redis.call('TIME')[2],
@@ -44,17 +40,6 @@ function write(cluster: RealCluster) {
   };
 }
 
-async function restart(node: RealNode, program: string, extra: string[] = []) {
-  const { words } = node;
-  await node.stop();
-  node.program = program;
-  node.words = [...words, ...extra];
-  await node.start();
-  node.words = words;
-  await eventually('it to serve', () => node.call('DBSIZE'));
-  await sleep(700);
-}
-
 async function lead(cluster: RealCluster, node: RealNode) {
   await eventually('the transfer', async () => {
     const leader = await cluster.leader();
@@ -62,8 +47,6 @@ async function lead(cluster: RealCluster, node: RealNode) {
   });
   await sleep(700);
 }
-
-const levelOf = async (node: RealNode) => Number((await node.info('raft'))['raft_feature_level']);
 
 async function oldCluster() {
   const cluster = await RealCluster.unformed(0);
@@ -83,15 +66,16 @@ t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 },
   const cluster = await oldCluster();
   t.teardown(() => cluster.stop());
   const [a, b, c] = cluster.nodes as [RealNode, RealNode, RealNode];
+  const oldLevel = await levelOf(a);
   const finish = write(cluster);
   t.teardown(finish);
   await restart(b, SERVER);
   await lead(cluster, b);
   await restart(c, SERVER);
   await lead(cluster, a);
-  t.equal(await levelOf(b), 1, 'an old member holds the level');
-  await restart(a, SERVER, HELD);
-  t.equal(await levelOf(a), 1, 'so does the setting');
+  t.equal(await levelOf(b), oldLevel, 'an old member holds the level');
+  await restart(a, SERVER, ['--raft.max-feature-level', `${oldLevel}`]);
+  t.equal(await levelOf(a), oldLevel, 'so does the setting');
   await eventually('a snapshot', () => b.call('SAVE'));
   await restart(b, OLD);
   await lead(cluster, b);
@@ -106,7 +90,8 @@ t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 },
   t.comment(`${values.length} acknowledged writes`);
   t.strictSame(await a.call('HMGET', 'written', ...acknowledged.keys()), values);
   const kinds = new Set(values.map((value) => value.split(' ')[0]));
-  t.strictSame([...kinds].sort(), ['false', 'plain', 'true'], 'scripts ran at both levels');
+  const ofLevel1 = oldLevel === 1 ? ['false'] : [];
+  t.strictSame([...kinds].sort(), [...ofLevel1, 'plain', 'true'], 'scripts ran at each level');
   for (const node of cluster.nodes) {
     t.notMatch(node.log, /diverged|mismatch|makes no sense|invalid message/);
     t.equal((await node.info('raft'))['raft_checksum_status'], 'ok');
@@ -116,13 +101,23 @@ t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 },
   c.program = OLD;
   c.spawn();
   t.equal(await c.exited(), 1, 'now the old release refuses the files');
-  t.match(c.log, /Cannot start: .*format/);
+  t.match(c.log, /Cannot start: .*(format|feature level)/);
   await restart(c, SERVER);
 
   const late = await cluster.newcomer();
   late.program = OLD;
   await late.start();
-  await late.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${a.port}`);
+  const join = ['RAFT.CLUSTER', 'JOIN', `127.0.0.1:${a.port}`];
+  if (oldLevel > 1) {
+    t.match(await late.say(...join), /from a newer release/, 'and a new node of it cannot join');
+    await late.stop();
+    late.program = SERVER;
+    await late.start();
+    await late.call(...join);
+    await cluster.voting(4);
+    return;
+  }
+  await late.call(...join);
   await eventually('a refusal', () => /supports only 1: upgrade it/.test(a.log) || undefined);
   t.equal(await late.lastIndex(), 0, 'and a new node of it gets no entry');
   late.words = [...late.words, '--raft.follower-proxy', 'yes'];
