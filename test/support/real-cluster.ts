@@ -20,7 +20,7 @@ const BLOCK_PORTS = 50;
 let block = { next: 0, end: 0 };
 let lastGiven = Promise.resolve(0);
 
-function listenOn(port: number): Promise<net.Server | null> {
+export function listenOn(port: number): Promise<net.Server | null> {
   return new Promise((resolve) => {
     const server = net.createServer((socket) => socket.destroy());
     server.once('error', () => resolve(null));

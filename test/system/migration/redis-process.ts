@@ -76,8 +76,9 @@ export class RedisProcess {
     peer: Peer,
     options: readonly string[] = [],
     dir: string = temporaryFolder('redis'),
+    fixedPort?: number,
   ): Promise<RedisProcess> {
-    const port = await freePort();
+    const port = fixedPort ?? (await freePort());
     const fixed = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--dir', dir];
     const child = spawn(peer.program(), [...fixed, '--logfile', 'log', ...options], {
       stdio: 'ignore',

@@ -7,9 +7,9 @@ import { sha1 } from '../../../src/base/sha1.ts';
 import type { Words } from '../../conformance/generator.ts';
 import { eventually, type RealNode, temporaryFolder } from '../../support/real-cluster.ts';
 import { BLOCKED, CHANGES, DATA, lines, PROGRAM_CHANGES, PROGRAMS } from './dataset.ts';
-import { ARCHIVES, open, Release } from './release.ts';
+import { ARCHIVES, open, Release, SETTLE_MS, send } from './release.ts';
 import { sensitiveEntries } from './sensitive-entries.ts';
-import { ask, type Expected, readValues } from './values.ts';
+import { type Expected, readValues } from './values.ts';
 
 /** Has a release write a data directory and a backup, and records what it reads from them. See README.md. */
 const [checkout, name] = process.argv.slice(2);
@@ -17,21 +17,9 @@ assert(checkout !== undefined && name !== undefined, 'Usage: generate.js CHECKOU
 const release = new Release(checkout);
 const folder = temporaryFolder('release');
 const sensitive = sensitiveEntries();
-/** Long enough for a node to notice a new `maxmemory`, and to delete what has expired. */
-const SETTLE_MS = 500;
 
 // A small heap makes the memory budget of an entry small enough to exceed quickly.
 process.env['NODE_OPTIONS'] = '--max-old-space-size=512';
-
-async function send(node: RealNode, commands: readonly Words[], mayFail = false): Promise<void> {
-  const client = await node.client();
-  for (const words of commands) {
-    const reply = JSON.stringify(await ask(client, ...words));
-    assert(mayFail || !reply.includes('{"error"'), `${words.join(' ')}: ${reply}`);
-    if (words[0] === 'CONFIG') await sleep(SETTLE_MS);
-  }
-  client.close();
-}
 
 /** Commands that show the scripts, functions and users made under these names. */
 function probes(...names: readonly string[]): Words[] {
