@@ -20,6 +20,15 @@ export interface Operation<A = unknown> {
   readonly action: A;
   /** The text of the error, for `failed` and `unknown`. */
   readonly error?: string;
+  /** When the client had that error. */
+  readonly failedAt?: number;
+}
+
+/** A fault, from the first attempt to cause it until all was mended, even if it did not come about. */
+export interface Disturbance {
+  readonly name: string;
+  readonly start: number;
+  readonly end: number;
 }
 
 /** Something that a strongly consistent system can not do. */
@@ -33,4 +42,7 @@ export interface Violation {
 }
 
 /** Finds what is wrong in a history, in any order of its operations. Knows nothing of the system. */
-export type Checker<A> = (history: readonly Operation<A>[]) => readonly Violation[];
+export type Checker<A> = (
+  history: readonly Operation<A>[],
+  faults?: readonly Disturbance[],
+) => readonly Violation[];

@@ -112,7 +112,7 @@ export class Load {
       end,
       outcome,
       action,
-      ...(error === undefined ? {} : { error }),
+      ...(error === undefined ? {} : { error, failedAt: this.now() }),
     });
   }
 

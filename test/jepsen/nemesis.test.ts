@@ -25,6 +25,8 @@ function ground(): Ground {
     recover: async () => {},
     expel: nothing,
     join: nothing,
+    wipe: nothing,
+    readmit: async () => {},
     folder: '',
   };
 }
@@ -78,4 +80,16 @@ t.test('a short run has several faults', async (t) => {
   await nemesis.rage(() => now > time);
   t.ok(nemesis.spans.length >= 2, `${nemesis.spans.length} faults`);
   for (const { start, end } of nemesis.spans) t.ok(end - start < time / 2);
+});
+
+t.test('kinds take turns, and a fault that fails may still have disturbed', async (t) => {
+  const names = ['cut-1', 'cut-2', 'cut-3', 'cut-4', 'cut-5', 'flood', 'fire'];
+  const faults = names.map((name) => ({ name, about: '', begin: nothing }));
+  let now = 0;
+  const nemesis = new Nemesis(ground(), faults, () => (now += 5000), { time: 1e6, every: null });
+  const rounds = () => new Set(nemesis.disturbances.map(({ start }) => start)).size;
+  await nemesis.rage(() => rounds() >= 3);
+  t.same(nemesis.spans, []);
+  const kinds = new Set(nemesis.disturbances.map(({ name }) => name.split('-')[0]));
+  t.same([...kinds].sort(), ['cut', 'fire', 'flood']);
 });

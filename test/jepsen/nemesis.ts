@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Prng } from '../../src/base/prng.ts';
 import { type Fault, type Ground, type Ongoing, pick } from './faults/fault.ts';
+import type { Disturbance } from './history.ts';
 import type { FaultSpan } from './record.ts';
 
 /** Ms. Faults must last longer than an election, and peace long enough to come back. */
@@ -28,6 +29,7 @@ export interface Pace {
 /** Does harm for a while, again and again, by a seed. */
 export class Nemesis {
   readonly spans: FaultSpan[] = [];
+  readonly disturbances: Disturbance[] = [];
   /** What could not be done, one line each. */
   readonly problems: Set<string> = new Set();
   readonly #ground: Ground;
@@ -35,6 +37,8 @@ export class Nemesis {
   readonly #faults: readonly Fault[];
   readonly #now: () => number;
   readonly #pace: Pace;
+  /** The faults whose kind has not had its turn in this round. */
+  #due: readonly Fault[] = [];
 
   constructor(ground: Ground, faults: readonly Fault[], now: () => number, pace: Pace) {
     this.#ground = ground;
@@ -51,19 +55,32 @@ export class Nemesis {
     const part = time * LARGEST_PART;
     while (!isOver()) {
       const began = this.#now();
-      const first = pick(this.#random, this.#faults);
+      const first = this.#next();
       const others = this.#faults.filter(({ name }) => kindOf(name) !== kindOf(first.name));
       const isMixed = others.length > 0 && this.#random.float() < MIXED;
-      const running = [await this.#begin(first)];
-      if (isMixed) running.push(await this.#begin(pick(this.#random, others)));
+      const chosen = isMixed ? [first, pick(this.#random, others)] : [first];
+      const running: (Running | null)[] = [];
+      for (const fault of chosen) running.push(await this.#begin(fault));
       await this.#wait(this.#between(SHORTEST_FAULT, Math.min(part, LONGEST_FAULT)), isOver);
       for (const one of running.reverse()) if (one !== null) await this.#end(one);
+      if (chosen.some(({ name }) => kindOf(name) === 'members'))
+        await this.#ground.readmit().catch((error) => this.#note('members', error));
+      for (const { name } of chosen)
+        this.disturbances.push({ name, start: began, end: this.#now() });
       const rest =
         every === null
           ? this.#random.below(Math.min(part, LONGEST_PEACE))
           : Math.max(0, began + every - this.#now());
       await this.#wait(rest, isOver);
     }
+  }
+
+  /** Kinds take turns, so that a short run has each, however many variants the others have. */
+  #next(): Fault {
+    if (this.#due.length === 0) this.#due = this.#faults;
+    const fault = pick(this.#random, this.#due);
+    this.#due = this.#due.filter(({ name }) => kindOf(name) !== kindOf(fault.name));
+    return fault;
   }
 
   #between(least: number, most: number): number {

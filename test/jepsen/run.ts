@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Prng } from '../../src/base/prng.ts';
-import { checkErrors } from './checkers/errors.ts';
+import { checkErrors, type Mode } from './checkers/errors.ts';
 import type { Ground } from './faults/fault.ts';
 import type { Violation } from './history.ts';
 import type { Hosts } from './hosts/hosts.ts';
@@ -25,6 +25,9 @@ import { makeWorkload, WORKLOADS } from './workloads/workloads.ts';
 const PACE = 4;
 /** Small, so that snapshots and cut logs are part of every run. */
 const LOG_BYTES = '1000000';
+
+/** Servers that are not ours may have a fault at any time. */
+const UNKNOWN_FAULTS = { name: 'unknown', start: 0, end: Number.POSITIVE_INFINITY };
 
 /** What a run has around it. `hosts`: null for servers that run already. */
 export interface Surroundings {
@@ -67,7 +70,7 @@ function systemFor(
 ): System {
   if (hosts === null) return new Given(options.servers ?? []);
   if (options.system === 'redis') return new Redis(hosts, folder);
-  const words = ['--raft.log-max-file-size', LOG_BYTES];
+  const words = options.log === 'small' ? ['--raft.log-max-file-size', LOG_BYTES] : [];
   if (options.proxy !== 'some') words.push('--raft.follower-proxy', 'yes');
   if (options.proxy === 'reads') words.push('--raft.follower-reads', 'yes');
   const setup = { hosts, folder, words, environment, planted: options.planted };
@@ -124,6 +127,8 @@ class Run {
       recover: () => system.recover(),
       expel: (node) => system.expel(node),
       join: (node) => system.join(node),
+      wipe: (node) => system.wipe?.(node) ?? Promise.reject(new Error('nodes cannot be replaced')),
+      readmit: async () => system.readmit?.(),
     };
   }
 
@@ -155,6 +160,13 @@ class Run {
     const { system, preparation } = this.#stage;
     const workload = this.#workload;
     const { operations, leaders } = this.#load;
+    const { disturbances } = this.#nemesis;
+    const workers = Array.from({ length: options.clients }, (_, i) => i);
+    const mode: Mode = {
+      system: hosts === null ? 'unknown' : options.system,
+      // READONLY asks for redirects.
+      isProxied: options.proxy !== 'some' && !workers.some((i) => workload.readsLocally?.(i)),
+    };
     const ofNodes = wrong.map((text): Violation => ({ name: 'nodes', text, operations: [] }));
     return {
       workload: workload.name,
@@ -170,7 +182,11 @@ class Run {
       isWrite: ({ action }) => workload.writes(action),
       spans: this.#nemesis.spans,
       leaders,
-      violations: [...workload.check(operations), ...checkErrors(operations), ...ofNodes],
+      violations: [
+        ...workload.check(operations, hosts === null ? [UNKNOWN_FAULTS] : disturbances),
+        ...checkErrors(operations, disturbances, mode),
+        ...ofNodes,
+      ],
       notes: [
         hosts?.about ?? 'servers that ran already',
         ...preparation.notes,

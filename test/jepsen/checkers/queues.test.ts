@@ -26,6 +26,21 @@ t.test('a client that is lost takes one element with it, if it was there', async
   t.same(found(checkQueues, ...both, operation(pop(null, 5), 1, UNKNOWN)), ['lost']);
 });
 
+t.test(
+  'after a clean close only a round trip is excused, unless a fault delays the news',
+  async (t) => {
+    const lost = (pushedAt: number, ...faults: string[]) => {
+      const history = [operation(pop(null, 5), 1, UNKNOWN), operation(push('a'), pushedAt)];
+      return checkQueues(
+        history,
+        faults.map((name) => ({ name, start: 0, end: 100 })),
+      ).length;
+    };
+    t.same([lost(200), lost(300), lost(300, 'clients')], [0, 1, 1]);
+    t.same([lost(3000, 'pause-leader'), lost(5000, 'pause-leader')], [0, 1]);
+  },
+);
+
 t.test('what nobody popped is not lost, as far as is known', async (t) => {
   const pushes = [operation(push('a'), 0), operation(push('b'), 2)];
   const rest = (...values: string[]) => operation<QueueAction>({ kind: 'rest', values }, 9);

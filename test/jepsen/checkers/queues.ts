@@ -1,4 +1,5 @@
-import type { Checker, Operation, Violation } from '../history.ts';
+import type { Checker, Disturbance, Operation, Violation } from '../history.ts';
+import { overlaps } from './disturbances.ts';
 
 /**
  * Elements are unique. `value`: null if nothing came. `gone`: when the client of an unanswered pop had
@@ -17,14 +18,20 @@ function takenBy(action: QueueAction): readonly string[] {
   return action.kind === 'pop' && action.value !== null ? [action.value] : [];
 }
 
-/** Ms that nodes may need to learn that a client is gone. Until then it can be given an element. */
-const NOTICED_WITHIN = 4000;
+/**
+ * Ms that nodes may need to learn that a client has closed its connection, on a busy machine and during a
+ * fault. Until then it can be given an element.
+ */
+const ROUND_TRIP = 250;
+const NOTICED_DESPITE_FAULT = 4000;
+/** Faults that delay no message. */
+const HARMLESS = ['clients', 'snapshots', 'clock-step', 'clock-drift'];
 
 /**
  * Every acknowledged element comes out once. Only a client that was lost while it popped can take one
  * with it, and only one that had been pushed by then.
  */
-export const checkQueues: Checker<QueueAction> = (history) => {
+export const checkQueues: Checker<QueueAction> = (history, faults = []) => {
   const pushed = new Map<string, Operation<QueueAction>>();
   const popped = new Map<string, Pop>();
   const found: Violation[] = [];
@@ -50,23 +57,30 @@ export const checkQueues: Checker<QueueAction> = (history) => {
   const lost = [...pushed]
     .filter(([value, { outcome }]) => outcome === 'ok' && !popped.has(value))
     .map(([, push]) => push);
-  return [...found, ...unexplained(lost, history)];
+  return [...found, ...unexplained(lost, history, faults)];
 };
 
 /** Lost elements that no lost client can have taken. */
 function unexplained(
   lost: readonly Operation<QueueAction>[],
   history: readonly Operation<QueueAction>[],
+  faults: readonly Disturbance[],
 ): Violation[] {
+  const noticedAt = (gone: number): number => {
+    const isDelayed = faults.some(
+      (one) => !HARMLESS.includes(one.name) && overlaps(one, gone, gone),
+    );
+    return gone + (isDelayed ? NOTICED_DESPITE_FAULT : ROUND_TRIP);
+  };
   const takers = history
     .flatMap(({ action }) => (action.kind === 'pop' && action.gone !== null ? [action.gone] : []))
+    .map(noticedAt)
     .sort((a, b) => b - a);
   let next = 0;
   let free = 0;
   const left: Operation<QueueAction>[] = [];
   for (const push of lost.toSorted((a, b) => b.start - a.start)) {
-    for (; (takers[next] ?? Number.NEGATIVE_INFINITY) + NOTICED_WITHIN >= push.start; next++)
-      free++;
+    for (; (takers[next] ?? Number.NEGATIVE_INFINITY) >= push.start; next++) free++;
     if (free > 0) free--;
     else left.push(push);
   }

@@ -16,6 +16,10 @@ export interface Ground {
   /** Takes a node out of the system, and brings it back without its data. */
   expel(node: Node): Promise<void>;
   join(node: Node): Promise<void>;
+  /** Kills a node and deletes its files, without telling the others. Rejects if they could not go on. */
+  wipe(node: Node): Promise<void>;
+  /** Returns when all nodes that have lost their data are full members again. */
+  readmit(): Promise<void>;
   promote(): Promise<string>;
   /** Moves some slots to another group. */
   move(): Promise<void>;

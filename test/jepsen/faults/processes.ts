@@ -136,6 +136,16 @@ export const processFaults: readonly Fault[] = [
     begin: async (ground) => again(() => renew(ground, pick(ground.random, ground.nodes))),
   },
   {
+    name: 'members-wipe',
+    about: 'a node dies with its disk, and an empty one replaces it at its address',
+    system: 'balsa',
+    async begin({ random, nodes, wipe }) {
+      const node = pick(random, nodes);
+      await wipe(node);
+      return { detail: node.name, end: () => node.start() };
+    },
+  },
+  {
     name: 'moves',
     about: 'slots move between groups again and again (GROUPS=2 or more)',
     system: 'balsa',

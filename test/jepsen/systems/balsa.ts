@@ -20,6 +20,14 @@ export interface BalsaOptions {
   readonly planted: string | null;
 }
 
+async function erase(node: Node): Promise<void> {
+  await node.stop('SIGKILL');
+  // The folder itself may be a disk of its own.
+  for (const file of readdirSync(node.folder)) {
+    rmSync(path.join(node.folder, file), { recursive: true, force: true });
+  }
+}
+
 /** A cluster of balsa nodes. Every other node relays commands; the rest answer MOVED. */
 export class Balsa implements System {
   readonly electionTimeout = 1000;
@@ -85,11 +93,25 @@ export class Balsa implements System {
     // A node that learns of its removal ends by itself.
     node.mayEnd = true;
     await leader.order('RAFT.NODE', 'REMOVE', id);
-    await node.stop('SIGKILL');
-    // The folder itself may be a disk of its own.
-    for (const file of readdirSync(node.folder)) {
-      rmSync(path.join(node.folder, file), { recursive: true, force: true });
-    }
+    await erase(node);
+  }
+
+  async wipe(node: Node): Promise<void> {
+    const { raft_num_voting_nodes: voters } = await infoOf(node, 'raft_general');
+    if (!(Number(voters) >= 3)) throw new Error('the other voters would be no majority');
+    await erase(node);
+  }
+
+  /** `hasHosts`: other groups can host a witness. */
+  readmit(hasHosts = false): Promise<void> {
+    return this.#until('all vote again', async () => {
+      const infos = await Promise.all(this.nodes.map((node) => infoOf(node, 'raft')));
+      const needsWitness = hasHosts && this.nodes.length === 2;
+      const isWhole = (info: Fields): boolean =>
+        info['raft_is_voting'] === 'yes' && (!needsWitness || info['raft_witness_status'] === 'ok');
+      const late = this.nodes.filter((_, i) => !isWhole(infos[i]));
+      return late.map(({ name }) => `${name} lacks its vote or its witness`).join(', ');
+    });
   }
 
   async leader(): Promise<Omit<LeaderChange, 'at'>> {
@@ -108,21 +130,26 @@ export class Balsa implements System {
     return leader ?? { node: null, term: Math.max(0, ...said.map(({ term }) => term)) };
   }
 
-  async recover(): Promise<void> {
+  recover(): Promise<void> {
+    return this.#until('come together again', () => this.#unsettled());
+  }
+
+  /** Starts and joins nodes until `obstacle` is empty. */
+  async #until(goal: string, obstacle: () => Promise<string>): Promise<void> {
     const deadline = performance.now() + RECOVERY_PATIENCE;
     let last = '';
     while (performance.now() < deadline) {
       await Promise.all(this.nodes.map((node) => node.start()));
-      last = await this.#unsettled().catch((error: Error) => error.message);
+      last = await obstacle().catch((error: Error) => error.message);
       if (last === '') return;
-      await this.#readmit().catch(() => {});
+      await this.#joinEmpty().catch(() => {});
       await sleep(200);
     }
-    throw new Error(`the nodes did not come together again: ${last}`);
+    throw new Error(`the nodes did not ${goal}: ${last}`);
   }
 
   /** A node that was taken out, and could not join again because of another fault, has no cluster. */
-  async #readmit(): Promise<void> {
+  async #joinEmpty(): Promise<void> {
     for (const node of this.nodes) {
       const { raft_state: state } = await infoOf(node, 'raft');
       if (state === 'uninitialized') await this.join(node);

@@ -47,6 +47,7 @@ export class Sharded implements System {
     for (const { nodes } of this.#groups.slice(1))
       await nodes[0].order('CLUSTER', 'MEET', address, String(port));
     await this.recover();
+    await this.readmit();
   }
 
   #groupOf(node: Node): Balsa {
@@ -60,6 +61,14 @@ export class Sharded implements System {
   async expel(node: Node): Promise<void> {
     await this.#groupOf(node).leader();
     await this.#groupOf(node).expel(node);
+  }
+
+  wipe(node: Node): Promise<void> {
+    return this.#groupOf(node).wipe(node);
+  }
+
+  async readmit(): Promise<void> {
+    await Promise.all(this.#groups.map((group) => group.readmit(true)));
   }
 
   leader(): ReturnType<System['leader']> {

@@ -21,6 +21,9 @@ export interface System {
   expel(node: Node): Promise<void>;
   /** A node without data becomes a member. */
   join(node: Node): Promise<void>;
+  /** See `Ground`. */
+  wipe?(node: Node): Promise<void>;
+  readmit?(): Promise<void>;
   /** Moves some slots to another group. */
   move?(random: Prng): Promise<void>;
   /** Returns when all nodes run and follow one leader; rejects if they do not. */
