@@ -3,11 +3,7 @@ import type { Test } from 'tap';
 import { eventually, RealCluster, type RealNode } from '../../support/real-cluster.ts';
 
 /** How often each scenario kills the leader, and at least how often it transfers leadership. */
-export const FAILOVERS: number = Number(process.env['FAILOVERS'] ?? 1);
-
-/** For the `skip` of tests that are too slow for `make test-long`. */
-export const ONLY_IN_FULL: string | false =
-  process.env['FULL'] !== 'yes' && 'too slow here: make apps runs it';
+export const FAILOVERS: number = Number(process.env['FAILOVERS'] ?? 2);
 
 /** For anything that must happen in the end. Only a failing test waits this long. */
 export const PATIENCE = 60_000;
@@ -15,12 +11,13 @@ export const PATIENCE = 60_000;
 /** A node is ready if it is no further behind the leader than this. */
 const CATCH_UP_MS = 100;
 
-/** Longer than the default, because an election on a loaded machine may exceed that. */
-const ELECTION_HOLD = process.env['ELECTION_HOLD'] ?? '20000';
+/** Unset: the promise is tested with the server's default. */
+const ELECTION_HOLD = process.env['ELECTION_HOLD'];
 
 /** Three nodes until the end of `t`. */
 export async function threeNodes(t: Test, proxy: 'yes' | 'no'): Promise<RealCluster> {
-  const options = ['--raft.follower-proxy', proxy, '--raft.election-hold', ELECTION_HOLD];
+  const options = ['--raft.follower-proxy', proxy];
+  if (ELECTION_HOLD !== undefined) options.push('--raft.election-hold', ELECTION_HOLD);
   // Frequent snapshots keep restarts short, and failovers meet them.
   const cluster = await RealCluster.start(3, [...options, '--raft.log-max-file-size', '256kb']);
   t.teardown(() => cluster.stop());
@@ -41,8 +38,8 @@ export async function progress(
 /** Prints the figures of a full run; the runner shows no comments. */
 export function report(t: Test, faults: Faults, lines: readonly string[]): void {
   const text = [`${t.name} (${faults})`, ...lines].join('\n  ');
-  if (ONLY_IN_FULL) t.comment(text);
-  else console.log(text);
+  if (process.env['FULL'] === 'yes') console.log(text);
+  else t.comment(text);
 }
 
 /** Changes a cluster's leader. Each method returns when all three nodes are ready again. */

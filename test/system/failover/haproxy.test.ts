@@ -5,14 +5,13 @@ import type { Reply } from '../../../src/resp/reply.ts';
 import { Load } from '../../support/load.ts';
 import { eventually, freePort, RealCluster } from '../../support/real-cluster.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
-import { Faults, ONLY_IN_FULL, PATIENCE, progress, threeNodes } from './faults.ts';
+import { Faults, PATIENCE, progress, threeNodes } from './faults.ts';
 import { type Example, exampleText, startHaproxy, WITHOUT_HAPROXY } from './haproxy.ts';
 
 /** Commands in the pipeline of each connection. */
 const DEPTHS = [1, 1, 1, 8, 8, 8];
 const PAUSE_MS = 10;
 const options = { skip: WITHOUT_HAPROXY, timeout: 300_000 };
-const slow = { ...options, skip: ONLY_IN_FULL };
 
 t.setTimeout(900_000);
 
@@ -123,7 +122,7 @@ t.test('any-node.cfg', options, async (t) => {
     t.equal(seen.appliedUnanswered, 0);
   });
 
-  await t.test('a leader kill closes connections, and gives no error reply', slow, async (t) => {
+  await t.test('a leader kill closes connections, and gives no error reply', options, async (t) => {
     const seen = await underLoad(t, setup, [() => faults.kill()]);
     t.same(seen.errors, []);
     t.ok(seen.appliedUnanswered <= seen.unanswered, 'nothing ran twice');
@@ -134,7 +133,7 @@ t.test('leader-only.cfg', options, async (t) => {
   const setup = await setUp(t, 'leader-only');
   const { faults } = setup;
 
-  await t.test('a deposed leader sends its clients away without an error', slow, async (t) => {
+  await t.test('a deposed leader sends its clients away without an error', options, async (t) => {
     const idle = await RespClient.connect(setup.port);
     t.teardown(() => idle.close());
     const closed = () => eventually('the disconnect', () => idle.closed || undefined, PATIENCE);
@@ -149,14 +148,14 @@ t.test('leader-only.cfg', options, async (t) => {
     t.equal(seen.appliedUnanswered, 0, 'every command that ran was answered');
   });
 
-  await t.test('a leader that stops answers every command that runs', slow, async (t) => {
+  await t.test('a leader that stops answers every command that runs', options, async (t) => {
     const restart = async () => t.equal(await faults.restart(await setup.cluster.leader()), 0);
     const seen = await underLoad(t, setup, [restart]);
     t.same(seen.errors, []);
     t.equal(seen.appliedUnanswered, 0);
   });
 
-  await t.test('clients find the new leader after a kill', slow, async (t) => {
+  await t.test('clients find the new leader after a kill', options, async (t) => {
     const seen = await underLoad(t, setup, [() => faults.kill()]);
     t.ok(seen.appliedUnanswered <= seen.unanswered, 'nothing ran twice');
   });

@@ -1,13 +1,6 @@
 import t, { type Test } from 'tap';
 import { eventually, type RealCluster } from '../../../support/real-cluster.ts';
-import {
-  FAILOVERS,
-  Faults,
-  ONLY_IN_FULL,
-  progress,
-  report,
-  threeNodes,
-} from '../../failover/faults.ts';
+import { FAILOVERS, Faults, progress, report, threeNodes } from '../../failover/faults.ts';
 import { exampleText, startHaproxy, WITHOUT_HAPROXY } from '../../failover/haproxy.ts';
 import { JobQueue } from './job-queue.ts';
 import { QUEUES } from './programs.ts';
@@ -15,7 +8,6 @@ import { QUEUES } from './programs.ts';
 const timeout = 300_000 + FAILOVERS * 120_000;
 /** BullMQ finds a job whose reply was lost after two checks for stalled jobs, 30 seconds apart. */
 const DRAIN_MS = 120_000;
-const skipBalanced = ONLY_IN_FULL || WITHOUT_HAPROXY;
 
 t.setTimeout(3 * timeout);
 
@@ -88,7 +80,7 @@ t.test('the URL names a node that survives', { timeout }, async (t) => {
   for (const queue of queues) noticedNothing(t, queue);
 });
 
-t.test('HAProxy, and leaders die between jobs', { timeout, skip: skipBalanced }, async (t) => {
+t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {
   const cluster = await threeNodes(t, 'yes');
   const faults = new Faults(cluster);
   const queues = startQueues(
@@ -110,7 +102,7 @@ t.test('HAProxy, and leaders die between jobs', { timeout, skip: skipBalanced },
   for (const queue of queues) noticedNothing(t, queue);
 });
 
-t.test('HAProxy, and leaders die under load', { timeout, skip: skipBalanced }, async (t) => {
+t.test('HAProxy, and leaders die under load', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {
   const cluster = await threeNodes(t, 'yes');
   const faults = new Faults(cluster);
   const queues = startQueues(
