@@ -5,6 +5,7 @@ BIN := node_modules/.bin
 TOOLS := tools/node_modules/.package-lock.json
 RUNTIME_PACKAGES := node_modules/.package-lock.json
 ALL_PACKAGES := node_modules/tap
+COMPILED := dist/.compiled
 PACKAGE := dist/.built
 COMPILED_TESTS := dist/.tests
 # Directories count too, so that deleting a file causes a build.
@@ -24,27 +25,35 @@ GROUPS ?= 1
 DIR ?= .cluster
 TLS ?= no
 ONLY ?=
-FROM ?= 472b76a
+FROM ?= 0fb2508
 BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk latency calls jobs etcd
+# All programs in bench/ but two; the others named here are modules and the chart.
+OTHER_BENCH = $(filter-out budget disk chart peers pipeline system-calls,$(basename $(notdir $(wildcard bench/*.ts))))
+SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 GROUPS='1 2'
 FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
 SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
   sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts raft/witness sim/witness/runs sim/witness/placement-runs \
   sim/groups/moving-chaos sim/groups/plain-clients slots/hand-over
+APPS := dist/test/system/applications/% dist/test/system/failover/%
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY LOG SYSTEM SERVERS REPORT PLANTED
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js \
   $(foreach name,$(JEPSEN_NAMES),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z a-z)='$($(name))')))
 
 SUITE := node dist/test/support/suite.js $(if $(JOBS),--jobs $(JOBS))
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
+# Only these tests start the programs in bin/. Bundling those takes longer than compiling.
+PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen examples admin conformance)),$(TESTS))
+# A build of the commit FROM.
+PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
-.PHONY: help cluster cluster-clean build lint test bench sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-matrix
-.PHONY: programs typecheck test-long test-deploy upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: help cluster cluster-clean build lint test bench bench-check sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-matrix
+.PHONY: programs typecheck test-long coverage test-deploy previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -77,9 +86,13 @@ $(TOOLS): tools/package-lock.json
 	@echo 'Installing the compiler and the bundler'
 	@node tools/build.js tools
 
-$(PACKAGE): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*.ts*)
+$(COMPILED): $(TOOLS) $(call sources,src raftlog examples) $(wildcard console/. console/*.ts*)
+	@node tools/build.js sources
+	@touch $@
+
+$(PACKAGE): $(COMPILED)
 	@echo 'Building the programs'
-	@node tools/build.js package
+	@node tools/build.js bundle
 	@touch $@
 
 $(COMPILED_TESTS): $(TOOLS) $(call sources,test bench)
@@ -94,11 +107,17 @@ lint: $(ALL_PACKAGES)  ## checks the format and style of sources and tests
 	@$(BIN)/biome check --diagnostic-level=warn
 
 test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path: just those tests, long ones too; JOBS=)
-	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(ALL_PACKAGES),typecheck lint) $(PACKAGE) $(COMPILED_TESTS)
+	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(ALL_PACKAGES),typecheck lint) \
+	  $(if $(PROGRAM_TESTS),$(PACKAGE),$(COMPILED)) $(COMPILED_TESTS)
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
-test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts (DEADLINE=seconds)
-	@$(SUITE) --set long $(if $(DEADLINE),--deadline=$(DEADLINE)) $(TESTS)
+test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts
+	@$(SUITE) --set long $(TESTS)
+
+coverage: build  ## runs all tests but those of `make apps`, and prints which share of each folder they run (ONLY=)
+	@rm -rf .tap/coverage
+	@COVERAGE=.tap/coverage $(SUITE) -t 1800 $(filter-out $(APPS),$(TESTS))
+	@node dist/test/support/coverage-report.js .tap/coverage '$(ONLY)'
 
 test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
 	@tools/test-deploy
@@ -118,16 +137,21 @@ conformance: build  ## random commands here and in redis-server (SEED= COMMANDS=
 	@SEED=$(or $(SEED),$(DRAWN)) COMMANDS=$(or $(COMMANDS),1000000) FAULTS=$(or $(FAULTS),10) \
 	  $(SUITE) -t 0 dist/test/conformance/conformance.test.js
 
-upgrade: build  ## a rolling upgrade under load from an earlier commit, which is built in tmp/ (FROM=472b76a)
-	@set -e; commit=$$(git rev-parse --short --verify '$(FROM)^{commit}'); previous="$(CURDIR)/tmp/balsa-$$commit"; \
-	  if [ ! -e "$$previous/$(PACKAGE)" ]; then \
-	    mkdir -p "$$previous"; git archive $$commit | tar -x --exclude biome.json -C "$$previous"; $(MAKE) -s -C "$$previous" build; \
+# Builds the commit FROM, and prints where.
+previous:
+	@set -e; git rev-parse --quiet --verify '$(FROM)^{commit}' >/dev/null; \
+	  if [ ! -e '$(PREVIOUS)/$(PACKAGE)' ]; then \
+	    mkdir -p '$(PREVIOUS)'; git archive '$(FROM)' | tar -x --exclude biome.json -C '$(PREVIOUS)'; \
+	    $(MAKE) -s -C '$(PREVIOUS)' build >&2; \
 	  fi; \
-	  BALSA_PREVIOUS="$$previous" $(SUITE) dist/test/system/upgrade.test.js
+	  echo '$(PREVIOUS)'
+
+upgrade: build previous  ## rolling upgrades under load, of one group and of three, from a commit built in tmp/ (FROM=0fb2508)
+	@BALSA_PREVIOUS='$(PREVIOUS)' $(SUITE) --jobs 1 dist/test/system/upgrade.test.js dist/test/system/releases/upgrade-groups.test.js
 
 apps: build  ## Sidekiq, Celery, RQ, BullMQ, HAProxy and more through failovers (Linux; FAILOVERS=5 ONLY=)
 	@FULL=yes FAILOVERS=$(or $(FAILOVERS),5) unshare --net $$([ "$$(id -u)" = 0 ] || echo --map-current-user --keep-caps) \
-	  sh -c 'ip link set lo up && $(SUITE) --jobs 1 -t 0 $(filter dist/test/system/applications/% dist/test/system/failover/%,$(TESTS))'
+	  sh -c 'ip link set lo up && $(SUITE) --jobs 1 -t 0 $(filter $(APPS),$(TESTS))'
 
 applications: apps
 
@@ -135,14 +159,20 @@ jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= 
 	@$(JEPSEN) $(if $(HELP),--help)
 
 jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD=all)
-	@# A short run on a slow machine may prove nothing (3).
-	@$(JEPSEN) --time 10 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition || [ $$? = 3 ]
+	@$(JEPSEN) --time 10 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition
+
+jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions, kills and lost disks (TIME=60 WORKLOAD=)
+	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,kill-one,kill-leader,members-wipe
 
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)
 	@node dist/test/jepsen/matrix.js --time '$(or $(TIME),60)' --lanes '$(or $(LANES),1)'
 
 bench: build  ## measures against peers in the same run (BENCH='resp cluster checkpoint')
 	@for name in $(BENCH); do echo "== bench/$$name.ts"; node dist/bench/$$name.js || exit 1; done
+
+bench-check: build  ## the benchmarks that check promises, and every other one once at a small size
+	@$(MAKE) -s bench BENCH='budget disk'
+	@$(SMALL_BENCH) $(MAKE) -s bench BENCH='$(OTHER_BENCH)'
 
 docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src
 	@node --input-type=module -e "import { configurationPage } from './dist/src/config/docs.js'; \

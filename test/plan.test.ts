@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import t from 'tap';
-import { IF_TIME, ISOLATED, isListed, LINGERING, LONG, WAITING } from './plan.ts';
+import { ISOLATED, isListed, LINGERING, LONG, WAITING } from './plan.ts';
 
 t.test('every entry names a test file or a directory', async (t) => {
-  const missing = [...LONG, ...IF_TIME, ...WAITING, ...ISOLATED, ...LINGERING]
+  const missing = [...LONG, ...WAITING, ...ISOLATED, ...LINGERING]
     .map((entry) => `test/${entry.replace(/^!/, '')}${entry.endsWith('/') ? '' : '.test.ts'}`)
     .filter((place) => !existsSync(place));
   t.same(missing, []);

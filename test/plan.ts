@@ -63,27 +63,6 @@ export const LONG: readonly string[] = [
   'world/real-snapshot-store',
 ];
 
-/** With `--deadline`, as in CI, these run last and only while there is time. Others cover their areas. */
-export const IF_TIME: readonly string[] = [
-  'examples/local-cluster',
-  'jepsen/main',
-  'raft/planted-bugs',
-  'sim/failover/planted',
-  'sim/groups/planted',
-  'sim/runs/planted-bugs',
-  'support/suite',
-  'system/applications/',
-  'system/backup',
-  'system/chaos',
-  'system/failover/haproxy',
-  'system/libraries/',
-  '!system/libraries/bullmq',
-  'system/sharding/admin',
-  'system/shutdown',
-  'system/snapshots',
-  'system/walk',
-];
-
 /** These mostly wait for real processes, so they run beside the files that compute. */
 export const WAITING: readonly string[] = [
   'admin/recover',

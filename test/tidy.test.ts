@@ -2,12 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { readSourceTree, type SourceFile } from './support/source-tree.ts';
-import {
-  LONG_FILES,
-  LONG_FUNCTIONS,
-  TESTED_BY,
-  TESTS_WITHOUT_A_SOURCE,
-} from './support/tidy-exceptions.ts';
+import { LONG_FILES, LONG_FUNCTIONS, TESTS_WITHOUT_A_SOURCE } from './support/tidy-exceptions.ts';
 
 /**
  * The project rules that a program can check. Violations are listed by file and line; the
@@ -17,8 +12,6 @@ const MAX_FILE_LINES = 500;
 const MAX_FOLDER_FILES = 30;
 const MAX_FUNCTION_LINES = 60;
 const MAX_LINE = 110;
-/** Shorter sources may leave open which test holds them. */
-const SMALL_FILE_LINES = 100;
 
 /** What each room may import besides itself. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
@@ -266,26 +259,6 @@ rule('tests stand where their sources stand', () =>
     })
     .map((file) => `${file} has no source of its name`),
 );
-
-rule(`sources of more than ${SMALL_FILE_LINES} lines say which test holds them`, () => {
-  const places = Object.keys(TESTED_BY).sort((a, b) => b.length - a.length);
-  const needed = new Set<string>();
-  const missing = productive
-    .filter(({ path: file, lines }) => {
-      const test = `test/${file.replace(/^src\//, '').replace(/\.ts$/, '.test.ts')}`;
-      if (lines.length - 1 <= SMALL_FILE_LINES || existsSync(test)) return false;
-      const place = places.find((start) => file.startsWith(start));
-      if (place !== undefined) needed.add(place);
-      return place === undefined;
-    })
-    .map((file) => `${file.path} has no test of its name`);
-  const unneeded = places.filter((place) => !needed.has(place));
-  return [
-    ...missing,
-    ...unneeded.map((place) => `${place} needs no other test any more`),
-    ...Object.values(TESTED_BY).filter((test) => !existsSync(test)),
-  ];
-});
 
 rule('tests without a source of their name are listed once, and exist', () =>
   TESTS_WITHOUT_A_SOURCE.filter((file) => !existsSync(file)),

@@ -38,8 +38,18 @@ async function compile(project, outputs) {
   await run(process.execPath, 'tools/node_modules/typescript/bin/tsc', '-p', project);
 }
 
-async function buildPackage() {
-  await compile('tools/tsconfig.package.json', ['src', 'raftlog', 'examples', 'console']);
+/** The bundles go too, so that no program runs older sources. */
+function compileSources() {
+  return compile('tools/tsconfig.package.json', [
+    'src',
+    'raftlog',
+    'examples',
+    'console',
+    'bundle',
+  ]);
+}
+
+async function bundle() {
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
     run(process.execPath, 'tools/bundle.js', 'main', 'admin/main'),
@@ -48,7 +58,9 @@ async function buildPackage() {
 
 const STEPS = {
   tools: installTools,
-  package: buildPackage,
+  sources: compileSources,
+  bundle,
+  package: () => compileSources().then(bundle),
   tests: () => compile('tools/tsconfig.tests.json', ['test', 'bench']),
 };
 

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import t, { Test, type TestBase } from 'tap';
+import { recordCoverage } from './coverage.ts';
 import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
 
@@ -9,6 +10,7 @@ import type { Order, Outcome, Report } from './suite-process.ts';
 let file: TestBase;
 let reportedCpuSeconds = 0;
 let fileTimeout = 0;
+const saveCoverage = recordCoverage();
 
 /** A file's own timeout assumes that it runs alone, so it can only extend the runner's. */
 function extendTimeout(milliseconds: number): void {
@@ -33,6 +35,7 @@ process.on('message', ({ path, seconds }: Order) => {
   file.resume();
   file.runMain(() => {
     file.setTimeout(0);
+    saveCoverage();
     say(outcome());
   });
   // From here on only the file keeps this process alive.
@@ -55,12 +58,15 @@ function say(report: Report): void {
 process.on('disconnect', () => process.exit());
 
 function outcome(): Outcome {
-  const { pass, fail, skip } = file.counts;
+  const { pass, fail } = file.counts;
   const failures = file.lists.fail.map(({ fullname, diag }) => fullname + details(diag));
   if (fail === 0 && !file.passing()) failures.push(`${file.name} failed outside of its assertions`);
   const cpuSeconds = totalCpuSeconds() - reportedCpuSeconds;
   reportedCpuSeconds += cpuSeconds;
-  return { passed: pass, failed: failures.length, skipped: skip, failures, cpuSeconds };
+  const skips = file.lists.skip.map(
+    ({ fullname, skip }) => `${fullname}: ${skip === true ? 'no reason is given' : skip}`,
+  );
+  return { passed: pass, skips, failures, cpuSeconds };
 }
 
 function totalCpuSeconds(): number {

@@ -11,8 +11,8 @@ export interface Order {
 /** Assertions of a file, and what failed as text. */
 export interface Outcome {
   readonly passed: number;
-  readonly failed: number;
-  readonly skipped: number;
+  /** The name of each skipped test, and why. */
+  readonly skips: readonly string[];
   readonly failures: readonly string[];
   /** On Linux this includes the processes that the file started and that have ended. */
   readonly cpuSeconds: number;
@@ -55,7 +55,7 @@ export class SuiteProcess {
     const child = this.#child;
     const limit = order.seconds * PATIENCE;
     let end = 'ended its process';
-    let outcome: Outcome = { passed: 0, failed: 0, skipped: 0, failures: [], cpuSeconds: 0 };
+    let outcome: Outcome = { passed: 0, skips: [], failures: [], cpuSeconds: 0 };
     const stop = (): void => {
       end = `was still busy after ${limit} seconds`;
       child.kill('SIGTERM');
@@ -82,7 +82,7 @@ export class SuiteProcess {
           ...outcome.failures,
           `${order.path} ${end}: ${signal ?? `exit code ${code}`}`,
         ];
-        outcome = { ...outcome, failed: failures.length, failures };
+        outcome = { ...outcome, failures };
         finish();
       });
       // If that fails the process has ended, which is heard of above.

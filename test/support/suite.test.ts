@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
+import { readCoverage } from './coverage.ts';
 
 // Ten processes are started, and some are only given up after twice their two seconds.
 t.setTimeout(120_000);
@@ -13,19 +15,21 @@ const SUITE = fileURLToPath(new URL('./suite.js', import.meta.url));
 function suite(
   t: Test,
   files: Readonly<Record<string, string>>,
-  ...options: string[]
+  environment: Readonly<Record<string, string>> = {},
+  modules: Readonly<Record<string, string>> = {},
 ): { code: number | null; output: string } {
   const sources = Object.entries(files).map(([name, text]) => [
     name,
     `import t from 'tap';\n${text}`,
   ]);
   const cwd = t.testdir();
-  for (const [name, source] of sources) {
+  for (const [name, source] of [...sources, ...Object.entries(modules)]) {
     mkdirSync(path.dirname(path.join(cwd, name)), { recursive: true });
     writeFileSync(path.join(cwd, name), source);
   }
-  const words = [SUITE, '-t', '2', '--jobs', '2', ...options, ...Object.keys(files)];
-  const { status, stdout } = spawnSync(process.execPath, words, { cwd, encoding: 'utf8' });
+  const words = [SUITE, '-t', '2', '--jobs', '2', ...Object.keys(files)];
+  const env = { ...process.env, NO_SKIPS: '', COVERAGE: '', ...environment };
+  const { status, stdout } = spawnSync(process.execPath, words, { cwd, env, encoding: 'utf8' });
   t.equal(readFileSync(path.join(cwd, '.tap/summary'), 'utf8'), `${stdout.split('\n').at(-2)}\n`);
   const failed = (text: string): string[] => text.match(/^FAILED .*/gm) ?? [];
   t.same(failed(readFileSync(path.join(cwd, '.tap/failures'), 'utf8')), failed(stdout));
@@ -114,10 +118,27 @@ t.test('what a library leaves behind is ended, after the teardown', async (t) =>
   t.match(output, /^torn down$/m);
 });
 
-t.test('after the deadline only files that may be left out are skipped, by name', async (t) => {
-  const files = { 'system/walk.test.js': PASSES, 'a.js': PASSES };
-  const { output } = suite(t, files, '--deadline=-5');
-  t.match(output, /^SKIPPED system\/walk\.test\.js: no time/m);
-  t.match(output, /^1 passed, 0 failed, 1 skipped$/m);
-  t.match(suite(t, files, '--deadline=60').output, /^2 passed, 0 failed$/m);
+t.test(
+  'a skipped test is named with its reason, and fails where none may be skipped',
+  async (t) => {
+    const files = { 'a.js': `${PASSES} t.test('compares', { skip: 'no Redis' }, async () => {});` };
+    t.match(suite(t, files), { code: 0, output: /^SKIPPED a\.js > compares: no Redis$/m });
+    const strict = suite(t, files, { NO_SKIPS: 'yes' });
+    t.match(strict, { code: 1, output: /^FAILED a\.js > compares: no Redis \(skipped\)$/m });
+  },
+);
+
+t.test('coverage counts the lines of sources that any file has run', async (t) => {
+  const source = 'export function sign(n) {\n  if (n < 0) {\n    return -1;\n  }\n  return 1;\n}\n';
+  const calls = (n: number) => `import { sign } from './dist/src/sign.js'; t.ok(sign(${n}));`;
+  const missed = (files: Record<string, string>): string[] => {
+    const folder = mkdtempSync(path.join(tmpdir(), 'balsa-coverage-'));
+    t.teardown(() => rmSync(folder, { recursive: true }));
+    suite(t, files, { COVERAGE: folder }, { 'dist/src/sign.js': source });
+    const lines = source.split('\n');
+    const run = readCoverage(folder).get('src/sign.js');
+    return lines.filter((line, i) => line.includes('return') && !run.has(i));
+  };
+  t.same(missed({ 'a.js': calls(5) }), ['    return -1;']);
+  t.same(missed({ 'a.js': calls(5), 'b.js': calls(-5) }), []);
 });

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { IF_TIME, ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
+import { ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**
@@ -10,8 +10,9 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *
  *     -t SECONDS          timeout of each file; 0: none
  *     --set quick|long    only the files of that set (see `../plan.ts`)
- *     --deadline SECONDS  files in IF_TIME come last, and are skipped if they would begin later than this
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
+ *
+ * With NO_SKIPS=yes in the environment, a skipped test fails. With COVERAGE=folder, see `coverage.ts`.
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;
@@ -34,7 +35,6 @@ const { values, positionals } = parseArgs({
   options: {
     time: { type: 'string', short: 't', default: '480' },
     set: { type: 'string' },
-    deadline: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
   },
   allowPositionals: true,
@@ -45,15 +45,13 @@ if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive 
 const files = positionals.filter(
   (file) => values.set === undefined || values.set === (isListed(LONG, file) ? 'long' : 'quick'),
 );
-const deadline = Number(values.deadline ?? Number.POSITIVE_INFINITY);
-if (Number.isNaN(deadline)) throw new Error('--deadline must be a number of seconds');
-const isOptional = (file: string): boolean =>
-  values.deadline !== undefined && isListed(IF_TIME, file);
+const maySkip = process.env['NO_SKIPS'] !== 'yes';
 const seconds = Number(values.time);
 const begin = performance.now();
 const running = new Set<string>();
 const took = new Map<string, Times>();
-const total = { passed: 0, failed: 0, skipped: 0 };
+const total = { passed: 0, failed: 0 };
+const skipLines: string[] = [];
 const failureLines: string[] = [];
 
 /** The longest first, so that no process is left with a long one when the others have nothing to do. */
@@ -75,11 +73,6 @@ function remembered(): Record<string, Times> {
 async function work(queue: string[], isBackground: boolean): Promise<void> {
   let shared: SuiteProcess | undefined;
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
-    if (isOptional(file) && elapsed() >= deadline) {
-      console.log(`SKIPPED ${file}: no time is left before the deadline`);
-      total.skipped++;
-      continue;
-    }
     const alone = isListed(ISOLATED, file);
     if (!alone && !shared?.alive) shared = new SuiteProcess(isBackground);
     const runner = alone || shared === undefined ? new SuiteProcess(isBackground) : shared;
@@ -102,10 +95,11 @@ async function runAll(some: readonly string[]): Promise<void> {
   await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
 }
 
-function count({ passed, failed, skipped, failures }: Outcome): void {
+function count({ passed, skips, failures: failed }: Outcome): void {
+  const failures = maySkip ? failed : [...failed, ...skips.map((skip) => `${skip} (skipped)`)];
   total.passed += passed;
-  total.failed += failed;
-  total.skipped += skipped;
+  total.failed += failures.length;
+  if (maySkip) skipLines.push(...skips.map((skip) => `SKIPPED ${skip}`));
   for (const failure of failures) {
     console.log(`\nFAILED ${failure}`);
     failureLines.push(...`FAILED ${failure}`.split('\n', FAILURE_LINES));
@@ -130,7 +124,9 @@ function summarize(): void {
     console.log(`${wall.toFixed(1).padStart(7)} wall ${cpu.toFixed(1).padStart(6)} CPU  ${file}`);
   }
   console.log(`${files.length} files in ${elapsed()} seconds`);
-  const { passed, failed, skipped } = total;
+  for (const line of skipLines) console.log(line);
+  const { passed, failed } = total;
+  const skipped = skipLines.length;
   const summary = `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
   console.log(summary);
   mkdirSync('.tap', { recursive: true });
@@ -140,8 +136,7 @@ function summarize(): void {
 }
 
 const timer = setInterval(progress, PROGRESS_SECONDS * 1000);
-await runAll(inOrder().filter((file) => !isOptional(file)));
-await runAll(inOrder().filter(isOptional));
+await runAll(inOrder());
 clearInterval(timer);
 summarize();
 if (total.passed === 0 || total.failed > 0) process.exitCode = 1;
