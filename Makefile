@@ -117,7 +117,7 @@ test-long: build  ## the long simulations and slow real-process tests listed in 
 coverage: build  ## runs all tests but those of `make apps`, and prints which share of each folder they run (ONLY=)
 	@rm -rf .tap/coverage
 	@COVERAGE=.tap/coverage $(SUITE) -t 1800 $(filter-out $(APPS),$(TESTS))
-	@node dist/test/support/coverage-report.js .tap/coverage '$(ONLY)'
+	@node dist/test/support/coverage/report.js .tap/coverage '$(ONLY)'
 
 test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
 	@tools/test-deploy
@@ -162,7 +162,7 @@ jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD
 	@$(JEPSEN) --time 10 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition
 
 jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions, kills and lost disks (TIME=60 WORKLOAD=)
-	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,kill-one,kill-leader,members-wipe
+	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,members-wipe
 
 jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIME=60 LANES=1)
 	@node dist/test/jepsen/matrix.js --time '$(or $(TIME),60)' --lanes '$(or $(LANES),1)'

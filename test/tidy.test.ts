@@ -115,6 +115,8 @@ const ENTRY_POINTS: readonly string[] = [
   'test/support/suite-child.ts',
   'test/system/applications/queues/bullmq-jobs.ts',
   'test/system/releases/generate.ts',
+  'test/system/releases/generate-clusters.ts',
+  'test/support/coverage/report.ts',
 ];
 
 const UNFINISHED = new RegExp(`\\b(${['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X'].join('|')})\\b`);

@@ -82,28 +82,30 @@ function plantedFile(name: string): string {
 
 const TEXT = { type: 'string' } as const;
 
+const FLAGS = {
+  help: { type: 'boolean' },
+  time: { ...TEXT, default: '60' },
+  workload: { ...TEXT, default: 'appends' },
+  faults: { ...TEXT, default: 'all' },
+  seed: { ...TEXT, default: '1' },
+  nodes: { ...TEXT, default: '' },
+  groups: { ...TEXT, default: '' },
+  clients: { ...TEXT, default: '10' },
+  every: { ...TEXT, default: '' },
+  hosts: { ...TEXT, default: 'auto' },
+  system: { ...TEXT, default: 'balsa' },
+  servers: { ...TEXT, default: '' },
+  report: { ...TEXT, default: '.jepsen' },
+  proxy: { ...TEXT, default: '' },
+  log: { ...TEXT, default: '' },
+  planted: { ...TEXT, default: '' },
+} as const;
+
 /** Null: help was asked for, and is printed. Throws errors that name the wrong value. */
 export function readOptions(args: readonly string[]): Options | null {
   const { values } = parseArgs({
     args: [...args],
-    options: {
-      help: { type: 'boolean' },
-      time: { ...TEXT, default: '60' },
-      workload: { ...TEXT, default: 'appends' },
-      faults: { ...TEXT, default: 'all' },
-      seed: { ...TEXT, default: '1' },
-      nodes: { ...TEXT, default: '' },
-      groups: { ...TEXT, default: '' },
-      clients: { ...TEXT, default: '10' },
-      every: { ...TEXT, default: '' },
-      hosts: { ...TEXT, default: 'auto' },
-      system: { ...TEXT, default: 'balsa' },
-      servers: { ...TEXT, default: '' },
-      report: { ...TEXT, default: '.jepsen' },
-      proxy: { ...TEXT, default: '' },
-      log: { ...TEXT, default: '' },
-      planted: { ...TEXT, default: '' },
-    },
+    options: FLAGS,
   });
   if (values.help === true) {
     console.log(HELP);

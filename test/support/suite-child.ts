@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import t, { Test, type TestBase } from 'tap';
-import { recordCoverage } from './coverage.ts';
+import { recordCoverage } from './coverage/lines.ts';
 import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
-import { readCoverage } from './coverage.ts';
+import { readCoverage } from './coverage/lines.ts';
 
 // Ten processes are started, and some are only given up after twice their two seconds.
 t.setTimeout(120_000);

@@ -12,7 +12,7 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *     --set quick|long    only the files of that set (see `../plan.ts`)
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  *
- * With NO_SKIPS=yes in the environment, a skipped test fails. With COVERAGE=folder, see `coverage.ts`.
+ * With NO_SKIPS=yes in the environment, a skipped test fails. With COVERAGE=folder, see `coverage/`.
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;

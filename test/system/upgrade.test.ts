@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { crc32c } from '../../raftlog/index.ts';
 import { NEWEST_LEVEL } from '../../src/base/feature-level.ts';
 import { eventually, RealCluster, type RealNode, SERVER } from '../support/real-cluster.ts';
@@ -62,6 +62,30 @@ async function oldCluster() {
   return cluster;
 }
 
+/** After the rise, a new node of the old release gets no data until it is upgraded. */
+async function joinsOnlyUpgraded(t: Test, cluster: RealCluster, oldLevel: number) {
+  const a = await cluster.leader();
+  const late = await cluster.newcomer();
+  late.program = OLD;
+  await late.start();
+  const join = ['RAFT.CLUSTER', 'JOIN', `127.0.0.1:${a.port}`];
+  if (oldLevel > 1) {
+    t.match(await late.say(...join), /from a newer release/, 'and a new node of it cannot join');
+    await late.stop();
+    late.program = SERVER;
+    await late.start();
+    await late.call(...join);
+    await cluster.voting(4);
+    return;
+  }
+  await late.call(...join);
+  await eventually('a refusal', () => /supports only 1: upgrade it/.test(a.log) || undefined);
+  t.equal(await late.lastIndex(), 0, 'and a new node of it gets no entry');
+  late.words = [...late.words, '--raft.follower-proxy', 'yes'];
+  await restart(late, SERVER);
+  await cluster.voting(4);
+}
+
 t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 }, async (t) => {
   const cluster = await oldCluster();
   t.teardown(() => cluster.stop());
@@ -104,25 +128,7 @@ t.test('a rolling upgrade under writes and scripts', { skip, timeout: 200_000 },
   t.match(c.log, /Cannot start: .*(format|feature level)/);
   await restart(c, SERVER);
 
-  const late = await cluster.newcomer();
-  late.program = OLD;
-  await late.start();
-  const join = ['RAFT.CLUSTER', 'JOIN', `127.0.0.1:${a.port}`];
-  if (oldLevel > 1) {
-    t.match(await late.say(...join), /from a newer release/, 'and a new node of it cannot join');
-    await late.stop();
-    late.program = SERVER;
-    await late.start();
-    await late.call(...join);
-    await cluster.voting(4);
-    return;
-  }
-  await late.call(...join);
-  await eventually('a refusal', () => /supports only 1: upgrade it/.test(a.log) || undefined);
-  t.equal(await late.lastIndex(), 0, 'and a new node of it gets no entry');
-  late.words = [...late.words, '--raft.follower-proxy', 'yes'];
-  await restart(late, SERVER);
-  await cluster.voting(4);
+  await joinsOnlyUpgraded(t, cluster, oldLevel);
 });
 
 function filesIn(dir: string) {

@@ -94,7 +94,10 @@ function holdings(view: SlotView, id: string): Pick<Shard, 'slots' | 'epoch' | '
   return { slots: normalized(held), epoch, failedMasters: failed.map(({ name }) => name) };
 }
 
-/** A guest, or a node that has just joined, has no members to list: it stands for itself. Null: no node is known. */
+/**
+ * A guest, or a node that has just joined, has no members to list: it stands for itself. Null: it does not
+ * even know itself yet.
+ */
 function ownShard(view: SlotView, facts: ClusterFacts, isSecure: boolean): Shard | null {
   const { self } = view.state;
   const record = view.group(self);

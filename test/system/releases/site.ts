@@ -15,7 +15,7 @@ import { readValues, type Values } from './values.ts';
 /** Holds the archives of several nodes, named `RELEASE.SHAPE.tar.gz`. */
 export const CLUSTER_ARCHIVES: string = path.join(ROOT, 'test/system/releases/clusters');
 
-/** Nodes store each other's addresses, so the ports are fixed. Whoever listens on this one owns the next ten. */
+/** Nodes store each other's addresses, so the ports are fixed. Listening on this one claims the next ten. */
 const LOCK_PORT = 30_100;
 const SOURCE_PORT = LOCK_PORT + 10;
 const PATIENCE = 60_000;

@@ -1,4 +1,4 @@
-/** Which lines of the compiled sources the runner's processes have run. Servers that they start do not count. */
+/** Which lines of the compiled sources the runner's processes have run, not counting real servers. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Profiler, Session } from 'node:inspector';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 
 const SOURCE = /^file:.*\/dist\/((?:src|raftlog)\/.*\.js)$/;
 
-/** If `COVERAGE` names a folder, starts counting. The returned function saves what has run since its last call. */
+/** If `COVERAGE` names a folder, starts counting. The result saves what has run since its last call. */
 export function recordCoverage(): () => void {
   const folder = process.env['COVERAGE'] ?? '';
   if (folder === '') return () => {};

@@ -1,7 +1,7 @@
 /** `make coverage`: prints the share of lines run in each folder, and fails if a source is hardly run. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { readCoverage } from './coverage.ts';
+import { readCoverage } from './lines.ts';
 
 /** A source with at least so many lines of code must have so much of them run. */
 const LEAST_LINES = 50;
