@@ -1,5 +1,5 @@
 import { learn } from './hand-over.ts';
-import { formatRanges, overlap, type SlotRange, segments, within } from './ranges.ts';
+import { formatRanges, overlap, type SlotRange, segments, within, without } from './ranges.ts';
 import {
   type GroupNode,
   type GroupRecord,
@@ -25,6 +25,33 @@ export function merge(state: SlotState, news: News): SlotState {
   const members = all.flatMap(({ status, nodes }) => (status === 'active' ? nodes : []));
   const groups = all.map((group) => (hasJoined(group, members) ? forgotten(group) : group));
   return learn({ ...state, groups }, news.ranges);
+}
+
+/** Slots for which two maps name different holders at one epoch. */
+export interface Dispute extends SlotRange {
+  readonly epoch: number;
+  /** The lower id. */
+  readonly winner: string;
+  readonly loser: string;
+}
+
+export function disputes(ours: readonly HeldRange[], theirs: readonly HeldRange[]): Dispute[] {
+  return segments(ours, theirs).flatMap(({ first, last, a, b }) => {
+    if (a === undefined || a.epoch !== b?.epoch || a.group === b.group) return [];
+    const [winner, loser] = a.group < b.group ? [a.group, b.group] : [b.group, a.group];
+    return [{ first, last, epoch: a.epoch, winner, loser }];
+  });
+}
+
+/**
+ * From feature level 3 on, before a merge: disputed slots go to the lower id. The loser's keys stay, hidden.
+ * Slots that this group has released are left alone, because their next epoch decides.
+ */
+export function withTiesBroken(state: SlotState, heard: readonly HeldRange[]): SlotState {
+  const won = without(disputes(state.ranges, heard), state.departure?.slots ?? []).map(
+    ({ first, last, epoch, winner }) => ({ first, last, group: winner, epoch }),
+  );
+  return won.length === 0 ? state : { ...state, ranges: newest(won, state.ranges) };
 }
 
 function isNewer(heard: GroupRecord, known: GroupRecord): boolean {

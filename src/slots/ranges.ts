@@ -40,6 +40,11 @@ function unchangedUntil(next: SlotRange | undefined, slot: number): number {
   return next.first <= slot ? next.last : next.first - 1;
 }
 
+/** Whether this is a list of ranges: sorted, and without overlaps. */
+export function isOrdered(ranges: readonly SlotRange[]): boolean {
+  return ranges.every(({ first, last }, i) => first <= last && first > (ranges[i - 1]?.last ?? -1));
+}
+
 /** Joins neighbours that are alike. */
 export function joined<R extends SlotRange>(
   ranges: readonly R[],

@@ -7,7 +7,7 @@ import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
-import { claim, merge, restoredAs, seize } from '../../slots/directory.ts';
+import { claim, merge, restoredAs, seize, withTiesBroken } from '../../slots/directory.ts';
 import {
   decline,
   dropArrival,
@@ -101,7 +101,8 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
   switch (operation.kind) {
     case 'news': {
       const { groups, ranges } = operation.news;
-      return change(groups.length === 0 ? learn(state, ranges) : merge(state, operation.news));
+      const known = keyspace.level > SECOND_LEVEL ? withTiesBroken(state, ranges) : state;
+      return change(groups.length === 0 ? learn(known, ranges) : merge(known, operation.news));
     }
     case 'claim': {
       const next = claim(state, operation.slots);

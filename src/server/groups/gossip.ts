@@ -1,7 +1,8 @@
 import type { HostPort } from '../../commands/local.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { conflict, isInUse, merge, partnerOf } from '../../slots/directory.ts';
+import { conflict, disputes, isInUse, merge, partnerOf } from '../../slots/directory.ts';
+import { formatRanges } from '../../slots/ranges.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import {
   firstState,
@@ -20,6 +21,8 @@ import type { SlotStore } from './slot-store.ts';
 
 /** Least milliseconds between two calls of a group to which there is no connection. */
 const RECALL_INTERVAL = 500;
+/** For so many intervals of exchange a dispute is reported. One that lasts is heard of in each. */
+const DISPUTE_INTERVALS = 3;
 
 /** What this node knows of its exchanges with one group. */
 interface Contact {
@@ -44,6 +47,7 @@ export class Gossip {
   #seen: SlotView | null = null;
   #text = '';
   #isAnnouncing = false;
+  #dispute: { readonly text: string; readonly until: number } = { text: '', until: 0 };
 
   constructor(host: GroupsHost, store: SlotStore, calls: Calls, founding: Founding) {
     this.#host = host;
@@ -191,9 +195,29 @@ export class Gossip {
 
   #takeIn(news: News, done: Done): void {
     const { view, decides } = this.#store;
+    if (view !== null && decides) this.#noteDispute(view.state, news);
     if (view === null || !decides) done(LEADER_CHANGED);
-    else if (newsText(merge(view.state, news)) === newsText(view.state)) done(OK);
+    else if (newsText(this.#store.merged(view.state, news)) === newsText(view.state)) done(OK);
     else this.#store.change({ kind: 'news', news }, done);
+  }
+
+  #noteDispute(ours: News, theirs: News): void {
+    const all = disputes(ours.ranges, theirs.ranges);
+    const [first] = all;
+    if (first === undefined) return;
+    const { winner, loser } = first;
+    const slots = formatRanges(all.filter((one) => one.winner === winner && one.loser === loser));
+    const text =
+      `has found that groups ${winner} and ${loser} both claim slots ${slots}. The second gives them up ` +
+      'as soon as it is at feature level 3, and its keys in them are hidden then';
+    if (text !== this.dispute) this.#host.logger.warning(`This node ${text}`);
+    const memory = DISPUTE_INTERVALS * this.#host.settings.raftShardgroupUpdateInterval;
+    this.#dispute = { text, until: this.#host.now() + memory };
+  }
+
+  /** Slots with two holders that this node has lately heard of, for its status; null: none. */
+  get dispute(): string | null {
+    return this.#host.now() < this.#dispute.until ? this.#dispute.text : null;
   }
 
   /** Another group's map has come. The answer is this group's. */
@@ -263,7 +287,7 @@ export class Gossip {
   }
 }
 
-function newsIn(reply: Reply): News | ErrorReply {
+export function newsIn(reply: Reply): News | ErrorReply {
   if (isError(reply)) return reply;
   return typeof reply === 'string'
     ? readNews(reply)

@@ -11,6 +11,7 @@ import type { Session } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
 import { OwnCommands } from './calls/own-commands.ts';
 import { Channels } from './channels/channels.ts';
+import { Claims } from './claims.ts';
 import { GroupAdmin } from './cluster-admin.ts';
 import { Definitions } from './definitions/definitions.ts';
 import { ShardGroups } from './external/shard-groups.ts';
@@ -63,6 +64,7 @@ export class Groups implements LocalGroups {
       store,
       founding,
       gossip,
+      claims: new Claims(host, store, calls, gossip),
       moves,
       intake,
       inbound,
@@ -92,7 +94,7 @@ export class Groups implements LocalGroups {
   }
 
   get alarms(): Alarm[] {
-    const texts = [this.quarantine.problem];
+    const texts = [this.quarantine.problem, this.#gossip.dispute];
     return texts.flatMap((text) => (text === null ? [] : [{ level: 'critical', text }]));
   }
 

@@ -2,8 +2,19 @@ import { Ajv, type Schema, type ValidateFunction } from 'ajv';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Piece } from '../../slots/hand-over.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import type { SlotRange } from '../../slots/ranges.ts';
+import { isOrdered, type SlotRange } from '../../slots/ranges.ts';
 import type { News } from '../../slots/state.ts';
+
+/** Slots that a group is about to take without a move. */
+export interface Claim {
+  readonly group: string;
+  readonly slots: readonly SlotRange[];
+}
+
+export interface NewsMessage extends News {
+  /** 0.2 ignores it. */
+  readonly claim?: Claim;
+}
 
 /** What the target must have before the source releases anything. */
 export interface Needs {
@@ -57,10 +68,13 @@ const RECORD = object({
   status: { enum: ['active', 'guest', 'forgotten'] },
   nodes: list(NODE, MAX_NODES),
 });
-const NEWS = object({
-  ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
-  groups: list(RECORD, MAX_GROUPS),
-});
+const NEWS = object(
+  {
+    ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
+    groups: list(RECORD, MAX_GROUPS),
+  },
+  { claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }) },
+);
 const PIECE = object(
   {
     piece: object({
@@ -84,7 +98,7 @@ const PIECE = object(
 function reader<T>(
   what: string,
   schema: Schema,
-  rangesOf: (value: T) => readonly SlotRange[],
+  rangesOf: (value: T) => readonly (readonly SlotRange[])[],
 ): (text: string) => T | ErrorReply {
   let validate: ValidateFunction<T> | undefined;
   return (text) => {
@@ -99,23 +113,21 @@ function reader<T>(
       const problem = validate.errors?.[0];
       return new ErrorReply(`ERR ${what}${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
     }
-    const isSorted = rangesOf(value).every(
-      ({ first, last }, i, all) => first <= last && first > (all[i - 1]?.last ?? -1),
-    );
+    const isSorted = rangesOf(value).every(isOrdered);
     return isSorted ? value : new ErrorReply(`ERR ${what} has unsorted or overlapping slots`);
   };
 }
 
-export const readNews: (text: string) => News | ErrorReply = reader<News>(
+export const readNews: (text: string) => NewsMessage | ErrorReply = reader<NewsMessage>(
   'the slot map',
   NEWS,
-  ({ ranges }) => ranges,
+  ({ ranges, claim }) => [ranges, claim?.slots ?? []],
 );
 
 export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<PieceMessage>(
   'the piece',
   PIECE,
-  ({ piece }) => piece.slots,
+  ({ piece }) => [piece.slots],
 );
 
 export function newsText({ ranges, groups }: News): string {

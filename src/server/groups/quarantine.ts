@@ -65,6 +65,7 @@ function standsInFor(replica: Replica, group: string, map: string): boolean {
   const { keyspace, raft, snapshots, applied } = replica;
   // Until its log is applied, a node does not know which group it is in.
   if (snapshots.isLoading || raft.termAt(applied) !== raft.term) return false;
+  if (replica.clusterId === group) return false;
   const own = keyspace.slots?.state;
   if (
     own !== undefined &&

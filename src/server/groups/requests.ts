@@ -6,11 +6,12 @@ import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { forgotten, isInUse } from '../../slots/directory.ts';
-import { formatRanges, overlap, type SlotRange } from '../../slots/ranges.ts';
+import { formatRanges, normalized, overlap, type SlotRange, within } from '../../slots/ranges.ts';
 import { heldBy } from '../../slots/state.ts';
 import { JOINING, LOADING } from '../errors.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Session } from '../session/session.ts';
+import type { Claims } from './claims.ts';
 import type { Founding } from './founding.ts';
 import type { Gossip } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
@@ -33,6 +34,7 @@ export interface RequestParts {
   readonly store: SlotStore;
   readonly founding: Founding;
   readonly gossip: Gossip;
+  readonly claims: Claims;
   readonly moves: Moves;
   readonly intake: Intake;
   readonly inbound: InboundLinks;
@@ -59,12 +61,12 @@ export class Requests {
   constructor(host: GroupsHost, parts: RequestParts) {
     this.#host = host;
     this.#parts = parts;
-    const { store, founding, gossip, moves, intake } = parts;
+    const { store, founding, gossip, claims, moves, intake } = parts;
     this.add('MEET', 'stranger', 2, (args, done) =>
       valid(readNews(args.string(1)), done, (news) => gossip.met(args.string(0), news, done)),
     );
     this.add('NEWS', 'group', 2, (args, done) =>
-      valid(readNews(args.string(1)), done, (news) => gossip.heard(news, done)),
+      valid(readNews(args.string(1)), done, (news) => claims.heard(news, done)),
     );
     this.add('FOUND', 'group', 1, (_args, done) => founding.fromGuest(done));
     this.add('PIECE', 'group', 3, (args, done) => {
@@ -169,13 +171,15 @@ export class Requests {
   }
 
   #claim(slots: readonly SlotRange[], done: Done): void {
-    const { store, founding } = this.#parts;
+    const { store, founding, claims } = this.#parts;
     const isGuest = this.#host.node.replica === null;
-    if (!isGuest && store.view === null) {
-      done(slotIsBusy(slots[0]?.first ?? 0));
+    const [busy] = within(slots, store.view?.state.ranges ?? (isGuest ? [] : slots));
+    if (busy !== undefined) {
+      done(slotIsBusy(busy.first));
       return;
     }
-    store.change({ kind: 'claim', slots }, (reply) => {
+    const take = (taken: Done): void => store.change({ kind: 'claim', slots }, taken);
+    claims.make(slots, null, take, (reply) => {
       if (isGuest && !isError(reply)) founding.fromGuest(done);
       else done(reply);
     });
@@ -202,12 +206,13 @@ export class Requests {
   #seize(args: Args, done: Done): void {
     const { store } = this.#parts;
     const group = args.string(0);
+    const noSlots = new ErrorReply(`ERR no other group ${group} holds slots`);
     if (
       store.view === null ||
       group === store.view.state.self ||
       !isInUse(store.view.state, group)
     ) {
-      done(new ErrorReply(`ERR no other group ${group} holds slots`));
+      done(noSlots);
     } else if (args.count !== 2 || !args.is(1, ADMIT_LOSS)) {
       done(
         new ErrorReply(
@@ -215,8 +220,14 @@ export class Requests {
         ),
       );
     } else {
-      this.#host.logger.warning(`Seizing the slots of group ${group}: its keys are given up`);
-      store.change({ kind: 'seize', group }, done);
+      const take = (taken: Done): void => {
+        if (store.view !== null && !isInUse(store.view.state, group)) taken(noSlots);
+        else {
+          this.#host.logger.warning(`Seizing the slots of group ${group}: its keys are given up`);
+          store.change({ kind: 'seize', group }, taken);
+        }
+      };
+      this.#parts.claims.make(normalized(heldBy(store.view.state, group)), group, take, done);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { FIRST_LEVEL, NEWEST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { standingOf } from '../../commands/definitions/stamps.ts';
 import {
   type SlotOperation,
@@ -8,9 +8,9 @@ import {
 } from '../../commands/slots/slot-entry.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
-import { claim, merge } from '../../slots/directory.ts';
+import { claim, merge, withTiesBroken } from '../../slots/directory.ts';
 import { SlotView } from '../../slots/slot-view.ts';
-import { firstState, type GroupRecord } from '../../slots/state.ts';
+import { firstState, type GroupRecord, type News, type SlotState } from '../../slots/state.ts';
 import { type Guest, recall, remember } from './groups-file.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { LEADER_CHANGED, OwnProposal } from './own-proposal.ts';
@@ -184,9 +184,16 @@ export class SlotStore {
     leader.propose(new OwnProposal(slotEntry, entry, answer, before), slotEntryArgs(entry));
   }
 
+  /** What `news` would make of this map here. */
+  merged(state: SlotState, news: News): SlotState {
+    const level = this.#host.node.replica?.keyspace.level ?? NEWEST_LEVEL;
+    return merge(level > SECOND_LEVEL ? withTiesBroken(state, news.ranges) : state, news);
+  }
+
   #changeAsGuest(operation: SlotOperation): Reply {
     const { state } = this.becomeGuest();
-    if (operation.kind === 'news') return this.changeGuest({ state: merge(state, operation.news) });
+    if (operation.kind === 'news')
+      return this.changeGuest({ state: this.merged(state, operation.news) });
     if (operation.kind !== 'claim') return NO_GROUP;
     const next = claim(state, operation.slots);
     return typeof next === 'number'

@@ -1,0 +1,134 @@
+import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { type SlotRange, within } from '../../slots/ranges.ts';
+import type { GroupRecord, SlotState } from '../../slots/state.ts';
+import type { Calls } from './calls/calls.ts';
+import { type Gossip, newsIn } from './gossip.ts';
+import type { Done, GroupsHost } from './host.ts';
+import type { Claim, NewsMessage } from './messages.ts';
+import { LEADER_CHANGED } from './own-proposal.ts';
+import type { SlotStore } from './slot-store.ts';
+
+const MAX_CLAIMS = 1000;
+const TOO_MANY = new ErrorReply(`ERR ${MAX_CLAIMS} claims of slots are already waiting`);
+const UNDECIDED = new ErrorReply('TRYAGAIN this group is claiming some of these slots too');
+/** Election timeouts that a group gets if the claim can do without its answer. */
+const SHORT_ELECTIONS = 2;
+
+/**
+ * Keeps two groups from taking the same slots by ADDSLOTS or SEIZE. A leader notes what it wants, and then
+ * asks all other groups. So of two rivals at least one hears of the other; the lower id goes first.
+ */
+export class Claims {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #calls: Calls;
+  readonly #gossip: Gossip;
+  readonly #open: Set<Claim> = new Set();
+
+  constructor(host: GroupsHost, store: SlotStore, calls: Calls, gossip: Gossip) {
+    this.#host = host;
+    this.#store = store;
+    this.#calls = calls;
+    this.#gossip = gossip;
+    // Another leader would answer for this group without knowing of them.
+    host.events.leadershipChanged.add(() => this.#open.clear());
+  }
+
+  /**
+   * Runs `take` once no other group objects, and what they know is in the own map. `lost`: the group whose
+   * slots are seized; others may be down with it then.
+   */
+  make(
+    slots: readonly SlotRange[],
+    lost: string | null,
+    take: (done: Done) => void,
+    done: Done,
+  ): void {
+    const state = this.#store.view?.state;
+    if (state === undefined) take(done);
+    else if (this.#open.size >= MAX_CLAIMS) done(TOO_MANY);
+    else this.#agree(state, { group: state.self, slots }, lost, take, done);
+  }
+
+  #agree(
+    state: SlotState,
+    claim: Claim,
+    lost: string | null,
+    take: (done: Done) => void,
+    done: Done,
+  ): void {
+    const others = rivalsOf(state).filter(({ id }) => id !== lost);
+    const message = JSON.stringify({ ranges: state.ranges, groups: state.groups, claim });
+    let awaited = others.length + 1;
+    const finish: Done = (reply) => {
+      awaited = -1;
+      this.#open.delete(claim);
+      done(reply);
+    };
+    const answered: Done = (reply) => {
+      if (awaited < 0) return;
+      if (isError(reply)) finish(reply);
+      else if (!this.#open.has(claim)) finish(LEADER_CHANGED);
+      else if (--awaited === 0) take(finish);
+    };
+    this.#open.add(claim);
+    for (const group of others)
+      this.#ask(group, message, lost === null && group.status === 'active', answered);
+    answered(OK);
+  }
+
+  #ask({ id }: GroupRecord, message: string, isNeeded: boolean, done: Done): void {
+    const calls = this.#calls;
+    const timeout = isNeeded
+      ? calls.timeout / 2
+      : SHORT_ELECTIONS * this.#host.settings.raftElectionTimeout;
+    const words = ['RAFT.SLOTS', 'NEWS', id, message];
+    calls.once(
+      () => calls.addresses(id),
+      words,
+      { timeout },
+      (reply) => {
+        const news = newsIn(reply);
+        if (!isError(news)) this.#gossip.heard(news, done);
+        else if (news.text.startsWith('ERR Slot ')) done(news);
+        else if (!isNeeded && !news.text.includes(UNDECIDED.text)) done(OK);
+        else {
+          done(
+            new ErrorReply(
+              `ERR group ${id} may hold these slots, and has not answered (${news.text}). Try again, or ` +
+                'remove it with RAFT.SLOTS FORGET or SEIZE if it is lost for good',
+            ),
+          );
+        }
+      },
+    );
+  }
+
+  /** Another group's map has come, and perhaps its claim. The answer is this group's map. */
+  heard({ claim, ranges, groups }: NewsMessage, done: Done): void {
+    const answer = (fenced: Reply): void => {
+      const refusal = isError(fenced) ? fenced : claim && this.#objection(claim);
+      if (isError(refusal)) done(refusal);
+      else this.#gossip.heard({ ranges, groups }, done);
+    };
+    // The entry shows that no later leader has a claim of which this one knows nothing.
+    if (claim === undefined || this.#store.leader === null) answer(OK);
+    else this.#store.change({ kind: 'fence' }, answer);
+  }
+
+  #objection(theirs: Claim): ErrorReply | null {
+    for (const own of this.#open) {
+      const [both] = within(own.slots, theirs.slots);
+      if (both !== undefined) return own.group < theirs.group ? slotIsBusy(both.first) : UNDECIDED;
+    }
+    return null;
+  }
+}
+
+/** A record of version 0 is only what an operator has listed, or a restore has left. */
+function rivalsOf({ self, groups }: SlotState): GroupRecord[] {
+  return groups.filter(
+    ({ id, status, version }) => id !== self && status !== 'forgotten' && version > 0,
+  );
+}
