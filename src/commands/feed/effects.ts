@@ -14,7 +14,7 @@ import {
 import { coordinates, lrem, scoreRange, scores, weights } from './number-effects.ts';
 import { addOrTrim, deletion, groupPosition, groups } from './stream-effects.ts';
 
-/** Raised by every release that changes a byte of what an entry sends. */
+/** Raised by every release that changes a byte of what an entry sends at a released feature level. */
 export const FEED_FORMAT = 1;
 
 function all(effect: Effect | null, names: string): [string, Effect | null][] {
@@ -22,7 +22,7 @@ function all(effect: Effect | null, names: string): [string, Effect | null][] {
 }
 
 /**
- * What each write command sends to replicas. Only commands of Redis 7.0 are sent, and HPEXPIREAT and
+ * What each write command sends to replicas. Only commands of Redis 7.0 are sent, HPEXPIREAT and, at level 2,
  * HPERSIST. Null: it has no effect of its own. It runs other commands, or changes no key; expiry, eviction,
  * libraries and slots are followed where they change.
  */

@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import { isError } from '../../resp/reply.ts';
 import type { FieldsRequest } from '../hash/fields.ts';
@@ -94,9 +95,12 @@ export function fieldDeadlines(call: Call): void {
   if (!call.run()) return;
   sendFields(call, { key, fields }, (changes, hash, field) => {
     const deadline = hash.deadline(field);
-    if (!hash.has(field)) changes.deleted.push(field);
+    const value = hash.get(field);
+    if (value === undefined) changes.deleted.push(field);
     else if (deadline === before.get(field)) return;
-    else if (deadline === undefined) changes.persisted.push(field);
-    else changes.expires(field, deadline);
+    else if (deadline !== undefined) changes.expires(field, deadline);
+    // A replica of Redis 8 ignores an HPERSIST that arrives after the deadline, and loses the field.
+    else if (call.keyspace.level > SECOND_LEVEL) changes.pairs.push(field, value);
+    else changes.persisted.push(field);
   });
 }
