@@ -162,8 +162,7 @@ export function returnedTo(source: string, slots: readonly EpochRange[]): HeldRa
 export function tidied(state: SlotState): SlotState {
   const { declined: promised = [], ...rest } = state;
   const declined = without(promised, outdated(state, promised));
-  const stale = without(state.stale, heldBy(state, state.self));
-  return { ...rest, stale, ...(declined.length > 0 && { declined }) };
+  return { ...rest, stale: sweepable(state), ...(declined.length > 0 && { declined }) };
 }
 
 /** Takes in claims of other groups. A later epoch shows that a departure is taken, or an arrival in vain. */

@@ -10,6 +10,7 @@ import {
   sweepable,
   tidied,
 } from '../../src/slots/hand-over.ts';
+import { assertChange } from '../../src/slots/invariants.ts';
 import { firstState, served } from '../../src/slots/state.ts';
 
 /**
@@ -47,7 +48,8 @@ function start(budget) {
 
 function changed(world, i, change, spent) {
   const group = { ...world.groups[i], ...change };
-  const groups = world.groups.with(i, { ...group, state: tidied(group.state) });
+  if (group.state !== world.groups[i].state) group.state = tidied(group.state);
+  const groups = world.groups.with(i, group);
   const budget =
     spent === undefined ? world.budget : { ...world.budget, [spent]: world.budget[spent] - 1 };
   return { ...world, groups, budget };
@@ -204,6 +206,14 @@ function recovers(before, rules) {
   return world.groups.some(serves) && violation(world) === null;
 }
 
+/** What a server asserts must hold in every order of events. */
+function assertStep(before, after) {
+  for (const [i, { state }] of before.groups.entries()) {
+    const next = after.groups[i].state;
+    if (next !== state) assertChange(state, next, { gains: SLOT, releases: SLOT });
+  }
+}
+
 /** Breadth first, so a violation comes with a shortest path. */
 export function search(budget, rules = RULES) {
   const keyOf = (world) => JSON.stringify([world.groups, world.budget, world.network]);
@@ -226,6 +236,7 @@ export function search(budget, rules = RULES) {
       if (serves(world.groups[0]) && epochOf(world.groups[0]) > 2) thereAndBack++;
       for (const [name, next] of events(world, rules)) {
         if (next === null) continue;
+        if (rules === RULES) assertStep(world, next);
         const known = seen.size;
         if (seen.add(keyOf(next)).size > known)
           following.push({ world: next, path: [...path, name] });

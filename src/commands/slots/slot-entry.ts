@@ -18,11 +18,13 @@ import {
   sweepable,
   tidied,
 } from '../../slots/hand-over.ts';
+import { assertChange, type Licence } from '../../slots/invariants.ts';
 import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
 import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
 import {
   type Attempt,
   type EpochRange,
+  heldBy,
   type News,
   type SlotState,
   served,
@@ -89,7 +91,7 @@ export const slotEntry: DataCommand = dataCommand<SlotEntry>({
 function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply {
   const state = keyspace.slots?.state;
   const change = (next: SlotState): Reply => {
-    store(keyspace, next);
+    store(keyspace, next, operation);
     return OK;
   };
   if (operation.kind === 'found') {
@@ -138,9 +140,27 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
   }
 }
 
-function store(keyspace: Keyspace, next: SlotState): void {
-  if (next === keyspace.slots?.state) return;
-  keyspace.setSlots(keyspace.level > SECOND_LEVEL ? tidied(next) : next);
+function store(keyspace: Keyspace, next: SlotState, operation: SlotOperation): void {
+  const before = keyspace.slots?.state;
+  if (next === before) return;
+  const isChecked = keyspace.level > SECOND_LEVEL && before !== undefined;
+  const state = isChecked ? tidied(next) : next;
+  if (isChecked) assertChange(before, state, licenceOf(before, operation));
+  keyspace.setSlots(state);
+}
+
+function licenceOf(before: SlotState, operation: SlotOperation): Licence {
+  const releases = operation.kind === 'release' ? operation.slots : [];
+  if (operation.kind === 'claim') return { gains: operation.slots, releases };
+  // Released slots are another's, or this group's again, once they have a later epoch.
+  const released = before.departure?.slots ?? [];
+  const gains = (slots: readonly SlotRange[]): Licence => ({ gains: normalized(slots), releases });
+  if (operation.kind === 'seize') return gains([...heldBy(before, operation.group), ...released]);
+  if (operation.kind === 'news')
+    return gains([...heldBy(operation.news, before.self), ...released]);
+  if (operation.kind !== 'piece') return gains([]);
+  const { source, isLast, slots } = operation.piece;
+  return gains([...(isLast || source === before.self ? slots : []), ...released]);
 }
 
 export function slotIsBusy(slot: number): ErrorReply {
@@ -166,13 +186,13 @@ function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buf
     const belongs = (key: string): boolean => rangeAt(piece.slots, slotOfKey(key)) !== undefined;
     if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
       const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);
-      store(keyspace, dropArrival(begun, piece));
+      store(keyspace, dropArrival(begun, piece), { kind: 'piece', piece });
       return MALFORMED;
     }
     // What has expired at the source must not come back.
     if (piece.isLast) keyspace.advance(asUnixMs(piece.clock), keyspace.index);
   }
-  store(keyspace, state);
+  store(keyspace, state, { kind: 'piece', piece });
   return verdict;
 }
 
