@@ -35,7 +35,7 @@ function operationOf(random, { level, slots: { state } }) {
 }
 
 t.test('no input fails an assertion, whatever level 2 has left', async (t) => {
-  const random = new Prng(Number(process.env['SEED'] ?? 1));
+  const random = new Prng(Number(process.env['SEED'] ?? 1), 1);
   let changes = 0;
   for (let round = 0; round < 1000; round++) {
     const keyspace = new Keyspace(1);

@@ -82,7 +82,12 @@ export class GroupAdmin implements ClusterAdmin {
 
   #toLeader(words: readonly string[], done: Done): void {
     const { calls } = this.#parts;
-    calls.once(() => calls.ownAddresses(), words, { timeout: calls.timeout, isSlow: true }, done);
+    calls.once(
+      () => calls.ownAddresses(),
+      words,
+      { timeout: calls.timeout, isSlow: true, group: calls.ownGroup },
+      done,
+    );
   }
 
   /** The group of the node with this name. */
@@ -280,7 +285,7 @@ export class GroupAdmin implements ClusterAdmin {
       this.#parts.calls.once(
         () => addresses,
         words,
-        { timeout: this.#host.settings.raftElectionTimeout },
+        { timeout: this.#host.settings.raftElectionTimeout, group: this.#parts.calls.ownGroup },
         done,
       );
     }

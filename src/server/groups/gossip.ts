@@ -147,6 +147,7 @@ export class Gossip {
       // Nodes that come back empty must hear at once that they are missed, or they may found a cluster.
       const isMissed =
         status === 'active' &&
+        (contact.failure === null || contact.failure.startsWith('TIMEOUT')) &&
         !this.#calls.isConnected(id) &&
         now >= contact.toldAt + RECALL_INTERVAL;
       if (!contact.isBusy && (contact.known !== this.#text || now >= contact.dueAt || isMissed))

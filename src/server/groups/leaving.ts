@@ -122,6 +122,14 @@ export class Leaving {
     const other =
       others?.find(({ id }) => state !== undefined && isInUse(state, id)) ?? others?.[0];
     if (state === undefined || other === undefined) done(OK);
-    else calls.toGroup(other.id, ['RAFT.SLOTS', 'FORGET', state.self], done);
+    else {
+      const options = { timeout: calls.timeout, group: other.id };
+      calls.once(
+        () => calls.addresses(other.id),
+        ['RAFT.SLOTS', 'FORGET', state.self],
+        options,
+        done,
+      );
+    }
   }
 }

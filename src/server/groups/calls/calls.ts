@@ -1,3 +1,4 @@
+import { FIRST_LEVEL } from '../../../base/feature-level.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { dataMembers } from '../../../raft/configuration.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
@@ -57,6 +58,13 @@ export class Calls {
     return members.sort(
       (a, b) => Number(b.id === replica.leader) - Number(a.id === replica.leader),
     );
+  }
+
+  /** The id by which members are told from other servers at their addresses. Nodes of 0.1 cannot be asked. */
+  get ownGroup(): string | undefined {
+    const { replica } = this.#host.node;
+    if (replica === null || replica.keyspace.level === FIRST_LEVEL) return undefined;
+    return replica.keyspace.slots?.state.self ?? replica.clusterId;
   }
 
   isConnected(group: string): boolean {

@@ -8,6 +8,7 @@ import { nameOf } from '../../node/request.ts';
 import type { Shared } from '../../node/shared.ts';
 import type { Done } from '../host.ts';
 import { isPassing, Locator, login } from './locator.ts';
+import { textIn } from './own-commands.ts';
 
 const MAX_CALLS = 10_000;
 /** In ms: before another node is tried, after a redirect, and between looks at the timeouts. */
@@ -17,6 +18,8 @@ const CHECK_INTERVAL = 100;
 /** A node gets this many election timeouts to answer, and a millisecond for each of so many bytes. */
 const ANSWER_ELECTIONS = 3;
 const BYTES_PER_MS = 2000;
+
+const WHO: Buffer = encodeCommand(['RAFT.SLOTS', 'STATE']);
 
 const TOO_MANY = new ErrorReply('TRYAGAIN too many requests are waiting for another group');
 const CLOSED = new ErrorReply('TIMEOUT the connection to the other group was closed');
@@ -28,6 +31,11 @@ export interface CallOptions {
   readonly isSlow?: boolean;
   /** It is repeated only after a refusal. Such a call must be its client's only one. */
   readonly isOnce?: boolean;
+  /**
+   * For a command that does not name its receiver: a node is first asked who it is, and gets the command
+   * only if it is in this group. Such a call must be its client's only one.
+   */
+  readonly group?: string | undefined;
 }
 
 interface Call {
@@ -36,6 +44,7 @@ interface Call {
   readonly deadline: number;
   readonly isSlow: boolean;
   readonly isOnce: boolean;
+  readonly group: string | undefined;
 }
 
 /**
@@ -72,7 +81,7 @@ export class GroupClient {
 
   call(
     words: readonly (string | Uint8Array)[],
-    { timeout, isSlow = false, isOnce = false }: CallOptions,
+    { timeout, isSlow = false, isOnce = false, group }: CallOptions,
     done: Done,
   ): void {
     if (this.#calls.length >= MAX_CALLS) {
@@ -81,7 +90,14 @@ export class GroupClient {
     }
     const now = this.#host.now();
     if (this.isIdle) this.#waitsSince = now;
-    const call = { bytes: encodeCommand(words), done, deadline: now + timeout, isSlow, isOnce };
+    const call = {
+      bytes: encodeCommand(words),
+      done,
+      deadline: now + timeout,
+      isSlow,
+      isOnce,
+      group,
+    };
     this.#calls.push(call);
     if (this.#isConnected) this.#socket?.write(call.bytes);
     if (this.#timer === null) this.#check();
@@ -137,17 +153,16 @@ export class GroupClient {
     const parser = new ReplyParser();
     const auth = login(settings);
     let awaitsLogin = auth !== null;
+    const group = this.#calls[0]?.group;
     const { host, port } = address;
     const socket: Socket = world.network.connect(
       { host, port, tls: encryptsLinks(settings) },
       {
         connected: () => {
           if (socket !== this.#socket) return;
-          this.#isConnected = true;
-          socket.writev([
-            ...(auth === null ? [] : [auth]),
-            ...this.#calls.map(({ bytes }) => bytes),
-          ]);
+          if (auth !== null) socket.write(auth);
+          if (group === undefined) this.#sendAll(socket);
+          else socket.write(WHO);
         },
         data: (chunk) => {
           parser.push(chunk);
@@ -155,7 +170,9 @@ export class GroupClient {
             const next = parser.next();
             if (next.kind === 'more') return;
             if (next.kind === 'error') this.#fail(next.text);
-            else if (!awaitsLogin || isError(next.reply)) this.#answered(next.reply, awaitsLogin);
+            else if (awaitsLogin) this.#loggedIn(next.reply);
+            else if (this.#isConnected) this.#answered(next.reply, false);
+            else this.#identified(socket, next.reply, group);
             awaitsLogin = false;
           }
         },
@@ -167,11 +184,32 @@ export class GroupClient {
     this.#socket = socket;
   }
 
+  #sendAll(socket: Socket): void {
+    this.#isConnected = true;
+    socket.writev(this.#calls.map(({ bytes }) => bytes));
+  }
+
+  #loggedIn(reply: Reply): void {
+    if (isError(reply)) this.#answered(reply, true);
+  }
+
+  #identified(socket: Socket, reply: Reply, group: string | undefined): void {
+    if (isError(reply)) this.#answered(reply, true);
+    else if (groupIn(reply) === group) this.#sendAll(socket);
+    else this.#fail(`it is not in group ${group}`);
+  }
+
+  /** `isLogin`: the reply is to a command that came ahead of the calls. */
   #answered(reply: Reply, isLogin: boolean): void {
     if (isError(reply) && isPassing(reply.text)) {
       // The call has not run, unless it has only been the login that was refused.
-      this.#isConnected = isLogin;
+      this.#isConnected &&= isLogin;
       this.#fail(reply.text, this.#locator.refused(reply.text) ? REDIRECT_DELAY : RETRY_DELAY);
+      return;
+    }
+    if (this.#locator.mayBeForeign(reply, this.#address) && isError(reply)) {
+      this.#isConnected &&= isLogin;
+      this.#fail(reply.text);
       return;
     }
     if (isLogin) {
@@ -197,5 +235,14 @@ export class GroupClient {
     this.#socket = null;
     this.#isConnected = false;
     socket?.destroy();
+  }
+}
+
+/** The group of the node that has given this reply to RAFT.SLOTS STATE. */
+function groupIn(reply: Reply): unknown {
+  try {
+    return JSON.parse(textIn(reply))?.status?.raft?.groupId;
+  } catch {
+    return undefined;
   }
 }

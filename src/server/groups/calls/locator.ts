@@ -3,10 +3,14 @@ import { parseAddress } from '../../../commands/raft/address.ts';
 import { peerCredentials } from '../../../config/address.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
 import { nameOf } from '../../node/request.ts';
 
 /** Refusals after which the same node or another one may answer differently. */
 const PASSING = /^(MOVED|CLUSTERDOWN|TIMEOUT|LOADING|TRYAGAIN|NOCLUSTER|WRONGGROUP|MISCONF) /;
+
+/** Refusals that a server of another cluster gives before it has looked at whom the call is for. */
+const FOREIGN = /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|a witness))/;
 
 export function isPassing(error: string): boolean {
   return PASSING.test(error);
@@ -25,6 +29,8 @@ export class Locator {
   #leader = '';
   #turn = 0;
   #redirect: HostPort | undefined;
+  /** Addresses that have given such a refusal since the last answer. */
+  readonly #foreign: Set<string> = new Set();
 
   /** `addresses`: the leader first, as far as it is known. */
   constructor(addresses: () => readonly HostPort[]) {
@@ -47,6 +53,19 @@ export class Locator {
     this.#leader = leader;
     this.#turn = 0;
     return current === undefined || nameOf(current) !== leader;
+  }
+
+  /**
+   * Whether this reply may be that of a server which only has a member's address, so that another member
+   * should be asked. If all addresses refuse like that, it is the group's answer.
+   */
+  mayBeForeign(reply: Reply, from: HostPort | undefined): boolean {
+    if (from !== undefined && isError(reply) && FOREIGN.test(reply.text)) {
+      this.#foreign.add(nameOf(from));
+      if (this.#addresses().some((address) => !this.#foreign.has(nameOf(address)))) return true;
+    }
+    this.#foreign.clear();
+    return false;
   }
 
   /** Returns whether the error names the node to ask next. */

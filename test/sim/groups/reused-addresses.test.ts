@@ -1,0 +1,52 @@
+import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
+import { ShardedCluster, sharded } from './sharded-cluster.ts';
+
+/** Another server starts at the node's address. */
+function replace(s, node) {
+  node.crash('power');
+  node.machine.disk.erase();
+  node.restart();
+  s.pass(1);
+}
+
+t.test(
+  "an operator's command that is passed to the leader does not reach an empty server there",
+  async (t) => {
+    const s = new ShardedCluster(new Simulation({ seed: 1 }));
+    const group = s.start(3);
+    s.must(group.node(0), 'CLUSTER', 'ADDSLOTSRANGE', 0, 99);
+    s.link(group);
+    s.settle();
+    const old = s.leader(0);
+    const follower = group.nodes.find((node) => node !== old);
+    replace(s, old);
+    t.equal(s.call(follower, 'CLUSTER', 'ADDSLOTS', 3300), 'OK');
+    t.equal(old.server.node.state, 'uninitialized');
+    t.equal(s.call(s.leader(0), 'SET', 'b', 1), 'OK');
+  },
+);
+
+for (const password of ['', 'other']) {
+  const title = password === '' ? 'without a password' : 'with another password';
+  t.test(
+    `an unrelated cluster ${title} at a leader's address gets nothing, and stops nothing`,
+    async (t) => {
+      const s = sharded(2, [1, 3], ['--raft.follower-proxy', 'yes']);
+      const [a, stranger] = [s.leader(0), s.leader(1)];
+      s.must(a, 'SET', 'b', 'kept');
+      const target = s.id(1);
+      replace(s, stranger);
+      s.must(stranger, 'RAFT.CLUSTER', 'INIT');
+      if (password !== '') s.must(stranger, 'CONFIG', 'SET', 'requirepass', password);
+      t.equal(s.call(a, 'RAFT.SLOTS', 'MOVE', target, 3300), 'OK');
+      t.equal(s.call(a, 'ACL', 'SETUSER', 'app', 'on', '>secret'), 'OK');
+      t.equal(s.call(a, 'SET', 'foo', 'proxied'), 'OK');
+      t.equal(s.call(a, 'GET', 'b'), 'kept');
+      s.pass(6000);
+      const { keyspace } = stranger.server.node.replica;
+      t.same([keyspace.size, keyspace.slots, keyspace.programs.has('user:app')], [0, null, false]);
+      t.equal(stranger.server.status.read().notReady, null);
+    },
+  );
+}
