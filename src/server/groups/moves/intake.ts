@@ -11,7 +11,7 @@ import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import { EXTERNAL, type SlotStore } from '../slot-store.ts';
 
-/** Milliseconds by which the time of a piece may differ from this group's, and may be behind after a delay. */
+/** Milliseconds by which a piece's time may differ from this group's, and may be behind after a delay. */
 const MAX_SKEW = 1000;
 const MAX_DELAY = 60_000;
 /** Milliseconds without a piece after which a copy is dropped. */
@@ -79,7 +79,7 @@ export class Intake {
     leader.snapshots.writers.whenRoom(append);
   }
 
-  /** A source that was recovered from a lagging node has a lower term than the attempt that it has left here. */
+  /** A source that was recovered from a lagging node has a lower term than the attempt it has left here. */
   #heard({ source, attempt }: Piece): void {
     const now = this.#host.now();
     const arrival = this.#store.view?.state.arrivals.find((one) => one.source === source);

@@ -1,9 +1,9 @@
 import t from 'tap';
-import { Keyspace } from '../../../src/keyspace/keyspace.ts';
-import { RawString } from '../../../src/keyspace/string/raw-string.ts';
-import { MAX_STRING_BYTES } from '../../../src/keyspace/string/value.ts';
-import { MovedKeys } from '../../../src/keyspace/transfer/moved-keys.ts';
-import { OutgoingKeys } from '../../../src/server/groups/moves/outgoing-keys.ts';
+import { Keyspace } from '../../../../src/keyspace/keyspace.ts';
+import { RawString } from '../../../../src/keyspace/string/raw-string.ts';
+import { MAX_STRING_BYTES } from '../../../../src/keyspace/string/value.ts';
+import { MovedKeys } from '../../../../src/keyspace/transfer/moved-keys.ts';
+import { OutgoingKeys } from '../../../../src/server/groups/moves/outgoing-keys.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
