@@ -102,6 +102,7 @@ const ENTRY_POINTS: readonly string[] = [
   'raftlog/cli.ts',
   'raftlog/index.ts',
   'test/jepsen/main.ts',
+  'test/sim/swarm/main.ts',
   'test/jepsen/matrix.ts',
   'test/jepsen/planted/applied-twice.ts',
   'test/jepsen/planted/dead-client.ts',

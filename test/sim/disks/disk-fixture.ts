@@ -8,7 +8,7 @@ export const MISCONF: string =
   'MISCONF The Raft log cannot be written: No space left on device. ' +
   'Writes are refused until there is space again.';
 /** More than the zeros a log preallocates. */
-const LARGE = 'x'.repeat(300_000);
+export const LARGE = 'x'.repeat(300_000);
 
 export interface Lines {
   readonly machine: string;

@@ -98,6 +98,11 @@ export class SimMachine implements NetworkHost {
     return this.#lives;
   }
 
+  /** Milliseconds of CPU time that its process has used. It rises with every turn. */
+  get cpuUsed(): number {
+    return this.#process?.cpuUsed ?? 0;
+  }
+
   get answers(): boolean {
     return this.#answers;
   }

@@ -1,0 +1,100 @@
+/** A backup at any moment, restored beside the cluster. It must serve what was there, and keep it. */
+import type { Files } from '../../../../src/world/world.ts';
+import { put } from '../../../redis-files/fixture.ts';
+import type { SimMachine } from '../../machine/sim-machine.ts';
+import { SimFolder } from '../../machine/sim-names.ts';
+import { admin, type Ran } from '../admin.ts';
+import { counterKey, newHistory } from '../clients/counters.ts';
+import { anyNode } from '../faults/targets.ts';
+import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
+import { slotOf, TAGS } from '../keys.ts';
+import { anyScale } from '../random.ts';
+import type { Run } from '../run.ts';
+import { keepsLastingKeys } from '../settings.ts';
+
+/** Milliseconds in which a restored node must serve. */
+const START = 10_000;
+
+function copyFolder(from: SimMachine, path: string, to: Files, target: string): void {
+  for (const name of from.world.files.list(path)) {
+    const [source, copy] = [`${path}/${name}`, `${target}${name}`];
+    if (from.disk.names.node(source) instanceof SimFolder) {
+      to.makeDirectory(copy);
+      copyFolder(from, source, to, `${copy}/`);
+    } else put(to, copy, from.disk.contents(source) as Buffer);
+  }
+}
+
+async function restore(run: Run, machine: SimMachine, isSharded: boolean): Promise<Node[]> {
+  const count = isSharded ? machine.world.files.list('backup').length : 1;
+  const nodes = Array.from({ length: count }, () => run.addNode({}, 0));
+  for (const node of nodes) node.isForeign = true;
+  const addresses = nodes.map(({ at }) => at).join(',');
+  const ran = await admin(run, ['restore', '--dir', 'new', '--addr', addresses, 'backup'], {
+    machine,
+  });
+  if (ran.status !== 0) run.fail('recovery', `a backup cannot be restored: ${ran.text}`);
+  if (ran.status !== 0) return [];
+  for (const [i, node] of nodes.entries()) {
+    copyFolder(machine, isSharded ? `new/group-${i + 1}` : 'new', node.machine.world.files, '');
+    node.boot();
+  }
+  return nodes;
+}
+
+/** The backup counts as a read of each counter, made while it ran. */
+async function examine(
+  run: Run,
+  nodes: readonly Node[],
+  backup: Ran & { end: number },
+  keys: string[],
+) {
+  const isUp = ({ replica }: Node): boolean => replica?.servesReads === true;
+  if (!(await run.tasks.until(() => nodes.every(isUp), START)))
+    run.fail('recovery', 'a restored node does not start');
+  for (const key of keys) {
+    const slot = slotOf(key.charAt(1));
+    const holders = nodes.filter(({ replica }) => replica?.keyspace.slots?.serves(slot) ?? true);
+    if (holders.length > 1) run.fail('holder', `two files of a backup have slot ${slot}`);
+    if (holders.length === 0) continue;
+    const [read, write] = [
+      await run.ask(holders[0], 'GET', key),
+      await run.ask(holders[0], 'DEL', key),
+    ];
+    const error = read.error || write.error;
+    if (error !== '') run.fail('recovery', `a restored node answers: ${error}`);
+    const mayBeOld = backup.text.includes('could not confirm');
+    const intent = {
+      kind: 'get-counter',
+      key,
+      start: backup.start,
+      end: backup.end,
+      mayBeOld,
+    } as const;
+    const history = run.state(newHistory);
+    if (run.keys.isCurrent(key)) history.record(run, ++history.clients, intent, read);
+  }
+}
+
+export const backup: Feature = {
+  name: 'backup',
+  chance: 0.3,
+  fits: keepsLastingKeys,
+  async run(run, random) {
+    const node = anyNode(run, random);
+    if (node?.replica == null) return;
+    const isSharded = node.replica.keyspace.slots !== null;
+    const machine = run.newMachine('admin');
+    const keys = TAGS.map((tag) => counterKey(run, tag));
+    const args = ['backup', ...(isSharded ? ['--all'] : []), '--from', node.at, 'backup'];
+    const killAfter = random.chance(0.2) ? anyScale(random, 2, 200) : undefined;
+    const ran = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
+    if (ran.status !== 0) return;
+    const end = run.now;
+    const nodes = await restore(run, machine, isSharded);
+    if (nodes.length > 0) await examine(run, nodes, { ...ran, end }, keys);
+    run.count('backups restored');
+    for (const restored of nodes) restored.crash('kill');
+  },
+};

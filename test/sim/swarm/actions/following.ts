@@ -1,0 +1,113 @@
+/** A group follows a server under load, and takes over from it. The source is a balsa of one node. */
+import type { Prng } from '../../../../src/base/prng.ts';
+import { feedValue, Mixer } from '../../../../src/keyspace/digest.ts';
+import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
+import { typeName } from '../../../../src/keyspace/value.ts';
+import { OF_INVALID_COMMANDS } from '../clients/commands.ts';
+import { commandSource } from '../clients/families.ts';
+import { Connection } from '../connection.ts';
+import { anyGroup } from '../faults/targets.ts';
+import type { Feature } from '../feature.ts';
+import type { Group, Node } from '../fleet.ts';
+import { slotOf, TAGS } from '../keys.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
+import { insist } from '../shapes.ts';
+
+/** Milliseconds after which all short TTLs of the source have passed. */
+const QUIET = 600;
+
+const newFollowers = (): Set<Group> => new Set();
+
+/** Streams are left out: they hold the times of deliveries, which each side takes from its clock. */
+function contentOf(keyspace: Keyspace, prefix: string): string {
+  const lines: string[] = [];
+  for (const db of keyspace.databases()) {
+    db.forEach((key, value) => {
+      if (!key.startsWith(prefix) || typeName(value) === 'stream') return;
+      const mixer = new Mixer();
+      mixer.reset();
+      feedValue(mixer, value);
+      lines.push(`${db.index}:${JSON.stringify(key)}=${mixer.lane(0)}`);
+    });
+  }
+  return lines.sort().join(' ');
+}
+
+async function startSource(run: Run): Promise<Node> {
+  const source = run.addNode({ 'raft.max-feature-level': '0', maxmemory: '0' }, 0);
+  source.isForeign = true;
+  source.boot();
+  await insist(run, source, 'RAFT.CLUSTER', 'INIT');
+  return source;
+}
+
+/** Returns how many rounds it has written. */
+async function write(run: Run, random: Prng, node: Node, prefix: string, isOver: () => boolean) {
+  const connection = new Connection(run, random, { node, expects: 'all' });
+  const draw = commandSource(random);
+  let rounds = 0;
+  while (!isOver()) {
+    const results = await connection.send([...draw(prefix), ['SELECT', '0']]);
+    const odd = results.find(
+      ({ error, kind }) => kind === 'done' && error && !OF_INVALID_COMMANDS.test(error),
+    );
+    if (odd !== undefined) run.fail('error', `${odd.error}, from the source`);
+    rounds += Number((await connection.call('INCR', `${prefix}rounds`)).error === '');
+    await run.sleep(random.below(40));
+  }
+  connection.close();
+  return rounds;
+}
+
+async function cutOver(run: Run, group: Group, source: Node, prefix: string): Promise<void> {
+  const { leader } = group;
+  const tag = prefix.charAt(1);
+  const era = run.keys.prefix(tag);
+  if (leader?.replica?.keyspace.isFollowing !== true) return;
+  const { value, start } = await run.ask(leader, 'REPLICAOF', 'NO', 'ONE');
+  if (value !== 'OK' || leader.replica === null || source.replica === null) return;
+  // Its clock may expire more than the source's; an import or a move may have taken the keys.
+  const isUnsure = run.conditions.held(['wrong-clock', 'moving'], start);
+  if (isUnsure || run.keys.prefix(tag) !== era || !group.serves(slotOf(tag))) return;
+  const [copy, original] = [leader.replica, source.replica].map((r) =>
+    contentOf(r.keyspace, prefix),
+  );
+  run.count('cut-overs compared');
+  if (copy !== original)
+    run.fail('history', `after the cut-over ${copy}; the source has ${original}`);
+}
+
+export const follow: Feature = {
+  name: 'follow',
+  chance: 0.25,
+  fits: (draft) => isAboveFirstLevel(draft) && keepsAllKeys(draft),
+  async run(run, random) {
+    const followers = run.state(newFollowers);
+    const group = anyGroup(run, random);
+    const tag = pick(
+      random,
+      TAGS.filter((one) => group?.serves(slotOf(one))),
+    );
+    if (group === undefined || tag === undefined || followers.has(group)) return;
+    followers.add(group);
+    const source = await startSource(run);
+    const prefix = `{${tag}}${source.name}:`;
+    const end = run.now + 1000 + random.below(6000);
+    const writing = write(run, random, source, prefix, () => run.now > end || run.isCalming);
+    await run.sleep(random.below(500));
+    const asked =
+      group.leader && (await run.ask(group.leader, 'REPLICAOF', source.address.host, '6379'));
+    await writing;
+    await run.sleep(QUIET);
+    if (asked?.error === '' && random.chance(0.8)) await cutOver(run, group, source, prefix);
+    followers.delete(group);
+  },
+  async repair(run) {
+    for (const { leader } of run.fleet.groups) {
+      if (leader?.replica?.keyspace.isFollowing)
+        await run.ask(leader, 'REPLICAOF', 'NO', 'ONE', 'FORCE');
+    }
+  },
+};

@@ -1,0 +1,66 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import { Dataset, everyType, put } from '../../../redis-files/fixture.ts';
+import { admin } from '../admin.ts';
+import { anyGroup, anyNode, duration } from '../faults/targets.ts';
+import type { Feature } from '../feature.ts';
+import { anyScale } from '../random.ts';
+import type { Run } from '../run.ts';
+import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
+
+const KEYS = 40;
+let file: Buffer | undefined;
+
+/** Every type, and keys in all groups. */
+function redisFile(): Buffer {
+  const keys = Array.from({ length: KEYS }, (_, i) => ['SET', `imported:${i}`, `${i}`]);
+  file ??= new Dataset([...everyType(200), ...keys]).rdb();
+  return file;
+}
+
+async function abort(run: Run, random: Prng): Promise<void> {
+  const node = anyNode(run, random);
+  if (node !== undefined) await admin(run, ['import', '--to', node.at, '--abort']);
+}
+
+/** As the LOADING error advises. */
+async function repair(run: Run): Promise<void> {
+  const stuck = run.fleet.groups.find(
+    ({ isImporting, leader }) => isImporting && leader?.replica?.keyspace.isFollowing === false,
+  );
+  if (stuck?.leader === undefined) return;
+  const { status } = await admin(run, ['import', '--to', stuck.leader.at, '--abort']);
+  if (status !== 0 && stuck.leader) await run.ask(stuck.leader, 'RAFT.LOAD', 'ABORT');
+}
+
+export const importFile: Feature = {
+  name: 'import',
+  chance: 0.25,
+  fits: (draft) => isAboveFirstLevel(draft) && keepsAllKeys(draft),
+  repair,
+  async run(run, random) {
+    const node = anyNode(run, random);
+    if (node === undefined) return;
+    const machine = run.newMachine('admin');
+    put(machine.world.files, 'dump.rdb', redisFile());
+    const killAfter = random.chance(0.5) ? anyScale(random, 2, 40) : undefined;
+    const args = ['import', '--to', node.at, '--replace', 'dump.rdb'];
+    const { status } = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
+    if (status === 0) run.count('imports');
+    else if (random.chance(0.7)) await run.hold(duration(random)).then(() => abort(run, random));
+  },
+};
+
+/** What an import leaves that was interrupted after it had reached one group. */
+export const halfImport: Feature = {
+  name: 'half-import',
+  chance: 0.2,
+  fits: isAboveFirstLevel,
+  repair,
+  async run(run, random) {
+    const leader = anyGroup(run, random)?.leader;
+    if (leader === undefined) return;
+    await run.ask(leader, 'RAFT.LOAD', 'BEGIN', `${random.uint32()}`, 'REPLACE');
+    await run.hold(duration(random));
+    await abort(run, random);
+  },
+};

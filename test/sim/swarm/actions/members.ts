@@ -1,0 +1,161 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import { anyGroup } from '../faults/targets.ts';
+import type { Feature } from '../feature.ts';
+import type { Group, Node } from '../fleet.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+
+/** More servers would only make a run slow. */
+const MAX_NODES = 10;
+/** Milliseconds after which a removal that was asked for has happened, or never will. */
+const REMOVAL = 10_000;
+
+const newRemovals = (): { running: number; endedAt: number } => ({
+  running: 0,
+  endedAt: Number.NEGATIVE_INFINITY,
+});
+
+/** An operator's removal and a lost disk may each be harmless, and together cost a majority. */
+export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): boolean {
+  const { running, endedAt } = run.state(newRemovals);
+  if (running > 0 || run.now < endedAt + REMOVAL) return false;
+  if (!nodes.every(({ isVoter, isWitness }) => isVoter || isWitness)) return false;
+  return run.fleet.groups.every((group) => {
+    const lost = nodes.flatMap(({ members }) => members).filter((m) => m.clusterId === group.id);
+    const data = group.members.filter((member) => !member.isWitness && !lost.includes(member));
+    const survives = 2 * lost.length < group.voters.length && data.length > 0;
+    return group.isWhole && (group === except || survives);
+  });
+}
+
+/** For an action after which members may leave and exit. */
+export async function removing<T>(run: Run, task: () => Promise<T>): Promise<T> {
+  const removals = run.state(newRemovals);
+  run.hasRemovals = true;
+  removals.running++;
+  const result = await run.conditions.during('outage', task);
+  removals.running--;
+  removals.endedAt = run.now;
+  return result;
+}
+
+/** Empty servers: those that were removed, or new ones. Fewer if there are many servers already. */
+export async function emptyNodes(run: Run, count: number, offset?: number): Promise<Node[]> {
+  const reserved = run.state(newReserved);
+  const isFree = (node: Node): boolean =>
+    node.isEmpty && !reserved.has(node) && !node.isWitness && !('raft.peers' in node.settings);
+  const nodes = run.fleet.nodes
+    .filter((node) => isFree(node) && !isMissed(run, node))
+    .slice(0, count);
+  while (nodes.length < count && (run.isCalming || run.fleet.nodes.length < MAX_NODES)) {
+    nodes.push(run.addNode({}, offset));
+    nodes.at(-1)?.boot();
+  }
+  for (const node of nodes) reserved.add(node);
+  run.simulation.after(5000, () => nodes.map((node) => reserved.delete(node)));
+  await run.tasks.until(() => nodes.every(({ isEmpty }) => isEmpty), 1000, 5);
+  return nodes;
+}
+
+const newReserved = (): Set<Node> => new Set();
+
+/** A group still has a member at its address. */
+function isMissed({ fleet }: Run, { address }: Node): boolean {
+  return fleet.groups.some(({ voters }) => voters.some(({ host }) => host === address.host));
+}
+
+function joinTo(run: Run, node: Node, group: Group): Promise<unknown> {
+  const addresses = group.nodes.filter(({ isVoter }) => isVoter).map(({ at }) => at);
+  if (addresses.length === 0) return Promise.resolve();
+  return run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses);
+}
+
+/** docs/operating.md, "Replace a node"; and a third vote for two members that have no witness. */
+export async function repairMembers(run: Run): Promise<void> {
+  for (const group of run.fleet.groups) {
+    const { leader } = group;
+    const members = leader?.replica?.raft.configuration.members;
+    if (leader === undefined || members === undefined) continue;
+    for (const { id, host, isWitness } of members) {
+      const node = run.fleet.at(host);
+      const isUndecided =
+        !node?.machine.running || !/^(up|uninit)/.test(node.server?.node.state ?? '');
+      if (isUndecided || node.members.some(({ self }) => self === id)) continue;
+      if (isWitness && !node.isWitness && group.slots !== null) continue;
+      if (node.isEmpty && !node.isForeign) {
+        if (!('raft.peers' in node.settings)) await joinTo(run, node, group);
+      } else await removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`));
+    }
+    if (run.isCalming && group.isWhole && lacksVote(run, group)) {
+      for (const node of await emptyNodes(run, 1)) await joinTo(run, node, group);
+    }
+  }
+}
+
+function lacksVote({ fleet }: Run, { voters, members }: Group): boolean {
+  const isHosted = fleet.groups.length > 1 && !members.some(({ isWitness }) => isWitness);
+  return voters.length === 2 && !isHosted;
+}
+
+export const join: Feature = {
+  name: 'join',
+  chance: 0.35,
+  repair: repairMembers,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    if (group === undefined || group.voters.length >= 5) return;
+    for (const node of await emptyNodes(run, 1)) await joinTo(run, node, group);
+  },
+};
+
+function removeAny(run: Run, random: Prng, group: Group): Promise<unknown> {
+  const { leader, voters } = group;
+  const { id, host } = pick(random, voters);
+  const node = run.fleet.at(host);
+  if (leader === undefined || node === undefined) return Promise.resolve();
+  const isReset = group.slots !== null && node.group === group && random.chance(0.3);
+  return removing(run, () =>
+    isReset ? run.ask(node, 'CLUSTER', 'RESET') : run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`),
+  );
+}
+
+export const remove: Feature = {
+  name: 'remove',
+  chance: 0.3,
+  repair: repairMembers,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    if (group?.isWhole && group.voters.length >= 3) await removeAny(run, random, group);
+  },
+};
+
+/** At another address: first the new server joins, then an old one goes. */
+export const replace: Feature = {
+  name: 'replace',
+  chance: 0.25,
+  repair: repairMembers,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const [node] = group === undefined ? [] : await emptyNodes(run, 1);
+    if (group === undefined || node === undefined) return;
+    await joinTo(run, node, group);
+    const hasJoined = await run.tasks.until(() => node.isVoter && group.isWhole, 5000);
+    if (hasJoined && !run.isCalming) await removeAny(run, random, group);
+  },
+};
+
+export const transfer: Feature = {
+  name: 'transfer',
+  chance: 0.4,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const { leader } = group ?? {};
+    if (group === undefined || leader === undefined) return;
+    const node = pick(random, group.nodes);
+    await run.conditions.during('outage', () =>
+      node !== leader && random.chance(0.3)
+        ? run.ask(node, 'CLUSTER', 'FAILOVER')
+        : run.ask(leader, 'RAFT.TRANSFER_LEADER'),
+    );
+  },
+};

@@ -1,0 +1,174 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import { SLOTS } from '../../../../src/slots/key-slot.ts';
+import { normalized, without } from '../../../../src/slots/ranges.ts';
+import { admin } from '../admin.ts';
+import type { Condition } from '../conditions.ts';
+import { anyGroup, anyNode } from '../faults/targets.ts';
+import type { Draft, Feature } from '../feature.ts';
+import type { Group } from '../fleet.ts';
+import { GAP, slotOf, TAGS } from '../keys.ts';
+import { anyScale, between, pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { isAboveFirstLevel } from '../settings.ts';
+import { clockOffset } from '../shapes.ts';
+import { emptyNodes, removing, repairMembers } from './members.ts';
+
+const MAX_GROUPS = 4;
+
+/** Why a move may fail. Null: the operator's own request explains it, or another that overlaps. */
+const REFUSALS: readonly (readonly [RegExp, readonly Condition[] | null])[] = [
+  [/not held by this group|already moving|was cancelled|unknown group|not linked|no longer/, null],
+  [/import/, ['load']],
+  [/follows|following/, ['following']],
+  [/clock/, ['wrong-clock']],
+  [/OOM|too full/, null],
+  [/malformed/, []],
+  [/./, ['outage', 'degraded', 'no-holder']],
+];
+
+const isSharded = ({ shape }: Pick<Draft, 'shape'>): boolean => shape.groups.length > 1;
+
+/** Moves some of the slots that hold keys. */
+async function moveSome(run: Run, random: Prng, source?: Group, target?: Group): Promise<void> {
+  const leader = source?.leader;
+  const slots = TAGS.map(slotOf).filter((slot) => source?.serves(slot) && random.chance(0.7));
+  if (leader === undefined || target === undefined || source === target || slots.length === 0)
+    return;
+  run.stir();
+  await run.sleep(random.float() * 3);
+  const { error, start, isAnswered } = await run.conditions.during('moving', () =>
+    run.ask(leader, 'RAFT.SLOTS', 'MOVE', target.id, ...slots.map(String)),
+  );
+  if (error === '') run.count('slots moved', slots.length);
+  const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
+  // A move may wait for others, and for a backup.
+  if (excuses !== null && isAnswered && !run.conditions.held(excuses, start))
+    run.fail('error', `${error}, for a move from ${leader.name} at ${start.toFixed(0)} ms`);
+}
+
+export const move: Feature = {
+  name: 'move',
+  chance: 0.8,
+  weight: 3,
+  fits: isAboveFirstLevel,
+  async run(run, random) {
+    for (let left = pick(random, [1, 1, 3, 8]); left > 0 && !run.isCalming; left--) {
+      const source = run.fleet.holder(slotOf(pick(random, TAGS)));
+      const others = run.fleet.groups.filter(
+        ({ id }) => source?.slots?.group(id) && id !== source.id,
+      );
+      await moveSome(run, random, source, pick(random, others));
+      await run.sleep(anyScale(random, 1, 500));
+    }
+  },
+};
+
+export const cancel: Feature = {
+  name: 'cancel',
+  chance: 0.15,
+  fits: isSharded,
+  async run(run, random) {
+    await run.tasks.until(() => run.fleet.groups.some(({ slots }) => slots?.isMoving), 1000, 1);
+    const leader = anyGroup(run, random)?.leader;
+    if (leader) await run.ask(leader, 'RAFT.SLOTS', 'CANCEL', `0-${SLOTS - 1}`);
+  },
+};
+
+/** A new group of one, as `redis-cli --cluster add-node` and `reshard` make it; also the first sharding. */
+export const addGroup: Feature = {
+  name: 'add-group',
+  chance: 0.5,
+  fits: isAboveFirstLevel,
+  repair: repairMembers,
+  async run(run, random) {
+    const source = run.fleet.holder(slotOf(pick(random, TAGS)));
+    const { leader } = source ?? {};
+    if (leader === undefined || run.fleet.groups.length >= MAX_GROUPS) return;
+    const offset = run.scenario.clocks === 'groups' ? clockOffset(random) : undefined;
+    const [node] = await emptyNodes(run, 1, offset);
+    if (node === undefined) return;
+    const met = await run.ask(node, 'CLUSTER', 'MEET', leader.address.host, '6379');
+    const name = await run.ask(leader, 'CLUSTER', 'MYID');
+    if (met.error !== '' || name.error !== '') return;
+    const founded = await run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', String(name.value));
+    run.fleet.poll();
+    if (founded.error === '') await moveSome(run, random, source, node.group ?? undefined);
+  },
+};
+
+function perhapsInterrupted(random: Prng): { killAfter?: number } {
+  return random.chance(0.4) ? { killAfter: anyScale(random, 2, 2000) } : {};
+}
+
+export const balance: Feature = {
+  name: 'balance',
+  chance: 0.25,
+  fits: isAboveFirstLevel,
+  repair: repairMembers,
+  async run(run, random) {
+    const seed = anyNode(run, random);
+    if (seed === undefined) return;
+    const copies = between(random, 1, 3);
+    const grows = run.fleet.groups.length < MAX_GROUPS && random.chance(0.7);
+    const added = grows ? await emptyNodes(run, copies) : [];
+    const args = [
+      'cluster',
+      'balance',
+      seed.at,
+      ...added.map(({ at }) => at),
+      '--copies',
+      `${copies}`,
+    ];
+    // It also transfers leaders.
+    await run.conditions.during('outage', async () => {
+      const { status } = await admin(run, args, perhapsInterrupted(random));
+      if (status === null && !run.isCalming) await admin(run, args);
+    });
+  },
+};
+
+export const removeGroup: Feature = {
+  name: 'remove-group',
+  chance: 0.15,
+  fits: isSharded,
+  repair: repairMembers,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const seed = run.fleet.groups.find((other) => other !== group)?.leader;
+    // Servers with raft.peers would form their group again.
+    if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings)) return;
+    if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return;
+    const args = ['cluster', 'remove', seed.at, `${group?.id}`];
+    await removing(run, async () => {
+      const { status } = await admin(run, args, perhapsInterrupted(random));
+      if (status === null) await admin(run, args);
+    });
+  },
+};
+
+/** Operators give the slots without a group to any group. */
+export const claim: Feature = {
+  name: 'claim',
+  chance: 1,
+  fits: ({ shape }) => shape.gap === true,
+  async run(run, random) {
+    const ask = async (): Promise<unknown> => {
+      await run.sleep(random.chance(0.5) ? 0 : anyScale(random, 1, 100));
+      const node = anyNode(run, random);
+      return (
+        node?.isVoter && run.ask(node, 'CLUSTER', 'ADDSLOTSRANGE', `${GAP.first}`, `${GAP.last}`)
+      );
+    };
+    await Promise.all(Array.from({ length: between(random, 1, 3) }, ask));
+  },
+};
+
+/** What `cluster status` advises for slots without a group. */
+export async function assignFreeSlots(run: Run): Promise<void> {
+  const { groups } = run.fleet;
+  const known = normalized(groups.flatMap(({ slots }) => slots?.state.ranges ?? []));
+  const free = without([{ first: 0, last: SLOTS - 1 }], known);
+  const bounds = free.flatMap(({ first, last }) => [`${first}`, `${last}`]);
+  const leader = groups.find(({ slots }) => slots !== null)?.leader;
+  if (leader && free.length > 0) await run.ask(leader, 'CLUSTER', 'ADDSLOTSRANGE', ...bounds);
+}

@@ -1,0 +1,55 @@
+import { runAdmin } from '../../../src/admin/cli.ts';
+import type { AdminTools } from '../../../src/admin/tools.ts';
+import type { SimMachine } from '../machine/sim-machine.ts';
+import type { Run } from './run.ts';
+
+/** Milliseconds after which an operator gives up. */
+const TIMEOUT = 20_000;
+
+export interface Ran {
+  /** Null: it was interrupted. */
+  readonly status: number | null;
+  readonly text: string;
+  readonly start: number;
+}
+
+export interface AdminOptions {
+  /** Default: a new one. */
+  readonly machine?: SimMachine;
+  /** Milliseconds after which it is killed. */
+  readonly killAfter?: number;
+}
+
+/** Runs the real `balsa-admin` on a simulated machine. */
+export async function admin(
+  run: Run,
+  args: readonly string[],
+  { machine = run.newMachine('admin'), killAfter = TIMEOUT }: AdminOptions = {},
+): Promise<Ran> {
+  const start = run.now;
+  const lines: string[] = [];
+  const unwatch = run.tasks.watch(machine);
+  const tools = toolsOn(machine, lines, run.scenario.settings['requirepass']);
+  const status = await Promise.race([runAdmin(args, tools), run.sleep(killAfter).then(() => null)]);
+  unwatch();
+  const text = lines.join('\n');
+  machine.crash({ kind: 'kill' });
+  machine.restart();
+  run.say(`balsa-admin ${args.join(' ')}: ${status ?? 'interrupted'}\n${text}`.trimEnd());
+  if (/\n\s+at /.test(text)) run.fail('exit', `balsa-admin ${args.join(' ')} crashed: ${text}`);
+  return { status, text, start };
+}
+
+function toolsOn({ world }: SimMachine, lines: string[], password?: string): AdminTools {
+  return {
+    world,
+    look: world.files,
+    view: (path, done) => done(new Error(`${path}: a simulated store has no read-only view`), null),
+    removeDirectory: (path) => world.files.remove(path),
+    out: (text) => lines.push(text),
+    error: (text) => lines.push(text),
+    progress: () => {},
+    ask: async () => 'yes',
+    environment: (name) => (name === 'BALSA_PASSWORD' ? password : undefined),
+  };
+}

@@ -1,0 +1,63 @@
+import { LOG_HANGS } from '../../../../src/replica/log-space.ts';
+import { isError, type Reply } from '../../../../src/resp/reply.ts';
+import type { Condition } from '../conditions.ts';
+import type { Result } from '../connection.ts';
+import type { Run } from '../run.ts';
+
+const ABORTED = 'EXECABORT Transaction discarded because of';
+
+/** Errors that say that a command has not run, and never will. */
+export const REFUSAL: RegExp =
+  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|MISCONF|TRYAGAIN|EXECABORT|ERR leader transfer)/;
+
+/** Each error, and the conditions of which one must have held while its command was under way. */
+const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
+  [/^ERR leader transfer is in progress/, ['outage']],
+  [/^(TIMEOUT|NOTLEADER|CLUSTERDOWN) /, ['outage', 'no-holder']],
+  [/^LOADING balsa is importing/, ['load']],
+  [/^LOADING /, ['outage']],
+  [/^READONLY /, ['following']],
+  [/^OOM /, ['memory']],
+  [new RegExp(`^${LOG_HANGS.text.slice(0, 60)}`), ['outage']],
+  [/^MISCONF /, ['full-disk']],
+];
+
+interface Context {
+  /** Whether its node was a voter when it was sent. */
+  readonly wasVoter: boolean;
+  readonly expects: Pick<RegExp, 'test'> | undefined;
+}
+
+/** Reports an error that neither the mode nor a fault at that time explains. */
+export function judge(run: Run, result: Result, context: Context): void {
+  const { words, node, start, error, isAnswered } = result;
+  const errors = isAnswered ? errorsIn(result.reply) : [error];
+  for (const text of errors) {
+    const cause = text.replace(`${ABORTED}: `, '');
+    if (isExcused(run, result, cause, context)) continue;
+    run.observer.look();
+    if (isExcused(run, result, cause, context)) continue;
+    const command = words.join(' ').replace(/\s+/g, ' ').slice(0, 160);
+    run.fail('error', `${text}, for ${command}, sent to ${node.name} at ${start.toFixed(0)} ms`);
+  }
+}
+
+export function errorsIn(reply: Reply): string[] {
+  if (Array.isArray(reply)) return reply.flatMap(errorsIn);
+  return isError(reply) ? [reply.text] : [];
+}
+
+function isExcused(run: Run, result: Result, text: string, context: Context): boolean {
+  const { node, start, end, isAnswered } = result;
+  const held = (conditions: readonly Condition[]): boolean =>
+    run.conditions.held(conditions, start, end);
+  const isMember = context.wasVoter && node.isVoter;
+  if (!isAnswered) return text === 'client closed' || !isMember || held(['outage', 'no-holder']);
+  // The error that caused it was judged when its command was queued.
+  if (text === `${ABORTED} previous errors.`) return true;
+  const redirects = !isMember || node.server?.settings.raftFollowerProxy !== true;
+  if (text.startsWith('MOVED ') && redirects) return true;
+  if (!isMember && /^(NOCLUSTER|LOADING|CLUSTERDOWN|NOTLEADER) /.test(text)) return true;
+  const excuse = EXCUSES.find(([pattern]) => pattern.test(text));
+  return excuse === undefined ? context.expects?.test(text) === true : held(excuse[1]);
+}

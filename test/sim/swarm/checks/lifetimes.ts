@@ -1,0 +1,35 @@
+import type { Condition } from '../conditions.ts';
+import type { Run } from '../run.ts';
+
+/** Largest deviation of the rate of a clock that counts as right. */
+export const MAX_DRIFT = 0.0005;
+/** The log's time is steered by up to 1 %, and a leader's clock drifts against its successor's. */
+const RATE = 0.01 + 2 * MAX_DRIFT;
+/** Milliseconds for rounding; and for entries under way and time that a new leader does not know of. */
+const EARLY = 5;
+const LATE = 400;
+/** Wall clocks that count as right differ by this much, which shows when all nodes were down. */
+const WALL_ERROR = 100;
+/** The log's time may stand still during these. */
+const STANDSTILL: readonly Condition[] = ['outage', 'full-disk', 'wrong-rate', 'no-holder'];
+
+/** A TTL or a timeout in ms, which began between the start and the end of a command. */
+interface Lifetime {
+  readonly ttl: number;
+  readonly result: { readonly start: number; readonly end: number };
+}
+
+/** The earliest moment at which it may end, if it is looked at until `until`. */
+export function earliestEnd(
+  { conditions }: Run,
+  { ttl, result: { start } }: Lifetime,
+  until: number,
+): number {
+  const held = (condition: Condition): boolean => conditions.held([condition], start, until);
+  if (held('wrong-rate') || (held('cold-start') && held('wrong-clock'))) return start;
+  return start + ttl * (1 - RATE) - EARLY - (held('cold-start') ? WALL_ERROR : 0);
+}
+
+export function latestEnd({ conditions }: Run, { ttl, result }: Lifetime): number {
+  return conditions.elapsed(STANDSTILL, result.end, ttl * (1 + RATE) + LATE);
+}

@@ -1,0 +1,116 @@
+import { SLOTS } from '../../../../src/slots/key-slot.ts';
+import { countSlots } from '../../../../src/slots/ranges.ts';
+import { heldBy } from '../../../../src/slots/state.ts';
+import { logExcess } from '../../disks/bound/log-size.ts';
+import { POLL } from '../conditions.ts';
+import type { Fleet, Group, Node } from '../fleet.ts';
+import type { Run } from '../run.ts';
+
+/** Of `maxmemory`. A command, or a move, may need the rest. */
+const NEARLY_FULL = 0.7;
+
+/** Looks at the true state of the cluster: for conditions, for what is unhealthy, and for exits. */
+export class Observer {
+  readonly #run: Run;
+  /** What is wrong with the cluster now, and since when. */
+  readonly ailments: Map<string, number> = new Map();
+  /** Nodes whose snapshots have been made to fail. Their logs have no bound. */
+  readonly unbounded: Set<Node> = new Set();
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#poll();
+  }
+
+  #poll(): void {
+    this.look();
+    for (const node of this.#run.fleet.all) this.#supervise(node);
+    this.#run.simulation.after(POLL, () => this.#poll());
+  }
+
+  look(): void {
+    const { fleet, now } = this.#run;
+    fleet.poll();
+    this.#observeConditions();
+    const found = [
+      ...fleet.groups.flatMap(ailmentsOf),
+      ...(this.#hasGap ? ['slots lack a group'] : []),
+    ];
+    for (const ailment of this.ailments.keys())
+      if (!found.includes(ailment)) this.ailments.delete(ailment);
+    for (const ailment of found) this.ailments.set(ailment, this.ailments.get(ailment) ?? now);
+  }
+
+  /** A removed node exits with 0, and is started again as a service manager would. */
+  #supervise(node: Node): void {
+    const excess = this.unbounded.size > 0 ? null : logExcess(node);
+    if (excess !== null) this.#run.fail('log', excess);
+    if (node.exitCode === null || node.machine.running || node.isRetired) return;
+    // It does not wait for a disk that hangs, and says so by its status.
+    const isClean = node.exitCode === 0 || this.#run.conditions.held(['slow-disk'], this.#run.now);
+    if (isClean && this.#run.hasRemovals) node.restart();
+    else this.#run.fail('exit', `${node.name} exited with status ${node.exitCode}`);
+  }
+
+  get #hasGap(): boolean {
+    const { groups } = this.#run.fleet;
+    const counts = groups.map(({ slots }) => {
+      if (slots === null) return groups.length === 1 ? SLOTS : 0;
+      const { state } = slots;
+      const isStuck = this.#run.fleet.lostGroups.some(({ id }) => id === state.departure?.target);
+      return isStuck ? 0 : countSlots(heldBy(state, state.self));
+    });
+    return counts.reduce((sum, count) => sum + count, 0) < SLOTS;
+  }
+
+  #observeConditions(): void {
+    const { fleet, conditions } = this.#run;
+    const { groups, nodes } = fleet;
+    const replicas = nodes.flatMap(({ replica }) => replica ?? []);
+    const lacksMajority = groups.some(({ hasMajority }) => !hasMajority);
+    conditions.observe('outage', lacksMajority);
+    conditions.observe('cold-start', lacksMajority);
+    conditions.observe('no-holder', this.#hasGap || hasStrangers(fleet));
+    conditions.observe(
+      'degraded',
+      groups.some(({ isWhole }) => !isWhole),
+    );
+    conditions.observe('memory', nodes.some(isNearlyFull));
+    conditions.observe(
+      'load',
+      replicas.some(({ keyspace }) => keyspace.isImporting),
+    );
+    conditions.observe(
+      'following',
+      replicas.some(({ keyspace }) => keyspace.isFollowing),
+    );
+  }
+}
+
+/** Whether a group waits for a lost one, or does not know a living one. */
+function hasStrangers({ groups, lostGroups }: Fleet): boolean {
+  const knows = ({ slots }: Group, { id }: Group): boolean => slots?.group(id)?.status === 'active';
+  return groups.some(
+    (group) =>
+      lostGroups.some((lost) => knows(group, lost)) ||
+      groups.some((other) => other !== group && !knows(group, other)),
+  );
+}
+
+function isNearlyFull({ replica, server }: Node): boolean {
+  const limit = server?.settings.maxmemory ?? 0;
+  return limit > 0 && (replica?.keyspace.bytes ?? 0) > NEARLY_FULL * limit;
+}
+
+function ailmentsOf(group: Group): string[] {
+  const { name, members, voters, isImporting } = group;
+  const missing = voters.filter(({ id }) => !members.some(({ self }) => self === id));
+  return [
+    ...missing.map(({ host }) => `the member of group ${name} at ${host} is down`),
+    ...members
+      .filter(({ space }) => space.isFull)
+      .map(({ self }) => `node ${self} has a full disk`),
+    ...(group.leader === undefined ? [`group ${name} has no leader`] : []),
+    ...(isImporting ? [`group ${name} serves no data: it is loading`] : []),
+  ];
+}

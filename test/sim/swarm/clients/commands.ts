@@ -1,0 +1,69 @@
+/** The conformance generators' commands, with their keys moved into one slot. */
+import type { Prng } from '../../../../src/base/prng.ts';
+import { arityError } from '../../../../src/commands/command-table.ts';
+import { getKeys } from '../../../../src/commands/key-positions.ts';
+import { wholeTable } from '../../../../src/commands/whole-table.ts';
+import { Args } from '../../../../src/resp/args.ts';
+import { isError } from '../../../../src/resp/reply.ts';
+import { sharedScripts } from '../../../../src/world/lua-scripts.ts';
+import type { Words } from '../connection.ts';
+import { between, pick } from '../random.ts';
+
+const table = wholeTable(sharedScripts);
+const SCRIPT = 'return redis.pcall(unpack(ARGV))';
+const NOT_IN_SCRIPTS = /^(select|[hsz]?scan|randomkey|object|xinfo|geo\w+|b[lrz]\w+|x\w+)$/i;
+
+/** Errors of commands that are invalid on purpose, or meet a value of another type. */
+export const OF_INVALID_COMMANDS: RegExp =
+  /^(?!ERR (internal|the command would))(ERR|WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ) /;
+
+/** The generators draw these one by one; here {@link inTransaction} does. */
+export function isPlainCommand(name: string): boolean {
+  return table.get(name) !== undefined && !/^(eval|multi|exec|discard|(un)?watch)$/.test(name);
+}
+
+/** Where a command that may block has its timeout; -1: it never blocks. */
+export function timeoutAt(words: Words): number {
+  if (/^b[lz]mpop$/i.test(words[0])) return 1;
+  if (/^b[lrz]/i.test(words[0])) return words.length - 1;
+  return /^xread/i.test(words[0]) && words.includes('BLOCK') ? words.indexOf('BLOCK') + 1 : -1;
+}
+
+/** Without the transactions that keep commands from blocking. These block for a moment instead. */
+export function unwrapped(commands: readonly Words[]): Words[] {
+  return commands
+    .filter(([name]) => name !== 'MULTI' && name !== 'EXEC')
+    .map((words) => {
+      const at = timeoutAt(words);
+      return at > 0 && at < words.length
+        ? words.with(at, /^x/i.test(words[0]) ? '50' : '0.05')
+        : words;
+    });
+}
+
+export function withPrefix(words: Words, prefix: string): Words {
+  const args = Args.of(words);
+  const command = table.resolve(args);
+  if (isError(command) || arityError(command, args) !== null) return words;
+  const keys = getKeys(command, args);
+  return words.map((word, i) => (keys.includes(i) ? prefix + word : word));
+}
+
+/** Sometimes a script runs it. The script's key only names the slot. */
+export function perhapsInScript(random: Prng, words: Words, prefix: string): Words {
+  if (NOT_IN_SCRIPTS.test(words[0]) || !random.chance(0.15)) return words;
+  return ['EVAL', SCRIPT, '1', prefix, ...words];
+}
+
+export function inTransaction(commands: readonly Words[]): Words[] {
+  return [['MULTI'], ...commands, ['EXEC']];
+}
+
+/** Gives what a command has written a TTL that passes soon. Null: it names no key. */
+export function shortLife(random: Prng, [name, key, field]: Words): Words | null {
+  if (key === undefined || !key.startsWith('{')) return null;
+  const ttl = String(between(random, 1, pick(random, [30, 300])));
+  const isField = /^h(set|setnx|incrby|mset)$/i.test(name) && field !== undefined;
+  if (isField) return random.chance(0.4) ? ['HPEXPIRE', key, ttl, 'FIELDS', '1', field] : null;
+  return random.chance(0.04) ? ['PEXPIRE', key, ttl] : null;
+}

@@ -1,0 +1,166 @@
+import type { Prng } from '../../../src/base/prng.ts';
+import { isError, type Reply } from '../../../src/resp/reply.ts';
+import type { SimMachine } from '../machine/sim-machine.ts';
+import { plain } from '../scene.ts';
+import { type Outcome, type Place, SimClient } from '../sim-client.ts';
+import { judge, REFUSAL } from './checks/errors.ts';
+import type { Node } from './fleet.ts';
+import { pick } from './random.ts';
+import type { Run } from './run.ts';
+
+export type Words = readonly string[];
+
+/** Milliseconds. More than a node holds a command, so that its own errors are seen. */
+const TIMEOUT = 8000;
+
+export interface Result {
+  readonly words: Words;
+  /** `done`: it ran, and its reply may be an error of the command. `refused`: it never will run. */
+  readonly kind: 'done' | 'refused' | 'unknown';
+  readonly reply: Reply;
+  /** The reply as plain data. */
+  readonly value: unknown;
+  /** The text of an error reply, or why there is no reply; empty otherwise. */
+  readonly error: string;
+  readonly isAnswered: boolean;
+  readonly start: number;
+  readonly end: number;
+  readonly place: Place;
+  readonly node: Node;
+}
+
+export interface ConnectionOptions {
+  /** It goes to this node only. */
+  readonly node?: Node;
+  readonly timeout?: number;
+  /** Sent on each new connection, after the login. */
+  readonly greeting?: () => readonly Words[];
+  /** Errors that belong to its commands. `all`: the caller judges them. */
+  readonly expects?: Pick<RegExp, 'test'> | 'all';
+}
+
+/** A client that changes its node after a redirect or a failure, and has every error judged. */
+export class Connection {
+  readonly #run: Run;
+  readonly #random: Prng;
+  readonly #options: ConnectionOptions;
+  readonly #machine: SimMachine;
+  #client: SimClient | null = null;
+  #node: Node | null = null;
+  #redirect: Node | null = null;
+  #hasFailed = false;
+  /** Counts its connections. */
+  number = 0;
+
+  constructor(run: Run, random: Prng, options: ConnectionOptions = {}) {
+    this.#run = run;
+    this.#random = random;
+    this.#options = options;
+    this.#machine = run.clientMachine;
+  }
+
+  /** False: the next command goes over a new connection. */
+  get isOpen(): boolean {
+    return this.#client?.connection === 1 && this.#node?.isForeign === this.#isForeign;
+  }
+
+  async call(...words: Words): Promise<Result> {
+    return (await this.send([words]))[0];
+  }
+
+  /** Sends them together. */
+  async send(commands: readonly Words[]): Promise<Result[]> {
+    if (!this.isOpen) this.close();
+    const failed = this.#client === null ? await this.#open() : undefined;
+    const results =
+      failed === undefined
+        ? await this.#exchange(commands)
+        : commands.map((words): Result => ({ ...failed, words, kind: 'refused' }));
+    const last = results.findLast(({ kind }) => kind !== 'done');
+    this.#hasFailed = last !== undefined;
+    if (last === undefined) return results;
+    const [, host = ''] = /MOVED \d+ (.+):\d+$/.exec(results.find(isMoved)?.error ?? '') ?? [];
+    this.#redirect =
+      this.#run.fleet.nodes.find((node) => node === this.#run.fleet.at(host)) ?? null;
+    if (this.#redirect !== null || !last.isAnswered || this.#random.chance(0.5)) this.close();
+    if (this.#redirect === null) await this.#run.sleep(20 + this.#random.below(100));
+    return results;
+  }
+
+  close(): void {
+    this.#client?.close();
+    this.#client = null;
+  }
+
+  get #isForeign(): boolean {
+    return this.#options.node?.isForeign ?? false;
+  }
+
+  /** Returns the command of the greeting that has failed. */
+  async #open(): Promise<Result | undefined> {
+    const node = this.#options.node ?? this.#redirect ?? this.#anyNode();
+    const { timeout = TIMEOUT, greeting } = this.#options;
+    const addresses = [node.address];
+    const { world } = this.#machine;
+    this.#client = new SimClient({ world, addresses, timeout, followMoved: false });
+    this.#node = node;
+    this.#redirect = null;
+    this.number++;
+    const { requirepass } = node.settings;
+    const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
+    const results = await this.#exchange([login, ...(greeting?.() ?? [])]);
+    const failed = results.find(({ error }) => error !== '');
+    if (failed !== undefined) this.close();
+    return failed;
+  }
+
+  /** Mostly one that a load balancer would choose. */
+  #anyNode(): Node {
+    const all = this.#run.fleet.nodes.filter(({ isWitness }) => !isWitness);
+    const { home } = this.#run;
+    if (home !== null && all.includes(home) && home.isVoter && !this.#hasFailed) return home;
+    const voters = all.filter(({ isVoter }) => isVoter);
+    const running = all.filter(({ machine }) => machine.running);
+    const good = voters.length > 0 && this.#random.chance(0.9) ? voters : running;
+    return pick(this.#random, good.length > 0 ? good : this.#run.fleet.all.slice(0, 1));
+  }
+
+  async #exchange(commands: readonly Words[]): Promise<Result[]> {
+    const run = this.#run;
+    const [client, node, start] = [this.#client as SimClient, this.#node as Node, run.now];
+    const wasVoter = node.isVoter;
+    const one = (words: Words): Promise<Result> =>
+      run.tasks.wait((done) => {
+        const place = { connection: this.number, order: 0 };
+        const sent = client.send(words, (outcome) => {
+          // Otherwise it would connect again, without its greeting.
+          if (outcome.kind !== 'reply') client.close();
+          done({ words, start, end: run.now, place, node, ...read(outcome) });
+        });
+        place.order = sent.order;
+      });
+    const results = await Promise.all(commands.map(one));
+    const { expects } = this.#options;
+    if (expects !== 'all') for (const result of results) judge(run, result, { wasVoter, expects });
+    return results;
+  }
+}
+
+function isMoved({ error }: Result): boolean {
+  return error.includes('MOVED ');
+}
+
+function read(outcome: Outcome): Pick<Result, 'kind' | 'reply' | 'value' | 'error' | 'isAnswered'> {
+  if (outcome.kind !== 'reply') {
+    const kind = outcome.kind === 'unsent' ? 'refused' : 'unknown';
+    return { kind, reply: null, value: null, error: outcome.reason, isAnswered: false };
+  }
+  const { reply } = outcome;
+  const error = isError(reply) ? reply.text : '';
+  const kind = error.startsWith('TIMEOUT') ? 'unknown' : REFUSAL.test(error) ? 'refused' : 'done';
+  return { kind, reply, value: plain(reply), error, isAnswered: true };
+}
+
+export function shown(words: Words): string {
+  return JSON.stringify(words.join(' ').replace(/\s+/g, ' ').slice(0, 160));
+}

@@ -1,0 +1,61 @@
+import { LARGE } from '../../disks/disk-fixture.ts';
+import type { Feature } from '../feature.ts';
+import { pick } from '../random.ts';
+import { anyGroup, anyNode, duration } from './targets.ts';
+
+/** Syncs are slow, or hang. */
+export const slowDisk: Feature = {
+  name: 'slow-disk',
+  chance: 0.3,
+  async run(run, random) {
+    const node = anyNode(run, random);
+    const sync = random.chance(0.5) ? 5 + random.below(300) : 4000 + random.below(4000);
+    run.say(`syncs of ${node?.name} take ${sync}`);
+    node?.machine.disk.slowSyncs(sync);
+    const ends = [run.conditions.begin('slow-disk'), run.conditions.begin('outage')];
+    await run.hold(3000);
+    node?.machine.disk.slowSyncs(0);
+    await run.sleep(sync);
+    for (const end of ends) end();
+  },
+};
+
+export const fullDisk: Feature = {
+  name: 'full-disk',
+  chance: 0.25,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const all = group?.nodes ?? [];
+    const some = all.filter(() => random.chance(0.5));
+    const nodes = pick(random, [all, some, all.filter(({ leads }) => leads)]);
+    const room = random.chance(0.3) ? random.below(400_000) : 0;
+    run.say(`${room} bytes are left on ${nodes.map(({ name }) => name)}`);
+    for (const { machine } of nodes) machine.disk.limitSpace(machine.disk.names.used() + room);
+    const ends = [run.conditions.begin('full-disk'), run.conditions.begin('outage')];
+    // The log has room reserved ahead, which small writes would not use up.
+    if (group?.leader) run.tasks.spawn(() => run.ask(group.leader, 'EVAL', 'return 1', '0', LARGE));
+    await run.hold(Math.min(duration(random), 8000));
+    for (const { machine } of nodes) machine.disk.limitSpace(null);
+    for (const end of ends) end();
+  },
+};
+
+/** Writes go on meanwhile, so this excuses no error. */
+export const failingSnapshots: Feature = {
+  name: 'failing-snapshots',
+  chance: 0.3,
+  async run(run, random) {
+    const node = anyNode(run, random);
+    if (node === undefined) return;
+    run.observer.unbounded.add(node);
+    await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+    await run.hold(random.chance(0.5) ? 30_000 : duration(random));
+    await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
+  },
+  async repair(run) {
+    for (const node of run.fleet.nodes) {
+      if (node.machine.running && node.server?.settings.raftSnapshotFail)
+        await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
+    }
+  },
+};

@@ -1,0 +1,158 @@
+/** Disks that are gone for good, and addresses that other servers take over. */
+import type { Prng } from '../../../../src/base/prng.ts';
+import { rangeAt } from '../../../../src/slots/ranges.ts';
+import { isSafeToLose, repairMembers } from '../actions/members.ts';
+import type { Feature } from '../feature.ts';
+import type { Group, Node } from '../fleet.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { anyGroup, duration, moment } from './targets.ts';
+
+/** Milliseconds in which the other groups call servers that are back. */
+const FIRST_CALL = 3000;
+
+function wipe(run: Run, node: Node): void {
+  run.say(`${node.name} loses its disk`);
+  if (node.machine.running) node.crash('power');
+  node.machine.disk.erase();
+}
+
+async function comeBack(run: Run, node: Node, milliseconds: number): Promise<void> {
+  await run.hold(milliseconds);
+  if (!node.machine.running && !node.isRetired) node.restart();
+}
+
+/** One whose groups all survive its loss. */
+function victim(run: Run, random: Prng): Node | undefined {
+  const node = pick(random, run.fleet.nodes);
+  return node !== undefined && isSafeToLose(run, [node]) ? node : undefined;
+}
+
+export const lostDisk: Feature = {
+  name: 'lost-disk',
+  chance: 0.35,
+  repair: repairMembers,
+  async run(run, random) {
+    await moment(run, random);
+    const node = victim(run, random);
+    if (node === undefined) return;
+    wipe(run, node);
+    run.conditions.mark('outage');
+    run.count('disks lost');
+    await comeBack(run, node, random.below(2000));
+    if (random.chance(0.6)) await repairMembers(run);
+  },
+};
+
+/** An unrelated cluster with the same passwords begins at a member's address. */
+export const reusedAddress: Feature = {
+  name: 'reused-address',
+  chance: 0.2,
+  async run(run, random) {
+    const node = victim(run, random);
+    if (node === undefined) return;
+    wipe(run, node);
+    run.conditions.mark('outage');
+    await run.hold(random.below(500));
+    const { 'cluster-enabled': enabled } = node.settings;
+    node.settings = { ...run.scenario.settings, 'cluster-enabled': enabled };
+    node.isForeign = true;
+    node.restart();
+    await run.sleep(random.below(100));
+    await run.ask(node, 'RAFT.CLUSTER', 'INIT');
+    run.count('addresses reused');
+  },
+  async repair(run) {
+    for (const node of run.fleet.all.filter(({ isForeign, group }) => isForeign && group)) {
+      const ours = new Set([...run.fleet.groups, ...run.fleet.lostGroups].map(({ id }) => id));
+      const joined = node.members.find(({ clusterId }) => ours.has(clusterId));
+      if (joined !== undefined || (node.replica?.keyspace.size ?? 0) > 0)
+        run.fail('holder', `${node.name} is in another cluster, and has data of this one`);
+    }
+    await repairMembers(run);
+  },
+};
+
+function isAtStake({ groups }: Run['fleet'], lost: Group, slot: number): boolean {
+  const holder = groups.find((group) => group !== lost && group.slots?.serves(slot));
+  const isComing = lost.slots?.state.arrivals.some(({ slots }) => rangeAt(slots, slot));
+  return holder === undefined || isComing === true;
+}
+
+/** All its disks. Its keys are gone; all others must be neither lost nor served twice. */
+export const lostGroup: Feature = {
+  name: 'lost-group',
+  chance: 0.3,
+  fits: ({ shape }) => shape.groups.length > 1,
+  repair: giveUpLostGroups,
+  async run(run, random) {
+    const { fleet } = run;
+    const group = anyGroup(run, random);
+    const others = fleet.groups.filter((other) => other !== group && other.slots !== null);
+    if (group === undefined || others.length === 0 || fleet.lostGroups.length > 0) return;
+    const { nodes } = group;
+    if (!isSafeToLose(run, nodes, group)) return;
+    run.keys.destroy((slot) => isAtStake(fleet, group, slot));
+    group.isLost = true;
+    for (const node of nodes) wipe(run, node);
+    run.count('groups lost');
+    const away = duration(random);
+    const returns = nodes.map((node) => comeBack(run, node, away + random.below(200)));
+    const mayClaim = nodes.some(
+      ({ settings }) => settings['raft.peers'] && !('raft.slot-config' in settings),
+    );
+    if (mayClaim) await fence(run, nodes);
+    await Promise.all(returns);
+  },
+};
+
+/**
+ * Empty servers that are set to take all slots can know better only from the calls of other groups.
+ * While those may not get through, it takes an operator to keep such servers down.
+ */
+async function fence(run: Run, nodes: readonly Node[]): Promise<void> {
+  let since = run.now;
+  while (run.now < since + FIRST_CALL) {
+    if (nodes.some(({ machine }) => !machine.running)) since = run.now;
+    if (run.conditions.held(['outage'], run.now)) {
+      for (const node of nodes) node.isRetired = true;
+      for (const node of nodes) node.crash('kill');
+      return;
+    }
+    await run.sleep(10);
+  }
+}
+
+/** Servers with `raft.peers` have formed a new group, which knows no other. */
+async function linkGroups(run: Run): Promise<void> {
+  const [main, ...others] = run.fleet.groups.toSorted(
+    (a, b) => (b.slots?.state.groups.length ?? 0) - (a.slots?.state.groups.length ?? 0),
+  );
+  for (const { id, leader } of others) {
+    if (leader && main.leader && main.slots?.group(id) === undefined)
+      await run.ask(leader, 'CLUSTER', 'MEET', main.leader.address.host, '6379');
+  }
+}
+
+/** docs/sharding.md, "When a group is lost". */
+async function giveUpLostGroups(run: Run): Promise<void> {
+  const { fleet } = run;
+  await repairMembers(run);
+  await linkGroups(run);
+  for (const lost of fleet.lostGroups) {
+    const knowing = fleet.groups.filter(({ slots }) => slots?.group(lost.id)?.status === 'active');
+    const waiting = knowing.find(({ slots }) => slots?.state.departure?.target === lost.id);
+    const holding = knowing.filter(({ slots }) =>
+      slots?.state.ranges.some((r) => r.group === lost.id),
+    );
+    const maps = new Set(knowing.map(({ slots }) => JSON.stringify(slots?.state.ranges)));
+    const leader = (waiting ?? holding[0] ?? knowing[0])?.leader;
+    if (leader === undefined || (waiting === undefined && maps.size > 1)) continue;
+    if (waiting === undefined && holding.length === 0) {
+      await run.ask(leader, 'RAFT.SLOTS', 'FORGET', lost.id);
+      continue;
+    }
+    run.keys.destroy((slot) => fleet.holder(slot) === undefined);
+    await run.ask(leader, 'RAFT.SLOTS', 'SEIZE', lost.id, 'ACCEPT-DATA-LOSS');
+  }
+}

@@ -1,0 +1,94 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
+import { between, pick, shuffled } from '../random.ts';
+import type { Run } from '../run.ts';
+import { anyGroup, anyNode, duration, moment } from './targets.ts';
+
+/** Nothing gets from one side to the other for a while. Clients still reach every node. */
+export async function separate(
+  run: Run,
+  side: readonly Node[],
+  milliseconds: number,
+  { others = run.fleet.nodes, isOneWay = false } = {},
+): Promise<void> {
+  const { network } = run.simulation;
+  const rest = others.filter((node) => !side.includes(node));
+  const pairs = side.flatMap((a) => rest.map((b) => [a.name, b.name] as const));
+  run.say(`cut for ${milliseconds}${isOneWay ? ', one way' : ''}: ${pairs.join(' ')}`);
+  for (const [a, b] of pairs) {
+    network.cut(a, b);
+    if (!isOneWay) network.cut(b, a);
+  }
+  await run.conditions.during('outage', () => run.hold(milliseconds));
+  for (const [a, b] of pairs) network.heal(a, b);
+}
+
+function anySide(run: Run, random: Prng): Node[] {
+  const { nodes } = run.fleet;
+  return pick(random, [
+    [anyNode(run, random) ?? []].flat(),
+    anyGroup(run, random)?.nodes ?? [],
+    shuffled(random, nodes).slice(0, between(random, 1, nodes.length)),
+  ]);
+}
+
+export const partition: Feature = {
+  name: 'partition',
+  chance: 0.6,
+  weight: 2,
+  async run(run, random) {
+    await moment(run, random);
+    await separate(run, anySide(run, random), duration(random), { isOneWay: random.chance(0.2) });
+  },
+};
+
+export const cut: Feature = {
+  name: 'cut',
+  chance: 0.4,
+  async run(run, random) {
+    const [a, b] = [anyNode(run, random), anyNode(run, random)];
+    if (a === undefined || b === undefined) return;
+    await separate(run, [a], duration(random), { others: [b], isOneWay: random.chance(0.5) });
+  },
+};
+
+/** Connections are reset, or a firewall forgets them. */
+export const reset: Feature = {
+  name: 'reset',
+  chance: 0.5,
+  weight: 2,
+  async run(run, random) {
+    await moment(run, random);
+    const { network } = run.simulation;
+    const node = anyNode(run, random);
+    const how = pick(random, ['both', 'both', 'half-open', 'swallow'] as const);
+    const others = run.fleet.nodes.filter((other) => other !== node && random.chance(0.7));
+    if (node === undefined) return;
+    run.say(`${how}: connections of ${node.name} with ${others.map(({ name }) => name)}`);
+    for (const { name } of others) {
+      if (how === 'swallow') network.swallowConnections(node.name, name);
+      else network.breakConnections(node.name, name, how);
+    }
+    run.conditions.mark('outage');
+  },
+};
+
+/** A follower cannot reach the leader, which leads again once it can: messages under way are outdated. */
+export const awayAndBack: Feature = {
+  name: 'away-and-back',
+  chance: 0.2,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const leader = group?.leader;
+    const [follower, successor] = shuffled(random, group?.nodes ?? []).filter((n) => n !== leader);
+    if (leader === undefined || successor === undefined) return;
+    const apart = separate(run, [follower], 4000, { others: [leader], isOneWay: true });
+    await run.sleep(50 + random.below(400));
+    await run.ask(leader, 'RAFT.TRANSFER_LEADER', `${successor.replica?.self ?? 1}`);
+    await run.sleep(1500 + random.below(1000));
+    await run.ask(successor, 'RAFT.TRANSFER_LEADER', `${leader.replica?.self ?? 1}`);
+    await apart;
+    run.conditions.mark('outage');
+  },
+};

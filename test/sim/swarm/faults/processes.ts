@@ -1,0 +1,96 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { anyGroup, anyNode, duration, moment } from './targets.ts';
+
+/** The death of a minority excuses errors for a moment, not for as long as it lasts. */
+async function keepDown(
+  run: Run,
+  random: Prng,
+  nodes: readonly Node[],
+  milliseconds: number,
+): Promise<void> {
+  const running = nodes.filter(({ machine }) => machine.running);
+  for (const node of running) node.crash(random.chance(0.5) ? 'power' : 'kill');
+  run.say(`down: ${running.map(({ name }) => name).join(' ')}`);
+  run.conditions.mark('outage');
+  run.fleet.poll();
+  if (run.fleet.groups.some(({ hasMajority }) => !hasMajority)) run.conditions.mark('cold-start');
+  const lives = running.map(({ machine }) => machine.lives);
+  await run.hold(milliseconds);
+  for (const [i, node] of running.entries())
+    if (node.machine.lives === lives[i] && !node.isRetired) node.restart();
+  run.conditions.mark('outage');
+}
+
+export const crash: Feature = {
+  name: 'crash',
+  chance: 0.7,
+  weight: 3,
+  async run(run, random) {
+    await moment(run, random);
+    const node = anyNode(run, random);
+    if (node !== undefined) await keepDown(run, random, [node], duration(random));
+  },
+};
+
+/** The group goes on without it for long, and compacts what it lacks. */
+export const absence: Feature = {
+  name: 'absence',
+  chance: 0.4,
+  async run(run, random) {
+    const followers = anyGroup(run, random)?.nodes.filter(({ leads }) => !leads) ?? [];
+    if (followers.length > 0) await keepDown(run, random, [pick(random, followers)], 30_000);
+  },
+};
+
+export const powerCut: Feature = {
+  name: 'power-cut',
+  chance: 0.25,
+  async run(run, random) {
+    await moment(run, random);
+    const nodes = random.chance(0.5) ? run.fleet.nodes : (anyGroup(run, random)?.nodes ?? []);
+    await keepDown(run, random, nodes, random.below(3000));
+  },
+};
+
+/** A member returns just as the leader fails: only a third one, perhaps a witness, has everything. */
+export const relay: Feature = {
+  name: 'relay',
+  chance: 0.25,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const leader = group?.leader;
+    const other = group?.nodes.find((node) => node !== leader && !node.isWitness);
+    if (leader === undefined || other === undefined) return;
+    await keepDown(run, random, [other], 100 + random.below(2500));
+    await keepDown(run, random, [leader], 500 + random.below(2000));
+  },
+};
+
+export const pause: Feature = {
+  name: 'pause',
+  chance: 0.6,
+  weight: 2,
+  async run(run, random) {
+    await moment(run, random);
+    const node = anyNode(run, random);
+    const milliseconds = Math.min(duration(random), 7000);
+    run.say(`pause ${node?.name} for ${milliseconds}`);
+    node?.machine.pause(milliseconds);
+    await run.conditions.during('outage', () => run.sleep(milliseconds));
+  },
+};
+
+/** One long command, during which the keepalive thread answers for the node. */
+export const busy: Feature = {
+  name: 'busy',
+  chance: 0.15,
+  async run(run, random) {
+    const milliseconds = Math.min(duration(random), 5000);
+    anyNode(run, random)?.machine.keepBusy(milliseconds);
+    await run.conditions.during('outage', () => run.sleep(milliseconds));
+  },
+};

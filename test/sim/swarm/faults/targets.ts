@@ -1,0 +1,28 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import type { Group, Node } from '../fleet.ts';
+import { anyScale, pick } from '../random.ts';
+import type { Run } from '../run.ts';
+
+export function anyGroup(run: Run, random: Prng): Group | undefined {
+  return pick(random, run.fleet.groups);
+}
+
+/** A running one: a leader half of the time. */
+export function anyNode(run: Run, random: Prng): Node | undefined {
+  const leader = anyGroup(run, random)?.leader;
+  const running = run.fleet.nodes.filter(({ machine }) => machine.running);
+  return leader !== undefined && random.chance(0.5) ? leader : pick(random, running);
+}
+
+/** Mostly around an election timeout; sometimes longer than any client waits. */
+export function duration(random: Prng): number {
+  return random.chance(0.2) ? 5000 + random.below(15_000) : anyScale(random, 100, 5000);
+}
+
+/** Mostly at once; sometimes within a few ms of the next hand-over of slots. */
+export async function moment(run: Run, random: Prng): Promise<void> {
+  if (run.fleet.groups.length < 2 || !random.chance(0.3)) return;
+  const isDue = (): boolean => run.fleet.groups.some(({ slots }) => slots?.isMoving);
+  await run.tasks.until(isDue, 1500, 1);
+  await run.sleep(random.float() * 4);
+}

@@ -1,0 +1,50 @@
+/** All that a scenario is drawn from. A new feature of the server joins the search here. */
+import { backup } from './actions/backups.ts';
+import { follow } from './actions/following.ts';
+import { halfImport, importFile } from './actions/importing.ts';
+import { join, remove, replace, transfer } from './actions/members.ts';
+import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
+import { addGroup, balance, cancel, claim, move, removeGroup } from './actions/sharding.ts';
+import { pipelines, readers, transactions, watchers } from './clients/counters.ts';
+import { families } from './clients/families.ts';
+import { flood } from './clients/flood.ts';
+import { local } from './clients/local.ts';
+import { locks } from './clients/locks.ts';
+import { modelled } from './clients/modelled.ts';
+import { queues } from './clients/queues.ts';
+import { scripts } from './clients/scripts.ts';
+import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
+import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
+import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
+import { awayAndBack, cut, partition, reset } from './faults/network.ts';
+import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
+import type { Feature } from './feature.ts';
+
+export { SETTINGS } from './settings.ts';
+
+export const CLIENTS: readonly Feature[] = [
+  ...[pipelines, readers, transactions, watchers],
+  ...[locks, queues, families, modelled, scripts, local, flood],
+];
+
+export const ACTIONS: readonly Feature[] = [
+  ...[join, remove, replace, transfer],
+  ...[move, cancel, addGroup, balance, removeGroup, claim],
+  ...[importFile, halfImport, follow, backup],
+  ...[configSet, raiseLevel, snapshot, status],
+];
+
+export const FAULTS: readonly Feature[] = [
+  ...[crash, absence, powerCut, relay, pause, busy],
+  ...[partition, cut, reset, awayAndBack],
+  ...[slowDisk, fullDisk, failingSnapshots],
+  ...[clockStep, clockDrift, suspend],
+  ...[lostDisk, reusedAddress, lostGroup],
+];
+
+export function featureNamed(name: string): Feature {
+  const feature = [...CLIENTS, ...ACTIONS, ...FAULTS].find((one) => one.name === name);
+  if (feature === undefined)
+    throw new Error(`Unknown feature '${name}': the names are in test/sim/swarm`);
+  return feature;
+}

@@ -1,0 +1,251 @@
+import type { Keyspace } from '../../../src/keyspace/keyspace.ts';
+import type { Replica } from '../../../src/replica/replica.ts';
+import type { SlotView } from '../../../src/slots/slot-view.ts';
+import type { MachineOptions } from '../machine/sim-machine.ts';
+import type { Simulation } from '../machine/sim-world.ts';
+import { SimNode } from '../sim-cluster.ts';
+
+export type Settings = Record<string, string>;
+
+/** A server of a run. */
+export class Node extends SimNode {
+  /** What its next process starts with. */
+  settings: Settings;
+  /** It is no part of the cluster under test: a source, a restored copy, a stranger. */
+  isForeign = false;
+  /** It stays down. */
+  isRetired = false;
+  /** The group that it was last seen in. */
+  group: Group | null = null;
+  /** Hears of each replica that its processes start. */
+  onReplica: (replica: Replica) => void = () => {};
+  #replica: Replica | null = null;
+
+  constructor(simulation: Simulation, name: string, settings: Settings, clock: MachineOptions) {
+    super(simulation.machine(name, clock), []);
+    this.settings = { ...settings };
+  }
+
+  override boot(): void {
+    const words = Object.entries(this.settings).flatMap(([name, value]) => [`--${name}`, value]);
+    (this.options as string[]).splice(0, this.options.length, ...words);
+    super.boot();
+    this.machine.call(() => this.#watchServer());
+  }
+
+  #watchServer(): void {
+    const { reads, node } = this.server ?? {};
+    if (reads === undefined) return;
+    const attach = reads.attach.bind(reads);
+    reads.attach = (replica) => {
+      attach(replica);
+      this.#found(replica);
+    };
+    if (node?.replica) this.#found(node.replica);
+  }
+
+  #found(replica: Replica): void {
+    if (replica !== this.#replica) this.onReplica(replica);
+    this.#replica = replica;
+  }
+
+  get name(): string {
+    return this.machine.name;
+  }
+
+  /** `host:port` */
+  get at(): string {
+    return `${this.address.host}:${this.address.port}`;
+  }
+
+  /** Null: it is down, empty or a witness. */
+  get replica(): Replica | null {
+    return this.machine.running ? (this.server?.node.replica ?? null) : null;
+  }
+
+  get isEmpty(): boolean {
+    return this.machine.running && this.server?.node.state === 'uninitialized';
+  }
+
+  get isWitness(): boolean {
+    return this.settings['raft.witness'] === 'yes';
+  }
+
+  /** Its own membership, and the witnesses that it hosts. */
+  get members(): Replica[] {
+    if (!this.machine.running || this.server === null) return [];
+    const hosted = this.server.witnesses.hosted.all().map(({ node }) => node?.member);
+    return [this.server.node.member, ...hosted].flatMap((member) => member ?? []);
+  }
+
+  /** Whether it votes in its group, by its own log. */
+  get isVoter(): boolean {
+    const { replica } = this;
+    return replica?.member(replica.self)?.voting === true;
+  }
+}
+
+/** A Raft group, as of the latest entry that any of its nodes has applied. */
+export class Group {
+  readonly id: string;
+  /** Null: it is not sharded. */
+  slots: SlotView | null = null;
+  isImporting = false;
+  /** All its disks are gone. */
+  isLost = false;
+  /** Its last member has left. */
+  isGone = false;
+  /** As of its last leader. */
+  voters: readonly { readonly id: number; readonly host: string }[] = [];
+  readonly #fleet: Fleet;
+  #index = -1;
+
+  constructor(fleet: Fleet, id: string) {
+    this.#fleet = fleet;
+    this.id = id;
+  }
+
+  get name(): string {
+    return this.id.slice(0, 8);
+  }
+
+  /** The servers that are, or last were, its data members or its own witness. */
+  get nodes(): Node[] {
+    return this.#fleet.nodes.filter(({ group }) => group === this);
+  }
+
+  get leader(): Node | undefined {
+    const leaders = this.nodes.filter(({ replica }) => replica?.isLeader);
+    return leaders.sort((a, b) => (b.replica?.raft.term ?? 0) - (a.replica?.raft.term ?? 0))[0];
+  }
+
+  /** The running members, hosted witnesses included. */
+  get members(): Replica[] {
+    const all = this.#fleet.nodes.flatMap(({ members }) => members);
+    return all.filter(({ clusterId }) => clusterId === this.id);
+  }
+
+  get hasMajority(): boolean {
+    const running = this.members.filter(({ self }) => this.voters.some(({ id }) => id === self));
+    return 2 * running.length > this.voters.length;
+  }
+
+  /** All its members run, vote and are nearly up to date, and no change of members is under way. */
+  get isWhole(): boolean {
+    const leader = this.leader?.replica;
+    if (leader?.servesReads !== true) return false;
+    const { configuration, committedConfiguration } = leader.raft;
+    const { members } = this;
+    const agrees = ({ raft }: Replica): boolean =>
+      raft.term === leader.raft.term &&
+      JSON.stringify(raft.committedConfiguration.members) === JSON.stringify(configuration.members);
+    return (
+      committedConfiguration === configuration &&
+      configuration.members.every(({ id, voting }) =>
+        members.some((member) => member.self === id && voting && agrees(member)),
+      )
+    );
+  }
+
+  serves(slot: number): boolean {
+    return this.slots?.serves(slot) ?? this.#fleet.groups.length === 1;
+  }
+
+  /** False if a node has applied later entries: this one replays or lags. */
+  isNews({ index }: Keyspace): boolean {
+    if (index < this.#index) return false;
+    this.#index = index;
+    return true;
+  }
+}
+
+interface FleetEvents {
+  slotsChanged(group: Group): void;
+  loadBegan(group: Group): void;
+  diverged(report: string): void;
+}
+
+/** The servers of a run, and what is true of them. Only checks and faults look here; clients do not. */
+export class Fleet {
+  /** Foreign ones too. */
+  readonly all: Node[] = [];
+  readonly #simulation: Simulation;
+  readonly #events: FleetEvents;
+  readonly #groups: Map<string, Group> = new Map();
+
+  constructor(simulation: Simulation, events: FleetEvents) {
+    this.#simulation = simulation;
+    this.#events = events;
+  }
+
+  get nodes(): Node[] {
+    return this.all.filter(({ isForeign, isRetired }) => !isForeign && !isRetired);
+  }
+
+  /** The living ones. */
+  get groups(): Group[] {
+    return [...this.#groups.values()].filter(({ isLost, isGone }) => !isLost && !isGone);
+  }
+
+  get lostGroups(): Group[] {
+    return [...this.#groups.values()].filter(({ isLost }) => isLost);
+  }
+
+  /** Without a process yet. */
+  add(settings: Settings, clock: MachineOptions = {}): Node {
+    const node = new Node(this.#simulation, `node${this.all.length + 1}`, settings, clock);
+    node.onDivergence = this.#events.diverged;
+    node.onReplica = (replica) => {
+      if (node.isForeign) return;
+      node.group = this.#group(replica.clusterId);
+      this.#watch(node.group, replica.keyspace);
+    };
+    this.all.push(node);
+    return node;
+  }
+
+  at(host: string): Node | undefined {
+    return this.all.find(({ address, name }) => address.host === host || name === host);
+  }
+
+  holder(slot: number): Group | undefined {
+    return this.groups.find((group) => group.serves(slot));
+  }
+
+  /** Brings up to date what is not heard of at once. */
+  poll(): void {
+    for (const node of this.nodes) {
+      const member = node.machine.running ? node.server?.node.member : null;
+      if (member) node.group = this.#group(member.clusterId);
+    }
+    for (const group of this.groups) {
+      const members = group.leader?.replica?.raft.configuration.members;
+      if (members !== undefined) group.voters = members.filter(({ voting }) => voting);
+      group.isGone = group.nodes.every(({ isEmpty }) => isEmpty);
+    }
+  }
+
+  #group(id: string): Group {
+    const group = this.#groups.get(id) ?? new Group(this, id);
+    this.#groups.set(id, group);
+    return group;
+  }
+
+  #watch(group: Group, keyspace: Keyspace): void {
+    const setSlots = keyspace.setSlots.bind(keyspace);
+    keyspace.setSlots = (state) => {
+      setSlots(state);
+      if (!group.isNews(keyspace)) return;
+      group.slots = keyspace.slots;
+      this.#events.slotsChanged(group);
+    };
+    let { isImporting } = keyspace;
+    const set = (value: boolean): void => {
+      isImporting = value;
+      if (value === group.isImporting || !group.isNews(keyspace)) return;
+      group.isImporting = value;
+      if (value) this.#events.loadBegan(group);
+    };
+    Object.defineProperty(keyspace, 'isImporting', { get: () => isImporting, set });
+  }
+}

@@ -1,0 +1,105 @@
+/** `make swarm`: see CONTRIBUTING.md. */
+import { readFileSync, writeSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import type { Scenario } from './feature.ts';
+import { featureNamed } from './features.ts';
+import { play } from './play.ts';
+import type { Problem } from './run.ts';
+import { drawScenario, scenarioText } from './scenario.ts';
+import { kindOf, shrink } from './shrink.ts';
+
+/** Milliseconds between two lines of progress. */
+const PROGRESS = 60_000;
+
+const { values } = parseArgs({
+  options: {
+    seed: { type: 'string', default: `${Math.floor(Date.now() / 1000) * 1000}` },
+    rounds: { type: 'string', default: 'Infinity' },
+    minutes: { type: 'string', default: 'Infinity' },
+    features: { type: 'string' },
+    scenario: { type: 'string' },
+    log: { type: 'string', default: 'no' },
+    shrink: { type: 'string', default: 'yes' },
+    'keep-going': { type: 'string', default: 'no' },
+  },
+});
+
+function print(text: string): void {
+  console.log(text);
+}
+
+function numberOf(name: 'seed' | 'rounds' | 'minutes'): number {
+  const value = Number(values[name]);
+  if (value >= 0) return value;
+  writeSync(2, `${name.toUpperCase()} must be a number of at least 0, not '${values[name]}'\n`);
+  return process.exit(2);
+}
+
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
+}
+
+async function report(scenario: Scenario, problem: Problem): Promise<void> {
+  const when = `at ${problem.at.toFixed(0)} ms, after ${cpuSeconds().toFixed(0)} s of CPU time`;
+  print(`FAILED seed ${scenario.seed} ${when}\n  ${problem.check}: ${problem.text}`);
+  if (values.shrink !== 'yes') return;
+  const features = values.features === undefined ? '' : ` FEATURES=${values.features}`;
+  print(
+    `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features} LOG=yes SHRINK=no\nShrinking ...`,
+  );
+  const short = await shrink(scenario, problem, async (one) => (await play(one)).problem);
+  print(`  ${short.problem.check}: ${short.problem.text.split('\n')[0]}`);
+  print(`Save this as a file, and run make swarm SCENARIO=file:\n${scenarioText(short.scenario)}`);
+}
+
+function* scenarios(): Iterable<Scenario> {
+  if (values.scenario !== undefined) {
+    yield JSON.parse(readFileSync(values.scenario, 'utf8'));
+    return;
+  }
+  const [first, rounds, seconds] = [numberOf('seed'), numberOf('rounds'), 60 * numberOf('minutes')];
+  const names = values.features?.split(',').map((name) => featureNamed(name).name);
+  const focus = names === undefined ? {} : { features: names };
+  print(`Seeds from ${first}`);
+  for (let i = 0; i < rounds && cpuSeconds() < seconds; i++) yield drawScenario(first + i, focus);
+}
+
+async function search(): Promise<void> {
+  const counts: Record<string, number> = {};
+  const kinds = new Map<string, number[]>();
+  let [runs, virtualMs, printedAt, isStopped] = [0, 0, Date.now(), false];
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStopped = true));
+  const progress = (): string =>
+    `${runs} seeds, ${[...kinds.values()].flat().length} failed; ` +
+    `${(virtualMs / 60_000).toFixed(0)} simulated minutes in ${cpuSeconds().toFixed(0)} s of CPU time`;
+  for (const scenario of scenarios()) {
+    if (values.log === 'yes') print(scenarioText(scenario));
+    const verdict = await play(scenario, values.log === 'yes' ? { log: print } : {});
+    runs++;
+    virtualMs += verdict.virtualMs;
+    for (const [name, count] of Object.entries(verdict.counts))
+      counts[name] = (counts[name] ?? 0) + count;
+    if (verdict.problem !== null) {
+      const kind = kindOf(verdict.problem);
+      if (!kinds.has(kind)) await report(scenario, verdict.problem);
+      kinds.set(kind, [...(kinds.get(kind) ?? []), scenario.seed]);
+    }
+    if (isStopped || (kinds.size > 0 && values['keep-going'] !== 'yes')) break;
+    if (Date.now() < printedAt + PROGRESS) continue;
+    printedAt = Date.now();
+    print(progress());
+  }
+  print(
+    Object.entries(counts)
+      .sort()
+      .map(([name, count]) => `${name} ${count}`)
+      .join(', '),
+  );
+  for (const [kind, seeds] of kinds)
+    print(`${seeds.length} × ${kind}: seeds ${seeds.slice(0, 8).join(' ')}`);
+  print(progress());
+  process.exitCode = kinds.size > 0 ? 1 : 0;
+}
+
+await search();

@@ -1,0 +1,104 @@
+import { Prng } from '../../../src/base/prng.ts';
+import { recover } from './checks/recovery.ts';
+import type { Feature, Scenario, Use } from './feature.ts';
+import { featureNamed } from './features.ts';
+import { pick } from './random.ts';
+import { type Problem, Run, type RunOptions, stackOf } from './run.ts';
+import { form } from './shapes.ts';
+
+/** Milliseconds. Faults and actions get this long after the last step before they are told to end. */
+const LAST_STEP = 12_000;
+const LEAST_DURATION = 3000;
+/** Clients are woken this long before a step, so that it finds commands under way. */
+const LEAD = 3;
+/** For actions, and then for clients, to end. */
+const END_LIMIT = 120_000;
+
+export interface Verdict {
+  readonly problem: Problem | null;
+  readonly counts: Readonly<Record<string, number>>;
+  readonly virtualMs: number;
+  /** Equal for equal runs. */
+  readonly hash: string;
+}
+
+/** Runs a scenario: clients, actions and faults, then the recovery and the checks. */
+export async function play(scenario: Scenario, options: RunOptions = {}): Promise<Verdict> {
+  const run = new Run(scenario, options);
+  let isOver = false;
+  run.tasks.spawn(async () => {
+    await phases(run);
+    isOver = true;
+  });
+  try {
+    await run.tasks.drive(() => isOver || run.problem !== null);
+  } catch (error) {
+    run.fail('exit', stackOf(error));
+  }
+  if (run.problem !== null) {
+    for (const { name, slots } of run.fleet.groups)
+      run.say(`${name}: ${JSON.stringify(slots?.state)}`);
+  }
+  const { problem, counts, now, simulation } = run;
+  return { problem, counts, virtualMs: now, hash: simulation.traceHash() };
+}
+
+async function phases(run: Run): Promise<void> {
+  const { scenario, tasks } = run;
+  await run.conditions.during('degraded', () => form(run));
+  run.conditions.forget(['outage', 'cold-start']);
+  if (scenario.hasHome) run.home = pick(run.simulation.random, run.fleet.nodes);
+  const start = run.now;
+  run.stir();
+  const clients = new Uses(run);
+  const steps = new Uses(run);
+  for (const use of scenario.clients) clients.start(use);
+  for (const step of scenario.steps) {
+    await run.sleep(Math.max(0, start + step.at - LEAD - run.now));
+    run.stir();
+    await run.sleep(Math.max(0, start + step.at - run.now));
+    run.say(`step ${step.name}`);
+    run.count(step.name);
+    steps.start(step);
+  }
+  await tasks.until(() => steps.isIdle && run.now > start + LEAST_DURATION, LAST_STEP, 200);
+  run.say('the faults end');
+  run.isCalming = true;
+  await steps.end();
+  await recover(run, featuresOf(scenario.steps));
+  run.isEnding = true;
+  await clients.end();
+  for (const { check } of featuresOf(scenario.clients)) await check?.(run);
+  await recover(run, []);
+}
+
+function featuresOf(uses: readonly Use[]): Feature[] {
+  return [...new Set(uses.map(({ name }) => name))].map(featureNamed);
+}
+
+/** Features that are running. */
+class Uses {
+  readonly #run: Run;
+  readonly #running: Set<Use> = new Set();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  get isIdle(): boolean {
+    return this.#running.size === 0;
+  }
+
+  start(use: Use): void {
+    this.#running.add(use);
+    this.#run.tasks
+      .spawn(() => featureNamed(use.name).run(this.#run, new Prng(2, use.seed)))
+      .then(() => this.#running.delete(use));
+  }
+
+  async end(): Promise<void> {
+    if (await this.#run.tasks.until(() => this.isIdle, END_LIMIT)) return;
+    const names = [...this.#running].map(({ name }) => name);
+    this.#run.fail('recovery', `these do not end: ${names.join(', ')}`);
+  }
+}

@@ -1,0 +1,169 @@
+import { Prng } from '../../../src/base/prng.ts';
+import type { SimMachine } from '../machine/sim-machine.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { checkHolders } from './checks/holders.ts';
+import { Observer } from './checks/observer.ts';
+import { Conditions } from './conditions.ts';
+import { Connection, type Result, shown } from './connection.ts';
+import type { Scenario } from './feature.ts';
+import { Fleet, type Node, type Settings } from './fleet.ts';
+import { Keys } from './keys.ts';
+import { clockOffset } from './shapes.ts';
+import { Tasks } from './tasks.ts';
+
+/** Which promise was broken. `harness`: the search itself is at fault. */
+export type Check =
+  | 'history'
+  | 'holder'
+  | 'ttl'
+  | 'exit'
+  | 'recovery'
+  | 'status'
+  | 'error'
+  | 'divergence'
+  | 'log'
+  | 'harness';
+
+export interface Problem {
+  readonly check: Check;
+  readonly text: string;
+  readonly at: number;
+}
+
+export interface RunOptions {
+  /** Gets what the servers log and the operators do. */
+  readonly log?: (line: string) => void;
+  /** Called for each server before it starts, to plant a bug. */
+  readonly plant?: (node: Node) => void;
+}
+
+/** What the features of one run share. */
+export class Run {
+  readonly scenario: Scenario;
+  readonly simulation: Simulation;
+  readonly tasks: Tasks;
+  readonly fleet: Fleet;
+  readonly conditions: Conditions;
+  readonly observer: Observer;
+  readonly keys: Keys = new Keys();
+  readonly clientMachine: SimMachine;
+  /** What has happened how often, to show that a search has done its work. */
+  readonly counts: Record<string, number> = {};
+  /** The first one ends the run. */
+  problem: Problem | null = null;
+  /** The node that clients prefer. */
+  home: Node | null = null;
+  /** See {@link stir}. */
+  stirredAt = 0;
+  /** Faults end, and no action begins. */
+  isCalming = false;
+  /** Clients end too. */
+  isEnding = false;
+  /** A member has been told to leave, so it may exit. */
+  hasRemovals = false;
+  readonly #options: RunOptions;
+  readonly #random: Prng;
+  readonly #states: Map<() => unknown, unknown> = new Map();
+  readonly #resting: Set<() => void> = new Set();
+  #machines = 0;
+
+  constructor(scenario: Scenario, options: RunOptions) {
+    this.scenario = scenario;
+    this.#options = options;
+    this.#random = new Prng(1, scenario.seed);
+    const log = options.log && ((name: string, line: string) => this.say(`${name} ${line.trim()}`));
+    this.simulation = new Simulation({ seed: scenario.seed, traceLines: 1, ...(log && { log }) });
+    this.tasks = new Tasks(this.simulation, (error) => this.fail('harness', stackOf(error)));
+    this.conditions = new Conditions(() => this.now);
+    this.clientMachine = this.simulation.machine('clients');
+    this.fleet = new Fleet(this.simulation, {
+      slotsChanged: (group) => checkHolders(this, group),
+      loadBegan: (group) => {
+        this.conditions.mark('load');
+        this.keys.destroy((slot) => group.serves(slot));
+      },
+      diverged: (report) => this.fail('divergence', report),
+    });
+    this.observer = new Observer(this);
+    if (scenario.clocks !== 'right') this.conditions.begin('wrong-clock');
+  }
+
+  get now(): number {
+    return this.simulation.now;
+  }
+
+  sleep(milliseconds: number): Promise<void> {
+    return this.tasks.sleep(milliseconds);
+  }
+
+  /** Like {@link sleep}, but not beyond the end of the faults. */
+  async hold(milliseconds: number): Promise<void> {
+    const end = this.now + milliseconds;
+    while (this.now < end && !this.isCalming)
+      await this.sleep(Math.min(250, end - this.now + 1e-6));
+  }
+
+  /** Like {@link sleep}, but only until the next {@link stir}. */
+  rest(milliseconds: number): Promise<void> {
+    return this.tasks.wait((done) => {
+      const wake = (): void => void (this.#resting.delete(wake) && done());
+      this.#resting.add(wake);
+      this.simulation.after(milliseconds, wake);
+    });
+  }
+
+  /** Something is about to happen: wakes the clients, so that their commands meet it. */
+  stir(): void {
+    this.stirredAt = this.now;
+    for (const wake of this.#resting) wake();
+  }
+
+  fail(check: Check, text: string): void {
+    this.problem ??= { check, text, at: this.now };
+  }
+
+  say(text: string): void {
+    this.#options.log?.(`${this.now.toFixed(1).padStart(9)} ${text}`);
+  }
+
+  count(what: string, more = 1): void {
+    this.counts[what] = (this.counts[what] ?? 0) + more;
+  }
+
+  /** What all uses of a feature share in this run. `make` is called once. */
+  state<T>(make: () => T): T {
+    if (!this.#states.has(make)) this.#states.set(make, make());
+    return this.#states.get(make) as T;
+  }
+
+  newMachine(kind: string): SimMachine {
+    return this.simulation.machine(`${kind}${++this.#machines}`);
+  }
+
+  /** A server with the scenario's settings. It has yet to be booted. */
+  addNode(settings: Settings = {}, offset?: number): Node {
+    const { scenario } = this;
+    const clock =
+      offset ?? (scenario.clocks === 'machines' ? clockOffset(this.#random) : undefined);
+    const all = { 'cluster-enabled': 'yes', ...scenario.settings, ...settings };
+    const node = this.fleet.add(all, clock === undefined ? {} : { clockOffset: clock });
+    this.#options.plant?.(node);
+    return node;
+  }
+
+  /** An operator's command over a new connection. The caller judges its errors. */
+  async ask(node: Node, ...words: string[]): Promise<Result> {
+    const connection = new Connection(this, this.#random, { node, expects: 'all' });
+    const result = await connection.call(...words);
+    connection.close();
+    const said = result.error || JSON.stringify(result.value)?.slice(0, 100);
+    this.say(`${node.name}> ${shown(words)}, since ${result.start.toFixed(0)}: ${said}`);
+    if (/^ERR (internal|unknown command|syntax|wrong number)/.test(result.error))
+      this.fail('error', `${result.error}, for ${shown(words)}`);
+    return result;
+  }
+}
+
+export function stackOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

@@ -1,0 +1,100 @@
+import { Prng } from '../../../src/base/prng.ts';
+import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
+import { ACTIONS, CLIENTS, FAULTS, SETTINGS } from './features.ts';
+import { anyScale, between, pick } from './random.ts';
+
+const SHAPES: readonly Shape[] = [
+  { groups: [1] },
+  { groups: [3] },
+  { groups: [3] },
+  { groups: [3], peers: 'grown' },
+  { groups: [5] },
+  { groups: [2], witness: true },
+  { groups: [2], witness: true },
+  { groups: [1, 1] },
+  { groups: [2, 2] },
+  { groups: [3, 1] },
+  { groups: [3, 1], peers: 'grown' },
+  { groups: [1, 3], peers: 'chart' },
+  { groups: [3, 3] },
+  { groups: [1, 3, 1] },
+  { groups: [3, 2, 1] },
+  { groups: [2, 2, 2] },
+];
+const MAX_STEPS = 24;
+/** Longest time between two steps, in ms. */
+const MAX_GAP = 3000;
+
+/** Narrows a search. */
+export interface Focus {
+  /** These features, and no others. */
+  readonly features?: readonly string[];
+  readonly shape?: Shape;
+  readonly settings?: Scenario['settings'];
+}
+
+/**
+ * Swarm testing: each seed has only some of the features, so that the few that it has meet often
+ * and are not drowned by the rest.
+ */
+export function drawScenario(seed: number, focus: Focus = {}): Scenario {
+  const random = new Prng(0x5a, seed);
+  const base = pick(random, SHAPES);
+  const hasGap = base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
+  const shape: Shape = focus.shape ?? (hasGap ? { ...base, gap: true } : base);
+  const some = (all: readonly Feature[], share: number): Feature[] =>
+    all.filter(
+      ({ name, chance }) =>
+        focus.features?.includes(name) ?? random.chance(chance === 1 ? 1 : chance * share),
+    );
+  const chosen = [
+    some(CLIENTS, 1),
+    some(ACTIONS, pick(random, [0.5, 1, 1])),
+    some(FAULTS, pick(random, [0, 0.4, 0.4, 1, 1, 1])),
+  ];
+  const settings = focus.settings ?? drawSettings(random, shape, chosen.flat());
+  const [clients, actions, faults] = chosen.map((features) =>
+    features.filter(({ fits }) => fits?.({ shape, settings }) ?? true),
+  );
+  return {
+    seed,
+    shape,
+    clocks: pick(random, ['right', 'right', 'right', 'groups', 'machines'] as const),
+    hasHome: random.chance(0.4),
+    settings,
+    clients: weighted(clients).map(({ name }) => ({ name, seed: random.uint32() })),
+    steps: drawSteps(random, [actions, faults].map(weighted)),
+  };
+}
+
+function drawSettings(random: Prng, shape: Shape, features: readonly Feature[]): Draft['settings'] {
+  const draft = { shape, settings: {}, features: features.map(({ name }) => name) };
+  for (const { chance, draw } of SETTINGS) {
+    if (random.chance(typeof chance === 'number' ? chance : chance(draft)))
+      Object.assign(draft.settings, draw(random, draft));
+  }
+  return draft.settings;
+}
+
+function weighted(features: readonly Feature[]): Feature[] {
+  return features.flatMap((feature) => new Array<Feature>(feature.weight ?? 1).fill(feature));
+}
+
+/** Many gaps are short, so that steps overlap. */
+function drawSteps(random: Prng, kinds: readonly (readonly Feature[])[]): Step[] {
+  const available = kinds.filter((features) => features.length > 0);
+  if (available.length === 0) return [];
+  let at = 200;
+  return Array.from({ length: between(random, 4, MAX_STEPS) }, () => {
+    at += random.chance(0.5) ? anyScale(random, 1, MAX_GAP) : random.below(MAX_GAP / 2);
+    return { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
+  });
+}
+
+/** As JSON, with a line for each step. */
+export function scenarioText({ clients, steps, ...rest }: Scenario): string {
+  const lines = (uses: readonly object[]): string =>
+    uses.map((use) => `\n  ${JSON.stringify(use)}`).join(',');
+  const head = JSON.stringify(rest).slice(0, -1);
+  return `${head},\n"clients":[${lines(clients)}],\n"steps":[${lines(steps)}]}`;
+}

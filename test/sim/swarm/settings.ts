@@ -1,0 +1,82 @@
+import { LEAST_LIMIT } from '../disks/bound/log-size.ts';
+import type { Draft, Setting } from './feature.ts';
+import { between, pick } from './random.ts';
+
+const PASSWORD = 'secret';
+
+export function levelOf({ settings }: Pick<Draft, 'settings'>): number {
+  return Number(settings['raft.max-feature-level'] ?? Number.POSITIVE_INFINITY);
+}
+
+/** Sharding, witnesses, imports and following need level 2. */
+export function isAboveFirstLevel(draft: Pick<Draft, 'settings'>): boolean {
+  return levelOf(draft) > 1;
+}
+
+function policyOf({ settings }: Pick<Draft, 'settings'>): string {
+  return settings['maxmemory-policy'] ?? 'noeviction';
+}
+
+/** For clients whose keys have no TTL. */
+export function keepsLastingKeys(draft: Pick<Draft, 'settings'>): boolean {
+  return !policyOf(draft).startsWith('allkeys');
+}
+
+export function keepsAllKeys(draft: Pick<Draft, 'settings'>): boolean {
+  return policyOf(draft) === 'noeviction';
+}
+
+const floods = ({ features }: Draft): boolean => features.includes('flood');
+
+export const SETTINGS: readonly Setting[] = [
+  {
+    chance: 1,
+    draw: (random) => ({ 'raft.follower-proxy': random.chance(0.65) ? 'yes' : 'no' }),
+  },
+  { chance: 0.5, draw: () => ({ 'raft.follower-reads': 'yes' }) },
+  { chance: 0.2, draw: () => ({ 'raft.quorum-reads': 'lease' }) },
+  { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
+  {
+    chance: 0.2,
+    draw: (random) => ({
+      requirepass: PASSWORD,
+      [pick(random, ['raft.cluster-password', 'masterauth'])]: PASSWORD,
+    }),
+  },
+  {
+    chance: (draft) => (floods(draft) ? 0.3 : 0.05),
+    draw: (random) => ({
+      maxmemory: pick(random, ['600kb', '2mb', '8mb']),
+      'maxmemory-policy': pick(random, ['noeviction', 'noeviction', 'volatile-lru', 'allkeys-lru']),
+    }),
+  },
+  {
+    // A smaller limit than this only starts snapshots; this one also holds writers.
+    chance: (draft) => (floods(draft) ? 0.9 : 0),
+    draw: () => ({ 'raft.log-max-file-size': String(LEAST_LIMIT) }),
+  },
+  {
+    chance: (draft) => (floods(draft) ? 0 : 0.4),
+    draw: (random) => ({
+      'raft.log-max-file-size': pick(random, ['1500', '6000', '20000', '100000']),
+      'raft.snapshot-req-max-size': pick(random, ['100', '65536', '65536']),
+      'raft.snapshot-req-max-count': String(between(random, 1, 4)),
+    }),
+  },
+  { chance: 0.1, draw: () => ({ 'raft.snapshot-delay': '1' }) },
+  {
+    chance: (draft) => (floods(draft) ? 0 : 0.3),
+    draw: (random) => ({
+      'raft.append-req-max-count': String(between(random, 1, 4)),
+      'raft.append-req-max-size': pick(random, ['300', '2mb']),
+      'raft.log-max-cache-size': pick(random, ['2000', '64mb']),
+    }),
+  },
+  {
+    chance: 0.2,
+    draw: (random, { shape }) => {
+      const isPlain = shape.groups.length === 1 && shape.witness !== true;
+      return { 'raft.max-feature-level': isPlain && random.chance(0.6) ? '1' : '2' };
+    },
+  },
+];

@@ -1,0 +1,56 @@
+import t from 'tap';
+import { ACTIONS, CLIENTS, FAULTS } from './features.ts';
+import { play } from './play.ts';
+import { drawScenario, scenarioText } from './scenario.ts';
+import { shrink } from './shrink.ts';
+
+/** `make swarm` searches further. */
+const FIRST = Number(process.env['SEED'] ?? 1);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 40);
+
+t.test(
+  `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: the guarantees hold where features meet`,
+  async (t) => {
+    t.setTimeout(0);
+    let acknowledged = 0;
+    for (let seed = FIRST; seed < FIRST + ROUNDS; seed++) {
+      const { problem, counts } = await play(drawScenario(seed));
+      t.equal(problem, null, `make swarm SEED=${seed} ROUNDS=1`);
+      acknowledged += counts['acknowledged'] ?? 0;
+    }
+    t.ok(acknowledged > ROUNDS * 100, `${acknowledged} operations were acknowledged`);
+  },
+);
+
+t.test('every feature is drawn', async (t) => {
+  const scenarios = Array.from({ length: 300 }, (_, seed) => drawScenario(seed));
+  const drawn = scenarios.flatMap(({ clients, steps }) => [...clients, ...steps]);
+  const names = [...CLIENTS, ...ACTIONS, ...FAULTS].map(({ name }) => name);
+  t.same([...new Set(drawn.map(({ name }) => name))].sort(), names.sort());
+});
+
+t.test('a scenario that is printed repeats exactly, balsa-admin included', async (t) => {
+  const features = ['pipelines', 'families', 'move', 'backup', 'status', 'crash'];
+  const scenario = drawScenario(3, { features, shape: { groups: [1, 1] }, settings: {} });
+  const first = await play(scenario);
+  t.ok(first.counts['backups restored']);
+  t.same(await play(JSON.parse(scenarioText(scenario))), first);
+});
+
+t.test('a failure shrinks to what it needs', async (t) => {
+  const scenario = drawScenario(5, { features: ['pipelines', 'locks', 'crash', 'pause', 'cut'] });
+  const needed = [scenario.steps[1], scenario.steps[3]];
+  const problem = { check: 'exit', text: 'at entry 7', at: 0 } as const;
+  const short = await shrink(scenario, problem, async ({ steps }) =>
+    needed.every((step) => steps.includes(step))
+      ? { ...problem, text: `at entry ${steps.length}` }
+      : { ...problem, check: 'history' },
+  );
+  t.same(short.scenario, {
+    ...scenario,
+    steps: needed,
+    clients: [],
+    settings: {},
+    clocks: 'right',
+  });
+});
