@@ -31,9 +31,8 @@ BENCH ?= resp commands keyspace-memory sim cluster proxy families memory dataset
 OTHER_BENCH = $(filter-out budget disk chart peers pipeline system-calls,$(basename $(notdir $(wildcard bench/*.ts))))
 SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 GROUPS='1 2'
 FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential
-SIMULATIONS := raft/random $(addprefix sim/runs/,chaos families queue lifetimes checkpoints full-chaos members leases scripts level-rise) \
-  sim/failover/seamless sim/upgrades/divergence sim/bootstrap/first-starts raft/witness sim/witness/runs sim/witness/placement-runs \
-  sim/groups/moving-chaos sim/groups/plain-clients slots/hand-over
+SIMULATIONS := raft/random raft/witness slots/hand-over $(addprefix sim/,runs/queue failover/seamless upgrades/divergence \
+  bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%
 CRASHES := sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
 
@@ -42,8 +41,8 @@ DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
 JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY LOG SYSTEM SERVERS REPORT PLANTED
-JEPSEN = node --enable-source-maps dist/test/jepsen/main.js \
-  $(foreach name,$(JEPSEN_NAMES),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z a-z)='$($(name))')))
+flags = $(foreach name,$(1),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z_ a-z-)='$($(name))')))
+JEPSEN = node --enable-source-maps dist/test/jepsen/main.js $(call flags,$(JEPSEN_NAMES))
 
 SUITE := node dist/test/support/suite.js $(if $(JOBS),--jobs $(JOBS))
 TESTS = $(patsubst %.ts,dist/%.js,$(shell find test -name '*.test.ts' -path '*$(ONLY)*' | sort))
@@ -52,7 +51,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 # A build of the commit FROM.
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
-.PHONY: help cluster cluster-clean build lint test bench bench-check sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-matrix
+.PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-matrix
 .PHONY: programs typecheck test-long coverage test-deploy previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
@@ -122,7 +121,10 @@ coverage: build  ## runs all tests but those of `make apps`, and prints which sh
 test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
 	@tools/test-deploy
 
-sim: build  ## whole clusters under random faults, by seed (SEED=1 ROUNDS=100)
+swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= SCENARIO= LOG=no SHRINK=yes)
+	@node --enable-source-maps dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES SCENARIO LOG SHRINK KEEP_GOING)
+
+sim: build  ## the random simulations of single parts, by seed (SEED=1 ROUNDS=100)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),100) $(SUITE) -t 0 $(SIMULATIONS:%=dist/test/%.test.js)
 
 crashes: build  ## a crash in every disk operation of many scenarios (SEED=1 ROUNDS=2 TEARS=2)

@@ -1,8 +1,6 @@
 /** Deliberately planted bugs: the random runs must find each. PLANTED=no skips them. */
 import t from 'tap';
-import { ReadIndexes } from '../../../src/replica/reads/read-indexes.ts';
 import { Fates } from '../../../src/server/proxy/fates.ts';
-import { chaos } from '../runs/chaos.ts';
 import { seamless } from './seamless.ts';
 
 const SEEDS = 10;
@@ -19,13 +17,4 @@ function search(run, pattern) {
 t.test('found: a node misses its write in the log, and sends it again', { skip }, async (t) => {
   t.capture(Fates.prototype, 'ended', () => {});
   t.type(search(seamless, /^(INCR|EVAL).*: \d+ instead of \d+/), 'string');
-});
-
-t.test('found: a follower reads without a read index', { skip }, async (t) => {
-  t.capture(ReadIndexes.prototype, 'request', () => 0);
-  const options = () => ['--raft.follower-reads', 'yes'];
-  t.type(
-    search((seed) => chaos(seed, 4, { options }), /^stale: /),
-    'string',
-  );
 });

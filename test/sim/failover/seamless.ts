@@ -1,6 +1,5 @@
 import { Simulation } from '../machine/sim-world.ts';
 import { CheckedCluster } from '../runs/checked-cluster.ts';
-import { checkpointOptions } from '../runs/checkpoints.ts';
 import { pass, plain } from '../scene.ts';
 import { outage } from './outages.ts';
 
@@ -141,6 +140,17 @@ class Clients {
 
 /** The keys of the clients. */
 export const KEYS = ['n1', 'n2', 'n3', 'jobs', 'log'];
+
+/** A snapshot every few entries, sent in small chunks, some of them slow. */
+function checkpointOptions(random) {
+  const size = random.below(3);
+  return [
+    ...['--raft.log-max-file-size', size === 0 ? '300' : size === 1 ? '1500' : '6000'],
+    ...['--raft.snapshot-delay', random.chance(0.3) ? '1' : '0'],
+    ...['--raft.snapshot-req-max-size', random.chance(0.5) ? '100' : '65536'],
+    ...['--raft.snapshot-req-max-count', String(1 + random.below(4))],
+  ];
+}
 
 function oneGroup(simulation, options) {
   return new CheckedCluster(simulation, simulation.random.chance(0.7) ? 3 : 5, options);

@@ -21,10 +21,10 @@ function crash(cluster: SimCluster): void {
 /** Errors of a wall clock in milliseconds: seconds, hours, days. */
 const STEPS: readonly number[] = [3000, 60_000, 7_200_000, 260_000_000];
 /** Largest deviation of a clock's rate. */
-export const MAX_DRIFT = 0.0005;
+const MAX_DRIFT = 0.0005;
 
 /** Steps a wall clock forward or back, and sometimes corrects it later. */
-export function stepClock(cluster: SimCluster): void {
+function stepClock(cluster: SimCluster): void {
   const { simulation } = cluster;
   const { random } = simulation;
   const { machine } = anyNode(cluster);
@@ -36,7 +36,7 @@ export function stepClock(cluster: SimCluster): void {
   }
 }
 
-export function driftClock(cluster: SimCluster): void {
+function driftClock(cluster: SimCluster): void {
   const { random } = cluster.simulation;
   anyNode(cluster).machine.setClockDrift((random.float() * 2 - 1) * MAX_DRIFT);
 }

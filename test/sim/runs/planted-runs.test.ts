@@ -1,8 +1,6 @@
 /** Deliberately planted bugs: the random runs must find each. PLANTED=no skips them. */
 import t from 'tap';
-import { asMonotonicMs } from '../../../src/base/ids.ts';
 import type { Listener, ListenerEvents, Network, World } from '../../../src/world/world.ts';
-import { lifetimes } from './lifetimes.ts';
 import { queue } from './queue.ts';
 
 interface Planted {
@@ -46,32 +44,12 @@ function deafToEnds(world: World): World {
   }));
 }
 
-/** Deadlines are measured by a clock that runs at half speed. */
-function slowClock(world: World): World {
-  const { clock } = world;
-  const from = clock.monotonic();
-  return {
-    ...world,
-    clock: {
-      monotonic: () => asMonotonicMs(from + (clock.monotonic() - from) / 2),
-      wall: () => clock.wall(),
-      microseconds: () => clock.microseconds(),
-    },
-  };
-}
-
 const PLANTED: readonly Planted[] = [
   {
     title: 'the end of what a client sends is not noticed',
     view: deafToEnds,
     run: queue,
     finds: /is lost/,
-  },
-  {
-    title: 'time runs at half the pace',
-    view: slowClock,
-    run: lifetimes,
-    finds: /is still there|still waits/,
   },
 ];
 

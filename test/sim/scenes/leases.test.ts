@@ -1,8 +1,8 @@
 import t from 'tap';
 import { Lease } from '../../../src/replica/reads/lease.ts';
 import { formed, type Sent, send } from '../../support/sent.ts';
-import { cutOff, suspend } from '../runs/leases.ts';
 import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import { cutOff, suspend } from '../suspension.ts';
 
 const OPTIONS = ['--raft.quorum-reads', 'lease'];
 

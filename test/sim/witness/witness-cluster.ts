@@ -1,12 +1,11 @@
 import type { Replica } from '../../../src/replica/replica.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import type { Simulation } from '../machine/sim-world.ts';
-import { CheckedCluster } from '../runs/checked-cluster.ts';
 import type { SimClient, Words } from '../sim-client.ts';
-import type { SimCluster, SimNode } from '../sim-cluster.ts';
+import { SimCluster, type SimNode } from '../sim-cluster.ts';
 
 /** Two data members, and a witness as the last node. */
-export class WitnessCluster extends CheckedCluster {
+export class WitnessCluster extends SimCluster {
   constructor(simulation: Simulation, options: readonly string[] = []) {
     super(simulation, 3, (i) => (i === 2 ? [...options, '--raft.witness', 'yes'] : options));
   }
