@@ -171,6 +171,7 @@ export function queue(seed: number, view?: SimNode['view']): QueueResult {
   if (view !== undefined) for (const node of cluster.nodes) node.view = view;
   cluster.form();
   const watch = new Trouble(cluster);
+  cluster.trouble = watch;
   const queues = QUEUE_KINDS.map((kind) => new Queue(cluster, kind, watch));
   const starter = cluster.client();
   for (const { kind } of queues) for (const words of kind.prepare) cluster.ask(starter, words);

@@ -50,17 +50,9 @@ export class Trouble {
     return !isWell || hasDeadLinks || this.#cluster.leader() === undefined;
   }
 
-  /** When a total of `needed` ms without trouble have passed since `time`. */
-  elapsed(time: number, needed: number): number {
-    let from = time;
-    let left = needed;
-    for (const { begins, ends } of this.#periods()) {
-      if (ends <= from) continue;
-      if (begins >= from + left) break;
-      left -= Math.max(0, begins - from);
-      from = ends;
-    }
-    return from + left;
+  /** Whether there was any since `time`. */
+  wasThereSince(time: number): boolean {
+    return this.#isThere() || [...this.#periods()].some(({ ends }) => ends >= time);
   }
 
   *#periods(): Iterable<{ readonly begins: number; readonly ends: number }> {
