@@ -65,6 +65,20 @@ function hasJoined({ status, nodes }: GroupRecord, members: readonly GroupNode[]
   return status === 'guest' && isAmong(nodes, members);
 }
 
+/**
+ * The first state of the group that an unassigned node founds. If it has the address of a dead member, the
+ * others have taken it for that member and forgotten it, one version later. This record outranks that.
+ */
+export function asActive(state: SlotState): SlotState {
+  const active = (own: GroupRecord): GroupRecord => ({
+    ...own,
+    version: own.version + 2,
+    status: 'active',
+  });
+  const groups = state.groups.map((group) => (group.id === state.self ? active(group) : group));
+  return { ...state, groups };
+}
+
 /** Whether the group is forgotten, and its server is a member of another: nothing answers for it any more. */
 export function isAbsorbed(state: SlotState, id: string): boolean {
   const group = groupOf(state, id);

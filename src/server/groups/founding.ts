@@ -3,6 +3,7 @@ import { exclusion } from '../../commands/load/exclusions.ts';
 import { parseSlotConfig } from '../../config/formats.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../resp/reply.ts';
+import { asActive } from '../../slots/directory.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts';
 import { firstState, heldBy, type SlotState } from '../../slots/state.ts';
@@ -64,7 +65,7 @@ export class Founding {
 
   #wanted({ clusterId }: Replica): SlotState | null {
     const { guest } = this.#store;
-    if (guest?.intent === 'found' && guest.state.self === clusterId) return guest.state;
+    if (guest?.intent === 'found' && guest.state.self === clusterId) return asActive(guest.state);
     const slots = parseSlotConfig(this.#host.settings.raftSlotConfig) ?? ALL_SLOTS;
     return countSlots(slots) === SLOTS ? null : firstState(clusterId, slots);
   }

@@ -50,3 +50,20 @@ for (const password of ['', 'other']) {
     },
   );
 }
+
+t.test('a new group at the address of a lost member is known to all', async (t) => {
+  const s = sharded(1, [3, 1]);
+  const node = s.groups[0].nodes.find((one) => one !== s.leader(0));
+  node.crash('power');
+  node.machine.disk.erase();
+  node.restart();
+  const { host, port } = s.leader(1).address;
+  s.pass(100);
+  s.must(node, 'CLUSTER', 'MEET', host, port);
+  s.pass(1000);
+  s.must(node, 'CLUSTER', 'SETSLOT', 0, 'IMPORTING', s.must(s.leader(1), 'CLUSTER', 'MYID'));
+  s.pass(1000);
+  const { self } = s.view(node).state;
+  t.equal(s.call(s.leader(1), 'RAFT.SLOTS', 'MOVE', self, 15495), 'OK');
+  t.equal(s.call(node, 'SET', 'a', '1'), 'OK');
+});
