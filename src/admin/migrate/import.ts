@@ -19,7 +19,7 @@ import { baseFor } from './archive/bases.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
 import { addressOption, fieldsOf, LOGIN_HELP, LOGIN_OPTIONS, loginOf } from './connection.ts';
 import { wholeDatasets } from './datasets.ts';
-import { type Layout, readLayout } from './layout.ts';
+import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
 import { LoadLink } from './load-link.ts';
 import { Meter, percentText } from './meter.ts';
 import { INCOMPLETE, loadInOnePass } from './one-pass.ts';
@@ -74,7 +74,8 @@ export const importCommand: AdminCommand = {
       const layout = await readLayout(login, to);
       if (layout.groups.length === 0)
         throw new AdminError('no group of the cluster holds any slots yet');
-      links.push(...layout.groups.map((nodes) => new LoadLink(login, nodes)));
+      const groups = [...layout.groups, ...(aborts ? await groupsWithoutSlots(login, to) : [])];
+      links.push(...groups.map((nodes) => new LoadLink(login, nodes)));
       if (aborts) await abort(tools, links);
       else await new ImportRun({ tools, options, layout, links, until, renames }).run(inputs);
       return DONE;

@@ -1,6 +1,7 @@
 import { ONE_GROUP, type Routing } from '../../redis-files/pieces.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
+import { type GroupNode, heldBy, type SlotState } from '../../slots/state.ts';
 import type { Address } from '../../world/world.ts';
 import { Connection, type Login, listOf, textOf, Unreachable } from './connection.ts';
 
@@ -48,6 +49,22 @@ export async function readLayout(login: Login, given: Address): Promise<Layout> 
     if (isMember) return { groups: [[entrance, ...only]], routing: ONE_GROUP };
   }
   return { groups, routing: { groups: groups.length, holders } };
+}
+
+/** The groups of a balsa cluster that hold no slots, which CLUSTER SLOTS leaves out. */
+export async function groupsWithoutSlots(login: Login, given: Address): Promise<NodePlace[][]> {
+  const connection = await Connection.open(login, given);
+  const reply = await connection.call(['RAFT.SLOTS', 'STATE']).finally(() => connection.close());
+  const state: SlotState | null = typeof reply === 'string' ? JSON.parse(reply).state : null;
+  if (state === null) return [];
+  const place = ({ name, host, port, tlsPort = port }: GroupNode): NodePlace => ({
+    address: { host, port: login.tls ? tlsPort : port },
+    id: name,
+  });
+  return state.groups
+    .filter(({ id, status }) => status === 'active' && heldBy(state, id).length === 0)
+    .map(({ nodes }) => nodes.map(place))
+    .filter((nodes) => nodes.length > 0);
 }
 
 async function ownId(login: Login, address: Address): Promise<string> {

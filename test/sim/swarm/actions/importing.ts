@@ -27,9 +27,7 @@ async function repair(run: Run): Promise<void> {
   const stuck = run.fleet.groups.find(
     ({ isImporting, leader }) => isImporting && leader?.replica?.keyspace.isFollowing === false,
   );
-  if (stuck?.leader === undefined) return;
-  const { status } = await admin(run, ['import', '--to', stuck.leader.at, '--abort']);
-  if (status !== 0 && stuck.leader) await run.ask(stuck.leader, 'RAFT.LOAD', 'ABORT');
+  if (stuck?.leader) await admin(run, ['import', '--to', stuck.leader.at, '--abort']);
 }
 
 export const importFile: Feature = {
