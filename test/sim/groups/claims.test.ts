@@ -1,7 +1,7 @@
 import t from 'tap';
 import { reportedProblems } from '../../../src/status/health.ts';
 import { Simulation } from '../machine/sim-world.ts';
-import { Pending } from '../scene.ts';
+import { Pending, pipeline } from '../scene.ts';
 import { ShardedCluster, sharded } from './sharded-cluster.ts';
 
 /** Two linked groups. Nobody holds slots 3000 to 3999, among them that of `{b}`. */
@@ -17,7 +17,9 @@ function withGap(seed, options = []) {
 }
 
 function atOnce(s, nodes, ...words) {
-  const all = nodes.map((node) => new Pending(s.client(node), ...words));
+  const clients = nodes.map((node) => s.client(node));
+  for (const client of clients) pipeline(s.groups[0], client, ['PING']);
+  const all = clients.map((client) => new Pending(client, ...words));
   s.groups[0].until('all are answered', () => all.every(({ reply }) => reply !== 'nothing yet'));
   return all.map(({ reply }) => reply).sort();
 }
