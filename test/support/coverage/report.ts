@@ -45,5 +45,6 @@ const hardlyRun = sources.filter(
   ({ name, lines, run }) =>
     lines >= LEAST_LINES && run < lines * LEAST_SHARE && !IN_REAL_PROCESSES.test(name),
 );
-for (const source of hardlyRun) console.log(`FAILED ${row(source.name, [source])}`);
-if (hardlyRun.length > 0) process.exitCode = 1;
+// After some of the tests, that is to be expected.
+for (const source of hardlyRun) console.log(`HARDLY RUN ${row(source.name, [source])}`);
+if (hardlyRun.length > 0 && only === '') process.exitCode = 1;
