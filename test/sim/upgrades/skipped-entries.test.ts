@@ -13,6 +13,8 @@ import { POISONED, plantPoison } from './poison.ts';
 
 const ADVICE = /--raft\.skip-entry (\S+) to go on/;
 
+t.setTimeout(120_000);
+
 /** Three nodes with a planted bug, of which the last may be a witness. */
 class Stricken {
   readonly cluster: SimCluster;

@@ -37,10 +37,14 @@ async function field(redis: RedisProcess, name: string): Promise<string | undefi
 }
 
 /** Writes with pauses in which TTLs pass. Reads at balsa move its clock, and must change nothing. */
-async function write(master: RedisProcess, reader: RealNode, random: Prng): Promise<void> {
+async function write(
+  master: RedisProcess,
+  reader: RealNode,
+  { random, peer }: { random: Prng; peer: Peer },
+): Promise<void> {
   const client = await reader.client();
   for (let burst = 0; burst < BURSTS; burst++) {
-    const commands = liveWrites(random, 10, true);
+    const commands = liveWrites(random, 10, peer);
     await master.run(commands);
     const key = commands.at(-1)?.[1] ?? 'k1';
     await client.pipeline([commands[0] as string[], ['HGETALL', key], ['PTTL', key]]);
@@ -109,7 +113,10 @@ for (const peer of PEERS.filter(({ fieldTtls }) => fieldTtls !== null)) {
       const middle = await started(t, peer, master);
       const follow = ({ port }: RedisProcess) => node.call('REPLICAOF', '127.0.0.1', `${port}`);
       // The file of a replica is made in the middle of the stream, in whichever database that has selected.
-      await Promise.all([write(master, node, random), sleep(100).then(() => follow(middle))]);
+      await Promise.all([
+        write(master, node, { random, peer }),
+        sleep(100).then(() => follow(middle)),
+      ]);
       await until(
         'it follows',
         async () => (await node.info('replication'))['source_state'] === 'following',
@@ -123,7 +130,7 @@ for (const peer of PEERS.filter(({ fieldTtls }) => fieldTtls !== null)) {
       ];
       for (let round = 0; round < ROUNDS && t.passing(); round++) {
         await Promise.all([
-          write(master, node, random),
+          write(master, node, { random, peer }),
           sleep(200).then(events[round % events.length]),
         ]);
         await check(t, master, node, last);
@@ -133,7 +140,7 @@ for (const peer of PEERS.filter(({ fieldTtls }) => fieldTtls !== null)) {
 
       // From here on balsa expires what the source has left.
       await follow(master);
-      await master.run(liveWrites(random, 100, true));
+      await master.run(liveWrites(random, 100, peer));
       await until(
         'the link is up',
         async () =>

@@ -1,5 +1,6 @@
 import type { Prng } from '../../../src/base/prng.ts';
 import type { Command } from '../../redis-files/fixture.ts';
+import type { Peer } from './redis-process.ts';
 
 export const DATABASES: readonly string[] = ['0', '3', '9'];
 /** No brief TTL is longer. */
@@ -68,7 +69,7 @@ const KEY_WRITES: readonly string[] = [
 ];
 
 /** Some writes in one of the {@link DATABASES}. Many fail at the source, as with a wrong type. */
-export function liveWrites(random: Prng, count: number, hasFieldTtls: boolean): Command[] {
+export function liveWrites(random: Prng, count: number, peer: Peer): Command[] {
   const pick = (words: readonly string[]): string => words[random.below(words.length)] as string;
   const blanks: Record<string, () => string> = {
     K: () => pick(['k1', 'k2', 'k3', 'k4', 'k5']),
@@ -81,8 +82,12 @@ export function liveWrites(random: Prng, count: number, hasFieldTtls: boolean): 
     N: () => `${random.below(100)}`,
     LONG: () => 'x'.repeat(100),
   };
+  // Valkey 9.1 leaves expired fields out of a COPY, and its replicas do not.
+  const keyWrites = KEY_WRITES.filter(
+    (line) => peer.fieldTtls !== 'valkey' || !line.startsWith('COPY'),
+  );
   const lines = Array.from({ length: count }, () =>
-    pick(hasFieldTtls && random.chance(0.6) ? FIELD_WRITES : KEY_WRITES),
+    pick(random.chance(0.6) ? FIELD_WRITES : keyWrites),
   );
   return ['SELECT D', ...lines].flatMap((line) => {
     // A transaction is about one key.
