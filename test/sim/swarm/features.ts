@@ -16,7 +16,7 @@ import { scripts } from './clients/scripts.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
-import { awayAndBack, cut, partition, reset } from './faults/network.ts';
+import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
 import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
 import type { Feature } from './feature.ts';
 
@@ -36,11 +36,25 @@ export const ACTIONS: readonly Feature[] = [
 
 export const FAULTS: readonly Feature[] = [
   ...[crash, absence, powerCut, relay, pause, busy],
-  ...[partition, cut, reset, awayAndBack],
+  ...[partition, cut, lag, reset, awayAndBack],
   ...[slowDisk, fullDisk, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
   ...[lostDisk, reusedAddress, lostGroup],
 ];
+
+/** Features that work on the same state. Most seeds favour one of these sets. */
+export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
+  storage: [flood, snapshot, backup, crash, absence, relay, fullDisk, failingSnapshots],
+  sharding: [
+    ...[transactions, readers, locks, families, modelled],
+    ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition],
+  ],
+  migration: [readers, importFile, halfImport, follow, backup, move, addGroup, status, crash],
+  members: [
+    ...[local, locks, join, remove, replace, transfer, addGroup, removeGroup, status],
+    ...[lag, lostDisk, reusedAddress, lostGroup],
+  ],
+};
 
 export function featureNamed(name: string): Feature {
   const feature = [...CLIENTS, ...ACTIONS, ...FAULTS].find((one) => one.name === name);

@@ -1,6 +1,6 @@
 import { Prng } from '../../../src/base/prng.ts';
 import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
-import { ACTIONS, CLIENTS, FAULTS, SETTINGS } from './features.ts';
+import { ACTIONS, CLIENTS, FAULTS, SETTINGS, THEMES } from './features.ts';
 import { anyScale, between, pick } from './random.ts';
 
 const SHAPES: readonly Shape[] = [
@@ -21,9 +21,14 @@ const SHAPES: readonly Shape[] = [
   { groups: [3, 2, 1] },
   { groups: [2, 2, 2] },
 ];
-const MAX_STEPS = 24;
+const MAX_STEPS = 20;
 /** Longest time between two steps, in ms. */
 const MAX_GAP = 3000;
+
+/** The share of seeds with a theme, the chance of its features, and the factor for that of the others. */
+const THEMED = 0.75;
+const IN_THEME = 0.7;
+const OUT_OF_THEME = 0.3;
 
 /** Narrows a search. */
 export interface Focus {
@@ -42,15 +47,18 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   const base = pick(random, SHAPES);
   const hasGap = base.groups.length > 1 && base.peers === undefined && random.chance(0.15);
   const shape: Shape = focus.shape ?? (hasGap ? { ...base, gap: true } : base);
+  const theme = random.chance(THEMED) ? pick(random, Object.values(THEMES)) : null;
   const some = (all: readonly Feature[], share: number): Feature[] =>
-    all.filter(
-      ({ name, chance }) =>
-        focus.features?.includes(name) ?? random.chance(chance === 1 ? 1 : chance * share),
-    );
+    all.filter((feature) => {
+      const { name, chance } = feature;
+      if (focus.features !== undefined) return focus.features.includes(name);
+      if (chance === 1 || theme === null) return random.chance(chance === 1 ? 1 : chance * share);
+      return random.chance(theme.includes(feature) ? IN_THEME : chance * OUT_OF_THEME);
+    });
   const chosen = [
     some(CLIENTS, 1),
     some(ACTIONS, pick(random, [0.5, 1, 1])),
-    some(FAULTS, pick(random, [0, 0.4, 0.4, 1, 1, 1])),
+    some(FAULTS, pick(random, [0, 0.4, 1, 1])),
   ];
   const settings = focus.settings ?? drawSettings(random, shape, chosen.flat());
   const [clients, actions, faults] = chosen.map((features) =>

@@ -1,6 +1,7 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import { Dataset, everyType, put } from '../../../redis-files/fixture.ts';
 import { admin } from '../admin.ts';
+import { Connection } from '../connection.ts';
 import { anyGroup, anyNode, duration } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import { anyScale } from '../random.ts';
@@ -30,6 +31,20 @@ async function repair(run: Run): Promise<void> {
   if (stuck?.leader) await admin(run, ['import', '--to', stuck.leader.at, '--abort']);
 }
 
+/** An import that says it is done has loaded everything. Other loads and losses may have replaced that. */
+async function examine(run: Run): Promise<void> {
+  run.count('imports');
+  if (run.scenario.steps.filter(({ name }) => /import|follow|lost-group/.test(name)).length > 1)
+    return;
+  const connection = new Connection(run, run.simulation.random);
+  for (let i = 0; i < KEYS; i += 7) {
+    const { value, error } = await connection.call('GET', `imported:${i}`);
+    if (error === '' && value !== `${i}`)
+      run.fail('history', `imported:${i} is ${value} after an import that succeeded`);
+  }
+  connection.close();
+}
+
 export const importFile: Feature = {
   name: 'import',
   chance: 0.25,
@@ -43,7 +58,7 @@ export const importFile: Feature = {
     const killAfter = random.chance(0.5) ? anyScale(random, 2, 40) : undefined;
     const args = ['import', '--to', node.at, '--replace', 'dump.rdb'];
     const { status } = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
-    if (status === 0) run.count('imports');
+    if (status === 0) await examine(run);
     else if (random.chance(0.7)) await run.hold(duration(random)).then(() => abort(run, random));
   },
 };

@@ -20,7 +20,6 @@ const REFUSALS: readonly (readonly [RegExp, readonly Condition[] | null])[] = [
   [/not held by this group|already moving|was cancelled|unknown group|not linked|no longer/, null],
   [/import/, ['load']],
   [/follows|following/, ['following']],
-  [/clock/, ['wrong-clock']],
   [/OOM|too full/, null],
   [/malformed/, []],
   [/./, ['outage', 'degraded', 'no-holder']],

@@ -2,10 +2,12 @@
 import { Connection } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { pick } from '../random.ts';
-import { repeat, someTags } from './pace.ts';
+import { someTags } from './pace.ts';
 
-const VALUE = 'v'.repeat(30_000);
-const KEYS = 12;
+const VALUE = 'v'.repeat(50_000);
+const KEYS = 8;
+/** Milliseconds between two values, at most. */
+const PAUSE = 300;
 /** Elements of a list that moves in parts. */
 const LIST = '{3000, 30}';
 const FILL = `local n, width = unpack(${LIST})
@@ -13,12 +15,11 @@ const FILL = `local n, width = unpack(${LIST})
 
 export const flood: Feature = {
   name: 'flood',
-  chance: 0.2,
-  run(run, random) {
+  chance: 0.15,
+  async run(run, random) {
     const connection = new Connection(run, random, { expects: /OOM / });
     const tags = someTags(random);
-    return repeat(run, random, 150, async () => {
-      if (run.isCalming) return;
+    while (!run.isCalming) {
       const prefix = run.keys.prefix(pick(random, tags));
       const list = `${prefix}long`;
       const set = ['SET', `${prefix}large${random.below(KEYS)}`, VALUE];
@@ -26,6 +27,7 @@ export const flood: Feature = {
         random.chance(0.3) ? [...set, 'PX', '20000'] : set,
         random.chance(0.01) ? ['EVAL', FILL, '1', list] : ['LMOVE', list, list, 'LEFT', 'RIGHT'],
       ]);
-    });
+      await run.rest(random.below(PAUSE));
+    }
   },
 };

@@ -92,3 +92,31 @@ export const awayAndBack: Feature = {
     run.conditions.mark('outage');
   },
 };
+
+/** Milliseconds. Half an election timeout starts no election, and excuses no error. */
+const MAX_LAG = 500;
+
+/** For some time, what nodes send to a follower arrives late and in bursts, so it decides on old state. */
+export const lag: Feature = {
+  name: 'lag',
+  chance: 0.4,
+  async run(run, random) {
+    const lagging = run.state(newLagging);
+    const node = pick(
+      random,
+      run.fleet.nodes.filter((one) => !one.leads && !lagging.has(one)),
+    );
+    if (node === undefined) return;
+    lagging.add(node);
+    run.say(`${node.name} lags`);
+    for (const end = run.now + 10_000; run.now < end && !run.isCalming; ) {
+      const milliseconds = random.below(MAX_LAG);
+      for (const { name } of node.leads ? [] : run.fleet.nodes)
+        if (name !== node.name) run.simulation.network.clog(name, node.name, milliseconds);
+      await run.sleep(milliseconds + MAX_LAG / 10);
+    }
+    lagging.delete(node);
+  },
+};
+
+const newLagging = (): Set<Node> => new Set();
