@@ -2,6 +2,7 @@
  * What may excuse an error, or the lack of an answer.
  *
  * - `outage`: a leader, a majority or a link may be missing.
+ * - `lag`: messages take long.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
  * - `no-holder`: some slots have no living group, or a group does not know of another.
@@ -12,6 +13,7 @@
  */
 export type Condition =
   | 'outage'
+  | 'lag'
   | 'full-disk'
   | 'slow-disk'
   | 'memory'

@@ -64,10 +64,13 @@ function isMissed({ fleet }: Run, { address }: Node): boolean {
   return fleet.groups.some(({ voters }) => voters.some(({ host }) => host === address.host));
 }
 
-function joinTo(run: Run, node: Node, group: Group): Promise<unknown> {
+async function joinTo(run: Run, node: Node, group: Group): Promise<void> {
   const addresses = group.nodes.filter(({ isVoter }) => isVoter).map(({ at }) => at);
-  if (addresses.length === 0) return Promise.resolve();
-  return run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses);
+  // As such a member's warning asks: without its files it would found another cluster.
+  for (const { settings, at } of group.nodes)
+    if (settings['raft.peers'] === at && at !== node.at)
+      settings['raft.peers'] = `${at},${node.at}`;
+  if (addresses.length > 0) await run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses);
 }
 
 /** docs/operating.md, "Replace a node"; and a third vote for two members that have no witness. */
@@ -83,7 +86,7 @@ export async function repairMembers(run: Run): Promise<void> {
       if (isUndecided || node.members.some(({ self }) => self === id)) continue;
       if (isWitness && !node.isWitness && group.slots !== null) continue;
       if (node.isEmpty && !node.isForeign) {
-        if (!('raft.peers' in node.settings)) await joinTo(run, node, group);
+        if (run.isCalming || !('raft.peers' in node.settings)) await joinTo(run, node, group);
       } else await removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`));
     }
     if (run.isCalming && group.isWhole && lacksVote(run, group)) {

@@ -126,11 +126,25 @@ export const balance: Feature = {
   },
 };
 
+/** A member that was down while its whole group left has nobody to tell it so. */
+async function stopLeftovers(run: Run): Promise<void> {
+  const { groups } = run.fleet;
+  for (const { id, hasMajority, nodes } of groups) {
+    if (hasMajority || !groups.some(({ slots }) => slots?.group(id)?.status === 'forgotten'))
+      continue;
+    for (const node of nodes.filter(({ isEmpty }) => !isEmpty)) {
+      node.isRetired = true;
+      node.crash('kill');
+    }
+  }
+  await repairMembers(run);
+}
+
 export const removeGroup: Feature = {
   name: 'remove-group',
   chance: 0.15,
   fits: isSharded,
-  repair: repairMembers,
+  repair: stopLeftovers,
   async run(run, random) {
     const group = anyGroup(run, random);
     const seed = run.fleet.groups.find((other) => other !== group)?.leader;

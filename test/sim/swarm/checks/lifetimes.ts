@@ -11,7 +11,7 @@ const LATE = 400;
 /** Wall clocks that count as right differ by this much, which shows when all nodes were down. */
 const WALL_ERROR = 100;
 /** The log's time may stand still during these. */
-const STANDSTILL: readonly Condition[] = ['outage', 'full-disk', 'wrong-rate', 'no-holder'];
+const STANDSTILL: readonly Condition[] = ['outage', 'lag', 'full-disk', 'wrong-rate', 'no-holder'];
 
 /** A TTL or a timeout in ms, which began between the start and the end of a command. */
 interface Lifetime {

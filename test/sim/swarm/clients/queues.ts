@@ -41,7 +41,7 @@ function checkQueue(
   }
   if (!run.keys.isCurrent(key)) return;
   const ends = doubtful
-    .map(({ end }) => run.conditions.elapsed(['outage', 'full-disk'], end, ROUND_TRIP))
+    .map(({ end }) => run.conditions.elapsed(['outage', 'lag', 'full-disk'], end, ROUND_TRIP))
     .sort((a, b) => a - b);
   for (const [job, { kind, start }] of pushes) {
     if (kind !== 'done' || seen.has(job)) continue;

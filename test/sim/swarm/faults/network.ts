@@ -93,30 +93,27 @@ export const awayAndBack: Feature = {
   },
 };
 
-/** Milliseconds. Half an election timeout starts no election, and excuses no error. */
-const MAX_LAG = 500;
+/** Milliseconds. Even there and back it starts no election, so it excuses no error. */
+const MAX_LAG = 250;
 
-/** For some time, what nodes send to a follower arrives late and in bursts, so it decides on old state. */
+/** For some time, what nodes send to a follower arrives late, so that it decides on old state. */
 export const lag: Feature = {
   name: 'lag',
   chance: 0.4,
   async run(run, random) {
-    const lagging = run.state(newLagging);
+    const { fleet, simulation } = run;
     const node = pick(
       random,
-      run.fleet.nodes.filter((one) => !one.leads && !lagging.has(one)),
+      fleet.nodes.filter(({ leads }) => !leads),
     );
     if (node === undefined) return;
-    lagging.add(node);
-    run.say(`${node.name} lags`);
-    for (const end = run.now + 10_000; run.now < end && !run.isCalming; ) {
-      const milliseconds = random.below(MAX_LAG);
-      for (const { name } of node.leads ? [] : run.fleet.nodes)
-        if (name !== node.name) run.simulation.network.clog(name, node.name, milliseconds);
-      await run.sleep(milliseconds + MAX_LAG / 10);
-    }
-    lagging.delete(node);
+    const others = fleet.nodes.filter((other) => other !== node);
+    const minimum = between(random, 20, MAX_LAG);
+    run.say(`${node.name} lags by ${minimum}`);
+    const { latency } = simulation.network.options;
+    for (const { name } of others)
+      simulation.network.setLatency(name, node.name, { ...latency, minimum });
+    await run.conditions.during('lag', () => run.hold(10_000));
+    for (const { name } of others) simulation.network.setLatency(name, node.name, latency);
   },
 };
-
-const newLagging = (): Set<Node> => new Set();
