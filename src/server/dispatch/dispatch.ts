@@ -29,7 +29,7 @@ import type { ElectionHold } from './election-hold.ts';
 import type { NodeFacts } from './facts.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
-import { firstKeySlot } from './read-slots.ts';
+import { firstKeySlot, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
 import { Router, type RouterHost } from './router.ts';
@@ -372,8 +372,8 @@ export class Dispatcher {
     this.#run(pending, args, command.kind === 'read' && !isPatient && !this.#isOpen(pending.slot));
   }
 
-  /** Runs a proxied read on this node, just before the write that follows it is applied. */
-  readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply {
+  /** Runs a proxied read here, just before the write that follows it is applied. Undefined: its keys have left. */
+  readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply | undefined {
     const { command } = pending;
     const { access, reads } = this.#host;
     const args = decodeCommand(body);
@@ -383,7 +383,9 @@ export class Dispatcher {
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
     this.#renewSlot(pending, args);
-    return reads.run(pending);
+    const { slots } = this.#replica.keyspace;
+    const hasLeft = slots !== null && slotRefusal(this.#host.table, slots, pending) !== null;
+    return hasLeft ? undefined : reads.run(pending);
   }
 
   /** On the leader. The command is parsed, and has its place in the session's order. */

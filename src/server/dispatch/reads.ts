@@ -34,6 +34,7 @@ const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 interface ReadsHost extends ReadRunnerHost, Pick<Shared, 'events' | 'settings' | 'clients'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly proxy: ProxyClient;
+  readonly groups: { readonly proxy: { isPlain(session: Session): boolean } };
   readonly access: {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
     restricts(pending: PendingReply): boolean;
@@ -161,17 +162,26 @@ export class Reads {
     this.#wasStalled = isStalled;
   }
 
-  /** A follower's reads whose keys have left are routed again: a plain client cannot follow MOVED. */
   #slotsChanged(replica: Replica): void {
-    const { slots } = replica.keyspace;
-    this.#slots = slots;
-    if (slots === null || replica.isLeader) return;
-    const hasLeft = (read: PendingReply): boolean =>
-      read.isFollowerRead && slotRefusal(this.#host.table, slots, read) !== null;
+    this.#slots = replica.keyspace.slots;
+    const { proxy } = this.#host.groups;
     for (const session of this.#waiting) {
-      const reads = session.movableReads();
-      if (reads.some(hasLeft)) for (const read of reads) this.#move(replica, read);
+      // In another group a read could overtake its session's writes that are not applied yet.
+      const mayLeave = proxy.isPlain(session) && replica.applied >= session.lastWrite;
+      this.#followKeys(replica, session, (read) => mayLeave || read.isFollowerRead);
     }
+  }
+
+  /** Routes a session's reads again if the keys of one have left: a plain client cannot follow MOVED. */
+  #followKeys(replica: Replica, session: Session, mayLeave: (read: PendingReply) => boolean): void {
+    const { slots } = replica.keyspace;
+    if (slots === null) return;
+    const reads = session.movableReads();
+    const canBeSent =
+      session.transport.kind === 'proxy' || reads.every(({ sent }) => sent !== null);
+    const hasLeft = (read: PendingReply): boolean =>
+      mayLeave(read) && slotRefusal(this.#host.table, slots, read) !== null;
+    if (canBeSent && reads.some(hasLeft)) for (const read of reads) this.#move(replica, read);
   }
 
   #leaveTo(replica: Replica): void {
@@ -335,7 +345,7 @@ export class Reads {
     else session.finish(pending, redirect(replica, session.isSecure, slotOf(pending)));
   }
 
-  /** This node leads again: parked reads get new barriers. */
+  /** This node leads again: parked reads get new barriers, unless their keys have left meanwhile. */
   #resumeParked(replica: Replica): void {
     if (this.#parked.length === 0) return;
     const parked = this.#parked;
@@ -343,6 +353,9 @@ export class Reads {
     const barrier = replica.raft.readIndex();
     replica.touch();
     for (const { session } of parked) {
+      const mayLeave =
+        session.transport.kind === 'proxy' || this.#host.groups.proxy.isPlain(session);
+      this.#followKeys(replica, session, () => mayLeave);
       for (const pending of session.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;
         pending.barrier = barrier;

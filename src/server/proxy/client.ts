@@ -71,7 +71,7 @@ export interface ProxyClientHost extends Shared {
   readonly dispatcher: {
     /** This node leads: runs a command that no other node has run, in its place. */
     runHere(pending: PendingReply, body: Buffer): void;
-    readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply;
+    readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply | undefined;
   };
 }
 
@@ -255,6 +255,7 @@ export class ProxyClient {
     const { node, settings } = this.#host;
     const { replica } = node;
     if (way === null || replica === null || !isOpen || !lane.mayTake(way, term)) return false;
+    if (replica.applied < relay.resendsAfter) return false;
     if (pending.user !== way.user) {
       way.user = pending.user;
       way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
@@ -308,6 +309,8 @@ export class ProxyClient {
     if (head.status === NOT_LEADING || head.status === NOT_RUN) {
       lane.isRefused = true;
       if (head.status === NOT_LEADING) this.#link.refusedTerm = relay.term;
+      // Refused again: the leader may go by a slot map that this node has yet to apply.
+      else if (relay.attempts > 1) relay.resendsAfter = head.applied;
       this.#retry(relay, this.#host.now());
     } else {
       pending.hasWaited = head.status === ANSWERED_LATE;

@@ -5,8 +5,8 @@ import type { Reply } from '../../resp/reply.ts';
 import type { PendingReply } from '../session/session.ts';
 import type { Relay } from './lane.ts';
 
-/** Runs a read on this node's data as it is now, at this time of the log. */
-type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply;
+/** Runs a read on this node's data as it is now, at this time of the log. Undefined: its keys have left. */
+type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply | undefined;
 
 /** Notes what this node's own log says about its unanswered commands, in case no leader answers them. */
 export class Fates implements OutcomeListener {
@@ -28,7 +28,9 @@ export class Fates implements OutcomeListener {
       const read = reads.first;
       if (read.pending.order > write.pending.order) return;
       if (read.sequence === 0) continue;
-      read.reply = this.#readHere(read.pending, read.body, time);
+      const reply = this.#readHere(read.pending, read.body, time);
+      if (reply === undefined) continue;
+      read.reply = reply;
       read.fate = 'ended';
     }
   }

@@ -73,6 +73,8 @@ export class Relay {
   /** Of its present attempt; 0 while it waits, and when it is settled. */
   sequence = 0;
   attempts = 0;
+  /** It is not sent again before this node has applied this entry. */
+  resendsAfter = 0;
   effect: Effect = 'none';
   fate: Fate = 'unseen';
   /** Once its fate is `ended`. */
