@@ -58,6 +58,16 @@ const MAX_HANDSHAKE_BYTES = 4096;
 const CONNECT_PATIENCE = 700;
 const CONNECT_PATIENCE_FRACTION = 0.7;
 
+function connectPatience({ raftConnectionTimeout, raftElectionTimeout }: LinkSettings): number {
+  const patience = Math.max(CONNECT_PATIENCE, raftElectionTimeout * CONNECT_PATIENCE_FRACTION);
+  return Math.min(patience, raftConnectionTimeout);
+}
+
+/** In ms, until a node that is back is connected: a lost attempt, the pause, and the handshake. */
+export function reconnectTime(settings: LinkSettings): number {
+  return connectPatience(settings) + 2 * settings.raftReconnectInterval;
+}
+
 /**
  * A connection from this node to another: first as a client (see {@link PeerHello}), then as a
  * stream of frames. Reconnects until closed.
@@ -139,9 +149,7 @@ export class PeerLink {
       },
     });
     this.#socket = socket;
-    const { raftConnectionTimeout, raftElectionTimeout } = this.#settings;
-    const patience = Math.max(CONNECT_PATIENCE, raftElectionTimeout * CONNECT_PATIENCE_FRACTION);
-    this.#giveUpAfter(Math.min(patience, raftConnectionTimeout));
+    this.#giveUpAfter(connectPatience(this.#settings));
   }
 
   #giveUpAfter(patience: number): void {

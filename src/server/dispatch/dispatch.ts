@@ -372,7 +372,7 @@ export class Dispatcher {
     this.#run(pending, args, command.kind === 'read' && !isPatient && !this.#isOpen(pending.slot));
   }
 
-  /** Runs a proxied read here, just before the write that follows it is applied. Undefined: its keys have left. */
+  /** Runs a proxied read just before the write behind it is applied. Undefined: its keys have left. */
   readHere(pending: PendingReply, body: Buffer, time: UnixMs): Reply | undefined {
     const { command } = pending;
     const { access, reads } = this.#host;

@@ -1,4 +1,5 @@
 import type { Settings } from '../../config/settings.ts';
+import { reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 
 /** Election timeouts that a majority which is back in time gets to elect a leader, split votes included. */
@@ -12,7 +13,9 @@ export function holdHasEnded(replica: Replica | null, settings: Settings, waited
   if (replica === null || raftElectionHold === 0 || !raftFollowerProxy) return true;
   if (isReplaying(replica)) return waited >= raftElectionHold + settings.raftBusyTimeout;
   const isTooLong = waited >= raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
-  return isTooLong || !reachesMajority(replica);
+  // A majority that came back at the last moment is not connected yet.
+  const wouldBeConnected = waited >= raftElectionHold + reconnectTime(settings);
+  return isTooLong || (wouldBeConnected && !reachesMajority(replica));
 }
 
 /** Elected and followed, but still applying its log, as after a restart. */

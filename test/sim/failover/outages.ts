@@ -1,18 +1,35 @@
 import { pass } from '../scene.ts';
 import { cutOff, deafen } from './in-doubt.ts';
 
-/** An outage of up to three seconds that spares the process of `home`. It is over when this returns. */
+/** The default of `raft.election-hold`. */
+const HOLD = 3000;
+/** Beyond all that a command waits for a leader or its reply. */
+const LONG = 12_000;
+
+/**
+ * An outage that spares the process of `home`, and leaves it without a majority for less than the hold time.
+ * It is over when this returns.
+ */
 export function outage(cluster, home) {
   const { random, network } = cluster.simulation;
   const leader = cluster.leader() ?? home;
   const others = cluster.nodes.filter((node) => node !== home);
   const victim = leader === home ? others[random.below(others.length)] : leader;
-  const duration = 50 + random.below(3000);
   const kinds = Object.values(OUTAGES);
-  kinds[random.below(kinds.length)]({ cluster, network, home, leader, victim, others, duration });
+  const kind = kinds[random.below(kinds.length)];
+  const lost = { kill: victim, powerCut: victim, pause: leader, leaderCutOff: leader }[kind.name];
+  const mayLast = lost !== undefined && lost !== home && isMinority(lost);
+  const duration = mayLast && random.chance(0.15) ? LONG : HOLD - 1 - random.below(HOLD - 50);
+  kind({ cluster, network, home, leader, victim, others, duration });
   pass(cluster, duration);
   network.healAll();
   for (const node of cluster.nodes) if (!node.machine.running) node.restart();
+}
+
+/** Whether its group has a majority without it. */
+function isMinority({ server }) {
+  const members = server?.node.replica?.raft.committedConfiguration.members ?? [];
+  return members.filter(({ voting }) => voting).length >= 3;
 }
 
 function transfer(cluster, from, to) {

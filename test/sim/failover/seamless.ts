@@ -4,6 +4,7 @@ import { pass, plain } from '../scene.ts';
 import { outage } from './outages.ts';
 
 const OUTAGES = 5;
+const COUNTERS = ['n1', 'n2', 'n3'];
 const INCREMENT = "return redis.call('INCR', KEYS[1])";
 
 /** Clients without retries on one node that lives. Each knows the reply that it must get. */
@@ -19,11 +20,38 @@ class Clients {
   streamed = [];
   published = 0;
   heard = [];
+  /** By counter: the values that it had before and after each snapshot that the node has loaded. */
+  skips = new Map();
 
   constructor(cluster, home) {
     this.cluster = cluster;
     this.home = home;
     this.random = cluster.simulation.random;
+    this.watchSnapshots();
+  }
+
+  watchSnapshots() {
+    const { server } = this.home;
+    const count = (key) => Number(server.node.replica.keyspace.database(0).peek(key) ?? 0);
+    const { outcomes } = server.node.replica;
+    const restore = outcomes.restore.bind(outcomes);
+    let before = null;
+    outcomes.restore = (...args) => {
+      before ??= COUNTERS.map(count);
+      restore(...args);
+    };
+    server.events.loaded.add(() => {
+      if (before === null) return;
+      for (const [i, key] of COUNTERS.entries())
+        this.skips.set(key, [...(this.skips.get(key) ?? []), [before[i], count(key)]]);
+      before = null;
+    });
+  }
+
+  /** Whether a snapshot took the node past the write that follows a read of this value in its pipeline. */
+  isSkipped([name, key], value) {
+    const isPassed = ([before, after]) => before <= Number(value) && Number(value) < after;
+    return name === 'GET' && this.skips.get(key)?.some(isPassed) === true;
   }
 
   connect(greeting = [], push = undefined) {
@@ -36,13 +64,11 @@ class Clients {
 
   /** `expected`: a value, or a function that takes any reply but an error. */
   send(client, words, expected, done = () => {}) {
-    const { snapshots } = this;
     client.send(words, (outcome) => {
       this.replies++;
       const reply = outcome.kind === 'reply' ? plain(outcome.reply) : outcome.reason;
       const isValue = outcome.kind === 'reply' && outcome.reply?.kind !== 'error';
-      // A snapshot has no moment between a read and the write after it.
-      const isSkipped = reply === 'TIMEOUT' && words[0] === 'GET' && this.snapshots > snapshots;
+      const isSkipped = reply === 'TIMEOUT' && this.isSkipped(words, expected);
       if (typeof expected === 'function' && isValue) expected(reply);
       else if (JSON.stringify(reply) !== JSON.stringify(expected) && !isSkipped) {
         const at = this.cluster.simulation.now;
@@ -139,7 +165,7 @@ class Clients {
 }
 
 /** The keys of the clients. */
-export const KEYS = ['n1', 'n2', 'n3', 'jobs', 'log'];
+export const KEYS = [...COUNTERS, 'jobs', 'log'];
 
 /** A snapshot every few entries, sent in small chunks, some of them slow. */
 function checkpointOptions(random) {
@@ -156,12 +182,12 @@ function oneGroup(simulation, options) {
   return new CheckedCluster(simulation, simulation.random.chance(0.7) ? 3 : 5, options);
 }
 
-/** One run: every outage ends within the hold time, so the clients must see nothing but slow replies. */
+/** One run: a majority is back within the hold time, so the clients must see nothing but slow replies. */
 export function seamless(seed, makeCluster = oneGroup) {
   const simulation = new Simulation({ seed });
   const { random } = simulation;
   const cluster = makeCluster(simulation, [
-    ...['--raft.follower-proxy', 'yes', '--raft.election-hold', '15000'],
+    ...['--raft.follower-proxy', 'yes'],
     ...['--raft.follower-reads', random.chance(0.4) ? 'yes' : 'no'],
     ...(random.chance(0.4) ? checkpointOptions(random) : []),
   ]);
@@ -169,7 +195,7 @@ export function seamless(seed, makeCluster = oneGroup) {
   cluster.form();
   const home = cluster.node(random.below(cluster.nodes.length));
   const clients = new Clients(cluster, home);
-  for (const id of [1, 2, 3]) clients.counter(`n${id}`, id === 1 ? '3' : '2');
+  for (const key of COUNTERS) clients.counter(key, key === 'n1' ? '3' : '2');
   clients.queue();
   clients.stream();
   clients.messages();

@@ -96,6 +96,28 @@ t.test('replies survive a snapshot, a restart of its maker, and a change of lead
   t.equal(s.cluster.ask(s.relayed, ['GET', 'n']), '1');
 });
 
+t.test('a read is a TIMEOUT only if a snapshot skips the write behind it', async (t) => {
+  const s = failoverScene(5);
+  deafen(s);
+  const sent = ['GET', 'INCR', 'GET'].map((name) => new Pending(s.relayed, name, 'n'));
+  pass(s.cluster, 100);
+  // From here on no node that lives has the reply of the first read, or the data to repeat it.
+  compact(s, s.leader, s.third);
+  killLeader(s);
+  t.same(repliesOf(s, ...sent), ['TIMEOUT', 1, '1']);
+  t.equal(snapshotsReceived(s.home), 1);
+});
+
+t.test('a majority that is back at the end of the hold time is waited for', async (t) => {
+  const s = failoverScene(5);
+  for (const node of [s.leader, s.third]) node.crash('kill');
+  pass(s.cluster, 5000);
+  const write = new Pending(s.relayed, 'INCR', 'n');
+  pass(s.cluster, 2999);
+  s.leader.restart();
+  t.same(repliesOf(s, write), [1]);
+});
+
 t.test(
   'a reply too large for a snapshot is a TIMEOUT, and the write is not repeated',
   async (t) => {
