@@ -191,7 +191,8 @@ export function seamless(seed, makeCluster = oneGroup) {
     ...['--raft.follower-reads', random.chance(0.4) ? 'yes' : 'no'],
     ...(random.chance(0.4) ? checkpointOptions(random) : []),
   ]);
-  cluster.expects = (_, [name]) => name === 'INCRBY';
+  // The clients judge these.
+  cluster.expects = (_, [name]) => name === 'INCRBY' || name === 'GET';
   cluster.form();
   const home = cluster.node(random.below(cluster.nodes.length));
   const clients = new Clients(cluster, home);
