@@ -307,6 +307,9 @@ class Restoring {
 
 /** Gives a finished log its name, which makes its folder that of a node. */
 export function publishLog(files: Files, building: string, path: string): void {
+  // It was about the folder's former node, and would keep the new one from serving.
+  const quarantine = `${path}.quarantined`;
+  if (files.exists(quarantine)) files.remove(quarantine);
   files.rename(building, path);
   if (files.exists(`${building}.idx`)) files.rename(`${building}.idx`, `${path}.idx`);
   files.syncDirectory(folderOf(path));

@@ -151,6 +151,20 @@ t.test('a folder that is somebody’s is left alone, or put aside', async (t) =>
   t.match(alone.error, `${dir}/redisraft.db is already present`);
 });
 
+t.test(
+  'a restored node is not under the quarantine of the node that was in its folder',
+  async (t) => {
+    const dir = path.join(folder, 'quarantined');
+    await nodeFolder(dir);
+    const mark = path.join(dir, 'redisraft.db.quarantined');
+    writeFileSync(mark, '');
+    t.equal((await admin(['restore', '--dir', dir, backup])).status, 1);
+    t.ok(existsSync(mark));
+    t.equal((await admin(['restore', '--force', '--dir', dir, backup])).status, 0);
+    t.notOk(existsSync(mark));
+  },
+);
+
 t.test('a damaged backup is refused before anything is made', async (t) => {
   const bytes = readFileSync(backup);
   const damaged = path.join(folder, 'damaged');
