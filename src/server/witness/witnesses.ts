@@ -7,13 +7,12 @@ import type { Fields } from '../local/info-sections.ts';
 import type { Node } from '../node/node.ts';
 import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
 import { Hosting } from './hosting.ts';
+import { Leftovers } from './leftovers.ts';
 import { Placement } from './placement.ts';
 import type { Directory } from './placement-rules.ts';
 
 /** Milliseconds for which a group may be fragile without a warning: a node may be about to join. */
 const WARNING_DELAY = 30_000;
-/** Milliseconds without a leader after which a hosted witness checks whether it is still wanted. */
-const LEADERLESS_DELAY = 10_000;
 
 const NO_WITNESS: string =
   'This group has two voters and no witness, so it stops when either fails. Join a third node, ' +
@@ -28,15 +27,13 @@ export class Witnesses {
   readonly #server: WitnessHost;
   /** Why the group does not survive the loss of a node, and when to log that; null: no warning is due. */
   #warning: { readonly text: string; at: number } | null = null;
-  /** Since when hosted witnesses have had no leader. */
-  readonly #leaderlessAt: WeakMap<HostedWitness, number> = new WeakMap();
 
   constructor(server: WitnessHost & { readonly groups: { readonly store: SlotStore } }) {
     this.#server = server;
     this.hosted = new Hosting(server);
     const directory = (): Directory | null => server.groups.store.view?.state ?? null;
     new Placement(server, directory);
-    server.events.tick.add(() => this.#lookAtLeaderless(directory()));
+    new Leftovers(server, this.hosted, directory);
     server.events.memberTick.add((replica) => this.#warnIfFragile(replica));
     server.config.onChange(() => {
       if (server.settings.raftWitness) server.node.member?.reconfigure();
@@ -47,22 +44,6 @@ export class Witnesses {
   /** The hosted witness of a cluster, if it runs. */
   nodeOf(clusterId: string): Node | undefined {
     return this.hosted.get(clusterId)?.node;
-  }
-
-  /** A group that has a leader removes its witness itself, but may fail to tell it. */
-  #lookAtLeaderless(directory: Directory | null): void {
-    const now = this.#server.now();
-    for (const witness of this.hosted.all()) {
-      const since = this.#leaderlessAt.get(witness) ?? now;
-      const isDue = now >= since + LEADERLESS_DELAY;
-      if (witness.node?.member?.leader !== NO_NODE) this.#leaderlessAt.delete(witness);
-      else this.#leaderlessAt.set(witness, isDue ? now : since);
-      if (!isDue || witness.isBusy || !this.#leaderlessAt.has(witness)) continue;
-      const group = directory?.groups.find(({ id }) => id === witness.clusterId);
-      if (group?.status === 'forgotten') witness.archive('its group has left the cluster');
-      else if (group !== undefined)
-        witness.checkMembership(group.nodes.map(({ host, port }) => ({ host, port })));
-    }
   }
 
   #warnIfFragile(replica: Replica): void {

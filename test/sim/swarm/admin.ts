@@ -40,7 +40,7 @@ export async function admin(
   return { status, text, start };
 }
 
-function toolsOn({ world }: SimMachine, lines: string[], password?: string): AdminTools {
+export function toolsOn({ world }: SimMachine, lines: string[], password?: string): AdminTools {
   return {
     world,
     look: world.files,
