@@ -159,8 +159,9 @@ export class Requests {
   /** Whether this node is not in the group, as far as it knows. It must not redirect the caller then. */
   #isOther(group: string): boolean {
     const { view, isAwaited } = this.#parts.store;
-    const { state, replica } = this.#host.node;
-    if (isAwaited || (replica === null && state !== 'uninitialized')) return false;
+    const { state, replica, isAboutToInit } = this.#host.node;
+    const isEmpty = state === 'uninitialized' || isAboutToInit;
+    if (isAwaited || (replica === null && !isEmpty)) return false;
     return (view?.state.self ?? replica?.clusterId) !== group;
   }
 

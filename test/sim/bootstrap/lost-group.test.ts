@@ -86,6 +86,18 @@ t.test(
   },
 );
 
+t.test('a node with raft.init founds no group while it is called as a lost one', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 6 }));
+  const first = s.start(1, ['--raft.init', 'yes']);
+  first.until('it leads', () => first.node(0).leads);
+  s.pass(500);
+  s.link(s.start(1));
+  s.settle();
+  wipe(first);
+  s.pass(5000);
+  checkIdle(t, s, first, /^-NOCLUSTER/);
+});
+
 t.test('with an empty raft.slot-config it serves nothing, though nobody calls', async (t) => {
   const { s, first, other } = twoGroups(3, NO_SLOTS);
   other.crash('kill');
