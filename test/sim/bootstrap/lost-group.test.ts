@@ -107,8 +107,15 @@ t.test('with an empty raft.slot-config it serves nothing, though nobody calls', 
   checkIdle(t, s, first, /^-CLUSTERDOWN/);
 });
 
+t.test('a sharded group that would take slots anew is warned beforehand', async (t) => {
+  const { first, other } = twoGroups(7);
+  const node = first.node(0);
+  t.match(problemsOf(node), [{ level: 'warning', text: /Set raft.slot-config ""/ }]);
+  t.same(problemsOf(other), []);
+});
+
 t.test('a single member that has lost its files joins again, and keeps no mark', async (t) => {
-  const { s, first } = twoGroups(4);
+  const { s, first } = twoGroups(4, NO_SLOTS);
   const node = first.leader();
   loseVolume(node);
   node.restart();

@@ -12,6 +12,9 @@ const LISTEN_MS = 1000;
 const CALL_MEMORY = 5000;
 const WARNING_INTERVAL = 60_000;
 const GROUP_DIGITS = 32;
+const WOULD_CLAIM_SLOTS: string =
+  'would take slots anew if its group lost all files while the other groups are down. Set ' +
+  'raft.slot-config "" in its configuration, and restart it';
 
 /** Whether a node with these settings creates a cluster without a command, once it is empty. */
 export function foundsByItself({ raftPeers, raftInit }: Settings): boolean {
@@ -28,6 +31,9 @@ export class FoundingGuard {
   /** It was called as a member of a sharded cluster since it is empty. */
   #isExpected = false;
   #judged: Configuration | undefined;
+  #hasWarnedOfSlots = false;
+  /** Until when the last call is a group's. Its remedy is logged in preference to a witness's call. */
+  #groupCallUntil = 0;
 
   constructor(server: Shared) {
     this.#server = server;
@@ -44,6 +50,10 @@ export class FoundingGuard {
     const { node, logger } = this.#server;
     if (this.#isExpected) node.markers.unmark('expected');
     this.#isExpected = false;
+    if (!this.#hasWarnedOfSlots && this.#wouldClaimSlots) {
+      this.#hasWarnedOfSlots = true;
+      logger.warning(`This node ${WOULD_CLAIM_SLOTS}`);
+    }
     const configuration = node.member?.raft.configuration;
     if (configuration === this.#judged) return;
     this.#judged = configuration;
@@ -57,6 +67,7 @@ export class FoundingGuard {
     const call = isCalled ? this.#recentCall : null;
     const risk = this.#riskOfFoundingAlone;
     const alarms: Alarm[] = risk === null ? [] : [{ level: 'warning', text: risk }];
+    if (this.#wouldClaimSlots) alarms.push({ level: 'warning', text: WOULD_CLAIM_SLOTS });
     if (call === null || !foundsByItself(this.#server.settings)) return alarms;
     const text = `may have created a second cluster: ${call}. If so, stop it, empty its dir and join it again`;
     return [...alarms, { level: 'critical', text }];
@@ -77,6 +88,13 @@ export class FoundingGuard {
       'would create a second cluster if it lost its files while the other members are down. List all ' +
       'members in raft.peers'
     );
+  }
+
+  get #wouldClaimSlots(): boolean {
+    const { node, settings } = this.#server;
+    if (!foundsByItself(settings) || settings.raftSlotConfig === '') return false;
+    const state = node.replica?.keyspace.slots?.state;
+    return state?.ranges.some(({ group }) => group !== state.self) === true;
   }
 
   get #recentCall(): string | null {
@@ -110,6 +128,7 @@ export class FoundingGuard {
     const name = group.slice(0, GROUP_DIGITS).replace(/[^ -~]/g, '?');
     const text = `a sharded cluster expects its group ${name} at this address. Restore that group, or give it up with RAFT.SLOTS SEIZE`;
     this.#call = { text, at: this.#server.now() };
+    this.#groupCallUntil = this.#call.at + CALL_MEMORY;
     if (this.#isExpected) return;
     this.#isExpected = true;
     const failure = node.markers.mark('expected');
@@ -121,6 +140,7 @@ export class FoundingGuard {
   called(hello: PeerHello): void {
     const { node, logger } = this.#server;
     const at = this.#server.now();
+    if (node.member === null && at < this.#groupCallUntil) return;
     const caller = `${nameOf(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
     this.#call = { text: `${caller} expects its node ${hello.to} at this address`, at };
     if (node.member === null) return;
