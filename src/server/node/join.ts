@@ -1,6 +1,7 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
 import { parseAddress } from '../../commands/raft/address.ts';
+import { encodeCommand } from '../../resp/command-encoder.ts';
 import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import type { Socket, Timer } from '../../world/world.ts';
 import type { Identity } from './member-files.ts';
@@ -16,6 +17,8 @@ export interface Welcome {
 export interface JoinSetup extends RequestSetup {
   /** Tried in order, MOVED targets next. Nodes that may answer differently later are asked again. */
   readonly addresses: readonly HostPort[];
+  /** The only cluster that it may join; absent: that of the addresses. */
+  readonly clusterId?: string;
   readonly id: number;
   readonly self: HostPort;
   /** The member whose place it takes; 0: none, or the one at its address. */
@@ -47,6 +50,13 @@ const PASSING: readonly RegExp[] = [
 /** Every other node of the cluster would say the same. */
 const FINAL = /^ERR node id has already been used/;
 
+export const WHICH_CLUSTER: readonly string[] = ['INFO', 'raft'];
+
+/** The cluster id in the reply to {@link WHICH_CLUSTER}; undefined: there is none. */
+export function clusterIn(info: Reply): string | undefined {
+  return typeof info === 'string' ? /^raft_dbid:(.+)$/m.exec(info)?.[1] : undefined;
+}
+
 /** Asks a cluster to take this node in: sends RAFT.NODE ADD to one address after another. */
 export class Join {
   readonly #setup: JoinSetup;
@@ -55,6 +65,8 @@ export class Join {
   /** Addresses asked in this round; those that may answer differently later are in `#again`. */
   #asked: Set<string> = new Set();
   #again: HostPort[] = [];
+  /** The cluster that has named an address as its leader's. Another cluster may be there by now. */
+  readonly #redirectedBy: Map<string, string> = new Map();
   #socket: Socket | null = null;
   #timer: Timer | null = null;
   /** The last failure of each address, which is not logged again. */
@@ -96,7 +108,7 @@ export class Join {
   }
 
   #try(address: HostPort): void {
-    const { world, id, self, timeoutMs, witness } = this.#setup;
+    const { world, timeoutMs } = this.#setup;
     let isOver = false;
     const done = (why: string): void => {
       if (isOver) return;
@@ -107,22 +119,36 @@ export class Join {
       this.#next();
       socket.destroy();
     };
-    const add = ['RAFT.NODE', 'ADD', String(id), `${self.host}:${self.port}`, 'SECRET'];
-    if (this.#setup.replaces !== 0) add.push('REPLACE', String(this.#setup.replaces));
-    if (witness !== undefined) add.push(witness === 'hosted' ? 'HOSTED' : 'WITNESS');
-    const socket = request(this.#setup, address, add, {
+    const ask = (command: readonly string[], then: (reply: Reply) => void): void => {
+      awaited = then;
+      socket.write(encodeCommand([...command]));
+    };
+    const added = (reply: Reply): void => {
+      const welcome = readWelcome(reply);
+      const refusal = isError(reply) ? reply.text : 'unexpected reply';
+      const refused = (info: Reply): void => {
+        this.#refused(address, refusal, clusterIn(info));
+        done(refusal);
+      };
+      if (welcome !== null) {
+        isOver = true;
+        this.#joined(address, welcome);
+      } else if (refusal.startsWith('MOVED ')) ask(WHICH_CLUSTER, refused);
+      else refused(null);
+    };
+    const expected = this.#setup.clusterId ?? this.#redirectedBy.get(nameOf(address));
+    const identified = (info: Reply): void => {
+      // A login that may not read INFO cannot tell, unless it could at the node that redirected it.
+      const isUnknown = isError(info) && !this.#redirectedBy.has(nameOf(address));
+      if (isUnknown || clusterIn(info) === expected) ask(this.#addCommand(), added);
+      else if (isError(info)) done(info.text);
+      else done(`these nodes belong to cluster ${clusterIn(info) ?? 'none'}, not ${expected}`);
+    };
+    let awaited = expected === undefined ? added : identified;
+    const first = expected === undefined ? this.#addCommand() : WHICH_CLUSTER;
+    const socket = request(this.#setup, address, first, {
       answered: (reply) => {
-        if (isError(reply)) {
-          this.#refused(address, reply.text);
-          done(reply.text);
-          return;
-        }
-        const welcome = readWelcome(reply);
-        if (welcome === null) done('unexpected reply');
-        else if (!isOver) {
-          isOver = true;
-          this.#joined(address, welcome);
-        }
+        if (!isOver) awaited(reply);
       },
       closed: done,
     });
@@ -134,10 +160,20 @@ export class Join {
     });
   }
 
-  #refused(address: HostPort, text: string): void {
+  #addCommand(): string[] {
+    const { id, self, replaces, witness } = this.#setup;
+    const add = ['RAFT.NODE', 'ADD', String(id), `${self.host}:${self.port}`, 'SECRET'];
+    if (replaces !== 0) add.push('REPLACE', String(replaces));
+    if (witness !== undefined) add.push(witness === 'hosted' ? 'HOSTED' : 'WITNESS');
+    return add;
+  }
+
+  /** `clusterId`: that of the node that has refused, if it is known. */
+  #refused(address: HostPort, text: string, clusterId: string | undefined): void {
     const [code, , to = ''] = text.split(' ');
     const moved = code === 'MOVED' ? parseAddress(to) : undefined;
     if (moved !== undefined) {
+      if (clusterId !== undefined) this.#redirectedBy.set(nameOf(moved), clusterId);
       if (!this.#asked.has(nameOf(moved))) this.#queue.unshift(moved);
       // The new leader may have died, and this node may learn of the next one.
       this.#again.push(address);

@@ -185,6 +185,7 @@ export class HostedWitness {
     new Join({
       world,
       addresses,
+      clusterId: this.clusterId,
       id: known ?? this.#node.newNodeId(new Set(), 0),
       self: server.address(),
       witness: 'hosted',

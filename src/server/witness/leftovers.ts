@@ -4,6 +4,7 @@ import { dataMembers } from '../../raft/configuration.ts';
 import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { GroupNode, GroupRecord } from '../../slots/state.ts';
 import { nodeName } from '../groups/slot-store.ts';
+import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { request } from '../node/request.ts';
 import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
 import type { Hosting } from './hosting.ts';
@@ -60,10 +61,10 @@ export class Leftovers {
       socket.destroy();
     };
     const timer = world.timers.after(settings.raftConnectionTimeout, end);
-    const socket = request(setup, { host, port }, ['INFO', 'raft'], {
+    const socket = request(setup, { host, port }, WHICH_CLUSTER, {
       answered: (reply) => {
         end();
-        const clusterId = /^raft_dbid:(.+)$/m.exec(String(reply))?.[1];
+        const clusterId = clusterIn(reply);
         const nodeId = Number(/^raft_node_id:(\d+)$/m.exec(String(reply))?.[1]);
         if (clusterId === undefined || !this.#isLeaderless(witness)) return;
         if (clusterId === witness.clusterId) witness.checkMembership([{ host, port }]);

@@ -67,3 +67,18 @@ t.test('a new group at the address of a lost member is known to all', async (t) 
   t.equal(s.call(s.leader(1), 'RAFT.SLOTS', 'MOVE', self, 15495), 'OK');
   t.equal(s.call(node, 'SET', 'a', '1'), 'OK');
 });
+
+t.test(
+  "a server that is redirected to a dead leader's address joins no other cluster",
+  async (t) => {
+    const s = sharded(1, [3]);
+    const [newcomer] = s.start(1).nodes;
+    const old = s.leader(0);
+    const follower = s.groups[0].nodes.find((node) => node !== old);
+    replace(s, old);
+    s.must(old, 'RAFT.CLUSTER', 'INIT');
+    t.equal(s.call(newcomer, 'RAFT.CLUSTER', 'JOIN', `${follower.address.host}:6379`), 'OK');
+    t.equal(newcomer.server.node.replica.clusterId, follower.server.node.replica.clusterId);
+    t.equal(old.server.node.replica.raft.configuration.members.length, 1);
+  },
+);
