@@ -114,7 +114,10 @@ async function askMember(nodes: Nodes, name: string, address: string): Promise<M
   try {
     const server = await askServer(nodes, address);
     const isIt = server.group === name.slice(0, GROUP_DIGITS) && server.status.raft.nodeId === id;
-    const remedy = server.group === null ? ': it is empty. Name it in cluster balance' : '';
+    const remedy =
+      server.group === null
+        ? ': it is empty. Name it in cluster balance while its group has a leader'
+        : '';
     return { id, address, server: isIt ? server : `${address} is no longer this node${remedy}` };
   } catch (error) {
     if (!(error instanceof Unreachable)) throw error;
