@@ -87,7 +87,7 @@ export class Node extends SimNode {
 
 /** A Raft group, as of the latest entry that any of its nodes has applied. */
 export class Group {
-  readonly id: string;
+  readonly clusterId: string;
   /** Null: it is not sharded. */
   slots: SlotView | null = null;
   isImporting = false;
@@ -102,7 +102,12 @@ export class Group {
 
   constructor(fleet: Fleet, id: string) {
     this.#fleet = fleet;
-    this.id = id;
+    this.clusterId = id;
+  }
+
+  /** In slot maps. A restore keeps it. */
+  get id(): string {
+    return this.slots?.state.self ?? this.clusterId;
   }
 
   get name(): string {
@@ -122,7 +127,7 @@ export class Group {
   /** The running members, hosted witnesses included. */
   get members(): Replica[] {
     const all = this.#fleet.nodes.flatMap(({ members }) => members);
-    return all.filter(({ clusterId }) => clusterId === this.id);
+    return all.filter(({ clusterId }) => clusterId === this.clusterId);
   }
 
   get hasMajority(): boolean {
@@ -187,8 +192,11 @@ export class Fleet {
     return [...this.#groups.values()].filter(({ isLost, isGone }) => !isLost && !isGone);
   }
 
+  /** Those that have not been restored. */
   get lostGroups(): Group[] {
-    return [...this.#groups.values()].filter(({ isLost }) => isLost);
+    const { groups } = this;
+    const lost = [...this.#groups.values()].filter(({ isLost }) => isLost);
+    return lost.filter(({ id }) => !groups.some((group) => group.id === id));
   }
 
   /** Without a process yet. */

@@ -1,4 +1,6 @@
 /** A backup at any moment, restored beside the cluster. It must serve what was there, and keep it. */
+import { DONE, PARTIAL } from '../../../../src/admin/tools.ts';
+import type { SlotState } from '../../../../src/slots/state.ts';
 import type { Files } from '../../../../src/world/world.ts';
 import { put } from '../../../redis-files/fixture.ts';
 import type { SimMachine } from '../../machine/sim-machine.ts';
@@ -7,7 +9,7 @@ import { admin, type Ran } from '../admin.ts';
 import { counterKey, newHistory } from '../clients/counters.ts';
 import { anyNode } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
-import type { Node } from '../fleet.ts';
+import type { Group, Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import { anyScale } from '../random.ts';
 import type { Run } from '../run.ts';
@@ -75,6 +77,39 @@ async function examine(
     const history = run.state(newHistory);
     if (run.keys.isCurrent(key)) history.record(run, ++history.clients, intent, read);
   }
+}
+
+interface Saved {
+  readonly machine: SimMachine;
+  /** The group's slot map during the backup. */
+  readonly state: SlotState | undefined;
+}
+
+/** Null: it has failed, or the slot map has changed meanwhile. */
+export async function saveGroup(run: Run, group: Group): Promise<Saved | null> {
+  const { leader, slots } = group;
+  if (leader === undefined || slots === null) return null;
+  const machine = run.newMachine('admin');
+  const { status } = await admin(run, ['backup', '--from', leader.at, 'backup'], { machine });
+  const isWritten = status === DONE || status === PARTIAL;
+  return isWritten && group.slots?.state === slots.state ? { machine, state: slots.state } : null;
+}
+
+/** docs/sharding.md, "When a group is lost": its backup takes its place. */
+export async function restoreGroup(run: Run, { machine }: Saved): Promise<void> {
+  const node = run.addNode();
+  const args = ['restore', '--dir', 'new', '--addr', node.at, 'backup'];
+  node.isRetired = true;
+  const { status, text } = await admin(run, args, { machine });
+  if (status !== DONE) return run.fail('recovery', `a backup cannot be restored: ${text}`);
+  copyFolder(machine, 'new', node.machine.world.files, '');
+  node.isRetired = false;
+  node.boot();
+  run.conditions.mark('outage');
+  await run.tasks.until(() => node.leads && node.group?.slots, START);
+  const live = run.fleet.groups.find((group) => group !== node.group && group.slots)?.leader;
+  if (live !== undefined) await admin(run, ['cluster', 'create', live.at, node.at]);
+  run.count('groups restored');
 }
 
 export const backup: Feature = {

@@ -21,7 +21,9 @@ export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): 
   if (running > 0 || run.now < endedAt + REMOVAL) return false;
   if (!nodes.every(({ isVoter, isWitness }) => isVoter || isWitness)) return false;
   return run.fleet.groups.every((group) => {
-    const lost = nodes.flatMap(({ members }) => members).filter((m) => m.clusterId === group.id);
+    const lost = nodes
+      .flatMap(({ members }) => members)
+      .filter((m) => m.clusterId === group.clusterId);
     const data = group.members.filter((member) => !member.isWitness && !lost.includes(member));
     const survives = 2 * lost.length < group.voters.length && data.length > 0;
     return group.isWhole && (group === except || survives);

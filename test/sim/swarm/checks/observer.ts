@@ -90,10 +90,14 @@ export class Observer {
 /** Whether a group waits for a lost one, or does not know a living one. */
 function hasStrangers({ groups, lostGroups }: Fleet): boolean {
   const knows = ({ slots }: Group, { id }: Group): boolean => slots?.group(id)?.status === 'active';
+  const reaches = ({ slots }: Group, other: Group): boolean =>
+    slots
+      ?.group(other.id)
+      ?.nodes.some(({ host }) => other.nodes.some(({ address }) => address.host === host)) === true;
   return groups.some(
     (group) =>
       lostGroups.some((lost) => knows(group, lost)) ||
-      groups.some((other) => other !== group && !knows(group, other)),
+      groups.some((other) => other !== group && !(knows(group, other) && reaches(group, other))),
   );
 }
 

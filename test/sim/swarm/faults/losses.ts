@@ -1,6 +1,7 @@
 /** Disks that are gone for good, and addresses that other servers take over. */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
+import { restoreGroup, saveGroup } from '../actions/backups.ts';
 import { isSafeToLose, repairMembers } from '../actions/members.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -64,7 +65,9 @@ export const reusedAddress: Feature = {
   },
   async repair(run) {
     for (const node of run.fleet.all.filter(({ isForeign, group }) => isForeign && group)) {
-      const ours = new Set([...run.fleet.groups, ...run.fleet.lostGroups].map(({ id }) => id));
+      const ours = new Set(
+        [...run.fleet.groups, ...run.fleet.lostGroups].map(({ clusterId }) => clusterId),
+      );
       const joined = node.members.find(({ clusterId }) => ours.has(clusterId));
       if (joined !== undefined || (node.replica?.keyspace.size ?? 0) > 0)
         run.fail('holder', `${node.name} is in another cluster, and has data of this one`);
@@ -88,8 +91,9 @@ export const lostGroup: Feature = {
   async run(run, random) {
     const { fleet } = run;
     const group = anyGroup(run, random);
+    const saved = group && random.chance(0.4) ? await saveGroup(run, group) : null;
     const others = fleet.groups.filter((other) => other !== group && other.slots !== null);
-    if (group === undefined || others.length === 0 || fleet.lostGroups.length > 0) return;
+    if (group?.isLost !== false || others.length === 0 || fleet.lostGroups.length > 0) return;
     const { nodes } = group;
     if (!isSafeToLose(run, nodes, group)) return;
     run.keys.destroy((slot) => isAtStake(fleet, group, slot));
@@ -103,6 +107,9 @@ export const lostGroup: Feature = {
     );
     if (mayClaim) await fence(run, nodes);
     await Promise.all(returns);
+    // A backup is of use only if no slot has moved to or from the group since.
+    const isCurrent = group.slots?.state === saved?.state && !group.slots?.isMoving;
+    if (saved !== null && isCurrent) await restoreGroup(run, saved);
   },
 };
 
@@ -123,13 +130,14 @@ async function fence(run: Run, nodes: readonly Node[]): Promise<void> {
   }
 }
 
-/** Servers with `raft.peers` have formed a new group, which knows no other. */
+/** A restored group, or one that servers with `raft.peers` have formed anew, can call no other. */
 async function linkGroups(run: Run): Promise<void> {
-  const [main, ...others] = run.fleet.groups.toSorted(
-    (a, b) => (b.slots?.state.groups.length ?? 0) - (a.slots?.state.groups.length ?? 0),
-  );
-  for (const { id, leader } of others) {
-    if (leader && main.leader && main.slots?.group(id) === undefined)
+  const known = ({ slots }: Group): number =>
+    slots?.state.groups.filter(({ nodes }) => nodes.length > 0).length ?? 0;
+  const [main, ...others] = run.fleet.groups.toSorted((a, b) => known(b) - known(a));
+  for (const { id, leader, slots } of others) {
+    const isRestored = slots?.state.groups.some(({ nodes }) => nodes.length === 0);
+    if (leader && main.leader && (isRestored || main.slots?.group(id) === undefined))
       await run.ask(leader, 'CLUSTER', 'MEET', main.leader.address.host, '6379');
   }
 }
