@@ -161,7 +161,9 @@ jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= 
 	@$(JEPSEN) $(if $(HELP),--help)
 
 jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD=all)
-	@$(JEPSEN) --time 10 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition
+	@# On a slow machine a short run may prove nothing (status 3). A longer one must.
+	@run() { $(JEPSEN) --time $$1 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition; }; \
+	  run 10 || { [ $$? = 3 ] && run 30; }
 
 jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions, kills and lost disks (TIME=60 WORKLOAD=)
 	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,members-wipe

@@ -49,6 +49,7 @@ export const LONG: readonly string[] = [
   'sim/scenes/hostile-scripts',
   'sim/scenes/links',
   'sim/scenes/newcomers',
+  'sim/scenes/passing-states',
   'sim/scenes/tracking',
   'sim/scenes/walks',
   'sim/scripts/determinism',
