@@ -47,7 +47,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   storage: [flood, snapshot, backup, crash, absence, relay, fullDisk, failingSnapshots],
   sharding: [
     ...[transactions, readers, locks, families, modelled],
-    ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition],
+    ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition, lostGroup],
   ],
   migration: [readers, importFile, halfImport, follow, backup, move, addGroup, status, crash],
   members: [

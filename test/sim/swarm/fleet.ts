@@ -13,6 +13,8 @@ export class Node extends SimNode {
   settings: Settings;
   /** It is no part of the cluster under test: a source, a restored copy, a stranger. */
   isForeign = false;
+  /** It has been seen as the leader. */
+  hasLed = false;
   /** It stays down. */
   isRetired = false;
   /** The group that it was last seen in. */
@@ -224,6 +226,7 @@ export class Fleet {
   poll(): void {
     for (const node of this.nodes) {
       const member = node.machine.running ? node.server?.node.member : null;
+      node.hasLed ||= node.leads;
       if (member) node.group = this.#group(member.clusterId);
     }
     for (const group of this.groups) {

@@ -12,6 +12,7 @@ const SHAPES: readonly Shape[] = [
   { groups: [2], witness: true },
   { groups: [2], witness: true },
   { groups: [1, 1] },
+  { groups: [1, 1], peers: 'grown' },
   { groups: [2, 2] },
   { groups: [3, 1] },
   { groups: [3, 1], peers: 'grown' },

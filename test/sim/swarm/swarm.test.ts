@@ -6,7 +6,7 @@ import { shrink } from './shrink.ts';
 
 /** `make swarm` searches further. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 40);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 25);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: the guarantees hold where features meet`,

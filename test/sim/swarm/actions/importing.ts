@@ -73,7 +73,7 @@ export const halfImport: Feature = {
     const leader = anyGroup(run, random)?.leader;
     if (leader === undefined) return;
     await run.ask(leader, 'RAFT.LOAD', 'BEGIN', `${random.uint32()}`, 'REPLACE');
-    await run.hold(duration(random));
+    await run.hold(random.below(10_000));
     await abort(run, random);
   },
 };

@@ -7,7 +7,7 @@ import { anyGroup, anyNode } from '../faults/targets.ts';
 import type { Draft, Feature } from '../feature.ts';
 import type { Group } from '../fleet.ts';
 import { GAP, slotOf, TAGS } from '../keys.ts';
-import { anyScale, between, pick } from '../random.ts';
+import { anyScale, between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import { clockOffset } from '../shapes.ts';
@@ -163,16 +163,20 @@ export const removeGroup: Feature = {
 export const claim: Feature = {
   name: 'claim',
   chance: 1,
+  weight: 4,
   fits: ({ shape }) => shape.gap === true,
   async run(run, random) {
-    const ask = async (): Promise<unknown> => {
-      await run.sleep(random.chance(0.5) ? 0 : anyScale(random, 1, 100));
-      const node = anyNode(run, random);
-      return (
-        node?.isVoter && run.ask(node, 'CLUSTER', 'ADDSLOTSRANGE', `${GAP.first}`, `${GAP.last}`)
-      );
+    const ask = async ({ nodes }: Group): Promise<void> => {
+      await run.sleep(random.chance(0.7) ? 0 : anyScale(random, 1, 100));
+      const node = pick(random, nodes);
+      if (node?.isVoter)
+        await run.ask(node, 'CLUSTER', 'ADDSLOTSRANGE', `${GAP.first}`, `${GAP.last}`);
     };
-    await Promise.all(Array.from({ length: between(random, 1, 3) }, ask));
+    await Promise.all(
+      shuffled(random, run.fleet.groups)
+        .slice(0, between(random, 1, 3))
+        .map(ask),
+    );
   },
 };
 

@@ -52,10 +52,12 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   const held = (conditions: readonly Condition[]): boolean =>
     run.conditions.held(conditions, start, end);
   const isMember = context.wasVoter && node.isVoter;
+  const redirects = !isMember || node.server?.settings.raftFollowerProxy !== true;
+  // Without proxying, a former leader disconnects its clients, so that they look for the new one.
+  if (text === 'connection closed' && redirects && node.hasLed && !node.leads) return true;
   if (!isAnswered) return text === 'client closed' || !isMember || held(['outage', 'no-holder']);
   // The error that caused it was judged when its command was queued.
   if (text === `${ABORTED} previous errors.`) return true;
-  const redirects = !isMember || node.server?.settings.raftFollowerProxy !== true;
   if (text.startsWith('MOVED ') && redirects) return true;
   if (!isMember && /^(NOCLUSTER|LOADING|CLUSTERDOWN|NOTLEADER) /.test(text)) return true;
   const excuse = EXCUSES.find(([pattern]) => pattern.test(text));

@@ -8,6 +8,7 @@ import { ReplyWriter } from '../../../../src/resp/encoder.ts';
 import { BalsaSide } from '../../../conformance/balsa-side.ts';
 import { sameReply } from '../../../conformance/comparison.ts';
 import { type Decoded, decode, shown as replyText } from '../../../conformance/decode.ts';
+import type { Step } from '../../../conformance/generator.ts';
 import { randomSteps } from '../../../conformance/sequence.ts';
 import { stateCommands } from '../../../conformance/state.ts';
 import { errorsIn } from '../checks/errors.ts';
@@ -53,6 +54,12 @@ class Owned {
 
 const newOwned = (): Owned[] => [];
 
+/** No model predicts random choices, or the ids that a stream takes from the clock. */
+function isPredictable({ commands, free, valid }: Step): boolean {
+  const usesClock = commands.some((words) => /^xadd$/i.test(words[0]) && words.includes('*'));
+  return free === undefined && valid === undefined && !usesClock;
+}
+
 function decoded({ reply }: Result): Decoded {
   const writer = new ReplyWriter();
   writer.write(reply, 2);
@@ -93,12 +100,11 @@ class Owner {
     return owned;
   }
 
-  /** Steps with random results are left out: no model predicts them. */
   #next(): Words {
     while (this.#steps.length === 0) {
       const has = (name: string): boolean => isPlainCommand(name) && !NOT_MODELLED.test(name);
       const steps = randomSteps(this.#random, { steps: 200, comparable: true, newer: true, has });
-      const fixed = steps.filter(({ free, valid }) => free === undefined && valid === undefined);
+      const fixed = steps.filter(isPredictable);
       this.#steps = unwrapped(fixed.flatMap(({ commands }) => commands)).reverse();
     }
     return this.#steps.pop() as Words;

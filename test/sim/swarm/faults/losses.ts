@@ -91,11 +91,12 @@ export const lostGroup: Feature = {
   async run(run, random) {
     const { fleet } = run;
     const group = anyGroup(run, random);
+    await run.tasks.until(() => group && isSafeToLose(run, group.nodes, group), 2000, 100);
     const saved = group && random.chance(0.4) ? await saveGroup(run, group) : null;
     const others = fleet.groups.filter((other) => other !== group && other.slots !== null);
     if (group?.isLost !== false || others.length === 0 || fleet.lostGroups.length > 0) return;
     const { nodes } = group;
-    if (!isSafeToLose(run, nodes, group)) return;
+    if (run.isCalming || !isSafeToLose(run, nodes, group)) return;
     run.keys.destroy((slot) => isAtStake(fleet, group, slot));
     group.isLost = true;
     for (const node of nodes) wipe(run, node);
