@@ -41,7 +41,9 @@ async function moveSome(run: Run, random: Prng, source?: Group, target?: Group):
   if (error === '') run.count('slots moved', slots.length);
   const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
   // A move may wait for others, and for a backup.
-  if (excuses !== null && isAnswered && !run.conditions.held(excuses, start))
+  if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return;
+  run.observer.look();
+  if (!run.conditions.held(excuses, start))
     run.fail('error', `${error}, for a move from ${leader.name} at ${start.toFixed(0)} ms`);
 }
 
