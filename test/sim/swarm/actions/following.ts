@@ -1,4 +1,4 @@
-/** A group follows a server under load, and takes over from it. The source is a balsa of one node. */
+/** A group follows a server under load, and takes over from it. The source is a balsa or a Redis. */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { feedValue, Mixer } from '../../../../src/keyspace/digest.ts';
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
@@ -14,6 +14,7 @@ import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
 import { insist } from '../shapes.ts';
+import { RedisSource } from './redis-source.ts';
 
 /** Milliseconds after which all short TTLs of the source have passed. */
 const QUIET = 600;
@@ -79,6 +80,25 @@ async function cutOver(run: Run, group: Group, source: Node, prefix: string): Pr
     run.fail('history', `after the cut-over ${copy}; the source has ${original}`);
 }
 
+async function followRedis(run: Run, random: Prng, group: Group, tag: string): Promise<void> {
+  const source = new RedisSource(run, random, tag);
+  const end = run.now + 1000 + random.below(6000);
+  const writing = source.write(() => run.now > end || run.isCalming);
+  const asked = group.leader && (await run.ask(group.leader, 'REPLICAOF', source.host, '6379'));
+  await writing;
+  const { leader } = group;
+  const era = run.keys.prefix(tag);
+  if (asked?.error !== '' || leader?.replica?.keyspace.isFollowing !== true) return;
+  if ((await run.ask(leader, 'REPLICAOF', 'NO', 'ONE')).value !== 'OK') return;
+  for (const [key, fields] of source.fields) {
+    const { value, error } = await run.ask(leader, 'HKEYS', key);
+    if (error !== '' || run.keys.prefix(tag) !== era) return;
+    if (String((value as string[]).sort()) !== String(fields))
+      run.fail('history', `after the cut-over ${key} has ${value}; the source has ${fields}`);
+  }
+  run.count('cut-overs compared');
+}
+
 export const follow: Feature = {
   name: 'follow',
   chance: 0.25,
@@ -92,6 +112,11 @@ export const follow: Feature = {
     );
     if (group === undefined || tag === undefined || followers.has(group)) return;
     followers.add(group);
+    if (random.chance(0.4)) {
+      await followRedis(run, random, group, tag);
+      followers.delete(group);
+      return;
+    }
     const source = await startSource(run);
     const prefix = `{${tag}}${source.name}:`;
     const end = run.now + 1000 + random.below(6000);

@@ -81,12 +81,13 @@ export async function repairMembers(run: Run): Promise<void> {
     const { leader } = group;
     const members = leader?.replica?.raft.configuration.members;
     if (leader === undefined || members === undefined) continue;
-    for (const { id, host, isWitness } of members) {
+    for (const { id, host, isHosted } of members) {
       const node = run.fleet.at(host);
       const isUndecided =
         !node?.machine.running || !/^(up|uninit)/.test(node.server?.node.state ?? '');
       if (isUndecided || node.members.some(({ self }) => self === id)) continue;
-      if (isWitness && !node.isWitness && group.slots !== null) continue;
+      // The group places such a witness anew by itself.
+      if (isHosted) continue;
       if (node.isEmpty && !node.isForeign) {
         if (run.isCalming || !('raft.peers' in node.settings)) await joinTo(run, node, group);
       } else await removing(run, () => run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`));

@@ -42,6 +42,7 @@ class Owned {
   readonly model = new BalsaSide(2, NOW);
   /** These may have run as well, or not. */
   doubtful: readonly Words[] | null = null;
+  isAbandoned = false;
 
   constructor(prefix: string) {
     this.prefix = prefix;
@@ -112,7 +113,11 @@ class Owner {
 
   async round(): Promise<void> {
     const random = this.#random;
-    if (this.#owned.doubtful !== null || !this.#run.keys.isCurrent(this.#owned.prefix)) {
+    if (
+      this.#owned.doubtful !== null ||
+      this.#owned.isAbandoned ||
+      !this.#run.keys.isCurrent(this.#owned.prefix)
+    ) {
       this.#owned = this.#newKeys();
       this.#connection.close();
     }
@@ -145,7 +150,11 @@ class Owner {
     // A replica runs a transaction of scripts, and refuses each of their writes.
     const isDone =
       last.kind === 'done' && !errorsIn(last.reply).some((e) => e.startsWith('READONLY'));
-    if (!isDone) this.#connection.close();
+    // Part of it may have run, so the model is of no more use.
+    const isPartial = last.kind === 'done' && errorsIn(last.reply).some((e) => e.startsWith('OOM'));
+    if (isPartial) this.#owned.isAbandoned = true;
+    if (!isDone || isPartial) this.#connection.close();
+    if (isPartial) return null;
     return isDone ? last : null;
   }
 
@@ -189,8 +198,8 @@ export const modelled: Feature = {
     return repeat(run, random, 40, () => owner.round());
   },
   async check(run) {
-    for (const { prefix, model, doubtful } of run.state(newOwned)) {
-      if (!run.keys.isCurrent(prefix)) continue;
+    for (const { prefix, model, doubtful, isAbandoned } of run.state(newOwned)) {
+      if (isAbandoned || !run.keys.isCurrent(prefix)) continue;
       const { db } = model;
       let found = await difference(run, model);
       if (found !== null && doubtful !== null) {
