@@ -109,7 +109,10 @@ export class Connection {
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
     const results = await this.#exchange([login, ...(greeting?.() ?? [])]);
-    const failed = results.find(({ error }) => error !== '');
+    // While it was connecting, another cluster may have taken the address.
+    const failed = this.isOpen
+      ? results.find(({ error }) => error !== '')
+      : { ...results[0], error: 'gone' };
     if (failed !== undefined) this.close();
     return failed;
   }
