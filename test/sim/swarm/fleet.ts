@@ -134,7 +134,8 @@ export class Group {
 
   get hasMajority(): boolean {
     const running = this.members.filter(({ self }) => this.voters.some(({ id }) => id === self));
-    return 2 * running.length > this.voters.length;
+    // One that has never had a leader is still being founded.
+    return this.voters.length === 0 || 2 * running.length > this.voters.length;
   }
 
   /** All its members run, vote and are nearly up to date, and no change of members is under way. */

@@ -14,3 +14,16 @@ export function checkHolders(run: Run, group: Group): void {
     run.fail('holder', `groups ${group.name} and ${other.name} both serve ${formatRanges(both)}`);
   }
 }
+
+/** A group without a slot map serves every slot, so no other may have one. */
+export function checkUnsharded(run: Run): void {
+  const { groups } = run.fleet;
+  const other = groups.find(({ slots }) => slots !== null && served(slots.state).length > 0);
+  if (other === undefined) return;
+  for (const { name, slots, leader } of groups) {
+    if (slots !== null || leader?.replica?.servesReads !== true) continue;
+    const { founding, quarantine } = leader.server.groups;
+    if (leader.replica.keyspace.slots === null && !founding.isPending && !quarantine.refusal)
+      run.fail('holder', `group ${name} serves all slots, also those of ${other.name}`);
+  }
+}

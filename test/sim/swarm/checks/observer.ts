@@ -5,6 +5,7 @@ import { logExcess } from '../../disks/bound/log-size.ts';
 import { POLL } from '../conditions.ts';
 import type { Fleet, Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
+import { checkUnsharded } from './holders.ts';
 
 /** Of `maxmemory`. A command, or a move, may need the rest. */
 const NEARLY_FULL = 0.7;
@@ -24,6 +25,7 @@ export class Observer {
 
   #poll(): void {
     this.look();
+    checkUnsharded(this.#run);
     for (const node of this.#run.fleet.all) this.#supervise(node);
     this.#run.simulation.after(POLL, () => this.#poll());
   }
