@@ -11,16 +11,20 @@ import {
   type News,
   type SlotState,
 } from '../../slots/state.ts';
+import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
 import type { Calls } from './calls/calls.ts';
+import type { CallOptions } from './calls/group-client.ts';
 import { ALL_SLOTS, type Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
-import { newsText, readNews } from './messages.ts';
+import { type NewsMessage, newsText, readNews } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import { ownNodes } from './own-record.ts';
 import type { SlotStore } from './slot-store.ts';
 
-/** Least milliseconds between two calls of a group to which there is no connection. */
+/** Least milliseconds between two calls of a group that may have lost its files. */
 const RECALL_INTERVAL = 500;
+/** So short that a call is not repeated. */
+const ONE_ATTEMPT: CallOptions = { timeout: 1 };
 /** For so many intervals of exchange a dispute is reported. One that lasts is heard of in each. */
 const DISPUTE_INTERVALS = 3;
 
@@ -32,6 +36,8 @@ interface Contact {
   toldAt: number;
   isBusy: boolean;
   failure: string | null;
+  /** See {@link NewsMessage.wouldClaim}. It is assumed until the group has answered. */
+  wouldClaim: boolean;
 }
 
 /**
@@ -142,17 +148,34 @@ export class Gossip {
         toldAt: 0,
         isBusy: false,
         failure: null,
+        wouldClaim: true,
       };
       this.#contacts.set(id, contact);
       // Nodes that come back empty must hear at once that they are missed, or they may found a cluster.
+      // A power cut closes no connection, so an open one does not show that they are still there.
       const isMissed =
         status === 'active' &&
         (contact.failure === null || contact.failure.startsWith('TIMEOUT')) &&
-        !this.#calls.isConnected(id) &&
+        (contact.wouldClaim || !this.#calls.isConnected(id)) &&
         now >= contact.toldAt + RECALL_INTERVAL;
-      if (!contact.isBusy && (contact.known !== this.#text || now >= contact.dueAt || isMissed))
-        this.#tell(id, contact);
+      if (!contact.isBusy) {
+        if (contact.known !== this.#text || now >= contact.dueAt || isMissed)
+          this.#tell(id, contact);
+      } else if (isMissed && contact.wouldClaim) this.#callEachNode(id, contact);
     }
+  }
+
+  /** Over new connections: TCP repeats an unanswered request at ever longer intervals. */
+  #callEachNode(id: string, contact: Contact): void {
+    contact.toldAt = this.#host.now();
+    const words = ['RAFT.SLOTS', 'NEWS', id, this.#text];
+    for (const address of this.#calls.addresses(id))
+      this.#calls.once(
+        () => [address],
+        words,
+        ONE_ATTEMPT,
+        () => {},
+      );
   }
 
   #tell(id: string, contact: Contact): void {
@@ -176,6 +199,7 @@ export class Gossip {
       if (isError(news)) finish();
       else {
         contact.known = newsText(news);
+        contact.wouldClaim = news.wouldClaim === true;
         this.#takeIn(news, () => {
           finish();
           this.#settle(contact, news);
@@ -194,7 +218,8 @@ export class Gossip {
     else this.#look();
   }
 
-  #takeIn(news: News, done: Done): void {
+  #takeIn({ ranges, groups }: News, done: Done): void {
+    const news = { ranges, groups };
     const { view, decides } = this.#store;
     if (view !== null && decides) this.#noteDispute(view.state, news);
     if (view === null || !decides) done(LEADER_CHANGED);
@@ -225,7 +250,8 @@ export class Gossip {
   heard(news: News, done: Done): void {
     this.#takeIn(news, (reply) => {
       const { view } = this.#store;
-      done(isError(reply) || view === null ? reply : newsText(view.state));
+      if (isError(reply) || view === null) done(reply);
+      else done(newsText(view.state, foundsWithSlots(this.#host.settings)));
     });
   }
 
@@ -288,7 +314,7 @@ export class Gossip {
   }
 }
 
-export function newsIn(reply: Reply): News | ErrorReply {
+export function newsIn(reply: Reply): NewsMessage | ErrorReply {
   if (isError(reply)) return reply;
   return typeof reply === 'string'
     ? readNews(reply)

@@ -14,6 +14,8 @@ export interface Claim {
 export interface NewsMessage extends News {
   /** 0.2 ignores it. */
   readonly claim?: Claim;
+  /** In an answer: if the group lost its files and nobody called it, it would take slots anew. */
+  readonly wouldClaim?: boolean;
 }
 
 /** What the target must have before the source releases anything. */
@@ -73,7 +75,10 @@ const NEWS = object(
     ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
     groups: list(RECORD, MAX_GROUPS),
   },
-  { claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }) },
+  {
+    claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }),
+    wouldClaim: { type: 'boolean' },
+  },
 );
 const PIECE = object(
   {
@@ -130,6 +135,6 @@ export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<Pie
   ({ piece }) => [piece.slots],
 );
 
-export function newsText({ ranges, groups }: News): string {
-  return JSON.stringify({ ranges, groups });
+export function newsText({ ranges, groups }: News, wouldClaim = false): string {
+  return JSON.stringify({ ranges, groups, ...(wouldClaim && { wouldClaim }) });
 }

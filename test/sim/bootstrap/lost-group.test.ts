@@ -98,6 +98,42 @@ t.test('a node with raft.init founds no group while it is called as a lost one',
   checkIdle(t, s, first, /^-NOCLUSTER/);
 });
 
+/** Milliseconds. They fall between the moments at which TCP repeats what got no answer. */
+const ABSENCES = [10, 300, 600, 1100, 1700, 2100, 2700, 3300, 4200, 4700, 5300, 6900, 8200, 12_400];
+
+t.test('it is called in time after a power cut, which closes no connection', async (t) => {
+  for (const absence of ABSENCES) {
+    const s = new ShardedCluster(new Simulation({ seed: absence }));
+    const first = s.start(1, ['--raft.init', 'yes']);
+    first.until('it leads', () => first.node(0).leads);
+    s.pass(500);
+    s.link(s.start(1));
+    s.settle();
+    loseVolume(first.node(0));
+    s.pass(absence);
+    restartAll(first);
+    s.pass(2000);
+    t.ok(first.node(0).server.node.member === null, `no group is founded after ${absence} ms`);
+  }
+});
+
+t.test('so is a member that lists only itself', async (t) => {
+  for (const absence of ABSENCES) {
+    const peers = (i) => ['--raft.peers', i === 0 ? 'node1:6379' : PEERS[1]];
+    const cluster = new SimCluster(new Simulation({ seed: absence }), 3, peers);
+    const { simulation } = cluster;
+    const [first, other] = cluster.nodes;
+    cluster.until('it has grown', () => isFormed(cluster));
+    loseVolume(first);
+    simulation.run(simulation.now + absence);
+    first.restart();
+    simulation.run(simulation.now + 2000);
+    const { clusterId } = other.server.node.member;
+    const joined = first.server.node.member?.clusterId ?? clusterId;
+    t.equal(joined, clusterId, `no cluster is founded after ${absence} ms`);
+  }
+});
+
 t.test('with an empty raft.slot-config it serves nothing, though nobody calls', async (t) => {
   const { s, first, other } = twoGroups(3, NO_SLOTS);
   other.crash('kill');

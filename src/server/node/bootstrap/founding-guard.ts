@@ -21,6 +21,11 @@ export function foundsByItself({ raftPeers, raftInit }: Settings): boolean {
   return raftPeers !== '' || raftInit;
 }
 
+/** Whether such a cluster also takes slots without a command. */
+export function foundsWithSlots(settings: Settings): boolean {
+  return foundsByItself(settings) && settings.raftSlotConfig !== '';
+}
+
 /** Evidence that an empty node is a member that has lost its files, and must not found a cluster. */
 export class FoundingGuard {
   readonly #server: Shared;
@@ -92,7 +97,7 @@ export class FoundingGuard {
 
   get #wouldClaimSlots(): boolean {
     const { node, settings } = this.#server;
-    if (!foundsByItself(settings) || settings.raftSlotConfig === '') return false;
+    if (!foundsWithSlots(settings)) return false;
     const state = node.replica?.keyspace.slots?.state;
     return state?.ranges.some(({ group }) => group !== state.self) === true;
   }
