@@ -6,7 +6,6 @@ import {
   asUnixMs,
   type LogIndex,
   maxIndex,
-  NO_INDEX,
   NO_NODE,
   NO_TERM,
   nextIndex,
@@ -27,9 +26,7 @@ import { awaitImporter } from '../commands/load/state.ts';
 import { movedTo } from '../commands/slots/errors.ts';
 import { StepContext } from '../commands/step.ts';
 import { unwrappedCommand } from '../commands/transactions/wrappers.ts';
-import type { TypeName } from '../keyspace/collection.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { typeName } from '../keyspace/value.ts';
 import type { Configuration } from '../raft/configuration.ts';
 import { Args } from '../resp/args.ts';
 import { parseCommand } from '../resp/command-parser.ts';
@@ -59,13 +56,10 @@ import type { Proposal, Proposals } from './proposals.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { ApplyJournal, EntryId } from './skips/apply-journal.ts';
 import { skipEntry } from './skips/skip-entry.ts';
+import { WaitRunner } from './wait-runner.ts';
 import type { Waiter, Waiters } from './waiters.ts';
 
-const UNBLOCKED = new ErrorReply(
-  'UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)',
-);
 const SKIPPED = new ErrorReply('ERR log entry skipped by raft.skip-entry');
-const UNBLOCKED_BY_CLIENT = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
 /** Entries applied between two looks at the clock. */
 const SLICE_ENTRIES = 64;
@@ -83,6 +77,7 @@ export class Applier {
   readonly #keyspace: Keyspace;
   readonly #feed: Feed;
   readonly #waiters: Waiters;
+  readonly #waits: WaitRunner;
   readonly #outcomes: Outcomes;
   readonly #context: ApplyContext;
   readonly #args = new Args();
@@ -136,6 +131,11 @@ export class Applier {
     this.#context = new ApplyContext(setup.keyspace, observer, () =>
       setup.journal.expensive(this.#id),
     );
+    this.#waits = new WaitRunner(setup, observer, {
+      applied: () => this.applied,
+      rerun: (waiter) => this.#rerun(waiter),
+      takeSlow: () => this.#takeSlow(),
+    });
     this.#journal = setup.journal;
     this.#onConfiguration = setup.onConfiguration;
     this.#onRound = setup.onRound;
@@ -194,7 +194,7 @@ export class Applier {
     if (skip !== 'entry') this.#keyspace.advance(time, index);
     this.#context.now = this.#keyspace.clock;
     this.#context.index = index;
-    if (this.#waiters.count > 0) this.#timeOut(before);
+    if (this.#waiters.count > 0) this.#waits.timeOut(before);
     if (kind === ENTRY_COMMAND) {
       this.#isSmall = end - start < SMALL_BYTES;
       feed?.recorder.begin(buffer, commandAt, end);
@@ -211,8 +211,8 @@ export class Applier {
       this.#isSkippable = skip !== 'entry';
     }
     if (this.#waiters.count > 0) {
-      if (this.#keyspace.slots !== slots) this.#interruptForeign();
-      this.#serve();
+      if (this.#keyspace.slots !== slots) this.#waits.interruptForeign();
+      this.#waits.serve();
     }
     this.#feed.applied(feed);
     this.#isSkippable = false;
@@ -238,7 +238,7 @@ export class Applier {
   #skip(time: UnixMs, command: Buffer | null): void {
     this.#feed.end();
     skipEntry(this.#keyspace, this.#journal, { id: this.#id, time, command });
-    for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
+    this.#waits.interruptAll();
   }
 
   #command(buffer: Buffer, start: number, end: number, proposal: Proposal | undefined): Reply {
@@ -292,120 +292,28 @@ export class Applier {
       this.#keyspace.entryBytes = unpackLimit(body);
       if (this.#keyspace.feed?.isVolatile === true) this.#keyspace.feed = null;
       // A new term: the nodes of waiting clients may have died. Those that live send their commands again.
-      for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
+      this.#waits.interruptAll();
     } else if (kind === ENTRY_LEVEL) {
       requireSupported(`entry ${index}`, unpackLevel(body));
       this.#keyspace.entryBytes = unpackLimit(body);
       this.#keyspace.raiseLevel(unpackLevel(body));
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
-      const waiter = this.#waiters.get(id);
-      if (waiter === undefined) return;
-      if (how === 'interrupted') this.#interrupt(waiter, null);
-      else this.#end(waiter, how === 'error' ? UNBLOCKED_BY_CLIENT : null);
+      this.#waits.unblock(id, how);
     } else if (kind !== ENTRY_TIME) {
       fail(`entry ${index} has unknown kind ${kind}: upgrade this node`);
     }
   }
 
-  /** Commands that wait in a slot that has left go on where it is now. */
-  #interruptForeign(): void {
-    for (const waiter of [...this.#waiters.all()]) {
-      const db = this.#keyspace.database(waiter.db);
-      if (waiter.keys.some((key) => db.isForeign(key))) this.#interrupt(waiter, UNBLOCKED);
-    }
+  #rerun({ db, command, request }: Waiter): Reply {
+    this.#context.db = this.#keyspace.database(db);
+    return this.#perform(command, request, false);
   }
 
-  /** Ends a wait so that its origin can resume it. Without an origin it ends as by {@link #end}. */
-  #interrupt(waiter: Waiter, error: ErrorReply | null): void {
-    const { origin, command, request } = waiter;
-    if (origin === null) this.#end(waiter, error);
-    else this.#finish(waiter, null, interruption(command.blocking?.position?.(request)));
-  }
-
-  /** Ends a command's wait without running it again; `error` null: as if it had timed out. */
-  #end(waiter: Waiter, error: ErrorReply | null): void {
-    const { command } = waiter;
-    const proposal = this.#resume(waiter);
-    this.#isSlow = this.#stopwatch.stop(command, this.#stopwatch.start(command, true), error);
-    this.#finish(waiter, proposal, error);
-  }
-
-  /** What runs next belongs to the client of a waiting command. */
-  #resume(waiter: Waiter): Proposal | null {
-    const proposal = this.#proposals.parked(waiter.id) ?? null;
-    this.#stopwatch.enter(proposal, NO_INDEX, false);
-    return proposal;
-  }
-
-  /** Only its proposal still has the arguments of a waiting command, so other nodes do not log it. */
-  #finish(waiter: Waiter, proposal: Proposal | null, reply: Reply): void {
-    if (this.#isSlow && proposal !== null) this.#stopwatch.explain([waiter.command.name], proposal);
+  #takeSlow(): boolean {
+    const wasSlow = this.#isSlow;
     this.#isSlow = false;
-    this.#stopwatch.leave();
-    this.#waiters.remove(waiter);
-    const outcome = reply ?? waiter.command.blocking?.timedOut ?? null;
-    if (waiter.origin !== null) this.#outcomes.ended(waiter.origin, this.applied, outcome);
-    this.#proposals.finish(waiter.id, outcome);
-  }
-
-  #timeOut(before: UnixMs): void {
-    const { clock } = this.#keyspace;
-    for (;;) {
-      const waiter = this.#waiters.takeDue(clock);
-      if (waiter === undefined) break;
-      this.#end(waiter, null);
-    }
-    for (const waiter of this.#waiters.timed(before, clock)) this.#retry(waiter);
-  }
-
-  /**
-   * Reruns commands that wait for what has changed, in order. Their changes may wake others. A
-   * round that wakes none is the last, since even a command that keeps waiting may change its
-   * stream's group.
-   */
-  #serve(): void {
-    const { interests } = this.#keyspace;
-    let isWoken = true;
-    while (isWoken) {
-      isWoken = false;
-      for (const name of interests.take()) if (this.#serveKey(name)) isWoken = true;
-    }
-    interests.take();
-  }
-
-  /** Whether any command that waited for this key is done. */
-  #serveKey(name: string): boolean {
-    let isWoken = false;
-    const key = name.slice(name.indexOf(':') + 1);
-    let type: TypeName | null | undefined;
-    for (const waiter of this.#waiters.on(name)) {
-      if (type === undefined) type = this.#typeOf(waiter.db, key);
-      const { blocking } = waiter.command;
-      if (blocking?.type !== type && blocking?.noticesDeletion !== true) continue;
-      if (!this.#retry(waiter)) continue;
-      isWoken = true;
-      type = undefined;
-    }
-    return isWoken;
-  }
-
-  /** Null: there is no such key. */
-  #typeOf(db: number, key: string): TypeName | null {
-    const value = this.#keyspace.database(db).peek(key);
-    return value === undefined ? null : typeName(value);
-  }
-
-  /** Whether the command is done. */
-  #retry(waiter: Waiter): boolean {
-    const context = this.#context;
-    context.db = this.#keyspace.database(waiter.db);
-    const proposal = this.#resume(waiter);
-    const reply = this.#perform(waiter.command, waiter.request, false);
-    const isDone = !(reply instanceof WaitReply);
-    if (isDone) this.#finish(waiter, proposal, reply);
-    else this.#stopwatch.leave();
-    return isDone;
+    return wasSlow;
   }
 
   /** A command from another node, or from before a restart. */
@@ -435,7 +343,7 @@ export class Applier {
     if (db >= this.#keyspace.count) return DATABASE_OUT_OF_RANGE;
     context.db = this.#keyspace.database(db);
     const reply = this.#perform(command, request, user !== '' || isShort);
-    if (reply instanceof WaitReply) this.#park(command, reply.request, db, index);
+    if (reply instanceof WaitReply) this.#waits.park(command, reply.request, this.#header, index);
     return reply;
   }
 
@@ -476,23 +384,5 @@ export class Applier {
     const args = new Args();
     parseCommand(bytes, 0, bytes.length, args);
     this.#stopwatch.explain(args, proposal ?? null);
-  }
-
-  #park(command: DataCommand, request: unknown, db: number, index: LogIndex): void {
-    const { blocking } = command;
-    assert(blocking !== undefined, 'only blocking commands wait');
-    const timeout = blocking.timeout(request);
-    const origin = this.#header.origin();
-    const deadline = this.#keyspace.clock + timeout - this.#header.waited;
-    this.#waiters.park({
-      id: index,
-      db,
-      command,
-      request,
-      keys: blocking.keys(request),
-      deadline: timeout === 0 ? Number.POSITIVE_INFINITY : deadline,
-      origin,
-    });
-    if (origin !== null) this.#outcomes.parked(origin);
   }
 }
