@@ -15,7 +15,7 @@ export const LOG_HANGS: ErrorReply = new ErrorReply(
 );
 
 /** Milliseconds between attempts to write what waits for space. */
-const SPACE_RETRY_INTERVAL = 100;
+export const SPACE_RETRY_INTERVAL = 100;
 /** A leader whose disk is stuck tries to hand over once in this many election timeouts. */
 const HANDOVER_ELECTIONS = 5;
 /** A disk that has not answered for this many election timeouts hangs. */

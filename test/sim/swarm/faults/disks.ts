@@ -1,6 +1,9 @@
+import { SPACE_RETRY_INTERVAL } from '../../../../src/replica/log-space.ts';
 import { LARGE } from '../../disks/disk-fixture.ts';
 import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
 import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
 import { anyGroup, anyNode, duration } from './targets.ts';
 
 /** Syncs are slow, or hang. */
@@ -20,6 +23,14 @@ export const slowDisk: Feature = {
   },
 };
 
+/** A node notices free space at its next attempt to write, and makes none while it stands still. */
+async function retried(run: Run, nodes: readonly Node[]): Promise<void> {
+  const isUnaware = ({ machine, members }: Node): boolean =>
+    (machine.isPaused || machine.standsStillFor > 0) && members.some(({ space }) => space.isFull);
+  for (let since = run.now; run.now < since + SPACE_RETRY_INTERVAL; await run.sleep(10))
+    if (nodes.some(isUnaware)) since = run.now;
+}
+
 export const fullDisk: Feature = {
   name: 'full-disk',
   chance: 0.25,
@@ -36,6 +47,7 @@ export const fullDisk: Feature = {
     if (group?.leader) run.tasks.spawn(() => run.ask(group.leader, 'EVAL', 'return 1', '0', LARGE));
     await run.hold(Math.min(duration(random), 8000));
     for (const { machine } of nodes) machine.disk.limitSpace(null);
+    await retried(run, nodes);
     for (const end of ends) end();
   },
 };
