@@ -4,6 +4,7 @@
  * - `outage`: a leader, a majority or a link may be missing.
  * - `lag`: messages take long.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
+ * - `failing-snapshots`: a node's snapshots begin to fail.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
  * - `no-holder`: some slots have no living group, or a group does not know of another.
  * - `moving`: slots change their group.
@@ -16,6 +17,7 @@ export type Condition =
   | 'lag'
   | 'full-disk'
   | 'slow-disk'
+  | 'failing-snapshots'
   | 'memory'
   | 'load'
   | 'following'

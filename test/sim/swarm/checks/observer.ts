@@ -1,7 +1,7 @@
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
-import { logExcess } from '../../disks/bound/log-size.ts';
+import { logBytes, logExcess } from '../../disks/bound/log-size.ts';
 import { POLL } from '../conditions.ts';
 import type { Fleet, Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
@@ -15,8 +15,8 @@ export class Observer {
   readonly #run: Run;
   /** What is wrong with the cluster now, and since when. */
   readonly ailments: Map<string, number> = new Map();
-  /** Nodes whose snapshots have been made to fail. Their logs have no bound. */
-  readonly unbounded: Set<Node> = new Set();
+  /** Nodes that have lifted their log's bound after a fault, and have not made up for that yet. */
+  readonly #unbounded: Set<Node> = new Set();
 
   constructor(run: Run) {
     this.#run = run;
@@ -26,7 +26,10 @@ export class Observer {
   #poll(): void {
     this.look();
     checkUnsharded(this.#run);
-    for (const node of this.#run.fleet.all) this.#supervise(node);
+    for (const node of this.#run.fleet.all) {
+      this.#checkLog(node);
+      this.#supervise(node);
+    }
     this.#run.simulation.after(POLL, () => this.#poll());
   }
 
@@ -43,10 +46,21 @@ export class Observer {
     for (const ailment of found) this.ailments.set(ailment, this.ailments.get(ailment) ?? now);
   }
 
+  /** While no snapshot can be saved, writes go on and the log grows. */
+  #checkLog(node: Node): void {
+    const member = node.machine.running ? node.server?.node.member : null;
+    if (!member) return;
+    const { limit } = member.snapshots.bound;
+    if (limit < Number.POSITIVE_INFINITY) {
+      if (logBytes(node) <= limit) this.#unbounded.delete(node);
+    } else if (this.#run.conditions.held(['full-disk', 'failing-snapshots'], 0))
+      this.#unbounded.add(node);
+    const excess = this.#unbounded.has(node) ? null : logExcess(node);
+    if (excess !== null) this.#run.fail('log', excess);
+  }
+
   /** A removed node exits with 0, and is started again as a service manager would. */
   #supervise(node: Node): void {
-    const excess = this.unbounded.size > 0 ? null : logExcess(node);
-    if (excess !== null) this.#run.fail('log', excess);
     if (node.exitCode === null || node.machine.running || node.isRetired) return;
     // It does not wait for a disk that hangs, and says so by its status.
     const isClean = node.exitCode === 0 || this.#run.conditions.held(['slow-disk'], this.#run.now);

@@ -59,7 +59,7 @@ export const failingSnapshots: Feature = {
   async run(run, random) {
     const node = anyNode(run, random);
     if (node === undefined) return;
-    run.observer.unbounded.add(node);
+    run.conditions.mark('failing-snapshots');
     await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
     await run.hold(random.chance(0.5) ? 30_000 : duration(random));
     await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
