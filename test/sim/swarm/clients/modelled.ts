@@ -33,8 +33,9 @@ const NOW = asUnixMs(1_700_000_000_000);
 /** These see other clients' keys, or tell how a value is stored, which a move may change. */
 const NOT_MODELLED =
   /^(dbsize|keys|scan|randomkey|flush\w+|swapdb|object|memory|dump|sort|pfdebug)/i;
-/** Compared to a minute, which the clocks must allow. */
+/** Compared to a minute, which the clocks must allow, and the length of the run. */
 const TELLS_TIME = /^(h?p?ttl|h?p?expiretime|xinfo|xpending|xreadgroup)/i;
+const COMPARABLE_MS = 55_000;
 
 /** The keys of one client, from one unknown outcome to the next. */
 class Owned {
@@ -69,9 +70,9 @@ function decoded({ reply }: Result): Decoded {
 
 /** `asked`: without prefixes and scripts, as the comparison knows them. */
 function agrees(run: Run, asked: readonly Words[], got: Decoded, expected: Decoded): boolean {
+  const isFarFromModel = run.now > COMPARABLE_MS || run.conditions.held(['wrong-clock'], 0);
   const same = (words: Words, a: Decoded, b: Decoded): boolean =>
-    sameReply(words, a, b) ||
-    (TELLS_TIME.test(words[0]) && run.conditions.held(['wrong-clock'], 0));
+    sameReply(words, a, b) || (TELLS_TIME.test(words[0]) && isFarFromModel);
   if (asked.length === 1) return same(asked[0], got, expected);
   const [ours, theirs] = [got.items ?? [got], expected.items ?? [expected]];
   return ours.length === theirs.length && ours.every((one, i) => same(asked[i], one, theirs[i]));
