@@ -13,6 +13,8 @@ import {
 
 /** Far above any epoch that the lost group can have reached unseen. */
 const SEIZE_STEP = 1_000_000;
+/** The same for the version of a group's record. */
+const FORGET_STEP = 1_000_000;
 
 /** Takes in what another group knows. */
 export function merge(state: SlotState, news: News): SlotState {
@@ -95,6 +97,11 @@ function isAmong(nodes: readonly GroupNode[], members: readonly GroupNode[]): bo
 /** It keeps its addresses, in case slots are still on their way to it. */
 export function forgotten(group: GroupRecord): GroupRecord {
   return { ...group, version: group.version + 1, status: 'forgotten' };
+}
+
+/** Forgotten on request. Records that the group has sent meanwhile, or only to others, do not outrank this. */
+export function dismissed(group: GroupRecord): GroupRecord {
+  return { ...forgotten(group), version: group.version + FORGET_STEP };
 }
 
 /** Whether the group has slots, or may be about to get some. A forgotten one then announces itself again. */

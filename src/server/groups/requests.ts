@@ -5,9 +5,9 @@ import { parseRanges } from '../../commands/slots/arguments.ts';
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { forgotten, isInUse } from '../../slots/directory.ts';
+import { dismissed, isInUse } from '../../slots/directory.ts';
 import { formatRanges, normalized, overlap, type SlotRange, within } from '../../slots/ranges.ts';
-import { heldBy } from '../../slots/state.ts';
+import { type GroupRecord, heldBy } from '../../slots/state.ts';
 import { JOINING, LOADING } from '../errors.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Session } from '../session/session.ts';
@@ -201,7 +201,12 @@ export class Requests {
         ),
       );
     } else if (group.status === 'forgotten') done(OK);
-    else store.change({ kind: 'news', news: { ranges: [], groups: [forgotten(group)] } }, done);
+    else this.#dismiss(group, done);
+  }
+
+  #dismiss(group: GroupRecord, done: Done): void {
+    const news = { ranges: [], groups: [dismissed(group)] };
+    this.#parts.store.change({ kind: 'news', news }, done);
   }
 
   #seize(args: Args, done: Done): void {
@@ -225,7 +230,11 @@ export class Requests {
         if (store.view !== null && !isInUse(store.view.state, group)) taken(noSlots);
         else {
           this.#host.logger.warning(`Seizing the slots of group ${group}: its keys are given up`);
-          store.change({ kind: 'seize', group }, taken);
+          store.change({ kind: 'seize', group }, (reply) => {
+            const record = isError(reply) ? undefined : store.view?.group(group);
+            if (record === undefined) taken(reply);
+            else this.#dismiss(record, () => taken(reply));
+          });
         }
       };
       this.#parts.claims.make(normalized(heldBy(store.view.state, group)), group, take, done);

@@ -250,3 +250,31 @@ t.test('a member that replays its log does not deny the nodes that it will learn
   t.equal(s.view(node), null);
   t.equal(s.call(node, 'CLUSTER', 'FORGET', gone), 'OK');
 });
+
+for (const [name, ...rest] of [['FORGET'], ['SEIZE', 'ACCEPT-DATA-LOSS']]) {
+  t.test(
+    `after ${name}, a record that the group sent earlier does not bring it back`,
+    async (t) => {
+      const s = new ShardedCluster(new Simulation({ seed: 1 })).form([1, 1, 2]);
+      const [lost, first] = [s.id(2), s.leader(0)];
+      if (name === 'FORGET') t.equal(s.move(2, 0, '10923-16383'), 'OK');
+      s.settle();
+      const { network } = s.simulation;
+      const others = s.nodes.filter((node) => node !== first).map(({ machine }) => machine.name);
+      for (const other of others) {
+        network.cut(first.machine.name, other);
+        network.cut(other, first.machine.name);
+      }
+      // Each change of leader raises the version of the record, and only the second group hears of it.
+      for (let i = 0; i < 3; i++) {
+        s.must(s.leader(2), 'RAFT.TRANSFER_LEADER');
+        s.pass(500);
+      }
+      for (const node of s.groups[2].nodes) node.crash('kill');
+      s.must(first, 'RAFT.SLOTS', name, lost, ...rest);
+      for (const other of others) network.heal(first.machine.name, other);
+      s.settle();
+      for (const i of [0, 1]) t.equal(s.view(s.leader(i)).group(lost).status, 'forgotten');
+    },
+  );
+}
