@@ -29,7 +29,8 @@ export function closeFiles(
     witnesses.hosted.close(() => {
       timeout.cancel();
       logger.warning('balsa is now ready to exit, bye bye...');
-      done(error === null);
+      // A removed node does not need its log again.
+      done(error === null || archive);
     });
   });
 }

@@ -246,3 +246,16 @@ t.test('stopping a node without space loses nothing that was acknowledged', asyn
   t.equal(askNode(cluster, node, ['GET', 'a']), '1');
   t.equal(askNode(cluster, node, ['EXISTS', 'b']), '0');
 });
+
+t.test('a node that is removed while its disk is full ends without an error', async (t) => {
+  const { simulation, cluster } = diskCluster(1, 3);
+  const leader = leaderOf(cluster);
+  const node = cluster.nodes.find((other) => other !== leader);
+  fill(node);
+  sendLarge(cluster.client(), 'a');
+  cluster.until('the node is full', () => isFull(node));
+  const { self } = node.server.node.member;
+  t.equal(askNode(cluster, leader, ['RAFT.NODE', 'REMOVE', `${self}`]), 'OK');
+  simulation.run(simulation.now + 2000);
+  t.equal(node.exitCode, 0);
+});
