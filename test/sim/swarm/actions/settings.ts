@@ -68,6 +68,7 @@ export const status: Feature = {
     if (node === undefined) return;
     const ran = await admin(run, ['cluster', 'status', node.at]);
     if (ran.status !== 0) return;
+    run.observer.look();
     for (const [ailment, since] of run.observer.ailments) {
       if (since < ran.start - NOTICE)
         run.fail('status', `${node.name} reports no problem, but ${ailment}:\n${ran.text}`);
