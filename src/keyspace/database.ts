@@ -4,6 +4,7 @@ import { slotOfKey } from '../slots/key-slot.ts';
 import { accessWord } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import { Expiry } from './expiry.ts';
+import { HashValue } from './hash/value.ts';
 import type { History } from './history.ts';
 import { KeyPages } from './key-pages.ts';
 import type { KeyChange } from './observer.ts';
@@ -249,6 +250,14 @@ export class Database extends ReadableDatabase {
     return gone;
   }
 
+  /** Looks at every key: see {@link Expiry.keepIfEmptied}. */
+  treatEmptiedHashes(how: 'hide' | 'show' | 'delete'): void {
+    for (let id = this.size - 1; id >= 0; id--) {
+      const isEmptied = !this.entries.hasText(id) && this.expiry.keepIfEmptied(id, how === 'hide');
+      if (isEmptied && how === 'delete') this.#remove(id, 'fields-gone');
+    }
+  }
+
   /** SWAPDB: `a` and `b` exchange numbers. */
   static swap(a: Database, b: Database): void {
     if (a.#journal !== undefined) a.#recordSwap(a.#journal, b);
@@ -323,8 +332,9 @@ export class Database extends ReadableDatabase {
   }
 
   #add(key: string, value: Value, changes: number): void {
-    // Level 2 keeps a hash that a followed server has emptied.
-    if (this.state.isForSource && this.table.find(key) !== -1) this.#remove(this.table.find(key));
+    // Level 2 keeps a hash that a followed server has emptied. Replicas must drop it for another type.
+    if (this.state.isForSource && this.table.find(key) !== -1)
+      this.#remove(this.table.find(key), value instanceof HashValue ? 'deleted' : 'fields-gone');
     if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
     this.#pages.beforeKey(this.size);
     const id = this.table.add(key, value);

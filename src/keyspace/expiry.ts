@@ -83,13 +83,18 @@ export class Expiry {
 
   /**
    * At level 2, a hash stays in the table when a followed server deletes its last field after the deadline.
-   * Snapshots lack that deadline, so all nodes give it the earliest one, and it counts as gone.
+   * While the dataset follows, it has the earliest deadline, and so counts as gone. Otherwise it is a key
+   * without fields, as in 0.2, whose logs may go on to write to it. Returns whether it is such a hash.
    */
-  keepIfEmptied(id: number): void {
+  keepIfEmptied(id: number, isHidden: boolean = this.#state.isFollowing): boolean {
     const value = this.#entries.value(id);
-    if (!(value instanceof HashValue) || value.fields > 0) return;
-    this.#fields.set(id, 0);
-    this.#state.noteDeadline(0);
+    if (!(value instanceof HashValue) || value.fields > 0) return false;
+    this.#state.hasEmptiedHashes = true;
+    if (isHidden) {
+      this.#fields.set(id, 0);
+      this.#state.noteDeadline(0);
+    } else this.#fields.clear(id);
+    return true;
   }
 
   /** Whether any field of the value expires. */

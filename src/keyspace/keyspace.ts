@@ -99,7 +99,19 @@ export class Keyspace {
   raiseLevel(level: FeatureLevel): void {
     if (level <= this.level) return;
     this.level = level;
+    this.deleteEmptiedHashes();
     this.#state.checksum.value = 0;
+  }
+
+  /** Those that following has left without fields at level 2. */
+  deleteEmptiedHashes(): void {
+    this.#treatEmptiedHashes('delete');
+    this.#state.hasEmptiedHashes = false;
+  }
+
+  #treatEmptiedHashes(how: 'hide' | 'show' | 'delete'): void {
+    if (!this.#state.hasEmptiedHashes) return;
+    for (const database of this.#databases) database.treatEmptiedHashes(how);
   }
 
   /** Which slots this group serves; null: it is not sharded, and serves all keys. */
@@ -125,7 +137,9 @@ export class Keyspace {
   }
 
   set isFollowing(isFollowing: boolean) {
+    if (isFollowing === this.#state.isFollowing) return;
     this.#state.isFollowing = isFollowing;
+    this.#treatEmptiedHashes(isFollowing ? 'hide' : 'show');
   }
 
   /** The command that is running may not change the dataset. */

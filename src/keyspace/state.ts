@@ -32,6 +32,8 @@ export class SharedState {
   isFollowing = false;
   /** That server's command is running, for which no deadline has passed. */
   isForSource = false;
+  /** False: no hash is without fields. It only saves a search, and may differ between nodes. */
+  hasEmptiedHashes = false;
   /** Keys deleted because their deadline had passed. */
   expired = 0;
   /** Hash fields deleted because their deadline had passed. */
@@ -75,6 +77,7 @@ export class SharedState {
     this.weight = 0;
     this.slots = null;
     this.isFollowing = false;
+    this.hasEmptiedHashes = false;
     this.#deletions.fill(0);
     this.changes = changes;
     this.deletions = new SlotPages(changes, this.#deletions, deletionsId);

@@ -21,7 +21,12 @@ export type FollowStep =
   | { readonly kind: 'members'; readonly members: readonly string[] }
   | { readonly kind: 'halt'; readonly why: string; readonly forgets: boolean }
   /** Unless it is forced, not in the middle of a load or after a halt. */
-  | { readonly kind: 'promote'; readonly isForced: boolean };
+  | {
+      readonly kind: 'promote';
+      readonly isForced: boolean;
+      /** Hashes that the source has emptied are deleted. Entries of 0.2 lack this, and keep them. */
+      readonly dropsEmptied?: true;
+    };
 
 export type FollowOperation =
   | { readonly kind: 'follow'; readonly host: string; readonly port: number }
@@ -44,7 +49,8 @@ export const ALREADY: SimpleString = new SimpleString('OK Already connected to s
 const OUTDATED = new ErrorReply('ERR the state of replication has changed meanwhile: try again');
 
 export function followArgs(operation: FollowOperation, bytes: Buffer = NO_BYTES): Args {
-  return Args.of([FOLLOW_ENTRY, JSON.stringify(operation), bytes]);
+  const whole = operation.kind === 'promote' ? { ...operation, dropsEmptied: true } : operation;
+  return Args.of([FOLLOW_ENTRY, JSON.stringify(whole), bytes]);
 }
 
 /** Exists from level 2 on. Data and the position in the source's stream change in the same entry. */
@@ -79,7 +85,7 @@ function run(context: RunContext, table: CommandTable, entry: FollowEntry): Repl
     return OK;
   }
   if (state?.attempt !== operation.attempt) return OUTDATED;
-  if (operation.kind === 'promote') return promote(context, state, operation.isForced);
+  if (operation.kind === 'promote') return promote(context, state, operation);
   if (state.halt !== null) return OUTDATED;
   const changes = keyspace.asSource(() => step(context, table, state, entry));
   if (changes === null) return OUTDATED;
@@ -107,11 +113,16 @@ function follow(
   return OK;
 }
 
-function promote(context: RunContext, state: FollowState, isForced: boolean): Reply {
+function promote(
+  context: RunContext,
+  state: FollowState,
+  { isForced, dropsEmptied }: FollowStep & { kind: 'promote' },
+): Reply {
   const { keyspace } = context;
   if (!isForced && (keyspace.isImporting || state.halt !== null)) return OUTDATED;
   // Half a load is never served.
   if (keyspace.isImporting) keyspace.asSource(() => dropCopy(context));
+  if (dropsEmptied === true) keyspace.deleteEmptiedHashes();
   setLoadState(keyspace, null);
   setFollowState(keyspace, null);
   return OK;

@@ -1,7 +1,11 @@
 /** The source deletes the last fields of a hash after their deadlines have passed here too. */
 import t from 'tap';
+import { FOLLOW_ENTRY } from '../../../src/commands/follow/follow-entry.ts';
+import { followState } from '../../../src/commands/follow/state.ts';
+import { Args } from '../../../src/resp/args.ts';
 import type { Command } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
+import { catchUp, contentOf, SimReplica } from '../feed/sim-replica.ts';
 import { pass, pipeline } from '../scene.ts';
 import type { SimNode } from '../sim-cluster.ts';
 import { type Followed, following } from './followed.ts';
@@ -55,6 +59,19 @@ t.test('level 2 still counts the key, but any write may take its name', async (t
   t.equal(new Set(cluster.converge()).size, 1);
 });
 
+t.test('a replica drops it when another type takes its name', async (t) => {
+  const { cluster, source, caughtUp } = following(SEED, () => {}, LEVEL_2);
+  caughtUp();
+  const replica = new SimReplica(cluster, [cluster.leader().address]);
+  catchUp(cluster, replica);
+  source.write(['HSET', 's', 'a', '1'], ['HPEXPIRE', 's', '300', 'FIELDS', '1', 'a']);
+  pass(cluster, 2000);
+  source.write(['HDEL', 's', 'a'], ['RPUSH', 's', 'x']);
+  caughtUp();
+  const content = contentOf(catchUp(cluster, replica));
+  t.same(contentOf(replica.keyspace), content);
+});
+
 t.test('what level 2 has left goes at the cut-over', async (t) => {
   const { cluster, ask } = emptied(LEVEL_2);
   t.same(ask(['REPLICAOF', 'NO', 'ONE']), ['OK']);
@@ -79,3 +96,43 @@ for (const fields of [1, 600]) {
     t.equal(node.server?.node.replica?.repair.count, 0);
   });
 }
+
+/** The entry that 0.2 appends for REPLICAOF NO ONE. */
+function cutOverAsBefore(cluster) {
+  const leader = cluster.leader();
+  const { replica } = leader.server.node;
+  const { attempt } = followState(replica.keyspace);
+  const operation = JSON.stringify({ kind: 'promote', isForced: false, attempt });
+  leader.machine.call(() => {
+    replica.appender.own(Args.of([FOLLOW_ENTRY, operation, '']));
+    replica.touch();
+  });
+  pass(cluster, 500);
+}
+
+function restartFromSnapshot(cluster, node) {
+  pipeline(cluster, cluster.client([node.address]), ['SAVE']);
+  node.crash('kill');
+  node.restart();
+  pass(cluster, 1000);
+}
+
+t.test('after a cut-over by 0.2 it is a key, so that later entries replay alike', async (t) => {
+  const { cluster, followers, ask } = emptied(LEVEL_2, ['s', 't']);
+  restartFromSnapshot(cluster, followers[0]);
+  cutOverAsBefore(cluster);
+  restartFromSnapshot(cluster, followers[1]);
+  t.same(ask(['SET', 's', 'refused', 'NX'], ['HSET', 's', 'f', 'v'], ['DBSIZE']), [null, 1, 2]);
+  t.equal(new Set(cluster.converge()).size, 1);
+  for (const node of cluster.nodes)
+    pipeline(cluster, cluster.client([node.address]), [
+      'CONFIG',
+      'SET',
+      'raft.max-feature-level',
+      '0',
+    ]);
+  pass(cluster, 3000);
+  t.same(ask(['HGETALL', 's'], ['EXISTS', 't'], ['DBSIZE']), [['f', 'v'], 0, 1], 'until level 3');
+  t.equal(new Set(cluster.converge()).size, 1);
+  for (const node of cluster.nodes) t.equal(node.server.node.replica.repair.count, 0);
+});
