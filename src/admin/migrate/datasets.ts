@@ -21,18 +21,32 @@ export function wholeDatasets(files: Files, paths: readonly string[]): string[] 
         `${folder} is an archive, whose folders are copies of one dataset: give ${folder} itself`,
       );
   }
+  refuseTwoForms(whole);
   return whole;
 }
 
+/** `dir/*` names both forms in which Redis keeps one dataset. The older would bring deleted keys back. */
+function refuseTwoForms(paths: readonly string[]): void {
+  for (const dump of paths.filter((path) => /(^|\/)dump\.rdb$/.test(path))) {
+    const folder = dump.replace(/dump\.rdb$/, 'appendonlydir');
+    const other = paths.find((path) => isSame(path, folder) || isSame(folderOf(path), folder));
+    if (other !== undefined)
+      throw new AdminError(
+        `${dump} and ${other} are copies of one dataset: give only one. Redis loads the second if appendonly is yes`,
+      );
+  }
+}
+
 function wholeOf(files: Files, path: string, given: readonly string[]): string {
-  const [, name, kind] = PART.exec(path) ?? [];
-  if (name === undefined) return path;
+  const [, name = path, kind] = PART.exec(path) ?? [];
   const manifest = name + MANIFEST;
   if (!files.exists(manifest)) {
     if (kind !== 'incr.aof') return path;
     throw new AdminError(`${path} has only the writes since a rewrite, and ${manifest} is missing`);
   }
   const parts = listedIn(files, manifest);
+  // Redis 7 makes the single file of an earlier version its base, under the same name.
+  if (kind === undefined && !parts.includes(path)) return path;
   const lacking = parts.find((part) => !given.includes(part) && !isEmpty(files, part));
   if (given.includes(manifest) || (lacking === undefined && parts.includes(path))) return manifest;
   throw new AdminError(

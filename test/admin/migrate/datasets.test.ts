@@ -41,3 +41,21 @@ t.test('the folders of an archive are not loaded on top of each other', async (t
   );
   t.same(wholeDatasets(world.files, bases.slice(1)), bases.slice(1));
 });
+
+t.test('so it is with the file of Redis 6, which Redis 7 has made its base', async (t) => {
+  const base = `${folderOf(t)}/a.aof`;
+  const [manifest, increment] = [`${base}.manifest`, `${base}.1.incr.aof`];
+  writeFileSync(base, 'data');
+  t.same(wholeDatasets(world.files, [base]), [base]);
+  writeFileSync(manifest, 'file a.aof seq 1 type b\nfile a.aof.1.incr.aof seq 1 type i\n');
+  writeFileSync(increment, 'writes');
+  t.throws(() => wholeDatasets(world.files, [base]), /only a part/);
+  t.same(wholeDatasets(world.files, [base, increment, manifest]), [manifest]);
+});
+
+t.test("a server's dump is not loaded on top of its append-only file", async (t) => {
+  const dir = folderOf(t);
+  const [dump, folder] = [`${dir}/dump.rdb`, `${dir}/appendonlydir`];
+  t.throws(() => wholeDatasets(world.files, [folder, dump]), /copies of one dataset/);
+  t.same(wholeDatasets(world.files, [folder, 'other/dump.rdb']), [folder, 'other/dump.rdb']);
+});
