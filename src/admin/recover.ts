@@ -242,15 +242,20 @@ class Recovery {
   async #findSource({ log, view, stored }: Found): Promise<Followed> {
     const { out } = this.#tools;
     const path = this.#plan.from.snapshot;
-    const followed = followedIn(
+    const state =
       view === null || stored === null
         ? { source: null, isPartial: false }
         : await readStoredState(this.#tools, { store: view.store, stored, path }).catch(
             (error: unknown) => {
               throw new AdminError(`${path} cannot be read: ${view.spell(messageOf(error))}`);
             },
-          ),
-    );
+          );
+    if (state.isPartial && state.source === null)
+      out(
+        'An import was running at the time of the snapshot. If the new cluster answers LOADING, run ' +
+          'balsa-admin import with --replace or --abort.',
+      );
+    const followed = followedIn(state);
     if (log !== null) readFollowing(log, (stored?.meta.index ?? 0) + 1, followed);
     if (followed.source !== null) out(unfollowText(followed.source));
     if (followed.isPartial)

@@ -92,6 +92,6 @@ export async function appendUnfollow(
 export function unfollowText(source: string): string {
   return (
     `The old cluster followed ${plainText(source)}. The new one does not, and takes writes: ` +
-    "REPLICAOF would replace its data with the source's."
+    "REPLICAOF would replace its data with the source's, so remove any replicaof line from its configuration."
   );
 }
