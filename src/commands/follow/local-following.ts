@@ -1,11 +1,14 @@
 import type { Reply } from '../../resp/reply.ts';
 
+/** `other`: a member of this group that does not lead. */
+export type OwnNode = 'leader' | 'other' | 'other-group';
+
 /** The leader's link to the Redis that its cluster follows. */
 export interface LocalFollowing {
   /** As ROLE names the state of the link. */
   readonly linkState: 'connect' | 'connecting' | 'sync' | 'connected';
   /** Which node of this cluster has this address; null: none. */
-  memberAt(address: { readonly host: string; readonly port: number }): 'leader' | 'other' | null;
+  memberAt(address: { readonly host: string; readonly port: number }): OwnNode | null;
   /** REPLICAOF NO ONE. */
   promote(isForced: boolean, done: (reply: Reply) => void): void;
   /** The source has stopped its writes at this place, and asks to be the replica from now on. */

@@ -12,6 +12,9 @@ const BAD_HOST = new ErrorReply('ERR Invalid master host');
 const OWN_NODE = new ErrorReply(
   'ERR that is a node of this cluster, and not its leader. To make it the leader, send FAILOVER TO host port to the leader',
 );
+const OTHER_GROUP = new ErrorReply(
+  'ERR that is a node of another group of this cluster. To join that group, use CLUSTER REPLICATE',
+);
 const NEEDS_LEVEL_2 = new ErrorReply(
   'ERR following a Redis needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and ' +
     'check raft.max-feature-level',
@@ -34,6 +37,7 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   if (!/^[\w.:%-]{1,255}$/.test(host)) return BAD_HOST;
   // Scripts for Redis point each replica at the master. A follower is there already.
   const member = node.saving.files.following.memberAt({ host, port });
+  if (member === 'other-group') return OTHER_GROUP;
   if (member !== null) return member === 'leader' ? ALREADY : OWN_NODE;
   const refusal =
     node.admin.stateError() ?? (node.keyspace?.level === FIRST_LEVEL ? NEEDS_LEVEL_2 : null);

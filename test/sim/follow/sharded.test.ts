@@ -76,3 +76,12 @@ t.test(
     t.equal(call(0, 'GET', 'b'), '2');
   },
 );
+
+t.test('a group does not follow another group of its cluster', async (t) => {
+  const s = sharded(1, [1, 2]);
+  s.must(s.leader(0), 'SET', 'b', '1');
+  for (const { address } of s.groups[1].nodes)
+    t.match(s.call(s.leader(0), 'REPLICAOF', address.host, address.port), /^-ERR .*another group/);
+  s.pass(3000);
+  t.equal(s.call(s.leader(0), 'INCR', 'b'), 2);
+});

@@ -1,4 +1,4 @@
-import type { LocalFollowing } from '../../../commands/follow/local-following.ts';
+import type { LocalFollowing, OwnNode } from '../../../commands/follow/local-following.ts';
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
@@ -70,7 +70,7 @@ export class Following implements LocalFollowing {
     return this.linkState === 'connect' ? null : (this.#link?.heardAt ?? null);
   }
 
-  memberAt(address: Address): 'leader' | 'other' | null {
+  memberAt(address: Address): OwnNode | null {
     return memberAt(this.#host, address);
   }
 

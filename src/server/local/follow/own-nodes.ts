@@ -1,3 +1,4 @@
+import type { OwnNode } from '../../../commands/follow/local-following.ts';
 import type { Address } from '../../../world/world.ts';
 import type { Shared } from '../../node/shared.ts';
 import { announced } from '../../policy/announcements.ts';
@@ -8,7 +9,7 @@ const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1'])
 export function memberAt(
   server: Pick<Shared, 'node' | 'settings'>,
   { host, port }: Address,
-): 'leader' | 'other' | null {
+): OwnNode | null {
   const { replica } = server.node;
   if (replica === null) return null;
   const name = host.toLowerCase();
@@ -19,6 +20,11 @@ export function memberAt(
     const secure = { ...member, port: replica.roster.portOf(member, true) };
     return [member, secure, announced(server, member), announced(server, secure)].some(isSame);
   });
-  if (found === undefined) return null;
-  return found.id === replica.leader ? 'leader' : 'other';
+  if (found !== undefined) return found.id === replica.leader ? 'leader' : 'other';
+  const { groups = [], self } = replica.keyspace.slots?.state ?? {};
+  const isElsewhere = groups
+    .filter(({ id, status }) => id !== self && status === 'active')
+    .flatMap(({ nodes }) => nodes)
+    .some((node) => isSame(node) || isSame({ host: node.host, port: node.tlsPort ?? node.port }));
+  return isElsewhere ? 'other-group' : null;
 }
