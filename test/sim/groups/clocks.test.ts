@@ -91,3 +91,16 @@ t.test('the last possible deadlines move', async (t) => {
   t.equal(s.move(0, 1, 3300), 'OK');
   t.same([s.call(b, 'PEXPIRETIME', 'b'), s.call(b, 'HGET', '{b}h', 'f')], [deadline, '1']);
 });
+
+t.test('a source that, like 0.2, shifts nothing is told that the clocks differ', async (t) => {
+  const { piece } = Intake.prototype;
+  t.teardown(() => Object.assign(Intake.prototype, { piece }));
+  Intake.prototype.piece = function ({ shift = 0, ...message }, ...rest) {
+    const unshifted = { ...message.piece, clock: message.piece.clock - shift };
+    piece.call(this, { ...message, piece: unshifted }, ...rest);
+  };
+  const s = skewed(5000);
+  const start = s.simulation.now;
+  t.match(s.move(0, 1, 3300), /its clock is \d+ ms ahead of the source's/);
+  t.ok(s.simulation.now - start < 20_000, 'long before the move would time out');
+});

@@ -277,3 +277,23 @@ t.test(
     t.equal(s.call(b, 'GET', 'b'), 'kept');
   },
 );
+
+t.test(
+  'of two moves that fit a target only singly, one is refused and evicts nothing',
+  async (t) => {
+    const s = sharded(8, [1, 1, 1]);
+    const fill =
+      'for i = 1, ARGV[1] do redis.call("SETEX", KEYS[1] .. i, 900, ("x"):rep(9000)) end';
+    const target = s.leader(2);
+    s.must(s.leader(0), 'EVAL', fill, 1, '{b}', 550);
+    s.must(s.leader(1), 'EVAL', fill, 1, '{c}', 550);
+    s.must(target, 'EVAL', fill, 1, '{a}', 100);
+    s.must(target, 'CONFIG', 'SET', 'maxmemory', '8mb', 'maxmemory-policy', 'volatile-lru');
+    const moves = ['3300', '7365'].map(
+      (slot, i) => new Pending(s.client(s.leader(i)), 'RAFT.SLOTS', 'MOVE', s.id(2), slot),
+    );
+    s.pass(5000);
+    t.same(moves.map(({ reply }) => reply).sort(), ['ERR', 'OK']);
+    t.equal(s.call(target, 'DBSIZE'), 650);
+  },
+);

@@ -10,10 +10,13 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import { EXTERNAL, type SlotStore } from '../slot-store.ts';
+import { Reservations } from './reservations.ts';
 
 /** Milliseconds by which a piece's time may differ from this group's, and may be behind after a delay. */
 const MAX_SKEW = 1000;
 const MAX_DELAY = 60_000;
+/** After so many late pieces in a row, it is the clocks that differ. */
+const MAX_MISTIMED_TRIES = 20;
 /** Milliseconds without a piece after which a copy is dropped. */
 const ARRIVAL_TIMEOUT = 60_000;
 /** The same in election timeouts, if it is in the way of an attempt of a lower term. */
@@ -30,12 +33,15 @@ export class Intake {
   readonly #store: SlotStore;
   /** By source: when its last piece came, or when this node began to lead. */
   readonly #heardAt: Map<string, number> = new Map();
+  readonly #reservations: Reservations;
+  readonly #mistimedTries: Map<string, number> = new Map();
   #isTidying = false;
   #sweptAt: number = Number.NEGATIVE_INFINITY;
 
   constructor(host: GroupsHost, store: SlotStore) {
     this.#host = host;
     this.#store = store;
+    this.#reservations = new Reservations(host, store);
     host.events.leadershipChanged.add(() => this.#heardAt.clear());
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots !== null && slots.state.stale.length > 0) this.#sweep(slots.state);
@@ -64,7 +70,7 @@ export class Intake {
     const { piece, needs } = message;
     const refusal =
       excluded(leader, piece) ??
-      (needs && (this.#refusal(leader, needs) ?? mistimed(leader, message)));
+      (needs && (this.#refusal(leader, piece, needs) ?? this.#mistimed(leader, message)));
     if (refusal !== null) {
       done(refusal);
       return;
@@ -75,7 +81,11 @@ export class Intake {
       done('busy');
       return;
     }
-    const append = (): void => this.#store.change({ kind: 'piece', piece }, done, keys);
+    const stored: Done = (reply) => {
+      this.#reservations.use(piece.source, keys.length);
+      done(reply);
+    };
+    const append = (): void => this.#store.change({ kind: 'piece', piece }, stored, keys);
     leader.snapshots.writers.whenRoom(append);
   }
 
@@ -90,7 +100,7 @@ export class Intake {
       this.#store.change({ kind: 'drop', source, attempt: arrival.attempt }, () => {});
   }
 
-  #refusal({ keyspace }: Replica, needs: Needs): ErrorReply | null {
+  #refusal({ keyspace }: Replica, piece: Piece, needs: Needs): ErrorReply | null {
     const { settings, facts, world } = this.#host;
     if (needs.databases > keyspace.count) {
       return new ErrorReply(
@@ -103,11 +113,27 @@ export class Intake {
       isCapped ? settings.maxmemory : Number.POSITIVE_INFINITY,
       world.process.limits.usable,
     );
-    if (facts.outOfMemory === null && keyspace.bytes + needs.bytes <= limit) return null;
+    const isFirst = piece.number === 0;
+    const reserved = isFirst ? this.#reservations.besides(piece.source) : 0;
+    if (facts.outOfMemory === null && keyspace.bytes + reserved + needs.bytes <= limit) {
+      if (isFirst) this.#reservations.make(piece.source, needs.bytes);
+      return null;
+    }
+    const others = reserved > 0 ? `other moves bring ${reserved}, ` : '';
     return new ErrorReply(
-      `OOM it is too full: it uses ${keyspace.bytes} of ${Math.floor(limit)} bytes, and the slots need ` +
-        `${needs.bytes} more. Raise its maxmemory, or move fewer slots`,
+      `OOM it is too full: it uses ${keyspace.bytes} of ${Math.floor(limit)} bytes, ${others}and the slots ` +
+        `need ${isFirst ? `${needs.bytes} ` : ''}more. Raise its maxmemory, or move fewer slots`,
     );
+  }
+
+  /** A source of 0.2 cannot make up for a clock that is behind, so it would try again for a minute. */
+  #mistimed(leader: Replica, message: PieceMessage): ErrorReply | 'busy' | null {
+    const { source } = message.piece;
+    const tries = this.#mistimedTries.get(source) ?? 0;
+    const refusal = mistimed(leader, message, tries < MAX_MISTIMED_TRIES ? MAX_DELAY : MAX_SKEW);
+    if (refusal === 'busy') this.#mistimedTries.set(source, tries + 1);
+    else this.#mistimedTries.delete(source);
+    return refusal;
   }
 
   #sweep(state: SlotState): void {
@@ -156,10 +182,14 @@ function excluded({ keyspace }: Replica, { slots }: Piece): ErrorReply | null {
 }
 
 /** `busy` starts another attempt, with a new reading of the clocks. */
-function mistimed({ clock }: Replica, { piece, shift }: PieceMessage): ErrorReply | 'busy' | null {
+function mistimed(
+  { clock }: Replica,
+  { piece, shift }: PieceMessage,
+  maxDelay: number,
+): ErrorReply | 'busy' | null {
   const ahead = Math.round(piece.clock - clock.read());
   if (shift !== undefined) return ahead > MAX_SKEW ? 'busy' : null;
-  if (ahead > MAX_SKEW || ahead < -MAX_DELAY) {
+  if (ahead > MAX_SKEW || ahead < -maxDelay) {
     return new ErrorReply(
       `ERR its clock is ${Math.abs(ahead)} ms ${ahead > 0 ? 'behind' : 'ahead of'} the source's, so keys ` +
         'would expire at the wrong time. Synchronize the clocks of the machines',
