@@ -12,6 +12,13 @@ const QUARANTINED = new ErrorReply(
     'keys. See its log',
 );
 
+/** A series of calls counts once it lasts so many election timeouts, without a pause of so many ms. */
+const LASTING_ELECTIONS = 5;
+const MAX_PAUSE = 2000;
+
+/** How many of a called group's addresses this one has. With `raft.init` it is founded at one of them. */
+type Likeness = 'most' | 'part' | 'none';
+
 /**
  * A group that has lost all its files is founded anew, with the slots of `raft.slot-config`, if no other
  * group calls in time. A later call shows that these slots are not its own. Each node that gets such a
@@ -21,6 +28,8 @@ export class Quarantine {
   readonly #host: GroupsHost;
   /** The reply to commands on the dataset; null: they are served. */
   refusal: ErrorReply | null = null;
+  /** The current series of calls for a group of which this one has only some addresses. */
+  #calls = { since: 0, last: Number.NEGATIVE_INFINITY };
 
   constructor(host: GroupsHost) {
     this.#host = host;
@@ -47,11 +56,20 @@ export class Quarantine {
     const { node, admin, settings } = this.#host;
     if (!foundsByItself(settings) || this.refusal !== null) return;
     if (node.replica === null) admin.bootstrap.guard.calledAsGroup(group);
-    else if (map !== null && standsInFor(node.replica, group, map)) {
+    else if (map !== null && this.#isSure(standsInFor(node.replica, group, map))) {
       this.#begin(`another group expects group ${group} at the addresses of this one`);
       const failure = node.markers.mark('quarantined');
       if (failure !== null) this.#host.logger.warning(`A restart would end this: ${failure}`);
     }
+  }
+
+  /** A living group is called at a lost member's address only until it has a leader again. */
+  #isSure(likeness: Likeness): boolean {
+    if (likeness !== 'part') return likeness === 'most';
+    const now = this.#host.now();
+    const since = now < this.#calls.last + MAX_PAUSE ? this.#calls.since : now;
+    this.#calls = { since, last: now };
+    return now >= since + LASTING_ELECTIONS * this.#host.settings.raftElectionTimeout;
   }
 
   #begin(why: string): void {
@@ -61,22 +79,23 @@ export class Quarantine {
 }
 
 /** An unrelated cluster may get some addresses of a group, but hardly most of them. */
-function standsInFor(replica: Replica, group: string, map: string): boolean {
+function standsInFor(replica: Replica, group: string, map: string): Likeness {
   const { keyspace, raft, snapshots, applied } = replica;
   // Until its log is applied, a node does not know which group it is in.
-  if (snapshots.isLoading || raft.termAt(applied) !== raft.term) return false;
-  if (replica.clusterId === group) return false;
+  if (snapshots.isLoading || raft.termAt(applied) !== raft.term) return 'none';
+  if (replica.clusterId === group) return 'none';
   const own = keyspace.slots?.state;
   if (
     own !== undefined &&
     (groupOf(own, group) !== undefined || heldBy(own, own.self).length === 0)
   )
-    return false;
+    return 'none';
   const theirs = readNews(map);
   const expected = isError(theirs) ? [] : (groupOf(theirs, group)?.nodes.map(nameOf) ?? []);
   const members = dataMembers(raft.configuration).map((one) =>
     nameOf(replica.member(one.id) ?? one),
   );
   const shared = members.filter((address) => expected.includes(address)).length;
-  return shared * 2 > Math.max(members.length, expected.length);
+  if (shared * 2 <= members.length) return 'none';
+  return shared * 2 > expected.length ? 'most' : 'part';
 }

@@ -98,6 +98,28 @@ t.test('a node with raft.init founds no group while it is called as a lost one',
   checkIdle(t, s, first, /^-NOCLUSTER/);
 });
 
+t.test('one that it has founded at one of three addresses stops when the calls last', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 8 }));
+  const first = s.start(1, ['--raft.init', 'yes']);
+  const [node] = first.nodes;
+  first.until('it leads', () => node.leads);
+  const { nodes: joined } = s.start(2);
+  for (const one of joined) s.must(one, 'RAFT.CLUSTER', 'JOIN', `${node.address.host}:6379`);
+  s.pass(1000);
+  s.link(s.start(1));
+  s.settle();
+  t.equal(s.move(0, 2, '8192-16383'), 'OK');
+  const other = s.leader(2);
+  for (const one of [other, ...joined]) one.crash('kill');
+  wipe(first);
+  first.until('it leads again', () => node.leads);
+  other.restart();
+  s.pass(3000);
+  t.equal(s.call(node, 'GET', 'a'), null, 'a living group may only be electing a leader');
+  s.pass(3000);
+  checkIdle(t, s, first, /^-CLUSTERDOWN this group was created/);
+});
+
 /** Milliseconds. They fall between the moments at which TCP repeats what got no answer. */
 const ABSENCES = [10, 300, 600, 1100, 1700, 2100, 2700, 3300, 4200, 4700, 5300, 6900, 8200, 12_400];
 
