@@ -9,10 +9,12 @@ import { isInUse } from '../../slots/directory.ts';
 import { formatRanges, normalized, overlap, type SlotRange, without } from '../../slots/ranges.ts';
 import { type GroupRecord, heldBy, type SlotState } from '../../slots/state.ts';
 import { NO_CLUSTER } from '../errors.ts';
+import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { redirect } from '../node/redirect.ts';
 import { nameOf } from '../node/request.ts';
 import type { Calls } from './calls/calls.ts';
 import { isPassing } from './calls/locator.ts';
+import { textIn } from './calls/own-commands.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { GIVE_UP_SLOTS, isEmpty, Leaving } from './leaving.ts';
 import type { RequestParts, Requests } from './requests.ts';
@@ -188,9 +190,9 @@ export class GroupAdmin implements ClusterAdmin {
   }
 
   /** Answers when this node votes, unless the dataset takes long to copy. */
-  #join({ nodes }: GroupRecord, done: Done): void {
+  #join(group: GroupRecord, done: Done): void {
     const { store, waits } = this.#parts;
-    const { node, admin, settings } = this.#host;
+    const { node, settings } = this.#host;
     const isListed = (): boolean => {
       const { replica } = node;
       const slots = replica?.keyspace.slots ?? null;
@@ -205,7 +207,7 @@ export class GroupAdmin implements ClusterAdmin {
       done(saved);
       return;
     }
-    admin.join(nodes, (reply) => {
+    this.#joinOnly(group, (reply) => {
       if (!isError(reply))
         waits.until(isListed, JOIN_ELECTIONS * settings.raftElectionTimeout, () => done(OK));
       else {
@@ -213,6 +215,22 @@ export class GroupAdmin implements ClusterAdmin {
         done(reply);
       }
     });
+  }
+
+  /** Another cluster may have one of the group's addresses by now. */
+  #joinOnly({ id, nodes }: GroupRecord, done: Done): void {
+    const { calls } = this.#parts;
+    const options = { timeout: calls.timeout, group: id };
+    calls.once(
+      () => nodes,
+      WHICH_CLUSTER,
+      options,
+      (info) => {
+        if (isError(info) && isPassing(info.text)) done(info);
+        else if (this.#host.node.state !== 'uninitialized') done(NOT_EMPTY);
+        else this.#host.admin.join(nodes, done, clusterIn(textIn(info)));
+      },
+    );
   }
 
   forget(node: string, done: Done): void {

@@ -21,7 +21,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   readonly admin: Pick<RaftAdmin, 'removeNode'> & {
     readonly bootstrap: { readonly guard: FoundingGuard };
     init(clusterId: string, done: Done, nodeId: number): void;
-    join(addresses: readonly HostPort[], done: Done): void;
+    join(addresses: readonly HostPort[], done: Done, clusterId?: string): void;
   };
   readonly pubsub: Exchange;
   readonly status: { read(): object };

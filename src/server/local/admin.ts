@@ -84,8 +84,8 @@ export class Admin implements RaftAdmin {
     this.#members.init(clusterId, done, nodeId);
   }
 
-  join(addresses: readonly HostPort[], done: (reply: Reply) => void): void {
-    this.#members.join(addresses, done);
+  join(addresses: readonly HostPort[], done: (reply: Reply) => void, clusterId?: string): void {
+    this.#members.join(addresses, done, undefined, clusterId);
   }
 
   addNode(newcomer: Newcomer, done: (reply: Reply) => void): void {

@@ -104,7 +104,12 @@ export class Members {
     );
   }
 
-  join(addresses: readonly HostPort[], done: Done, automatic?: AutomaticJoin): void {
+  join(
+    addresses: readonly HostPort[],
+    done: Done,
+    automatic?: AutomaticJoin,
+    clusterId?: string,
+  ): void {
     const { node, settings, world, logger } = this.#server;
     // It has joined before but no node has reached it: it announces its address again.
     const { member: replica } = node;
@@ -122,6 +127,7 @@ export class Members {
     new Join({
       world,
       addresses,
+      ...(clusterId !== undefined && { clusterId }),
       id,
       self: this.#server.address(),
       isEncrypted: encryptsLinks(settings),

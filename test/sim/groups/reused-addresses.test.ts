@@ -82,3 +82,17 @@ t.test(
     t.equal(old.server.node.replica.raft.configuration.members.length, 1);
   },
 );
+
+t.test("CLUSTER REPLICATE joins no other cluster at a dead leader's address", async (t) => {
+  const s = sharded(1, [3]);
+  const [newcomer] = s.start(1).nodes;
+  const stranger = s.leader(0);
+  const { clusterId } = stranger.server.node.replica;
+  const follower = s.groups[0].nodes.find((node) => node !== stranger);
+  s.must(newcomer, 'CLUSTER', 'MEET', stranger.address.host, 6379);
+  const name = s.must(follower, 'CLUSTER', 'MYID');
+  replace(s, stranger);
+  s.must(stranger, 'RAFT.CLUSTER', 'INIT');
+  t.equal(s.call(newcomer, 'CLUSTER', 'REPLICATE', name), 'OK');
+  t.equal(newcomer.server.node.replica.clusterId, clusterId);
+});
