@@ -91,6 +91,11 @@ export const addGroup: Feature = {
     const met = await run.ask(node, 'CLUSTER', 'MEET', leader.address.host, '6379');
     const name = await run.ask(leader, 'CLUSTER', 'MYID');
     if (met.error !== '' || name.error !== '') return;
+    // The MEET may have taken so long that it has met another server at that address.
+    if (!String(name.value).startsWith(source.id)) {
+      await run.ask(node, 'CLUSTER', 'RESET');
+      return;
+    }
     const founded = await run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', String(name.value));
     run.fleet.poll();
     if (founded.error === '') await moveSome(run, random, source, node.group ?? undefined);
