@@ -176,3 +176,12 @@ export function restoredAs(state: SlotState, cluster: string): SlotState {
     .map((group) => (group.id === state.self ? group : { ...group, version: 0, nodes: [] }));
   return { ...state, cluster, groups };
 }
+
+/** Whether it is such a copy. It has the original's id, so it must not answer calls for that either. */
+export function awaitsIntroduction(
+  { self, cluster, groups }: SlotState,
+  clusterId: string,
+): boolean {
+  if (cluster !== clusterId) return true;
+  return self !== cluster && groups.every(({ id, nodes }) => id === self || nodes.length === 0);
+}

@@ -5,7 +5,7 @@ import { parseRanges } from '../../commands/slots/arguments.ts';
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { dismissed, isInUse } from '../../slots/directory.ts';
+import { awaitsIntroduction, dismissed, isInUse } from '../../slots/directory.ts';
 import { formatRanges, normalized, overlap, type SlotRange, within } from '../../slots/ranges.ts';
 import { type GroupRecord, heldBy } from '../../slots/state.ts';
 import { JOINING, LOADING } from '../errors.ts';
@@ -162,6 +162,8 @@ export class Requests {
     const { state, replica, isAboutToInit } = this.#host.node;
     const isEmpty = state === 'uninitialized' || isAboutToInit;
     if (isAwaited || (replica === null && !isEmpty)) return false;
+    const slots = replica?.keyspace.slots;
+    if (slots && awaitsIntroduction(slots.state, replica.clusterId)) return true;
     return (view?.state.self ?? replica?.clusterId) !== group;
   }
 

@@ -1,5 +1,6 @@
 /** Faults that the search has found and that involve balsa-admin, each as a fixed story. */
 import t from 'tap';
+import { copyFolder, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
 import { Run } from './run.ts';
 import { form } from './shapes.ts';
@@ -33,5 +34,27 @@ t.test('import --abort reaches a group without slots', (t) =>
     t.has(await admin(run, ['cluster', 'status', a.at]), { status: 1 });
     t.match(await admin(run, ['import', '--to', a.at, '--abort']), { status: 0, text: /aborted/ });
     t.has(await admin(run, ['cluster', 'status', a.at]), { status: 0 });
+  }),
+);
+
+t.test("a restored copy at a member's address does not answer for the original", (t) =>
+  story(t, { groups: [1, 3] }, async (run, [a, b]) => {
+    const { group } = b;
+    const { leader } = group;
+    await run.ask(a, 'CONFIG', 'SET', 'raft.follower-proxy', 'yes');
+    await run.ask(leader, 'SET', 'a', 'old');
+    const { machine } = await saveGroup(run, group);
+    await run.ask(leader, 'SET', 'a', 'new');
+    await admin(run, ['restore', '--dir', 'new', '--addr', leader.at, 'backup'], { machine });
+    leader.crash('kill');
+    leader.machine.disk.erase();
+    leader.isForeign = true;
+    leader.machine.restart();
+    copyFolder(machine, 'new', leader.machine.world.files, '');
+    leader.boot();
+    for (const node of group.nodes) if (node !== leader) node.machine.pause(500);
+    await run.sleep(300);
+    t.equal((await run.ask(leader, 'GET', 'a')).value, 'old');
+    t.equal((await run.ask(a, 'GET', 'a')).value, 'new');
   }),
 );

@@ -18,7 +18,7 @@ import { keepsLastingKeys } from '../settings.ts';
 /** Milliseconds in which a restored node must serve. */
 const START = 10_000;
 
-function copyFolder(from: SimMachine, path: string, to: Files, target: string): void {
+export function copyFolder(from: SimMachine, path: string, to: Files, target: string): void {
   for (const name of from.world.files.list(path)) {
     const [source, copy] = [`${path}/${name}`, `${target}${name}`];
     if (from.disk.names.node(source) instanceof SimFolder) {
