@@ -9,12 +9,15 @@ import {
   type News,
   newest,
   type SlotState,
+  served,
 } from './state.ts';
 
 /** Far above any epoch that the lost group can have reached unseen. */
 const SEIZE_STEP = 1_000_000;
 /** The same for the version of a group's record. */
 const FORGET_STEP = 1_000_000;
+/** Above what a rival may have reached by moves, and below a seizure. */
+const KEEP_STEP = 1001;
 
 /** Takes in what another group knows. */
 export function merge(state: SlotState, news: News): SlotState {
@@ -46,14 +49,26 @@ export function disputes(ours: readonly HeldRange[], theirs: readonly HeldRange[
 }
 
 /**
- * From feature level 3 on, before a merge: disputed slots go to the lower id. The loser's keys stay, hidden.
- * Slots that this group has released are left alone, because their next epoch decides.
+ * From feature level 3 on, before a merge: disputed slots go to the lower id. This group keeps those in which
+ * it has keys, until an operator decides, and those that it has released, because their next epoch decides.
  */
-export function withTiesBroken(state: SlotState, heard: readonly HeldRange[]): SlotState {
-  const won = without(disputes(state.ranges, heard), state.departure?.slots ?? []).map(
-    ({ first, last, epoch, winner }) => ({ first, last, group: winner, epoch }),
-  );
+export function withTiesBroken(
+  state: SlotState,
+  heard: readonly HeldRange[],
+  hasKeys: (slots: readonly SlotRange[]) => boolean,
+): SlotState {
+  const won = without(disputes(state.ranges, heard), state.departure?.slots ?? [])
+    .filter((dispute) => dispute.loser !== state.self || !hasKeys([dispute]))
+    .map(({ first, last, epoch, winner }) => ({ first, last, group: winner, epoch }));
   return won.length === 0 ? state : { ...state, ranges: newest(won, state.ranges) };
+}
+
+/** The claim by which an operator ends a dispute over these slots in favour of this group. */
+export function kept(state: SlotState, slots: readonly SlotRange[]): HeldRange[] {
+  return within(served(state), slots).map((range) => ({
+    ...range,
+    epoch: range.epoch + KEEP_STEP,
+  }));
 }
 
 function isNewer(heard: GroupRecord, known: GroupRecord): boolean {

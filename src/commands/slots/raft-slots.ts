@@ -11,7 +11,8 @@ export const raftSlots: LocalCommand = {
     syntax:
       '<STATE | LINK host:port | CLAIM slots [slots ...] | MOVE group slots [slots ...] | ' +
       'CANCEL slots [slots ...] | PAUSE milliseconds | LEAVE node-id | FORGET group | ' +
-      'SEIZE group ACCEPT-DATA-LOSS>',
+      'SEIZE group ACCEPT-DATA-LOSS [ALSO-LOST group [group ...]] | ' +
+      'KEEP slots [slots ...] ACCEPT-DATA-LOSS>',
     run: (context, args) =>
       context.node.groups.request(context.session, args, () => context.defer()),
   }),

@@ -103,7 +103,7 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
   switch (operation.kind) {
     case 'news': {
       const { groups, ranges } = operation.news;
-      const known = keyspace.level > SECOND_LEVEL ? withTiesBroken(state, ranges) : state;
+      const known = beforeNews(keyspace, state, operation.news);
       return change(groups.length === 0 ? learn(known, ranges) : merge(known, operation.news));
     }
     case 'claim': {
@@ -138,6 +138,18 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     default:
       return unreachable(operation);
   }
+}
+
+/** The map into which `news` is merged. Without a keyspace it is that of a server in no group. */
+export function beforeNews(
+  keyspace: Keyspace | undefined,
+  state: SlotState,
+  news: News,
+): SlotState {
+  if (keyspace !== undefined && keyspace.level <= SECOND_LEVEL) return state;
+  const hasKeys = (slots: readonly SlotRange[]): boolean =>
+    keyspace !== undefined && occupied(keyspace, slots).length > 0;
+  return withTiesBroken(state, news.ranges, hasKeys);
 }
 
 function store(keyspace: Keyspace, next: SlotState, operation: SlotOperation): void {

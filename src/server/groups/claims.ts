@@ -9,6 +9,7 @@ import type { Claim, NewsMessage } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import type { SlotStore } from './slot-store.ts';
 
+export const ALSO_LOST = 'ALSO-LOST';
 const MAX_CLAIMS = 1000;
 const TOO_MANY = new ErrorReply(`ERR ${MAX_CLAIMS} claims of slots are already waiting`);
 const UNDECIDED = new ErrorReply('TRYAGAIN this group is claiming some of these slots too');
@@ -37,11 +38,11 @@ export class Claims {
 
   /**
    * Runs `take` once no other group objects, and what they know is in the own map. `lost`: the group whose
-   * slots are seized; others may be down with it then.
+   * slots are seized, and those that the operator says are lost with it.
    */
   make(
     slots: readonly SlotRange[],
-    lost: string | null,
+    lost: readonly string[],
     take: (done: Done) => void,
     done: Done,
   ): void {
@@ -54,11 +55,11 @@ export class Claims {
   #agree(
     state: SlotState,
     claim: Claim,
-    lost: string | null,
+    lost: readonly string[],
     take: (done: Done) => void,
     done: Done,
   ): void {
-    const others = rivalsOf(state).filter(({ id }) => id !== lost);
+    const others = rivalsOf(state).filter(({ id }) => !lost.includes(id));
     const message = JSON.stringify({ ranges: state.ranges, groups: state.groups, claim });
     let awaited = others.length + 1;
     const finish: Done = (reply) => {
@@ -73,13 +74,17 @@ export class Claims {
       else if (--awaited === 0) take(finish);
     };
     this.#open.add(claim);
-    for (const group of others)
-      this.#ask(group, message, lost === null && group.status === 'active', answered);
+    for (const group of others) this.#ask(group, message, lost.length > 0, answered);
     answered(OK);
   }
 
-  #ask({ id }: GroupRecord, message: string, isNeeded: boolean, done: Done): void {
+  /** A silent group may have got some of the slots by a move, and have keys in them. */
+  #ask({ id, status }: GroupRecord, message: string, isSeizure: boolean, done: Done): void {
     const calls = this.#calls;
+    const isNeeded = status === 'active';
+    const ifLost = isSeizure
+      ? `add ${ALSO_LOST} ${id}`
+      : 'remove it with RAFT.SLOTS FORGET or SEIZE';
     const timeout = isNeeded
       ? calls.timeout / 2
       : SHORT_ELECTIONS * this.#host.settings.raftElectionTimeout;
@@ -97,7 +102,7 @@ export class Claims {
           done(
             new ErrorReply(
               `ERR group ${id} may hold these slots, and has not answered (${news.text}). Try again, or ` +
-                'remove it with RAFT.SLOTS FORGET or SEIZE if it is lost for good',
+                `${ifLost} if it is lost for good`,
             ),
           );
         }

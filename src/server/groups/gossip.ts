@@ -28,6 +28,8 @@ const ONE_ATTEMPT: CallOptions = { timeout: 1 };
 /** For so many intervals of exchange a dispute is reported. One that lasts is heard of in each. */
 const DISPUTE_INTERVALS = 3;
 
+const LINKING = new ErrorReply('TRYAGAIN this group is being linked with another');
+
 /** What this node knows of its exchanges with one group. */
 interface Contact {
   /** The text that the group is known to have. */
@@ -53,6 +55,7 @@ export class Gossip {
   #seen: SlotView | null = null;
   #text = '';
   #isAnnouncing = false;
+  #isLinking = false;
   #dispute: { readonly text: string; readonly until: number } = { text: '', until: 0 };
 
   constructor(host: GroupsHost, store: SlotStore, calls: Calls, founding: Founding) {
@@ -234,8 +237,8 @@ export class Gossip {
     const { winner, loser } = first;
     const slots = formatRanges(all.filter((one) => one.winner === winner && one.loser === loser));
     const text =
-      `has found that groups ${winner} and ${loser} both claim slots ${slots}. The second gives them up ` +
-      'as soon as it is at feature level 3, and its keys in them are hidden then';
+      `has found that groups ${winner} and ${loser} both claim slots ${slots}. If that lasts, send ` +
+      `RAFT.SLOTS KEEP ${slots} ACCEPT-DATA-LOSS to the leader of one. The other's keys in them are hidden then`;
     if (text !== this.dispute) this.#host.logger.warning(`This node ${text}`);
     const memory = DISPUTE_INTERVALS * this.#host.settings.raftShardgroupUpdateInterval;
     this.#dispute = { text, until: this.#host.now() + memory };
@@ -297,7 +300,20 @@ export class Gossip {
     else this.#link(news, done);
   }
 
+  /** One at a time: two strangers may each fit this group's map, and not each other's. */
   #link(theirs: News, done: Done): void {
+    if (this.#isLinking) {
+      done(LINKING);
+      return;
+    }
+    this.#isLinking = true;
+    this.#linkAlone(theirs, (reply) => {
+      this.#isLinking = false;
+      done(reply);
+    });
+  }
+
+  #linkAlone(theirs: News, done: Done): void {
     const ours = this.#introduction();
     const why = ours === null ? null : conflict(ours, theirs);
     if (ours === null || why !== null) {

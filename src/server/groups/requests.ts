@@ -5,13 +5,20 @@ import { parseRanges } from '../../commands/slots/arguments.ts';
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { awaitsIntroduction, dismissed, isInUse } from '../../slots/directory.ts';
-import { formatRanges, normalized, overlap, type SlotRange, within } from '../../slots/ranges.ts';
+import { awaitsIntroduction, dismissed, isInUse, kept } from '../../slots/directory.ts';
+import {
+  formatRanges,
+  normalized,
+  overlap,
+  type SlotRange,
+  within,
+  without,
+} from '../../slots/ranges.ts';
 import { type GroupRecord, heldBy } from '../../slots/state.ts';
 import { JOINING, LOADING } from '../errors.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Session } from '../session/session.ts';
-import type { Claims } from './claims.ts';
+import { ALSO_LOST, type Claims } from './claims.ts';
 import type { Founding } from './founding.ts';
 import type { Gossip } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
@@ -29,6 +36,10 @@ const NODES_ONLY = new ErrorReply(
 );
 const NOT_SHARDED = new ErrorReply('ERR this group is not linked to another: use CLUSTER MEET');
 const ADMIT_LOSS = 'ACCEPT-DATA-LOSS';
+const KEEP_HIDES = new ErrorReply(
+  `ERR another group's keys in these slots would be hidden. Add ${ADMIT_LOSS}`,
+);
+const KEEP_WAITS = new ErrorReply('ERR slots are moving from this group. Wait, or cancel the move');
 
 export interface RequestParts {
   readonly store: SlotStore;
@@ -101,6 +112,7 @@ export class Requests {
       }),
     );
     this.add('FORGET', 'operator', 1, (args, done) => this.#forget(args.string(0), done));
+    this.add('KEEP', 'operator', -1, (args, done) => this.#keep(args.strings(), done));
     this.add('SEIZE', 'operator', -1, (args, done) => this.#seize(args, done));
   }
 
@@ -182,7 +194,7 @@ export class Requests {
       return;
     }
     const take = (taken: Done): void => store.change({ kind: 'claim', slots }, taken);
-    claims.make(slots, null, take, (reply) => {
+    claims.make(slots, [], take, (reply) => {
       if (isGuest && !isError(reply)) founding.fromGuest(done);
       else done(reply);
     });
@@ -211,6 +223,21 @@ export class Requests {
     this.#parts.store.change({ kind: 'news', news }, done);
   }
 
+  /** Ends a dispute over slots that two groups hold. */
+  #keep(words: readonly string[], done: Done): void {
+    const { store, moves } = this.#parts;
+    const state = store.view?.state;
+    const isAdmitted = words.length > 1 && words.at(-1)?.toUpperCase() === ADMIT_LOSS;
+    const slots = isAdmitted ? parseRanges(words.slice(0, -1)) : KEEP_HIDES;
+    if (state === undefined) done(NOT_SHARDED);
+    else if (isError(slots)) done(slots);
+    // The target of a move would take the higher epoch for a sign that it has the slots.
+    else if (state.departure !== null || !moves.isIdle) done(KEEP_WAITS);
+    else if (without(slots, heldBy(state, state.self)).length > 0)
+      done(new ErrorReply(`ERR slots ${formatRanges(slots)} are not all held by this group`));
+    else store.change({ kind: 'news', news: { ranges: kept(state, slots), groups: [] } }, done);
+  }
+
   #seize(args: Args, done: Done): void {
     const { store } = this.#parts;
     const group = args.string(0);
@@ -221,13 +248,14 @@ export class Requests {
       !isInUse(store.view.state, group)
     ) {
       done(noSlots);
-    } else if (args.count !== 2 || !args.is(1, ADMIT_LOSS)) {
+    } else if (args.count < 2 || !args.is(1, ADMIT_LOSS)) {
       done(
         new ErrorReply(
           `ERR the slots of group ${group} would be served without its keys. Add ${ADMIT_LOSS}`,
         ),
       );
-    } else {
+    } else if (args.count > 2 && !(args.count > 3 && args.is(2, ALSO_LOST))) done(SYNTAX);
+    else {
       const take = (taken: Done): void => {
         if (store.view !== null && !isInUse(store.view.state, group)) taken(noSlots);
         else {
@@ -239,7 +267,8 @@ export class Requests {
           });
         }
       };
-      this.#parts.claims.make(normalized(heldBy(store.view.state, group)), group, take, done);
+      const lost = [group, ...args.strings().slice(3)];
+      this.#parts.claims.make(normalized(heldBy(store.view.state, group)), lost, take, done);
     }
   }
 }

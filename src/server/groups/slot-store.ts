@@ -1,6 +1,7 @@
-import { FIRST_LEVEL, NEWEST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { standingOf } from '../../commands/definitions/stamps.ts';
 import {
+  beforeNews,
   type SlotOperation,
   slotEntry,
   slotEntryArgs,
@@ -8,7 +9,7 @@ import {
 } from '../../commands/slots/slot-entry.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
-import { claim, merge, withTiesBroken } from '../../slots/directory.ts';
+import { claim, merge } from '../../slots/directory.ts';
 import { SlotView } from '../../slots/slot-view.ts';
 import { firstState, type GroupRecord, type News, type SlotState } from '../../slots/state.ts';
 import { type Guest, recall, remember } from './groups-file.ts';
@@ -186,8 +187,7 @@ export class SlotStore {
 
   /** What `news` would make of this map here. */
   merged(state: SlotState, news: News): SlotState {
-    const level = this.#host.node.replica?.keyspace.level ?? NEWEST_LEVEL;
-    return merge(level > SECOND_LEVEL ? withTiesBroken(state, news.ranges) : state, news);
+    return merge(beforeNews(this.#host.node.replica?.keyspace, state, news), news);
   }
 
   #changeAsGuest(operation: SlotOperation): Reply {

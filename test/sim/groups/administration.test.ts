@@ -251,7 +251,7 @@ t.test('a member that replays its log does not deny the nodes that it will learn
   t.equal(s.call(node, 'CLUSTER', 'FORGET', gone), 'OK');
 });
 
-for (const [name, ...rest] of [['FORGET'], ['SEIZE', 'ACCEPT-DATA-LOSS']]) {
+for (const name of ['FORGET', 'SEIZE']) {
   t.test(
     `after ${name}, a record that the group sent earlier does not bring it back`,
     async (t) => {
@@ -271,6 +271,7 @@ for (const [name, ...rest] of [['FORGET'], ['SEIZE', 'ACCEPT-DATA-LOSS']]) {
         s.pass(500);
       }
       for (const node of s.groups[2].nodes) node.crash('kill');
+      const rest = name === 'SEIZE' ? ['ACCEPT-DATA-LOSS', 'ALSO-LOST', s.id(1)] : [];
       s.must(first, 'RAFT.SLOTS', name, lost, ...rest);
       for (const other of others) network.heal(first.machine.name, other);
       s.settle();

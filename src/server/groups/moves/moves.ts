@@ -79,6 +79,10 @@ export class Moves {
   }
 
   /** The newest first. */
+  get isIdle(): boolean {
+    return this.#queue.length === 0;
+  }
+
   list(): readonly MoveFacts[] {
     return [...this.#finished, ...this.#queue].reverse();
   }
