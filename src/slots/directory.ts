@@ -114,7 +114,7 @@ export function forgotten(group: GroupRecord): GroupRecord {
   return { ...group, version: group.version + 1, status: 'forgotten' };
 }
 
-/** Forgotten on request. Records that the group has sent meanwhile, or only to others, do not outrank this. */
+/** Forgotten on request. No record that the group has sent meanwhile, or only to others, outranks this. */
 export function dismissed(group: GroupRecord): GroupRecord {
   return { ...forgotten(group), version: group.version + FORGET_STEP };
 }

@@ -9,7 +9,7 @@ interface Reservation {
   readonly at: number;
 }
 
-/** On a leader: the memory that the moves it has admitted still need, so that no other move is promised it. */
+/** On a leader: the memory that the moves it has admitted still need, so that no other is promised it. */
 export class Reservations {
   readonly #host: Pick<GroupsHost, 'now'>;
   readonly #store: SlotStore;
