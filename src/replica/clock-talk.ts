@@ -48,9 +48,14 @@ export class ClockTalk {
     const hasChanged = isLeader && Math.abs(rate - this.#toldRate) > CHANGE;
     if (now < this.#toldAt + (hasChanged ? CHANGE_INTERVAL : INTERVAL)) return;
     this.#toldAt = now;
-    this.#toldRate = rate;
-    for (const link of this.#peers.all()) if (link.connected) this.tell(link);
+    this.tellAll();
     this.#compare(isLeader);
+  }
+
+  /** Also when this node begins to lead: its time may be behind, if the last report came late. */
+  tellAll(): void {
+    this.#toldRate = this.#clock.rate;
+    for (const link of this.#peers.all()) if (link.connected) this.tell(link);
   }
 
   #compare(isLeader: boolean): void {

@@ -1,5 +1,6 @@
 import { NO_NODE, type NodeId, type Term } from '../base/ids.ts';
 import type { Raft } from '../raft/raft.ts';
+import type { ClockTalk } from './clock-talk.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { LogClock } from './log-clock.ts';
 import type { LogSpace } from './log-space.ts';
@@ -11,6 +12,7 @@ import type { Snapshots } from './snapshot/snapshots.ts';
 interface LeadershipSetup extends Pick<ReplicaSetup, 'world' | 'settings' | 'events' | 'address'> {
   readonly raft: Raft;
   readonly clock: LogClock;
+  readonly clockTalk: ClockTalk;
   readonly proposals: Proposals;
   readonly roster: Roster;
   readonly snapshots: Snapshots;
@@ -51,6 +53,8 @@ export class Leadership {
     }
     this.#role = role;
     clock.leads = role === 'leader';
+    if (role === 'leader') this.#setup.clockTalk.tellAll();
+    else if (leader !== this.#leader) clock.follow(leader);
     this.#leader = leader;
     this.#term = term;
     if (isLost) this.#lost();

@@ -71,6 +71,11 @@ export class LogClock {
   #leads = false;
   /** How far the others' wall clocks are ahead of this node's monotonic clock. */
   readonly #others: Map<NodeId, number> = new Map();
+  /** The log's time as each of them last knew it, and when this node heard that. */
+  readonly #told: Map<
+    NodeId,
+    { readonly time: number; readonly rate: number; readonly at: number }
+  > = new Map();
 
   /** `time`: the latest one stored. */
   constructor(clock: Clock, time: UnixMs) {
@@ -123,19 +128,33 @@ export class LogClock {
   heard(from: NodeId, isLeader: boolean, { wall, time, rate, isKnown }: ClockReport): void {
     const now = this.#clock.monotonic();
     this.#others.set(from, wall - now);
-    if (this.#leads || !isKnown) return;
-    if (isLeader || !this.#isKnown) {
-      this.#set(time, now);
-      // Otherwise this node would drift away from its leader until the next report.
-      this.#rate = rate;
+    if (!isKnown) {
+      this.#told.delete(from);
+      return;
     }
+    this.#told.set(from, { time, rate, at: now });
+    if (isLeader || !this.#isKnown) this.follow(from);
+  }
+
+  /**
+   * Takes the time from that node's last report, even if it is behind: a node that is ahead of its leader
+   * would shorten every time to live when it takes over. A report may precede the news of who leads.
+   */
+  follow(leader: NodeId): void {
+    const told = this.#told.get(leader);
+    if (this.#leads || told === undefined) return;
+    this.#set(told.time, told.at);
+    // Otherwise this node would drift away from its leader until the next report.
+    this.#rate = told.rate;
     this.#isKnown = true;
   }
 
   /** Forgets the clocks of all nodes but `members`. */
   retain(members: readonly { readonly id: NodeId }[]): void {
     for (const id of this.#others.keys()) {
-      if (!members.some((member) => member.id === id)) this.#others.delete(id);
+      if (members.some((member) => member.id === id)) continue;
+      this.#others.delete(id);
+      this.#told.delete(id);
     }
   }
 

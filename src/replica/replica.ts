@@ -154,7 +154,7 @@ export class Replica {
     this.snapshots = this.#makeSnapshots(setup);
     const { appender, roster, peers, snapshots, space } = this;
     const all = { ...setup, ...parts, roster, peers, snapshots, space, waits: this.#waits };
-    this.#leadership = new Leadership(all);
+    this.#leadership = new Leadership({ ...all, clockTalk: this.#clockTalk });
     this.levels = new FeatureLevels(all);
     this.repair = new Repair({ ...all, touch: appended });
     this.divergence = new DivergenceDetector({ ...all, repair: this.repair });

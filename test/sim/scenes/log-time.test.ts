@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap';
-import { handOver, Pending, pass, scene } from '../scene.ts';
+import { handOver, Pending, pass, pipeline, scene } from '../scene.ts';
 import type { SimCluster } from '../sim-cluster.ts';
 
 const HOUR = 3_600_000;
@@ -92,3 +92,25 @@ t.test('time goes on when all nodes start again with clocks that are behind', as
   cluster.until('there is a leader', () => cluster.leader() !== undefined);
   checkSecond(t, cluster);
 });
+
+t.test(
+  'a leader whose time a late report has set back shortens no TTL when it leaves',
+  async (t) => {
+    const { cluster, leader, followers } = scene(1);
+    const [late] = followers;
+    const ask = (node, ...words) => pipeline(cluster, cluster.client([node.address]), words)[0];
+    const { clock } = late.server.node.replica;
+    // Until the log's time has a steady rate, its leaders report it often.
+    pass(cluster, 22_000);
+    for (const { server } of cluster.nodes.filter((node) => node !== late)) {
+      const { self, isLeader, clock: theirs } = server.node.replica;
+      const time = theirs.report().time - 2000;
+      clock.heard(self, isLeader, { wall: time, time, rate: 1, isKnown: true });
+    }
+    t.equal(ask(leader, 'RAFT.TRANSFER_LEADER', `${late.server.node.replica.self}`), 'OK');
+    t.equal(ask(late, 'SET', 'lock', 'x', 'PX', '10000'), 'OK');
+    t.equal(ask(late, 'RAFT.TRANSFER_LEADER', `${leader.server.node.replica.self}`), 'OK');
+    const left = ask(leader, 'PTTL', 'lock');
+    t.ok(left > 9900, `${left} ms are left`);
+  },
+);
