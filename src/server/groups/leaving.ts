@@ -6,6 +6,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
 import type { Calls } from './calls/calls.ts';
 import type { Done, GroupsHost } from './host.ts';
+import { newsText } from './messages.ts';
 import type { Requests } from './requests.ts';
 import type { SlotStore } from './slot-store.ts';
 import type { Waits } from './waits.ts';
@@ -124,11 +125,11 @@ export class Leaving {
     if (state === undefined || other === undefined) done(OK);
     else {
       const options = { timeout: calls.timeout, group: other.id };
-      calls.once(
-        () => calls.addresses(other.id),
-        ['RAFT.SLOTS', 'FORGET', state.self],
-        options,
-        done,
+      const send = (words: readonly string[], then: Done): void =>
+        calls.once(() => calls.addresses(other.id), ['RAFT.SLOTS', ...words], options, then);
+      // It refuses to forget a group that still has slots in its own map.
+      send(['NEWS', other.id, newsText(state)], (reply) =>
+        isError(reply) ? done(reply) : send(['FORGET', state.self], done),
       );
     }
   }

@@ -279,3 +279,16 @@ for (const name of ['FORGET', 'SEIZE']) {
     },
   );
 }
+
+t.test('a group that leaves first tells where its slots have gone', async (t) => {
+  const s = sharded(1, [1, 1, 1]);
+  const [first, second, leaving] = [0, 1, 2].map((i) => s.leader(i));
+  const [told, heir] = s.id(0) < s.id(1) ? [first, second] : [second, first];
+  const id = s.id(2);
+  const { network } = s.simulation;
+  network.swallowConnections(leaving.machine.name, told.machine.name);
+  network.cut(heir.machine.name, told.machine.name);
+  s.must(leaving, 'RAFT.SLOTS', 'MOVE', s.view(heir).state.self, '10923-16383');
+  s.must(leaving, 'RAFT.SLOTS', 'LEAVE', leaving.server.node.replica.self);
+  t.equal(s.view(told).group(id).status, 'forgotten');
+});
