@@ -94,6 +94,8 @@ export class Roster {
     this.appliedAt = at;
     this.usedIds.clear();
     for (const id of usedIds) this.usedIds.add(id);
+    for (const id of usedIds)
+      if (findMember(at.configuration, id) === undefined) this.#unlisted.delete(id);
     this.#linked = null;
   }
 
