@@ -1,3 +1,4 @@
+import type { Log } from '../../../../raftlog/index.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
@@ -55,7 +56,8 @@ export class Observer {
       if (logBytes(node) <= limit) this.#unbounded.delete(node);
     } else if (this.#run.conditions.held(['full-disk', 'failing-snapshots'], 0))
       this.#unbounded.add(node);
-    const excess = this.#unbounded.has(node) ? null : logExcess(node);
+    if (this.#unbounded.has(node) || logExcess(node) === null) return;
+    const excess = logExcess(node, largestEntry(member.store.log));
     if (excess !== null) this.#run.fail('log', excess);
   }
 
@@ -115,6 +117,16 @@ function hasStrangers({ groups, lostGroups }: Fleet): boolean {
       lostGroups.some((lost) => knows(group, lost)) ||
       groups.some((other) => other !== group && !(knows(group, other) && reaches(group, other))),
   );
+}
+
+/** The manual allows for it. A move's pieces are large entries. */
+function largestEntry(log: Log): number {
+  let largest = 0;
+  for (let index = log.firstIndex; index <= log.lastIndex; index++) {
+    const from = index === log.firstIndex ? log.bytes : log.bytesAfter(index - 1);
+    largest = Math.max(largest, from - log.bytesAfter(index));
+  }
+  return largest;
 }
 
 function isNearlyFull({ replica, server }: Node): boolean {
