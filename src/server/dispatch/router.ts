@@ -103,7 +103,10 @@ export class Router {
     if (task.command.kind === 'local') return REDIRECT;
     if (isLeader) {
       const reply = raft.transferTarget === NO_NODE ? NO_LEADER : TRANSFERRING;
-      return { kind: 'hold-for-leader', reply };
+      // A rising feature level is no election: it takes one commit.
+      const isRising = replica.levels.isRising(replica.applied);
+      const atLeast = isRising ? this.#host.settings.raftElectionTimeout : 0;
+      return { kind: 'hold-for-leader', reply, atLeast };
     }
     if (session.transport.kind === 'proxy') return { kind: 'refuse', reply: NOT_RUN_HERE };
     const mayProxy = this.#mayProxy(session, task.command, task.args);

@@ -113,3 +113,13 @@ t.test('a hello may have fields of a later release', async (t) => {
   const text = JSON.stringify({ ...hello, nonce: 'f'.repeat(32), shard: 7 });
   t.match(askNode(cluster, leader, 'RAFT.PEER', text), { text: /^CHALLENGE [0-9a-f]{32}\/\d+ / });
 });
+
+t.test('commands wait for a rising level, also with raft.election-hold 0', async (t) => {
+  const { cluster, leader, direct } = scene(1, [...HELD, '--raft.election-hold', '0']);
+  const replica = replicaOf(leader);
+  pipeline(cluster, direct, ['PING']);
+  for (const { machine } of cluster.nodes) machine.disk.slowSyncs(100);
+  release(cluster, cluster.nodes);
+  cluster.until('the level is rising', () => replica.levels.isRising(replica.applied));
+  t.same(pipeline(cluster, direct, ['SET', 'a', '1'], ['GET', 'a']), ['OK', '1']);
+});
