@@ -203,7 +203,9 @@ export const RAFT_PARAMETERS: {
     unit: 'ms',
     change: 'any-time',
     legacy: ['shardgroup-update-interval'],
-    text: 'How often a leader exchanges the slot map with each other group. Changes are sent at once.',
+    text:
+      'How often a leader exchanges the slot map with each other group. Changes are sent at once, and a ' +
+      'group that would take slots anew after losing its files is called twice a second.',
   },
   raftAppendReqMaxCount: {
     name: 'raft.append-req-max-count',
