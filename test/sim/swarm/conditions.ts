@@ -4,6 +4,7 @@
  * - `outage`: a leader, a majority or a link may be missing.
  * - `lag`: messages take long.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
+ * - `full-log`: writes wait for room in a node's log.
  * - `failing-snapshots`: a node's snapshots begin to fail.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
  * - `no-holder`: some slots have no living group, or a group does not know of another.
@@ -17,6 +18,7 @@ export type Condition =
   | 'lag'
   | 'full-disk'
   | 'slow-disk'
+  | 'full-log'
   | 'failing-snapshots'
   | 'memory'
   | 'load'

@@ -30,6 +30,11 @@ export function earliestEnd(
   return start + ttl * (1 - RATE) - EARLY - (held('cold-start') ? WALL_ERROR : 0);
 }
 
-export function latestEnd({ conditions }: Run, { ttl, result }: Lifetime): number {
-  return conditions.elapsed(STANDSTILL, result.end, ttl * (1 + RATE) + LATE);
+/** `delays`: other conditions whose time does not count. */
+export function latestEnd(
+  { conditions }: Run,
+  { ttl, result }: Lifetime,
+  delays: readonly Condition[] = [],
+): number {
+  return conditions.elapsed([...STANDSTILL, ...delays], result.end, ttl * (1 + RATE) + LATE);
 }

@@ -95,6 +95,10 @@ export class Observer {
     );
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(
+      'full-log',
+      replicas.some(({ snapshots }) => snapshots.bound.holdsWrites),
+    );
+    conditions.observe(
       'load',
       replicas.some(({ keyspace }) => keyspace.isImporting),
     );

@@ -55,7 +55,8 @@ function checkQueue(
 function checkWait(run: Run, result: Result, ttl: number): void {
   const { start, end, words } = result;
   const span = { ttl, result: { start, end: start } };
-  if (end < earliestEnd(run, span, end) || end > latestEnd(run, span))
+  // A blocking command is a write: its timeout runs only once the log has taken it.
+  if (end < earliestEnd(run, span, end) || end > latestEnd(run, span, ['full-log']))
     run.fail('ttl', `${words.join(' ')} timed out after ${(end - start).toFixed(0)} ms`);
 }
 
