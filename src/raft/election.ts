@@ -105,6 +105,9 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
     respond(raft, message, granted, granted ? message.term : raft.term);
     // The other node misses its leader, too, and only this one can replace it: no use in waiting.
     if (!undisturbed && !isElectable && raft.role === 'follower') raft.electionDeadline = raft.now;
+    // Two nodes whose requests cross would both become candidates, and split the vote (SPEC, V10).
+    if (granted && raft.role === 'pre-candidate' && message.from < raft.self)
+      giveUp(raft, `node ${message.from} campaigns, too`);
     return;
   }
   if (message.term < raft.term) {
@@ -166,14 +169,19 @@ export function onVoteResponse(raft: RaftState, message: VoteResponse): void {
 function countVotes(raft: RaftState): void {
   const outcome = tally(voterIds(raft.configuration), raft.votes);
   if (outcome === 'lost') {
-    raft.roleCause = 'a majority refused its vote';
-    raft.role = 'follower';
-    raft.votes.clear();
+    giveUp(raft, 'a majority refused its vote');
     return;
   }
   if (outcome === 'pending') return;
   if (raft.role === 'pre-candidate') becomeCandidate(raft, 'won the pre-vote');
   else if (raft.votes.get(raft.self) === true) becomeLeader(raft, 'won the election');
+}
+
+/** Ends a campaign. The election timer runs on, so this node tries again if nobody wins. */
+function giveUp(raft: RaftState, cause: string): void {
+  raft.roleCause = cause;
+  raft.role = 'follower';
+  raft.votes.clear();
 }
 
 /** Becomes leader; the shell must now propose the first entry of the term (a no-op). */

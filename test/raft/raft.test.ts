@@ -28,6 +28,26 @@ t.test('a leader that dies is replaced sooner than an election timeout', (t) => 
   t.end();
 });
 
+t.test('two survivors on a slow network do not split the vote', (t) => {
+  const terms = [];
+  for (let seed = 1; seed <= 40; seed++) {
+    const cluster = new Cluster({
+      seed,
+      voters: 3,
+      network: { delay: [TIMEOUT / 5, TIMEOUT / 5] },
+    });
+    cluster.runUntil(() => cluster.leader() !== null, 30 * TIMEOUT);
+    cluster.run(2 * TIMEOUT);
+    const old = cluster.leader();
+    const { term } = old.raft;
+    cluster.crash(old.id);
+    cluster.runUntil(() => cluster.leader() !== null, 30 * TIMEOUT);
+    terms.push(cluster.leader().raft.term - term);
+  }
+  t.same(terms, Array(40).fill(1));
+  t.end();
+});
+
 t.test('a straggler with a newer term and an older log does not block the others', (t) => {
   const cluster = new Cluster({ seed: 5, voters: 3 });
   cluster.runUntil(() => cluster.leader() !== null, 4 * TIMEOUT);
