@@ -23,6 +23,10 @@ export class SnapshotDisk {
   readonly #stores: SnapshotStores;
   #store: SnapshotStore | null = null;
   #stored: StoredMeta | null = null;
+  /** Calls under way that open the store, or close it in order to open it again. */
+  #openings = 0;
+  /** Calls of {@link close} that wait for them. */
+  readonly #closers: Done[] = [];
   /** The snapshot that counted has disappeared. */
   isLost = false;
   /** Number of pieces of each record that is split; all others have one. */
@@ -58,12 +62,14 @@ export class SnapshotDisk {
 
   /** Opens the store, and finds out which snapshot counts. */
   open(done: Done): void {
+    this.#openings++;
     this.#stores.open(this.path, (error, store) => {
+      this.#store = store ?? this.#store;
+      if (this.#endOpening()) return;
       if (error !== null || store === null) {
         done(error ?? new SnapshotError('SNAPSHOT_CLOSED', 'the store cannot be opened'));
         return;
       }
-      this.#store = store;
       store.get(META_KEY, (failed, value) => {
         if (failed !== null) {
           done(failed);
@@ -83,7 +89,9 @@ export class SnapshotDisk {
 
   /** After a failure: closes and reopens the store; `between` is called while it is closed. */
   reopen(done: Done, between: () => void = () => {}): void {
-    this.close(() => {
+    this.#openings++;
+    this.#closeStore(() => {
+      if (this.#endOpening()) return;
       try {
         between();
       } catch (error) {
@@ -92,6 +100,14 @@ export class SnapshotDisk {
       }
       this.open(done);
     });
+  }
+
+  /** True: {@link close} has been called meanwhile, so the opening goes no further. */
+  #endOpening(): boolean {
+    this.#openings--;
+    const closers = this.#closers.splice(0);
+    for (const done of closers) this.close(done);
+    return closers.length > 0;
   }
 
   /** Makes a snapshot the one that counts, from `done` on. `others` adds to the same batch. */
@@ -181,7 +197,13 @@ export class SnapshotDisk {
     batch.write(done);
   }
 
+  /** Also ends an opening that is under way, which then never calls back. */
   close(done: Done): void {
+    if (this.#openings > 0) this.#closers.push(done);
+    else this.#closeStore(done);
+  }
+
+  #closeStore(done: Done): void {
     const store = this.#store;
     this.#store = null;
     if (store === null) done(null);
