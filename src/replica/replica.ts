@@ -10,7 +10,7 @@ import {
 } from '../base/ids.ts';
 import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
-import { type Configuration, findMember, type Member, removedBy } from '../raft/configuration.ts';
+import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
 import type { Restored } from '../raft/setup.ts';
 import type { Args } from '../resp/args.ts';
@@ -347,7 +347,7 @@ export class Replica {
   hello(to: NodeId, purpose: PeerHello['purpose']): PeerHello {
     const { clusterId, self: from } = this;
     const hello: PeerHello = { version: 2, clusterId, from, to, purpose, ...this.#address() };
-    const isForHosted = findMember(this.raft.configuration, to)?.isHosted;
+    const isForHosted = this.roster.isHosted(to);
     return {
       ...hello,
       ...(this.isWitness && { isWitness: true }),

@@ -34,6 +34,8 @@ export class Roster {
   readonly #otherPorts: Map<NodeId, OtherPorts> = new Map();
   /** Nodes that have said so. A node that is far behind does not have them in its log yet. */
   readonly #witnesses: Set<NodeId> = new Set();
+  /** Witnesses inside other servers, also former ones: they are dialled to hear of their removal. */
+  readonly #hosted: Set<NodeId> = new Set();
   /** The configurations that the current links are based on. */
   #linked: Configuration | null = null;
   #linkedCommitted: Configuration | null = null;
@@ -50,6 +52,10 @@ export class Roster {
 
   isWitness(id: NodeId): boolean {
     return this.#witnesses.has(id) || this.#raft.isWitness(id);
+  }
+
+  isHosted(id: NodeId): boolean {
+    return this.#hosted.has(id) || findMember(this.#raft.configuration, id)?.isHosted === true;
   }
 
   setOtherPorts(id: NodeId, ports: OtherPorts): void {
@@ -105,7 +111,9 @@ export class Roster {
     for (const member of configuration.members) this.usedIds.add(member.id);
     if (configuration.change !== null) this.usedIds.add(configuration.change.id);
     for (const id of this.#unlisted.keys()) {
-      if (this.usedIds.has(id)) this.#unlisted.delete(id);
+      if (!this.usedIds.has(id)) continue;
+      this.#unlisted.delete(id);
+      this.#linked = null;
     }
   }
 
@@ -197,6 +205,7 @@ export class Roster {
     for (const member of committedConfiguration.members) {
       if (!members.some((m) => m.id === member.id)) members.push(this.#located(member));
     }
+    for (const { id, isHosted } of members) if (isHosted === true) this.#hosted.add(id);
     this.#peers.retain([...members, ...this.#unlisted.values()], self);
   }
 }
