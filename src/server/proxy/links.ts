@@ -18,6 +18,8 @@ export class ProxyLinks {
   readonly #links: Map<ProxyServer, NodeId> = new Map();
   /** By member, whether open or not. */
   readonly #latest: Map<NodeId, ProxyServer> = new Map();
+  /** Since when their nodes are known to be removed. */
+  readonly #removedAt: WeakMap<ProxyServer, number> = new WeakMap();
   readonly #host: ProxyServerHost;
   #clocksToldAt = 0;
 
@@ -65,6 +67,13 @@ export class ProxyLinks {
     for (const { id, lastContact } of replica.raft.progress()) {
       if (lastContact >= limit) continue;
       for (const [link, node] of this.#links) if (node === id) link.close();
+    }
+    // No heartbeats go to a removed node. Its last replies get the same time to arrive.
+    for (const [link, node] of this.#links) {
+      if (!replica.roster.isGone(node)) continue;
+      const since = this.#removedAt.get(link) ?? replica.now;
+      this.#removedAt.set(link, since);
+      if (since < limit) link.close();
     }
   }
 }

@@ -158,7 +158,7 @@ class ProxiedClient implements Transport, RemoteClient {
     this.#attempt = attempt;
     this.#term = term;
     this.#deadline = deadline;
-    if (attempt !== this.#refusedAttempt && !isLate && this.#host.leads(term)) {
+    if (attempt !== this.#refusedAttempt && !isLate && this.#isWelcome) {
       this.#requests.push(request);
       this.#arrivals.push(this.#host.applied);
       return true;
@@ -167,6 +167,12 @@ class ProxiedClient implements Transport, RemoteClient {
     this.#refusedAttempt = attempt;
     this.#link.refuse(request, isLate || isBehind ? NOT_RUN : NOT_LEADING);
     return false;
+  }
+
+  /** A removed node stops at once, and tells its clients TIMEOUT before their deadlines have passed. */
+  get #isWelcome(): boolean {
+    const host = this.#host;
+    return host.leads(this.#term) && host.node.replica?.roster.isGone(this.#link.from) !== true;
   }
 
   bounce(): void {
@@ -188,7 +194,7 @@ class ProxiedClient implements Transport, RemoteClient {
     const args = this.#held;
     this.#held = null;
     if (args === null || this.#link.isClosed) return;
-    if (!this.#host.leads(this.#term)) this.session.reply(NOT_RUN_HERE);
+    if (!this.#isWelcome) this.session.reply(NOT_RUN_HERE);
     else if (this.#host.now() > this.#deadline) this.bounce();
     else if (!this.session.gone) this.dispatch(args);
     if (this.#held === null) this.#link.resume();

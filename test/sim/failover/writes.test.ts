@@ -273,3 +273,25 @@ t.test('only outcomes that their node has not seen are kept', async (t) => {
     );
   }
 });
+
+t.test('a write does not run after its removed node has answered TIMEOUT', async (t) => {
+  const s = failoverScene(1);
+  s.network.clog(s.home.machine.name, s.leader.machine.name, 500);
+  const late = new Pending(s.relayed, 'SET', 'n', 'late');
+  pass(s.cluster, 10);
+  s.cluster.ask(s.direct, ['RAFT.NODE', 'REMOVE', `${s.home.server.node.replica.self}`]);
+  t.same(repliesOf(s, late), ['TIMEOUT']);
+  s.cluster.ask(s.direct, ['SET', 'n', 'next']);
+  pass(s.cluster, 2000);
+  t.equal(s.cluster.ask(s.direct, ['GET', 'n']), 'next');
+});
+
+t.test('the blocked client of a silent node that was removed takes no element', async (t) => {
+  const s = failoverScene(1);
+  new Pending(s.relayed, 'BLPOP', 'jobs', '0');
+  pass(s.cluster, 100);
+  cutOff(s, s.home);
+  s.cluster.ask(s.direct, ['RAFT.NODE', 'REMOVE', `${s.home.server.node.replica.self}`]);
+  pass(s.cluster, 4000);
+  t.same(pipeline(s.cluster, s.direct, ['RPUSH', 'jobs', 'a'], ['LLEN', 'jobs']), [1, 1]);
+});
