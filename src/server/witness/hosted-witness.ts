@@ -40,6 +40,7 @@ export class HostedWitness {
   /** `failed`: its files cannot be used. They stay until the cluster has replaced this witness. */
   #state: 'empty' | 'busy' | 'up' | 'failed' | 'closed' = 'empty';
   #isJoining = false;
+  #hasJoined = false;
 
   constructor(setup: HostedSetup) {
     this.#setup = setup;
@@ -63,6 +64,11 @@ export class HostedWitness {
   /** It is opening or closing its files, or joining. */
   get isBusy(): boolean {
     return this.#isJoining || this.#state === 'busy' || this.#state === 'closed';
+  }
+
+  /** An earlier process has joined for it, and no leader has ever sent it an entry: it has no vote. */
+  get isUnused(): boolean {
+    return !this.#hasJoined && this.node?.member?.isUnheard === true;
   }
 
   #newNode(): Node {
@@ -197,6 +203,7 @@ export class HostedWitness {
       initTimeoutMs: 0,
       log: () => {},
       joined: ({ identity }, leave) => {
+        this.#hasJoined = true;
         if (identity.clusterId !== this.clusterId) {
           leave();
           finish(`these nodes belong to cluster ${identity.clusterId}`);

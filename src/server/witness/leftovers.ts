@@ -41,6 +41,8 @@ export class Leftovers {
       const group = groups.find(({ id }) => id === groupId);
       if (group?.status === 'forgotten') witness.archive('its group has left the cluster');
       else if (group !== undefined) for (const node of group.nodes) this.#ask(witness, group, node);
+      else if (witness.isUnused)
+        witness.discard('its cluster has never called, and is not known here');
     }
   }
 

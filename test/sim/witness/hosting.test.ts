@@ -128,3 +128,21 @@ t.test('a wrong request is refused, and leaves nothing behind', async (t) => {
   t.same(filesOf(made), []);
   t.match(said(cluster, host, 'INFO', 'raft'), 'raft_hosted_witnesses:0');
 });
+
+t.test('one that was never called, and has nobody to ask after a restart, goes', async (t) => {
+  const made = scene(6);
+  const { cluster, a, host } = made;
+  const remove = (): string => said(cluster, a, 'RAFT.NODE', 'REMOVE', String(witnessIds(made)[0]));
+  remove();
+  pass(cluster, 3000);
+  // Only the leader's own calls fail.
+  for (const { peers } of cluster.nodes.map(memberOf)) peers.ensure = () => {};
+  t.equal(said(cluster, host, 'RAFT.NODE', 'HOST', ID, nameOf(a)), 'OK');
+  pass(cluster, 15_000);
+  t.match(said(cluster, host, 'INFO', 'raft'), 'raft_hosted_witnesses:1');
+  host.crash('kill');
+  t.equal(remove(), 'OK');
+  host.restart();
+  pass(cluster, 15_000);
+  t.same(filesOf(made), []);
+});
