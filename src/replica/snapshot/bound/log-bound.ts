@@ -120,7 +120,7 @@ export class LogBound {
    */
   holdsAppend(commit: LogIndex, coming: number): boolean {
     const { raft, store } = this.#setup;
-    if (store.log.bytes + coming <= this.#allowed) return false;
+    if (store.log.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
     return this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
   }
 
@@ -134,7 +134,7 @@ export class LogBound {
   get needsSnapshot(): boolean {
     const index = this.#setup.disk.stored?.meta.index ?? 0;
     if (this.urgency !== 'all' || this.laggard?.isBehind === true) return false;
-    return this.#isOld(index);
+    return this.#isOld(index, this.#setup.applied());
   }
 
   /** Whether a cut through `base` frees enough to be worth it. */
@@ -147,19 +147,32 @@ export class LogBound {
    * as possible. Null: the copy would be too large, and will be smaller later.
    */
   baseFor(index: number, wanted: number): number | null {
-    const { log } = this.#setup.store;
+    const { raft, store } = this.#setup;
+    const { log } = store;
     const latest = Math.min(index, this.laggard?.has ?? index);
     const base = Math.min(wanted, latest);
-    if (log.bytes + log.bytesAfter(base) <= ROOMY_WITH_COPY * this.limit) return base;
+    // Entries that are not in the file yet will go into both.
+    const bytes = log.bytes + 2 * (store.bytes - log.bytes);
+    if (bytes + log.bytesAfter(base) <= ROOMY_WITH_COPY * this.limit) return base;
     const copy = log.bytesAfter(latest);
-    if (log.bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit)
-      return latest;
-    return latest < index || this.#isOld(index) ? null : latest;
+    if (bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit) return latest;
+    const shrinks = latest < index || this.#isOld(index, raft.commit) || this.#awaitsCommit;
+    return shrinks ? null : latest;
   }
 
-  /** Whether a new snapshot would cover much more of the log than that of `index`. */
-  #isOld(index: number): boolean {
-    return this.#bytesUpTo(this.#setup.applied()) - this.#bytesUpTo(index) > LITTLE * this.limit;
+  /** Whether a snapshot of `newer` would cover much more of the log than that of `index`. */
+  #isOld(index: number, newer: number): boolean {
+    return this.#bytesUpTo(newer) - this.#bytesUpTo(index) > LITTLE * this.limit;
+  }
+
+  /**
+   * Much of the log is not known to be committed, as after a restart, so a cut would have to copy it.
+   * It may take an append to learn better.
+   */
+  get #awaitsCommit(): boolean {
+    const { raft, store, disk } = this.#setup;
+    const unknown = store.log.bytes - this.#bytesUpTo(raft.commit);
+    return unknown > this.limit / 2 && !this.#isOld(disk.stored?.meta.index ?? 0, raft.commit);
   }
 
   #bytesUpTo(index: number): number {

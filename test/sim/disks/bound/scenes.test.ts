@@ -182,3 +182,19 @@ t.test('what is deleted leaves the disks of all members, without a command', asy
   cluster.until('all have freed it', () => cluster.nodes.every((n) => stored(n) < 2 * LIMIT));
   t.equal(new Set(cluster.converge()).size, 1);
 });
+
+t.test('a follower that restarts with a full log copies none of it too early', async (t) => {
+  const cluster = formed(3);
+  const follower = cluster.node(2);
+  const writes = flood(cluster);
+  writes.write(2 * LIMIT);
+  ask(cluster, follower, 'CONFIG', 'SET', 'raft.snapshot-delay', '60');
+  bounded(cluster, 'its log is full', () => memberOf(follower).snapshots.appends.count > 0);
+  follower.crash('kill');
+  cluster.simulation.network.isolate(follower.machine.name);
+  follower.restart();
+  const end = cluster.simulation.now + 1000;
+  bounded(cluster, 'it has been alone', () => cluster.simulation.now > end);
+  cluster.simulation.network.healAll();
+  t.ok(isEqualAfter(cluster, writes));
+});
