@@ -158,7 +158,9 @@ export class Reads {
   /** Reads that this follower cannot serve in time go to the leader. */
   #moveStalled(replica: Replica): void {
     const isStalled = replica.readIndexes.isStalled && !replica.isLeader;
-    if (isStalled && !this.#wasStalled) this.#leaveTo(replica);
+    // While a leader is known they wait for no election, so `raft.election-hold` has no say.
+    const holdMs = replica.leader === NO_NODE ? undefined : Number.POSITIVE_INFINITY;
+    if (isStalled && !this.#wasStalled) this.#leaveTo(replica, holdMs);
     this.#wasStalled = isStalled;
   }
 
@@ -184,8 +186,8 @@ export class Reads {
     if (canBeSent && reads.some(hasLeft)) for (const read of reads) this.#move(replica, read);
   }
 
-  #leaveTo(replica: Replica): void {
-    this.park(this.#host.settings.raftElectionHold);
+  #leaveTo(replica: Replica, holdMs: number = this.#host.settings.raftElectionHold): void {
+    this.park(holdMs);
     if (replica.leader !== NO_NODE) this.#moveParked(replica);
   }
 

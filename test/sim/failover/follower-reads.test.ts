@@ -102,3 +102,10 @@ t.test('a permission revoked before the read counts, though the follower lagged'
   config.assign('raft.log-disable-apply', 'no');
   t.same(repliesOf(s, read), ['NOPERM']);
 });
+
+t.test('a read that a follower cannot serve goes to the leader, also without a hold', async (t) => {
+  const s = failoverScene(1, [...READS, '--raft.election-hold', '0']);
+  s.cluster.ask(s.direct, ['SET', 'n', '1']);
+  s.home.server.node.replica.readIndexes.answered = () => true;
+  t.equal(s.cluster.ask(s.relayed, ['GET', 'n']), '1');
+});
