@@ -3,6 +3,7 @@ import { isError, type Reply } from '../../../../src/resp/reply.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result } from '../connection.ts';
 import type { Run } from '../run.ts';
+import { isAboveFirstLevel } from '../settings.ts';
 
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
@@ -60,6 +61,9 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   if (text === `${ABORTED} previous errors.`) return true;
   if (text.startsWith('MOVED ') && redirects) return true;
   if (!isMember && /^(NOCLUSTER|LOADING|CLUSTERDOWN|NOTLEADER) /.test(text)) return true;
+  // At the first feature level, no node can resume a wait that a new leader has ended.
+  if (text.startsWith('UNBLOCKED force'))
+    return !isAboveFirstLevel(run.scenario) && held(['outage']);
   const excuse = EXCUSES.find(([pattern]) => pattern.test(text));
   return excuse === undefined ? context.expects?.test(text) === true : held(excuse[1]);
 }

@@ -74,7 +74,7 @@ export const queues: Feature = {
       queueOf(run, list).pushes.set(job, await producer.call('RPUSH', list, job));
     };
     const work = (): Promise<void> => {
-      const worker = new Connection(run, random, { expects: /^UNBLOCKED / });
+      const worker = new Connection(run, random);
       return repeat(run, random, 100, async () => {
         const [list, seconds] = [key(), pick(random, ['0.2', '2'])];
         const popping = random.chance(0.5)
