@@ -19,6 +19,8 @@ export const slowDisk: Feature = {
     await run.hold(3000);
     node?.machine.disk.slowSyncs(0);
     await run.sleep(sync);
+    // A turn that has begun may wait for several syncs in a row.
+    while ((node?.machine.standsStillFor ?? 0) > sync) await run.sleep(10);
     for (const end of ends) end();
   },
 };
