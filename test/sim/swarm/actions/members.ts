@@ -41,6 +41,23 @@ export async function removing<T>(run: Run, task: () => Promise<T>): Promise<T> 
   return result;
 }
 
+const newNamed = (): Node[] => [];
+
+/** For a command that knows its cluster only by these addresses: it would rightly act on a stranger's. */
+export async function naming<T>(
+  run: Run,
+  nodes: readonly Node[],
+  task: () => Promise<T>,
+): Promise<T> {
+  const named = run.state(newNamed);
+  named.push(...nodes);
+  const result = await task();
+  for (const node of nodes) named.splice(named.indexOf(node), 1);
+  return result;
+}
+
+export const isNamed = (run: Run, node: Node): boolean => run.state(newNamed).includes(node);
+
 /** Empty servers: those that were removed, or new ones. Fewer if there are many servers already. */
 export async function emptyNodes(run: Run, count: number, offset?: number): Promise<Node[]> {
   const reserved = run.state(newReserved);
@@ -67,12 +84,14 @@ function isMissed({ fleet }: Run, { address }: Node): boolean {
 }
 
 async function joinTo(run: Run, node: Node, group: Group): Promise<void> {
-  const addresses = group.nodes.filter(({ isVoter }) => isVoter).map(({ at }) => at);
+  const voters = group.nodes.filter(({ isVoter }) => isVoter);
+  const addresses = voters.map(({ at }) => at);
   // As such a member's warning asks: without its files it would found another cluster.
   for (const { settings, at } of group.nodes)
     if (settings['raft.peers'] === at && at !== node.at)
       settings['raft.peers'] = `${at},${node.at}`;
-  if (addresses.length > 0) await run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses);
+  if (addresses.length > 0)
+    await naming(run, voters, () => run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses));
 }
 
 /** docs/operating.md, "Replace a node"; and a third vote for two members that have no witness. */

@@ -11,7 +11,7 @@ import { anyScale, between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import { clockOffset } from '../shapes.ts';
-import { emptyNodes, removing, repairMembers } from './members.ts';
+import { emptyNodes, naming, removing, repairMembers } from './members.ts';
 
 const MAX_GROUPS = 4;
 
@@ -125,11 +125,12 @@ export const balance: Feature = {
       '--copies',
       `${copies}`,
     ];
-    // It also transfers leaders.
-    await run.conditions.during('outage', async () => {
+    const repeated = async (): Promise<void> => {
       const { status } = await admin(run, args, perhapsInterrupted(random));
       if (status === null && !run.isCalming) await admin(run, args);
-    });
+    };
+    // It also transfers leaders.
+    if (!seed.isForeign) await run.conditions.during('outage', () => naming(run, [seed], repeated));
   },
 };
 

@@ -2,7 +2,7 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { restoreGroup, saveGroup } from '../actions/backups.ts';
-import { isSafeToLose, repairMembers } from '../actions/members.ts';
+import { isNamed, isSafeToLose, repairMembers } from '../actions/members.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { pick } from '../random.ts';
@@ -55,6 +55,7 @@ export const reusedAddress: Feature = {
     wipe(run, node);
     run.conditions.mark('outage');
     await run.hold(random.below(500));
+    if (isNamed(run, node)) return comeBack(run, node, 0);
     const { 'cluster-enabled': enabled } = node.settings;
     node.settings = { ...run.scenario.settings, 'cluster-enabled': enabled };
     node.isForeign = true;
