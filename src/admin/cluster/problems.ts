@@ -2,6 +2,7 @@ import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
 import { addressText } from '../../status/address.ts';
 import { reportedProblems } from '../../status/health.ts';
+import type { MemberStatus } from '../../status/types.ts';
 import { countText } from '../sizes.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
 
@@ -26,6 +27,22 @@ export function witnessesOf(group: Group): Witness[] {
       isConnected: member.link?.state === 'connected',
       isVoting: member.voting,
     }));
+}
+
+/**
+ * Members whose link to a witness has failed: they could not be elected. The leader's own link proves
+ * little if it has just stood still.
+ */
+function cutOffFrom(group: Group, witness: string): string[] {
+  const hasFailed = ({ link, isWitness, ...member }: MemberStatus): boolean =>
+    isWitness &&
+    addressText(member) === witness &&
+    link !== null &&
+    link.state !== 'connected' &&
+    link.connects + link.errors > 0;
+  return serversOf(group)
+    .filter(({ status }) => status.raft.members.some(hasFailed))
+    .map(({ address }) => address);
 }
 
 function lacksWitness({ leader }: Group): boolean {
@@ -66,8 +83,10 @@ function groupProblems(group: Group): Problem[] {
     return [{ text, isGrave: true }];
   }
   const texts = group.members.flatMap(({ server }) => (typeof server === 'string' ? [server] : []));
-  for (const { address, isConnected } of witnessesOf(group)) {
-    if (!isConnected) texts.push(`its witness at ${address} does not answer`);
+  for (const { address, isConnected, isVoting } of witnessesOf(group)) {
+    const text = `its witness at ${address} does not answer`;
+    if (!isConnected) texts.push(text);
+    else if (isVoting) texts.push(...cutOffFrom(group, address).map((from) => `${text} ${from}`));
   }
   if (lacksWitness(group))
     texts.push('it has two members and no witness, so it stops when either fails');

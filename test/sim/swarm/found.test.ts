@@ -58,3 +58,17 @@ t.test("a restored copy at a member's address does not answer for the original",
     t.equal((await run.ask(a, 'GET', 'a')).value, 'new');
   }),
 );
+
+t.test('status reports a follower that has lost its link to the witness', (t) =>
+  story(t, { groups: [2], witness: true }, async (run, [leader, follower, witness]) => {
+    await run.sleep(1000);
+    t.has(await admin(run, ['cluster', 'status', leader.at]), { status: 0 });
+    run.simulation.network.breakConnections(witness.name, follower.name);
+    run.simulation.network.cut(witness.name, follower.name);
+    await run.sleep(3000);
+    t.match(await admin(run, ['cluster', 'status', leader.at]), {
+      status: 1,
+      text: `its witness at ${witness.at} does not answer ${follower.at}`,
+    });
+  }),
+);
