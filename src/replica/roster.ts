@@ -27,6 +27,8 @@ export class Roster {
   /** Ids of all nodes that ever were members, in the order in which they joined; never reused. */
   readonly usedIds: Set<NodeId> = new Set();
   readonly #unlisted: Map<NodeId, Member> = new Map();
+  /** Callers that are members by entries not yet applied, which may still be truncated. */
+  readonly #provisional: Map<NodeId, Member> = new Map();
   /** Addresses that members report, if the configuration does not have them yet. */
   readonly #moved: Map<NodeId, Address> = new Map();
   /** Those of them that told this node itself. */
@@ -128,6 +130,7 @@ export class Roster {
     if (member !== undefined) {
       const refusal = this.#locate(member, { host, port });
       if (refusal !== null) return refusal;
+      this.#provisional.set(id, { id, host, port, voting: false });
     } else if (this.#unlisted.size < MAX_UNLISTED) {
       this.#unlisted.set(id, { id, host, port, voting: false });
     }
@@ -190,6 +193,21 @@ export class Roster {
     if (known !== undefined) this.moves(id, known);
   }
 
+  /** A caller greets only once. If its entry is truncated it still needs answers: it may lead. */
+  #sortCallers(configuration: Configuration): void {
+    for (const [id, caller] of this.#unlisted) {
+      if (findMember(configuration, id) === undefined) continue;
+      this.#unlisted.delete(id);
+      this.#provisional.set(id, caller);
+    }
+    for (const [id, caller] of this.#provisional) {
+      const isApplied = this.usedIds.has(id);
+      if (!isApplied && findMember(configuration, id) !== undefined) continue;
+      this.#provisional.delete(id);
+      if (!isApplied) this.#unlisted.set(id, caller);
+    }
+  }
+
   /** Opens and closes links to match the configuration. */
   follow(): void {
     const { configuration, committedConfiguration, self } = this.#raft;
@@ -199,7 +217,7 @@ export class Roster {
     for (const [id, at] of this.#moved) this.moves(id, at);
     for (const { id } of configuration.members) this.#keepKnownAddress(id);
     const members = configuration.members.map((member) => this.#located(member));
-    for (const member of members) this.#unlisted.delete(member.id);
+    this.#sortCallers(configuration);
     // Links to a node being removed stay until its removal is committed: a leader that removes
     // itself needs the answers of the others to commit that.
     for (const member of committedConfiguration.members) {

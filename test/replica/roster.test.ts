@@ -37,3 +37,21 @@ t.test('a hosted witness is still called as one after its removal', async (t) =>
   roster.follow();
   t.same([roster.isHosted(1), roster.isHosted(2)], [false, true]);
 });
+
+for (const greetsFirst of [true, false]) {
+  t.test(`a caller keeps its link when its entry is truncated: ${greetsFirst}`, async (t) => {
+    const raft = { configuration, committedConfiguration: configuration, self: 3 };
+    const made = newRoster(raft);
+    const greet = () => made.roster.met({ from: 2, host: 'a', port: 2 });
+    if (greetsFirst) greet();
+    raft.configuration = { members: [member(1), member(2)], change: null };
+    made.roster.follow();
+    if (!greetsFirst) greet();
+    raft.configuration = configuration;
+    made.roster.follow();
+    t.same(made.linked, [1, 2]);
+    removals['an entry'](made.roster);
+    made.roster.follow();
+    t.same(made.linked, [1]);
+  });
+}
