@@ -3,7 +3,7 @@ import type { GroupView, NodeDetails, NodeView, Problem, ReplicaView } from './a
 import type { GroupReports, MemberStatus, NodeStatus } from './types.ts';
 
 /** A follower that has answered its leader within so many ms works, even if it does not report. */
-const MAX_SILENT_MS = 2000;
+export const MAX_SILENT_MS = 2000;
 const MAX_SKEW_MS = 1000;
 const MEMORY_WARNING = 0.8;
 const CERTIFICATE_WARNING_DAYS = 14;

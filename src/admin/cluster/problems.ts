@@ -1,7 +1,7 @@
 import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
 import { addressText } from '../../status/address.ts';
-import { reportedProblems } from '../../status/health.ts';
+import { MAX_SILENT_MS, reportedProblems } from '../../status/health.ts';
 import type { MemberStatus } from '../../status/types.ts';
 import { countText } from '../sizes.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
@@ -43,6 +43,16 @@ function cutOffFrom(group: Group, witness: string): string[] {
   return serversOf(group)
     .filter(({ status }) => status.raft.members.some(hasFailed))
     .map(({ address }) => address);
+}
+
+/** Voters that have answered this tool, and not their leader. */
+function unheard(group: Group): Server[] {
+  const silent = (group.leader?.status.raft.members ?? []).filter(
+    ({ voting, progress }) => voting && (progress?.silentMs ?? 0) >= MAX_SILENT_MS,
+  );
+  return serversOf(group).filter(({ status }) =>
+    silent.some(({ id }) => id === status.raft.nodeId),
+  );
 }
 
 function lacksWitness({ leader }: Group): boolean {
@@ -88,6 +98,8 @@ function groupProblems(group: Group): Problem[] {
     if (!isConnected) texts.push(text);
     else if (isVoting) texts.push(...cutOffFrom(group, address).map((from) => `${text} ${from}`));
   }
+  for (const { address } of unheard(group))
+    texts.push(`${address} runs, but does not answer its leader: check the network between them`);
   if (lacksWitness(group))
     texts.push('it has two members and no witness, so it stops when either fails');
   const leaderless = { text: `${name} has no leader`, isGrave: true };

@@ -72,3 +72,14 @@ t.test('status reports a follower that has lost its link to the witness', (t) =>
     });
   }),
 );
+
+t.test('status reports a follower that runs, and that its leader does not hear', (t) =>
+  story(t, { groups: [3] }, async (run, [leader, follower]) => {
+    run.simulation.network.cut(follower.name, leader.name);
+    await run.sleep(3000);
+    t.match(await admin(run, ['cluster', 'status', leader.at]), {
+      status: 1,
+      text: `${follower.at} runs, but does not answer its leader`,
+    });
+  }),
+);
