@@ -46,6 +46,7 @@ t.test('a node that nobody found where it said may join again from elsewhere', a
   await lost.stop('SIGTERM');
   lost.words = lost.words.slice(0, -2);
   await lost.start();
+  await eventually('it is ready', async () => /Raft log .*Ready/s.test(lost.log) || undefined);
   t.match(lost.log, /Joined, but not contacted by the leader yet/);
   await lost.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${leader.port}`);
   await eventually('it votes', async () =>
