@@ -6,6 +6,8 @@ import type { MemberStatus } from '../../status/types.ts';
 import { countText } from '../sizes.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
 
+const CHECK_NETWORK = 'check the network between them';
+
 export interface Problem {
   readonly text: string;
   /** Slots are not served, or a group cannot take part in a move. */
@@ -96,10 +98,12 @@ function groupProblems(group: Group): Problem[] {
   for (const { address, isConnected, isVoting } of witnessesOf(group)) {
     const text = `its witness at ${address} does not answer`;
     if (!isConnected) texts.push(text);
-    else if (isVoting) texts.push(...cutOffFrom(group, address).map((from) => `${text} ${from}`));
+    else if (isVoting)
+      for (const from of cutOffFrom(group, address))
+        texts.push(`${text} ${from}: ${CHECK_NETWORK}`);
   }
   for (const { address } of unheard(group))
-    texts.push(`${address} runs, but does not answer its leader: check the network between them`);
+    texts.push(`${address} runs, but does not answer its leader: ${CHECK_NETWORK}`);
   if (lacksWitness(group))
     texts.push('it has two members and no witness, so it stops when either fails');
   const leaderless = { text: `${name} has no leader`, isGrave: true };

@@ -68,7 +68,7 @@ t.test('status reports a follower that has lost its link to the witness', (t) =>
     await run.sleep(3000);
     t.match(await admin(run, ['cluster', 'status', leader.at]), {
       status: 1,
-      text: `its witness at ${witness.at} does not answer ${follower.at}`,
+      text: `its witness at ${witness.at} does not answer ${follower.at}: check the network`,
     });
   }),
 );
