@@ -3,7 +3,7 @@ import t from 'tap';
 import { copyFolder, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
 import { Run } from './run.ts';
-import { form } from './shapes.ts';
+import { form, insist } from './shapes.ts';
 
 async function story(t, shape, tell) {
   const scenario = {
@@ -81,5 +81,26 @@ t.test('status reports a follower that runs, and that its leader does not hear',
       status: 1,
       text: `${follower.at} runs, but does not answer its leader`,
     });
+  }),
+);
+
+t.test('status answers for a new group once it has met the cluster', (t) =>
+  story(t, { groups: [1, 1] }, async (run, [a]) => {
+    const node = run.addNode({ 'raft.slot-config': '' });
+    node.boot();
+    await insist(run, node, 'RAFT.CLUSTER', 'INIT');
+    const whileDown = async () => {
+      node.crash('kill');
+      await run.sleep(3000);
+      const { status } = await admin(run, ['cluster', 'status', a.at]);
+      const isAiling = run.observer.ailments.has(`group ${node.group.name} has no leader`);
+      node.restart();
+      await run.sleep(1000);
+      return { status, isAiling };
+    };
+    t.same(await whileDown(), { status: 0, isAiling: false });
+    await insist(run, node, 'CLUSTER', 'MEET', a.address.host, '6379');
+    await run.sleep(1000);
+    t.same(await whileDown(), { status: 1, isAiling: true });
   }),
 );

@@ -39,7 +39,7 @@ export class Observer {
     fleet.poll();
     this.#observeConditions();
     const found = [
-      ...fleet.groups.flatMap(ailmentsOf),
+      ...fleet.groups.filter((group) => isInCluster(fleet, group)).flatMap(ailmentsOf),
       ...(this.#hasGap ? ['slots lack a group'] : []),
     ];
     for (const ailment of this.ailments.keys())
@@ -107,6 +107,17 @@ export class Observer {
       replicas.some(({ keyspace }) => keyspace.isFollowing),
     );
   }
+}
+
+/** Wiped servers with `raft.peers` form a new group, which is outside until it meets the others. */
+function isInCluster({ groups }: Fleet, group: Group): boolean {
+  const { id, slots } = group;
+  const others = groups.filter((other) => other !== group);
+  return (
+    others.length === 0 ||
+    (slots !== null && heldBy(slots.state, id).length > 0) ||
+    others.some((other) => other.slots?.group(id) !== undefined)
+  );
 }
 
 /** Whether a group waits for a lost one, or does not know a living one. */
