@@ -1,4 +1,4 @@
-import type { NodeId } from '../../base/ids.ts';
+import { type LogIndex, NO_INDEX, type NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Socket } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
@@ -22,6 +22,8 @@ export class ProxyLinks {
   readonly #removedAt: WeakMap<ProxyServer, number> = new WeakMap();
   readonly #host: ProxyServerHost;
   #clocksToldAt = 0;
+  /** The entry of the last configuration that was checked for removed nodes. */
+  #checkedConfiguration: LogIndex = NO_INDEX;
 
   constructor(host: ProxyServerHost & { readonly events: ServerEvents }) {
     this.#host = host;
@@ -31,6 +33,7 @@ export class ProxyLinks {
       this.#tellClocks(host.now());
       for (const id of this.#latest.keys()) if (replica.roster.isGone(id)) this.#latest.delete(id);
     });
+    host.events.turnEnded.add((replica) => this.#dropBlockedOfRemoved(replica));
   }
 
   /** A node opens a new link only after it has given up the old one. */
@@ -58,6 +61,13 @@ export class ProxyLinks {
     if (now < this.#clocksToldAt + CLOCK_INTERVAL) return;
     this.#clocksToldAt = now;
     for (const link of this.#links.keys()) link.tellClock();
+  }
+
+  /** Runs before a removal is answered, so nothing pushed after that goes to the removed node. */
+  #dropBlockedOfRemoved({ roster }: Replica): void {
+    if (roster.appliedAt.index === this.#checkedConfiguration) return;
+    this.#checkedConfiguration = roster.appliedAt.index;
+    for (const [link, node] of this.#links) if (roster.isGone(node)) link.dropBlocked();
   }
 
   /** Closes the links of nodes that the leader has not heard from. */

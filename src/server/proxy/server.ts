@@ -339,7 +339,8 @@ export class ProxyServer implements ProxyLink {
       if (frame.type === FRAME_PROXY_COMMAND) this.#command(frame.header, frame.body);
       else if (frame.type === FRAME_PROXY_USER) this.#user = frame.header.latin1Slice();
       else if (frame.type === FRAME_PROXY_OBSERVE) this.#observe(frame.header);
-      else if (frame.type === FRAME_PROXY_CLOSE) this.#forget(frame.header);
+      else if (frame.type === FRAME_PROXY_CLOSE)
+        this.#forget(unpackNumbers(frame.header, 1)?.[0] ?? 0);
       else if (frame.type === FRAME_PROXY_UNBLOCK) this.#unblock(frame.header);
     }
   }
@@ -376,8 +377,13 @@ export class ProxyServer implements ProxyLink {
     else client.dispatch(unwrapped(this.#args));
   }
 
-  #forget(header: Buffer): void {
-    const id = unpackNumbers(header, 1)?.[0] ?? 0;
+  /** Treats the clients that wait in blocking commands as disconnected. Others keep their replies. */
+  dropBlocked(): void {
+    for (const [id, { session }] of this.#clients)
+      if (session.blockedOn?.isPatient === true) this.#forget(id);
+  }
+
+  #forget(id: number): void {
     const client = this.#clients.get(id);
     if (client === undefined) return;
     this.#clients.delete(id);

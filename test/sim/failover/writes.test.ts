@@ -292,6 +292,7 @@ t.test('the blocked client of a silent node that was removed takes no element', 
   pass(s.cluster, 100);
   cutOff(s, s.home);
   s.cluster.ask(s.direct, ['RAFT.NODE', 'REMOVE', `${s.home.server.node.replica.self}`]);
-  pass(s.cluster, 4000);
   t.same(pipeline(s.cluster, s.direct, ['RPUSH', 'jobs', 'a'], ['LLEN', 'jobs']), [1, 1]);
+  pass(s.cluster, 4000);
+  t.same(s.cluster.ask(s.direct, ['LRANGE', 'jobs', '0', '-1']), ['a']);
 });
