@@ -170,6 +170,7 @@ export class Group {
 interface FleetEvents {
   slotsChanged(group: Group): void;
   loadBegan(group: Group): void;
+  followingBegan(): void;
   diverged(report: string): void;
 }
 
@@ -259,5 +260,14 @@ export class Fleet {
       if (value) this.#events.loadBegan(group);
     };
     Object.defineProperty(keyspace, 'isImporting', { get: () => isImporting, set });
+    // Following can begin and end between two polls.
+    const plain = Object.getPrototypeOf(keyspace);
+    Object.defineProperty(keyspace, 'isFollowing', {
+      get: () => Reflect.get(plain, 'isFollowing', keyspace),
+      set: (value: boolean) => {
+        Reflect.set(plain, 'isFollowing', value, keyspace);
+        if (value && group.isNews(keyspace)) this.#events.followingBegan();
+      },
+    });
   }
 }

@@ -104,3 +104,16 @@ t.test('status answers for a new group once it has met the cluster', (t) =>
     t.same(await whileDown(), { status: 1, isAiling: true });
   }),
 );
+
+t.test('following is noticed even if it ends before the next poll', (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    run.observer.look();
+    const start = run.now;
+    t.notOk(run.conditions.held(['following'], start));
+    t.equal((await run.ask(node, 'REPLICAOF', '10.0.0.99', '6379')).value, 'OK');
+    t.equal((await run.ask(node, 'REPLICAOF', 'NO', 'ONE', 'FORCE')).value, 'OK');
+    t.ok(run.conditions.held(['following'], start));
+    await run.sleep(1000);
+    t.notOk(run.conditions.held(['following'], run.now));
+  }),
+);

@@ -82,6 +82,7 @@ export class Run {
         this.conditions.mark('load');
         this.keys.destroy((slot) => group.serves(slot));
       },
+      followingBegan: () => this.conditions.mark('following'),
       diverged: (report) => this.fail('divergence', report),
     });
     this.observer = new Observer(this);
