@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import type { Replica } from '../../../../src/replica/replica.ts';
 import { anyGroup } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -104,7 +105,10 @@ export async function repairMembers(run: Run): Promise<void> {
       const node = run.fleet.at(host);
       const isUndecided =
         !node?.machine.running || !/^(up|uninit)/.test(node.server?.node.state ?? '');
-      if (isUndecided || node.members.some(({ self }) => self === id)) continue;
+      // A server whose JOIN timed out may have joined another group since, with the same id.
+      const isIt = ({ self, clusterId }: Replica): boolean =>
+        self === id && clusterId === group.clusterId;
+      if (isUndecided || node.members.some(isIt)) continue;
       // The group places such a witness anew by itself.
       if (isHosted) continue;
       if (node.isEmpty && !node.isForeign) {
