@@ -12,9 +12,13 @@ const SETTLE_MS = 10_000;
 
 /** The address of the member that leads now. A member that hangs does not delay the answer. */
 export function findLeader(nodes: Nodes, { id, members }: Group): Promise<string> {
+  // A restored copy has the group's id, but a cluster id of its own.
+  const original = serversOf({ members })[0]?.status.raft.clusterId;
   const ifLeads = async (address: string): Promise<string> => {
-    const { isLeader, state } = await slotFacts(nodes, address);
-    if (isLeader && (state?.self ?? id) === id) return address;
+    const { isLeader, state, status } = await slotFacts(nodes, address);
+    const { clusterId } = status.raft;
+    const isOfGroup = (state?.self ?? clusterId) === id && (original ?? clusterId) === clusterId;
+    if (isLeader && isOfGroup) return address;
     throw new Unreachable(`${address} does not lead`);
   };
   return nodes.until(`a leader of group ${shortId(id)}`, () =>

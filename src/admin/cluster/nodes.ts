@@ -33,6 +33,8 @@ export class Nodes {
   readonly login: Login;
   readonly tls: boolean;
   readonly #clients: Map<string, Promise<AdminClient>> = new Map();
+  /** By address, the id of the first cluster that was found there. */
+  readonly #clusters: Map<string, string> = new Map();
 
   /** `password`: from the environment, for when the options have none. */
   constructor(tools: AdminTools, options: Options, password: string | undefined) {
@@ -65,6 +67,16 @@ export class Nodes {
     if (isError(reply) && /^(NOPERM|DENIED)/.test(reply.text))
       throw new AdminError(`${address}: ${reply.text}`);
     return reply;
+  }
+
+  /** Throws if another cluster has taken over the address since this command first saw one there. */
+  recognize(address: string, clusterId: string): void {
+    const first = this.#clusters.get(address) ?? clusterId;
+    this.#clusters.set(address, first);
+    if (first === clusterId) return;
+    throw new Unreachable(
+      `${address} was in cluster ${first}, and is now in ${clusterId}: check the address, and repeat the command`,
+    );
   }
 
   /** Rejects on an error reply. */

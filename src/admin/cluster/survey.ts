@@ -73,7 +73,12 @@ export function shortId(id: string): string {
 
 export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFacts> {
   const reply = await nodes.call(address, ['RAFT.SLOTS', 'STATE']);
-  if (typeof reply === 'string') return JSON.parse(reply);
+  if (typeof reply === 'string') {
+    const facts: SlotFacts = JSON.parse(reply);
+    const { state, clusterId } = facts.status.raft;
+    if (state === 'up') nodes.recognize(address, clusterId);
+    return facts;
+  }
   const why = isError(reply) ? reply.text : 'unexpected reply';
   throw new AdminError(`${address} is no balsa server that can shard, or is a witness: ${why}`);
 }

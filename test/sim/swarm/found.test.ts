@@ -2,6 +2,7 @@
 import t from 'tap';
 import { copyFolder, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
+import { GAP } from './keys.ts';
 import { Run } from './run.ts';
 import { form, insist } from './shapes.ts';
 
@@ -115,5 +116,38 @@ t.test('following is noticed even if it ends before the next poll', (t) =>
     t.ok(run.conditions.held(['following'], start));
     await run.sleep(1000);
     t.notOk(run.conditions.held(['following'], run.now));
+  }),
+);
+
+/** An unrelated cluster begins at the node's address. */
+async function becomeStranger(run, node) {
+  node.crash('kill');
+  node.machine.disk.erase();
+  node.isForeign = true;
+  node.restart();
+  await insist(run, node, 'RAFT.CLUSTER', 'INIT');
+}
+
+t.test('backup --all stays with its cluster when its first address is taken over', (t) =>
+  story(t, { groups: [3, 1], gap: true }, async (run, [first, , , other]) => {
+    // It waits until all slots are served.
+    const running = admin(run, ['backup', '--all', '--from', first.at, 'backup']);
+    await run.sleep(200);
+    await becomeStranger(run, first);
+    await run.sleep(3000);
+    await insist(run, other, 'CLUSTER', 'ADDSLOTSRANGE', `${GAP.first}`, `${GAP.last}`);
+    t.match(await running, { status: 0, text: /2 groups, all slots/ });
+  }),
+);
+
+t.test("backup --all does not take a stranger at a member's address for the leader", (t) =>
+  story(t, { groups: [3] }, async (run, [first, second]) => {
+    await run.ask(first, 'SET', 'a', '1');
+    await becomeStranger(run, first);
+    await run.sleep(3000);
+    for (let i = 0; i < 5; i++) {
+      const ran = await admin(run, ['backup', '--all', '--from', second.at, 'backup']);
+      t.match(ran, { status: 0, text: /entry \d+, 1 key,/ });
+    }
   }),
 );
