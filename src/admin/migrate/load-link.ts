@@ -1,7 +1,15 @@
+import { GROUP_DIGITS } from '../../commands/cluster/layout.ts';
 import { isTransient } from '../../redis-files/transient.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { AdminError } from '../tools.ts';
-import { type Connection, type Login, sleep, Unreachable, type Words } from './connection.ts';
+import {
+  type Connection,
+  type Login,
+  sleep,
+  textOf,
+  Unreachable,
+  type Words,
+} from './connection.ts';
 import { connectTo, type NodePlace } from './layout.ts';
 
 /** Steps that are sent before the first of them is answered. */
@@ -26,6 +34,8 @@ export class LoadLink {
   readonly #steps: Step[] = [];
   #connection: Connection | null = null;
   #next = 0;
+  /** The id of the group that was first found at the address that the user has given. */
+  #group: string | undefined;
 
   constructor(login: Login, nodes: readonly NodePlace[]) {
     this.#login = login;
@@ -86,7 +96,19 @@ export class LoadLink {
     const node = this.#nodes[this.#next++ % this.#nodes.length] as NodePlace;
     const connection = await connectTo(this.#login, node);
     this.#connection = connection;
+    if (node.id === null) await this.#requireSameGroup(connection);
     for (const step of this.#steps) step.reply = connection.call(step.words);
     return connection;
+  }
+
+  /** That address may lead to any member, but a load must not go on in another cluster. */
+  async #requireSameGroup(connection: Connection): Promise<void> {
+    const name = await connection.call(['CLUSTER', 'MYID']);
+    const group = isError(name) ? undefined : textOf(name).slice(0, GROUP_DIGITS);
+    this.#group ??= group;
+    if (group === this.#group) return;
+    throw new Unreachable(
+      `${connection.name} no longer leads to group ${this.#group}: check the address, and import again`,
+    );
   }
 }

@@ -1,5 +1,6 @@
 /** Faults that the search has found and that involve balsa-admin, each as a fixed story. */
 import t from 'tap';
+import { Dataset, put } from '../../redis-files/fixture.ts';
 import { copyFolder, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
 import { GAP } from './keys.ts';
@@ -149,5 +150,25 @@ t.test("backup --all does not take a stranger at a member's address for the lead
       const ran = await admin(run, ['backup', '--all', '--from', second.at, 'backup']);
       t.match(ran, { status: 0, text: /entry \d+, 1 key,/ });
     }
+  }),
+);
+
+t.test('import does not go on with a stranger at the address that it was given', (t) =>
+  story(t, { groups: [3] }, async (run, [first, second, third]) => {
+    const machine = run.newMachine('admin');
+    put(machine.world.files, 'dump.rdb', new Dataset([['SET', 'a', 'imported']]).rdb());
+    await run.ask(first, 'SET', 'a', 'old');
+    // Without a majority, the tool connects again and again.
+    for (const node of [second, third]) node.crash('kill');
+    const args = ['import', '--to', first.at, '--replace', 'dump.rdb'];
+    const running = admin(run, args, { machine, killAfter: 70_000 });
+    await run.sleep(100);
+    await becomeStranger(run, first);
+    await run.ask(first, 'SET', 'a', 'its own');
+    await run.sleep(3000);
+    for (const node of [second, third]) node.restart();
+    t.match(await running, { status: 1, text: /no longer leads to group|is not the node that/ });
+    t.equal((await run.ask(first, 'GET', 'a')).value, 'its own');
+    t.equal((await run.ask(second.group.leader, 'GET', 'a')).value, 'old');
   }),
 );
