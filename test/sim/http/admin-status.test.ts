@@ -16,7 +16,7 @@ async function status({ cluster, leader }: WebScene, asJson = false) {
     return typeof reply === 'object' && 'format' in reply ? reply.text : reply;
   };
   const lines: string[] = [];
-  const found = await survey({ call }, nameOf(leader));
+  const found = await survey({ call, recognize() {} }, nameOf(leader));
   const code = showStatus({ out: (line) => lines.push(line) }, found, asJson);
   return { code, text: lines.join('\n') };
 }
