@@ -46,7 +46,9 @@ export class ClockTalk {
   turn(now: number, isLeader: boolean): void {
     const { rate } = this.#clock;
     const hasChanged = isLeader && Math.abs(rate - this.#toldRate) > CHANGE;
-    if (now < this.#toldAt + (hasChanged ? CHANGE_INTERVAL : INTERVAL)) return;
+    // The followers' time has run on. One that took over now would shorten every new time to live.
+    const isUrgent = isLeader && this.#clock.mayHaveStopped();
+    if (!isUrgent && now < this.#toldAt + (hasChanged ? CHANGE_INTERVAL : INTERVAL)) return;
     this.#toldAt = now;
     this.tellAll();
     this.#compare(isLeader);

@@ -1,4 +1,5 @@
 import { asUnixMs, type NodeId, type UnixMs } from '../base/ids.ts';
+import { LeapWatch } from '../base/leap-watch.ts';
 import type { Clock } from '../world/world.ts';
 
 /**
@@ -69,6 +70,7 @@ export class LogClock {
   #lookAt = 0;
   #isKnown = false;
   #leads = false;
+  readonly #leaps = new LeapWatch();
   /** How far the others' wall clocks are ahead of this node's monotonic clock. */
   readonly #others: Map<NodeId, number> = new Map();
   /** The log's time as each of them last knew it, and when this node heard that. */
@@ -156,6 +158,11 @@ export class LogClock {
       this.#others.delete(id);
       this.#told.delete(id);
     }
+  }
+
+  /** Whether the log's time may have stood still here since the last call, with this machine. */
+  mayHaveStopped(): boolean {
+    return this.#leaps.look(this.#clock.wall(), this.#clock.monotonic());
   }
 
   report(): ClockReport {

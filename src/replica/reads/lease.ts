@@ -1,9 +1,7 @@
 import type { MonotonicMs } from '../../base/ids.ts';
+import { LeapWatch } from '../../base/leap-watch.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { Clock } from '../../world/world.ts';
-
-/** Ms by which the distance between the two clocks may change between two looks. */
-const MAX_LEAP = 10;
 
 /**
  * Whether this leader may answer reads without asking the others (`raft.quorum-reads lease`).
@@ -14,8 +12,7 @@ const MAX_LEAP = 10;
 export class Lease {
   readonly #raft: Raft;
   readonly #clock: Clock;
-  /** By how much the wall clock was ahead at the last look. */
-  #ahead = Number.POSITIVE_INFINITY;
+  readonly #leaps = new LeapWatch();
 
   constructor(raft: Raft, clock: Clock) {
     this.#raft = raft;
@@ -31,11 +28,9 @@ export class Lease {
 
   /** To be called before the answers of other nodes are taken into account. */
   look(now: MonotonicMs): void {
-    const ahead = this.#clock.wall() - now;
-    if (Math.abs(ahead - this.#ahead) > MAX_LEAP) {
+    if (this.#leaps.look(this.#clock.wall(), now)) {
       this.#raft.advanceTo(now);
       this.#raft.distrustClock();
     }
-    this.#ahead = ahead;
   }
 }

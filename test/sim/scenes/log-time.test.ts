@@ -114,3 +114,25 @@ t.test(
     t.ok(left > 9900, `${left} ms are left`);
   },
 );
+
+t.test(
+  'a lock from a leader that was suspended keeps its time under the next leader',
+  async (t) => {
+    const { cluster, leader, direct } = scene(1);
+    pass(cluster, 2000);
+    leader.machine.pause(600);
+    leader.machine.stopClock();
+    cluster.simulation.after(599.99, () => leader.machine.startClock());
+    pass(cluster, 800);
+    t.equal(cluster.leader(), leader);
+    cluster.ask(direct, ['SET', 'lock', 'me', 'PX', '5000']);
+    const end = cluster.simulation.now + 5000;
+    leader.crash('kill');
+    cluster.until('another node leads', () => cluster.leader() !== undefined);
+    const client = cluster.client();
+    cluster.simulation.run(end - 100);
+    t.equal(cluster.ask(client, ['GET', 'lock']), 'me');
+    pass(cluster, 300);
+    t.equal(cluster.ask(client, ['GET', 'lock']), null);
+  },
+);
