@@ -1,9 +1,8 @@
 import { addressText } from './address.ts';
 import type { GroupView, NodeDetails, NodeView, Problem, ReplicaView } from './api-types.ts';
+import { brokenLinks, isHeard } from './links.ts';
 import type { GroupReports, MemberStatus, NodeStatus } from './types.ts';
 
-/** A follower that has answered its leader within so many ms works, even if it does not report. */
-export const MAX_SILENT_MS = 2000;
 const MAX_SKEW_MS = 1000;
 const MEMORY_WARNING = 0.8;
 const CERTIFICATE_WARNING_DAYS = 14;
@@ -48,9 +47,10 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
   );
   const works = ({ id, progress, isWitness }: MemberStatus): boolean => {
     const report = reportOf(id);
-    const isHeard = progress === null || progress.silentMs < MAX_SILENT_MS;
-    if (report !== undefined) return isHeard && canStore(report);
-    return isLinked(id) && (id === leaderId || ((progress !== null || isWitness) && isHeard));
+    if (report !== undefined) return isHeard(progress) && canStore(report);
+    return (
+      isLinked(id) && (id === leaderId || ((progress !== null || isWitness) && isHeard(progress)))
+    );
   };
   const voters = members.filter(({ voting }) => voting);
   const working = voters.filter(works);
@@ -71,6 +71,7 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
     problems: [
       ...quorumProblems(first, { voters: voters.length, workingVoters, leaderId }),
       ...nodes.flatMap(stateProblems),
+      ...brokenLinks(leader ?? first, reports).map(warning),
       ...reportedProblems(leader ?? first, reports),
     ],
     nodes,

@@ -1,12 +1,10 @@
 import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
 import { addressText } from '../../status/address.ts';
-import { MAX_SILENT_MS, reportedProblems } from '../../status/health.ts';
-import type { MemberStatus } from '../../status/types.ts';
+import { reportedProblems } from '../../status/health.ts';
+import { brokenLinks } from '../../status/links.ts';
 import { countText } from '../sizes.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
-
-const CHECK_NETWORK = 'check the network between them';
 
 export interface Problem {
   readonly text: string;
@@ -29,32 +27,6 @@ export function witnessesOf(group: Group): Witness[] {
       isConnected: member.link?.state === 'connected',
       isVoting: member.voting,
     }));
-}
-
-/**
- * Members whose link to a witness has failed: they could not be elected. The leader's own link proves
- * little if it has just stood still.
- */
-function cutOffFrom(group: Group, witness: string): string[] {
-  const hasFailed = ({ link, isWitness, ...member }: MemberStatus): boolean =>
-    isWitness &&
-    addressText(member) === witness &&
-    link !== null &&
-    link.state !== 'connected' &&
-    link.connects + link.errors > 0;
-  return serversOf(group)
-    .filter(({ status }) => status.raft.members.some(hasFailed))
-    .map(({ address }) => address);
-}
-
-/** Voters that have answered this tool, and not their leader. */
-function unheard(group: Group): Server[] {
-  const silent = (group.leader?.status.raft.members ?? []).filter(
-    ({ voting, progress }) => voting && (progress?.silentMs ?? 0) >= MAX_SILENT_MS,
-  );
-  return serversOf(group).filter(({ status }) =>
-    silent.some(({ id }) => id === status.raft.nodeId),
-  );
 }
 
 function lacksWitness({ leader }: Group): boolean {
@@ -95,15 +67,11 @@ function groupProblems(group: Group): Problem[] {
     return [{ text, isGrave: true }];
   }
   const texts = group.members.flatMap(({ server }) => (typeof server === 'string' ? [server] : []));
-  for (const { address, isConnected, isVoting } of witnessesOf(group)) {
-    const text = `its witness at ${address} does not answer`;
-    if (!isConnected) texts.push(text);
-    else if (isVoting)
-      for (const from of cutOffFrom(group, address))
-        texts.push(`${text} ${from}: ${CHECK_NETWORK}`);
-  }
-  for (const { address } of unheard(group))
-    texts.push(`${address} runs, but does not answer its leader: ${CHECK_NETWORK}`);
+  for (const { address, isConnected } of witnessesOf(group))
+    if (!isConnected) texts.push(`its witness at ${address} does not answer`);
+  const reports = serversOf(group).map(({ status }) => status);
+  const informed = group.leader?.status ?? reports[0];
+  if (informed !== undefined) texts.push(...brokenLinks(informed, reports));
   if (lacksWitness(group))
     texts.push('it has two members and no witness, so it stops when either fails');
   const leaderless = { text: `${name} has no leader`, isGrave: true };

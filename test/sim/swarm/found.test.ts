@@ -1,5 +1,6 @@
 /** Faults that the search has found and that involve balsa-admin, each as a fixed story. */
 import t from 'tap';
+import { groupView } from '../../../src/status/health.ts';
 import { Dataset, put } from '../../redis-files/fixture.ts';
 import { copyFolder, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
@@ -26,6 +27,11 @@ async function story(t, shape, tell) {
   });
   await run.tasks.drive(() => isOver || run.problem !== null);
   t.equal(run.problem, null);
+}
+
+function consoleProblems(...nodes) {
+  const reports = nodes.map(({ server }) => server.status.read());
+  return groupView({ reports, hasAskedAll: true }).problems;
 }
 
 t.test('import --abort reaches a group without slots', (t) =>
@@ -65,13 +71,15 @@ t.test('status reports a follower that has lost its link to the witness', (t) =>
   story(t, { groups: [2], witness: true }, async (run, [leader, follower, witness]) => {
     await run.sleep(1000);
     t.has(await admin(run, ['cluster', 'status', leader.at]), { status: 0 });
+    t.same(consoleProblems(leader, follower), []);
     run.simulation.network.breakConnections(witness.name, follower.name);
     run.simulation.network.cut(witness.name, follower.name);
     await run.sleep(3000);
     t.match(await admin(run, ['cluster', 'status', leader.at]), {
       status: 1,
-      text: `its witness at ${witness.at} does not answer ${follower.at}: check the network`,
+      text: `${follower.at} cannot reach the witness at ${witness.at}: check the network`,
     });
+    t.match(consoleProblems(leader, follower), [{ text: 'cannot reach the witness' }]);
   }),
 );
 
@@ -83,6 +91,7 @@ t.test('status reports a follower that runs, and that its leader does not hear',
       status: 1,
       text: `${follower.at} runs, but does not answer its leader`,
     });
+    t.match(consoleProblems(...run.fleet.nodes), [{ text: 'does not answer its leader' }]);
   }),
 );
 
