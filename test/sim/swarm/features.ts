@@ -17,6 +17,7 @@ import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
 import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
+import { poisonedEntry } from './faults/poison.ts';
 import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
 import type { Feature } from './feature.ts';
 
@@ -39,7 +40,7 @@ export const FAULTS: readonly Feature[] = [
   ...[partition, cut, lag, reset, awayAndBack],
   ...[slowDisk, fullDisk, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
-  ...[lostDisk, reusedAddress, lostGroup],
+  ...[lostDisk, reusedAddress, lostGroup, poisonedEntry],
 ];
 
 /** Features that work on the same state. Most seeds favour one of these sets. */

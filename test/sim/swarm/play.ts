@@ -35,6 +35,7 @@ export async function play(scenario: Scenario, options: RunOptions = {}): Promis
   } catch (error) {
     run.fail('exit', stackOf(error));
   }
+  for (const cleanup of run.cleanups) cleanup();
   if (run.problem !== null) {
     for (const { name, slots } of run.fleet.groups)
       run.say(`${name}: ${JSON.stringify(slots?.state)}`);

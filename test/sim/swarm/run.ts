@@ -49,6 +49,10 @@ export class Run {
   readonly clientMachine: SimMachine;
   /** What has happened how often, to show that a search has done its work. */
   readonly counts: Record<string, number> = {};
+  /** They get each line that a server logs. */
+  readonly logReaders: ((line: string) => void)[] = [];
+  /** Called when the run is over, to undo what would outlast it. */
+  readonly cleanups: (() => void)[] = [];
   /** The first one ends the run. */
   problem: Problem | null = null;
   /** The node that clients prefer. */
@@ -71,8 +75,11 @@ export class Run {
     this.scenario = scenario;
     this.#options = options;
     this.#random = new Prng(1, scenario.seed);
-    const log = options.log && ((name: string, line: string) => this.say(`${name} ${line.trim()}`));
-    this.simulation = new Simulation({ seed: scenario.seed, traceLines: 1, ...(log && { log }) });
+    const log = (name: string, line: string): void => {
+      this.say(`${name} ${line.trim()}`);
+      for (const read of this.logReaders) read(line);
+    };
+    this.simulation = new Simulation({ seed: scenario.seed, traceLines: 1, log });
     this.tasks = new Tasks(this.simulation, (error) => this.fail('harness', stackOf(error)));
     this.conditions = new Conditions(() => this.now);
     this.clientMachine = this.simulation.machine('clients');

@@ -37,6 +37,14 @@ t.test('a scenario that is printed repeats exactly, balsa-admin included', async
   t.same(await play(JSON.parse(scenarioText(scenario))), first);
 });
 
+t.test('entries that crash nodes are skipped while slots move', async (t) => {
+  const features = ['pipelines', 'queues', 'move', 'poisoned-entry'];
+  const focus = { features, shape: { groups: [3, 1] }, settings: {} };
+  const { problem, counts } = await play(drawScenario(1, focus));
+  t.equal(problem, null);
+  t.ok(counts['crashes by an entry'] >= 3);
+});
+
 t.test('a failure shrinks to what it needs', async (t) => {
   const scenario = drawScenario(5, { features: ['pipelines', 'locks', 'crash', 'pause', 'cut'] });
   const needed = [scenario.steps[1], scenario.steps[3]];

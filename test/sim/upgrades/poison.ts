@@ -1,6 +1,8 @@
 import { Database } from '../../../src/keyspace/database.ts';
 
 export const POISONED = 'a planted bug';
+/** Finds the names to skip in a crash message. */
+export const ADVICE = /--raft\.skip-entry (\S+) to go on/;
 
 /**
  * Plants a bug in this thread: SET of a key that begins with `poison` throws once the key is stored, and the

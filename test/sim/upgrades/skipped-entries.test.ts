@@ -9,9 +9,7 @@ import { Pending, pass, pipeline } from '../scene.ts';
 import type { Words } from '../sim-client.ts';
 import { SimCluster, type SimNode } from '../sim-cluster.ts';
 import { askNode, infoField, replicaOf } from './nodes.ts';
-import { POISONED, plantPoison } from './poison.ts';
-
-const ADVICE = /--raft\.skip-entry (\S+) to go on/;
+import { ADVICE, POISONED, plantPoison } from './poison.ts';
 
 t.setTimeout(120_000);
 
