@@ -41,8 +41,9 @@ export function placeServers<S extends Place>(
   const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);
   const left = servers.toSorted((a, b) => compare(a.zone, b.zone) || compare(a.host, b.host));
   const dealt = groups.map(({ members, seats }) => ({ members, seats, added: [] as S[] }));
-  for (let round = 0; dealt.some(({ seats }) => seats > round); round++) {
-    for (const { seats, added } of dealt) if (seats > round) added.push(...left.splice(0, 1));
+  // If there are too few servers, they go to the groups that lack the most.
+  for (let lack = Math.max(...groups.map(({ seats }) => seats)); lack > 0; lack--) {
+    for (const { seats, added } of dealt) if (seats >= lack) added.push(...left.splice(0, 1));
   }
   const seats = dealt.flatMap((group) => group.added.map((_, at) => ({ group, at })));
   const cost = ({ group }: (typeof seats)[number]): number =>

@@ -38,6 +38,14 @@ t.test('a new member avoids the hosts that its group has', async (t) => {
   t.same(placeServers(groups, [a, b]), [[b], [a]]);
 });
 
+t.test('too few servers go to the smallest groups', async (t) => {
+  const servers = (count) => Array.from({ length: count }, () => ({ host: 'h', zone: '' }));
+  const groups = [2, 1, 1].map((size) => ({ members: servers(size), seats: 3 - size }));
+  const dealt = (count) => placeServers(groups, servers(count)).map(({ length }) => length);
+  t.same(dealt(2), [0, 1, 1]);
+  t.same(dealt(5), [1, 2, 2]);
+});
+
 t.test('slots are split where redis-cli splits them', async (t) => {
   t.same(splitSlots(ALL, 3).map(formatRanges), ['0-5460', '5461-10922', '10923-16383']);
   t.same(splitSlots([], 2), [[], []]);
