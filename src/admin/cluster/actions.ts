@@ -198,6 +198,7 @@ export async function remove(
   else if (before.slots.length === 0 && serversOf(before).length === 0) {
     out(`${isDryRun ? 'would forget' : 'forgetting'} group ${shortId(id)}, which does not answer`);
     if (!isDryRun) await onLeader(nodes, other, ['RAFT.SLOTS', 'FORGET', id]);
+    warnOfAbsent(nodes, before);
   } else {
     const cluster = await atRest(nodes, found);
     const moves = planMoves(cluster.groups, id);
@@ -220,6 +221,17 @@ function groupNamed({ groups, forgotten }: Cluster, name: string): string {
   throw new AdminError(`${why} '${name}': see balsa-admin cluster status`);
 }
 
+/** A node learns of its removal from the other members, and none of them will be left. */
+function warnOfAbsent({ tools }: Nodes, { id, members }: Group): void {
+  for (const { address, server } of members) {
+    if (typeof server !== 'string') continue;
+    tools.error(
+      `balsa-admin: WARNING: the member at ${address} does not answer, so it will not learn that group ` +
+        `${shortId(id)} is removed. Move its files away before you start it again`,
+    );
+  }
+}
+
 /** Removes the members of a group without slots: those that are down first, the leader last. */
 async function release(nodes: Nodes, others: Cluster, id: string): Promise<void> {
   const look = async (): Promise<Group | undefined> =>
@@ -228,6 +240,7 @@ async function release(nodes: Nodes, others: Cluster, id: string): Promise<void>
     (one) => one.id === id,
   );
   if (group === undefined) return;
+  warnOfAbsent(nodes, group);
   const rank = (server: Server | string): number =>
     typeof server === 'string' ? 0 : server === group.leader ? 2 : 1;
   const members = group.members.toSorted((a, b) => rank(a.server) - rank(b.server));

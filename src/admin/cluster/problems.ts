@@ -35,10 +35,10 @@ function lacksWitness({ leader }: Group): boolean {
   return voters.length === 2 && !members.some(({ isWitness }) => isWitness);
 }
 
-/** It needs a witness, or one is catching up. */
+/** It needs a witness, or one is not connected yet or is catching up. */
 export function awaitsWitness(group: Group): boolean {
-  const reached = witnessesOf(group).filter(({ isConnected }) => isConnected);
-  return lacksWitness(group) || (reached.length > 0 && !reached.some(({ isVoting }) => isVoting));
+  const works = ({ isConnected, isVoting }: Witness): boolean => isConnected && isVoting;
+  return lacksWitness(group) || !witnessesOf(group).every(works);
 }
 
 /** What the nodes themselves report at this level, in the console's words. */

@@ -75,8 +75,11 @@ async function ownId(login: Login, address: Address): Promise<string> {
 /** Through a tunnel or NAT, an announced address may lead to another server, which must be left alone. */
 export async function connectTo(login: Login, { address, id }: NodePlace): Promise<Connection> {
   const connection = await Connection.open(login, address);
-  if (id === null || textOf(await connection.call(['CLUSTER', 'MYID'])) === id) return connection;
+  if (id === null) return connection;
+  const name = await connection.call(['CLUSTER', 'MYID']);
+  if (textOf(name) === id) return connection;
   connection.close();
+  if (isError(name) && name.text.startsWith('NOPERM')) connection.believe(name);
   throw new Unreachable(
     `the server at ${connection.name} is not the node that announces this address`,
   );

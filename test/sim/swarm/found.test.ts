@@ -181,3 +181,36 @@ t.test('import does not go on with a stranger at the address that it was given',
     t.equal((await run.ask(second.group.leader, 'GET', 'a')).value, 'old');
   }),
 );
+
+t.test('cluster remove warns of a member that is down', (t) =>
+  story(t, { groups: [1, 3] }, async (run, [a, b, , absent]) => {
+    absent.crash('kill');
+    run.hasRemovals = true;
+    const { status, text } = await admin(run, ['cluster', 'remove', a.at, b.at]);
+    t.equal(status, 0);
+    t.same(text.match(/WARNING: the member at \S+/g), [`WARNING: the member at ${absent.at}`]);
+  }),
+);
+
+t.test('balance waits for the witness that a wiped member has hosted', (t) =>
+  story(t, { groups: [2, 2] }, async (run, nodes) => {
+    await run.sleep(3000);
+    const host = nodes.find(({ members }) => members.length === 2);
+    host.crash('kill');
+    host.machine.disk.erase();
+    host.restart();
+    await run.sleep(100);
+    const ran = await admin(run, ['cluster', 'balance', ...nodes.map(({ at }) => at)]);
+    t.match(ran, { status: 0, text: /no problems/ });
+  }),
+);
+
+t.test('import names a missing permission', (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    const machine = run.newMachine('admin');
+    put(machine.world.files, 'dump.rdb', new Dataset([['SET', 'a', '1']]).rdb());
+    await run.ask(node, 'ACL', 'SETUSER', 'default', '-cluster|myid');
+    const ran = await admin(run, ['import', '--to', node.at, 'dump.rdb'], { machine });
+    t.match(ran, { status: 1, text: /NOPERM .*cluster\|myid/ });
+  }),
+);
