@@ -24,7 +24,8 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
   const term = Math.max(...reports.map(({ raft }) => raft.term));
   const current = reports.filter(({ raft }) => raft.term === term);
   const leader = current.find(({ raft }) => raft.role === 'leader');
-  const { members } = (leader ?? first).raft;
+  const informed = leader ?? first;
+  const { members } = informed.raft;
   const reportOf = (id: number): NodeStatus | undefined =>
     reports.find(({ raft }) => raft.nodeId === id);
   const isLinked = (id: number | null): boolean =>
@@ -37,20 +38,15 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
     .find((id) => isLinked(id) && !reportOf(id ?? 0));
   const leaderId = leader?.raft.nodeId ?? named ?? null;
   const commit = Math.max(...reports.map(({ log }) => log.commitIndex));
+  const group = { leaderId, commit, hasAskedAll };
   const nodes = members.map((member) =>
-    nodeView(member, reportOf(member.id), {
-      leaderId,
-      commit,
-      isLinked: isLinked(member.id),
-      hasAskedAll,
-    }),
+    nodeView(member, reportOf(member.id), { ...group, isLinked: isLinked(member.id) }),
   );
   const works = ({ id, progress, isWitness }: MemberStatus): boolean => {
     const report = reportOf(id);
     if (report !== undefined) return isHeard(progress) && canStore(report);
-    return (
-      isLinked(id) && (id === leaderId || ((progress !== null || isWitness) && isHeard(progress)))
-    );
+    const isWatched = progress !== null || isWitness;
+    return isLinked(id) && (id === leaderId || (isWatched && isHeard(progress)));
   };
   const voters = members.filter(({ voting }) => voting);
   const working = voters.filter(works);
@@ -71,13 +67,13 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
     problems: [
       ...quorumProblems(first, { voters: voters.length, workingVoters, leaderId }),
       ...nodes.flatMap(stateProblems),
-      ...brokenLinks(leader ?? first, reports).map(warning),
-      ...reportedProblems(leader ?? first, reports),
+      ...brokenLinks(informed, reports).map(warning),
+      ...reportedProblems(informed, reports),
     ],
     nodes,
     moves: leader?.sharding?.moves ?? [],
-    databases: (leader ?? first).databases,
-    source: (leader ?? first).replication,
+    databases: informed.databases,
+    source: informed.replication,
     replicas: reports.flatMap(replicasOf),
   };
 }
