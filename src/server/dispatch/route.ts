@@ -1,5 +1,8 @@
 import type { Reply } from '../../resp/reply.ts';
 
+/** Least milliseconds for which a command waits in {@link holdForChange}. */
+const CHANGE_MS = 3000;
+
 /** Where a command goes. */
 export type Route =
   /**
@@ -14,5 +17,10 @@ export type Route =
   /** Until the turn ends, the session's earlier commands are answered, or the log has room. */
   | { readonly kind: 'hold-for-turn' | 'hold-for-session' | 'hold-until-idle' | 'hold-for-room' }
   | { readonly kind: 'refuse'; readonly reply: Reply };
+
+/** A planned change of slots or groups is no failure, so it is waited for even where elections are not. */
+export function holdForChange(reply: Reply): Route {
+  return { kind: 'hold-for-leader', atLeast: CHANGE_MS, reply };
+}
 
 export const HOLD_FOR_SESSION: Route = { kind: 'hold-for-session' };

@@ -15,7 +15,7 @@ import type { Session } from '../session/session.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
-import { HOLD_FOR_SESSION, type Route } from './route.ts';
+import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import { refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
 
@@ -73,8 +73,7 @@ export class Router {
       if (route !== null) return route;
     } else if (groups.founding.isPending) {
       groups.founding.look(replica);
-      if (groups.founding.isPending && replica.isLeader)
-        return { kind: 'hold-for-leader', reply: NO_LEADER };
+      if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);
     } else if (session.groupLane?.isIdle === false) return HOLD_FOR_SESSION;
     if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
       const { saving, settings } = this.#host;

@@ -10,19 +10,16 @@ import type { SlotView } from '../../slots/slot-view.ts';
 import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { Session } from '../session/session.ts';
-import { HOLD_FOR_SESSION, type Route } from './route.ts';
+import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import type { Task } from './task.ts';
 
 const BY_SLOT: Route = { kind: 'by-slot' };
 const BOUNCE: Route = { kind: 'bounce' };
 const HOLD_UNTIL_IDLE: Route = { kind: 'hold-until-idle' };
 const REFUSE_CROSS_SLOT: Route = { kind: 'refuse', reply: CROSS_SLOT };
-/** A hand-over is no failure, so it is waited for even where elections are not. */
-const HOLD_FOR_MOVE: Route = {
-  kind: 'hold-for-leader',
-  atLeast: 3000,
-  reply: new ErrorReply('CLUSTERDOWN Hash slot is being moved to a group that does not answer'),
-};
+const HOLD_FOR_MOVE: Route = holdForChange(
+  new ErrorReply('CLUSTERDOWN Hash slot is being moved to a group that does not answer'),
+);
 
 /** In a sharded group: where a command goes because of its slot. Null: where it would go without sharding. */
 export function routeBySlot(
@@ -34,7 +31,7 @@ export function routeBySlot(
 ): Route | null {
   if (slot === SEVERAL_SLOTS) return REFUSE_CROSS_SLOT;
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
-    if (session.transport.kind === 'socket') return { kind: 'hold-for-leader', reply: NO_USERS };
+    if (session.transport.kind === 'socket') return holdForChange(NO_USERS);
     return slot === NO_SLOT ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
   }
   if (session.groupLane?.isIdle === false) {

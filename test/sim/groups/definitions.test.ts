@@ -146,3 +146,18 @@ t.test('deletions are forgotten once there are many and all groups know them', a
   for (const { server } of s.nodes)
     t.same([...allStamps(server.node.replica.keyspace).keys()], ['flush:deletions']);
 });
+
+t.test(
+  'a new group holds commands until it has the users, also without an election hold',
+  async (t) => {
+    const s = sharded(1, [1], [...PROXY, '--raft.election-hold', '0']);
+    const first = s.leader(0);
+    const added = s.start(1).node(0);
+    s.call(first, 'SET', 'b', '1');
+    s.call(added, 'CLUSTER', 'MEET', first.address.host, '6379');
+    const found = ['CLUSTER', 'SETSLOT', '0', 'IMPORTING', s.call(first, 'CLUSTER', 'MYID')];
+    const client = s.client(added);
+    t.same(pipeline(s.groups[0], client, found), ['OK']);
+    t.same(pipeline(s.groups[0], client, ['GET', 'b']), ['1']);
+  },
+);
