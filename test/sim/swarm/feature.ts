@@ -58,6 +58,8 @@ export interface Feature {
   readonly chance: number;
   /** How often it is used in a scenario that has it, relative to the others. Default: 1. */
   readonly weight?: number;
+  /** The cluster works on while it lasts, so a scenario may begin with it, for all steps to meet it. */
+  readonly isBackground?: true;
   /** Default: it fits every scenario. */
   fits?(draft: Pick<Draft, 'shape' | 'settings'>): boolean;
   /** A client goes on until `run.isEnding`. A fault must be over when this returns. */

@@ -5,7 +5,7 @@ import { halfImport, importFile } from './actions/importing.ts';
 import { join, remove, replace, transfer } from './actions/members.ts';
 import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
 import { addGroup, balance, cancel, claim, move, removeGroup } from './actions/sharding.ts';
-import { pipelines, readers, transactions, watchers } from './clients/counters.ts';
+import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
 import { families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
 import { local } from './clients/local.ts';
@@ -24,7 +24,7 @@ import type { Feature } from './feature.ts';
 export { SETTINGS } from './settings.ts';
 
 export const CLIENTS: readonly Feature[] = [
-  ...[pipelines, readers, transactions, watchers],
+  ...[pipelines, readers, sweep, transactions, watchers],
   ...[locks, queues, families, modelled, scripts, local, flood],
 ];
 
@@ -47,12 +47,23 @@ export const FAULTS: readonly Feature[] = [
 export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   storage: [flood, snapshot, backup, crash, absence, relay, fullDisk, failingSnapshots],
   sharding: [
-    ...[transactions, readers, locks, families, modelled],
+    ...[transactions, readers, sweep, locks, families, modelled],
     ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition, lostGroup],
   ],
-  migration: [readers, importFile, halfImport, follow, backup, move, addGroup, status, crash],
+  migration: [
+    readers,
+    sweep,
+    importFile,
+    halfImport,
+    follow,
+    backup,
+    move,
+    addGroup,
+    status,
+    crash,
+  ],
   members: [
-    ...[local, locks, join, remove, replace, transfer, addGroup, removeGroup, status],
+    ...[local, locks, sweep, join, remove, replace, transfer, addGroup, removeGroup, status],
     ...[lag, lostDisk, reusedAddress, lostGroup],
   ],
 };

@@ -49,6 +49,8 @@ export class Run {
   readonly clientMachine: SimMachine;
   /** What has happened how often, to show that a search has done its work. */
   readonly counts: Record<string, number> = {};
+  /** Called when an operator's command has been answered with OK. */
+  readonly afterChange: (() => void)[] = [];
   /** They get each line that a server logs. */
   readonly logReaders: ((line: string) => void)[] = [];
   /** Called when the run is over, to undo what would outlast it. */
@@ -168,6 +170,7 @@ export class Run {
     this.say(`${node.name}> ${shown(words)}, since ${result.start.toFixed(0)}: ${said}`);
     if (/^ERR (internal|unknown command|syntax|wrong number)/.test(result.error))
       this.fail('error', `${result.error}, for ${shown(words)}`);
+    if (result.value === 'OK' && !node.isForeign) for (const call of this.afterChange) call();
     return result;
   }
 }

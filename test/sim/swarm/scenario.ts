@@ -23,6 +23,8 @@ const SHAPES: readonly Shape[] = [
   { groups: [2, 2, 2] },
 ];
 const MAX_STEPS = 20;
+/** Milliseconds for which the clients are alone. */
+const START = 200;
 /** Longest time between two steps, in ms. */
 const MAX_GAP = 3000;
 
@@ -93,11 +95,15 @@ function weighted(features: readonly Feature[]): Feature[] {
 function drawSteps(random: Prng, kinds: readonly (readonly Feature[])[]): Step[] {
   const available = kinds.filter((features) => features.length > 0);
   if (available.length === 0) return [];
-  let at = 200;
-  return Array.from({ length: between(random, 4, MAX_STEPS) }, () => {
+  let at = START;
+  const steps = Array.from({ length: between(random, 4, MAX_STEPS) }, () => {
     at += random.chance(0.5) ? anyScale(random, 1, MAX_GAP) : random.below(MAX_GAP / 2);
     return { at, name: pick(random, pick(random, available)).name, seed: random.uint32() };
   });
+  const background = [...new Set(available.flat())]
+    .filter(({ isBackground }) => isBackground && random.chance(0.6))
+    .map(({ name }) => ({ at: START, name, seed: random.uint32() }));
+  return [...background, ...steps];
 }
 
 /** As JSON, with a line for each step. */

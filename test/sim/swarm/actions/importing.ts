@@ -66,6 +66,7 @@ export const importFile: Feature = {
 /** What an import leaves that was interrupted after it had reached one group. */
 export const halfImport: Feature = {
   name: 'half-import',
+  isBackground: true,
   chance: 0.2,
   fits: isAboveFirstLevel,
   repair,

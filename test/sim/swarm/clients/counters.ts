@@ -3,6 +3,8 @@ import type { Prng } from '../../../../src/base/prng.ts';
 import { type Operation, violations } from '../checks/history.ts';
 import { Connection, type Result, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
+import { TAGS } from '../keys.ts';
 import { between, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { keepsLastingKeys } from '../settings.ts';
@@ -118,6 +120,34 @@ export const readers: Feature = {
       const key = counterKey(run, pick(random, tags));
       history.record(run, id, { kind: 'get-counter', key }, await connection.call('GET', key));
     });
+  },
+};
+
+/** Reads on every node right after an operator's change, while some have not heard of it yet. */
+export const sweep: Feature = {
+  name: 'sweep',
+  chance: 0.5,
+  fits: keepsLastingKeys,
+  check,
+  async run(run, random) {
+    const history = run.state(newHistory);
+    let running = 0;
+    const read = async (node: Node): Promise<void> => {
+      running++;
+      const id = ++history.clients;
+      const connection = new Connection(run, random, { node });
+      const keys = TAGS.map((tag) => counterKey(run, tag));
+      const results = await connection.send(keys.map((key) => ['GET', key]));
+      connection.close();
+      for (const [i, key] of keys.entries())
+        if (!node.isForeign) history.record(run, id, { kind: 'get-counter', key }, results[i]);
+      running--;
+    };
+    run.afterChange.push(() => {
+      for (const node of run.fleet.nodes)
+        if (node.isVoter && !run.isEnding) run.tasks.spawn(() => read(node));
+    });
+    while (!run.isEnding || running > 0) await run.sleep(100);
   },
 };
 

@@ -57,6 +57,7 @@ export const fullDisk: Feature = {
 /** Writes go on meanwhile, so this excuses no error. */
 export const failingSnapshots: Feature = {
   name: 'failing-snapshots',
+  isBackground: true,
   chance: 0.3,
   async run(run, random) {
     const node = anyNode(run, random);

@@ -11,6 +11,8 @@ import { anyGroup, duration, moment } from './targets.ts';
 
 /** Milliseconds in which the other groups call servers that are back. */
 const FIRST_CALL = 3000;
+/** Milliseconds for which an operator waits for an outage to end, before such servers start. */
+const CALM_LIMIT = 40_000;
 
 function wipe(run: Run, node: Node): void {
   run.say(`${node.name} loses its disk`);
@@ -102,11 +104,13 @@ export const lostGroup: Feature = {
     group.isLost = true;
     for (const node of nodes) wipe(run, node);
     run.count('groups lost');
-    const away = duration(random);
-    const returns = nodes.map((node) => comeBack(run, node, away + random.below(200)));
     const mayClaim = nodes.some(
       ({ settings }) => settings['raft.peers'] && !('raft.slot-config' in settings),
     );
+    await run.hold(duration(random));
+    const isCalm = (): boolean => !run.conditions.held(['outage'], run.now);
+    if (mayClaim) await run.tasks.until(isCalm, CALM_LIMIT, 100);
+    const returns = nodes.map((node) => comeBack(run, node, random.below(200)));
     if (mayClaim) await fence(run, nodes);
     await Promise.all(returns);
     // A backup is of use only if no slot has moved to or from the group since.

@@ -99,6 +99,7 @@ const MAX_LAG = 250;
 /** For some time, what nodes send to a follower arrives late, so that it decides on old state. */
 export const lag: Feature = {
   name: 'lag',
+  isBackground: true,
   chance: 0.4,
   async run(run, random) {
     const { fleet, simulation } = run;

@@ -39,6 +39,7 @@ export const crash: Feature = {
 /** The group goes on without it for long, and compacts what it lacks. */
 export const absence: Feature = {
   name: 'absence',
+  isBackground: true,
   chance: 0.4,
   async run(run, random) {
     const followers = anyGroup(run, random)?.nodes.filter(({ leads }) => !leads) ?? [];
