@@ -96,7 +96,7 @@ export class Observer {
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(
       'full-log',
-      replicas.some(({ snapshots }) => snapshots.bound.holdsWrites),
+      replicas.some(({ snapshots }) => snapshots.bound.holdsWrites) || groups.some(awaitsFollower),
     );
     conditions.observe(
       'load',
@@ -132,6 +132,13 @@ function hasStrangers({ groups, lostGroups }: Fleet): boolean {
       lostGroups.some((lost) => knows(group, lost)) ||
       groups.some((other) => other !== group && !(knows(group, other) && reaches(group, other))),
   );
+}
+
+/** No majority can commit without a member that delays appends until its log has room. */
+function awaitsFollower({ members, voters }: Group): boolean {
+  const running = members.filter(({ self }) => voters.some(({ id }) => id === self));
+  const full = running.filter(({ snapshots }) => snapshots.appends.count > 0);
+  return full.length > 0 && 2 * (running.length - full.length) <= voters.length;
 }
 
 /** The manual allows for it. A move's pieces are large entries. */
