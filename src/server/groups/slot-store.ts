@@ -16,6 +16,8 @@ import { type Guest, recall, remember } from './groups-file.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { LEADER_CHANGED, OwnProposal } from './own-proposal.ts';
 
+/** Milliseconds between two attempts to write a member's mark. */
+const MARK_RETRY = 10_000;
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NO_GROUP = new ErrorReply('ERR this server has no slots and belongs to no group');
 export const OLD_LEVEL: ErrorReply = new ErrorReply(
@@ -36,6 +38,8 @@ export class SlotStore {
   #guest: Guest | null = null;
   #guestView: SlotView | null = null;
   #isMember = false;
+  /** When to write the member's mark again; null: no attempt has failed. */
+  #markAt: number | null = null;
   #hasUsers = false;
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];
@@ -44,6 +48,9 @@ export class SlotStore {
     this.#host = host;
     host.events.started.add(() => this.#load());
     host.events.turnEnded.add((replica) => this.#turnEnded(replica));
+    host.events.memberTick.add(() => {
+      if (this.#markAt !== null && this.#guest === null && host.now() >= this.#markAt) this.#mark();
+    });
   }
 
   /** Null: this node is not sharded, or {@link isAwaited}. */
@@ -112,12 +119,22 @@ export class SlotStore {
     if (keyspace.slots !== null && !this.#isMember) {
       this.#isMember = true;
       this.#setGuest(null);
-      remember(this.#host, 'member');
+      this.#mark();
     } else if (this.#guest?.intent === 'none') this.forgetGuest();
     if (this.#answers.length === 0) return;
     const answers = this.#answers;
     this.#answers = [];
     for (const answer of answers) answer();
+  }
+
+  /**
+   * Replaces the guest's file. If that fails it is deleted, which needs no space: once this node has left
+   * its group, the old intent would make it found or join that group again.
+   */
+  #mark(): void {
+    const hasFailed = remember(this.#host, 'member') !== null;
+    if (hasFailed) remember(this.#host, null);
+    this.#markAt = hasFailed ? this.#host.now() + MARK_RETRY : null;
   }
 
   #setGuest(guest: Guest | null): void {
