@@ -47,6 +47,7 @@ const PASSING: readonly RegExp[] = [
   /^ERR (try again|one voting change only|leader transfer is in progress|not leader)$/,
   /, and it answers: /,
 ];
+const isPassing = (text: string): boolean => PASSING.some((each) => each.test(text));
 /** Every other node of the cluster would say the same. */
 const FINAL = /^ERR node id has already been used/;
 
@@ -65,8 +66,8 @@ export class Join {
   /** Addresses asked in this round; those that may answer differently later are in `#again`. */
   #asked: Set<string> = new Set();
   #again: HostPort[] = [];
-  /** The cluster that has named an address as its leader's. Another cluster may be there by now. */
-  readonly #redirectedBy: Map<string, string> = new Map();
+  /** The cluster that has answered at an address, or named it as its leader's. Another may be there now. */
+  readonly #clusterAt: Map<string, string> = new Map();
   #socket: Socket | null = null;
   #timer: Timer | null = null;
   /** The last failure of each address, which is not logged again. */
@@ -133,16 +134,18 @@ export class Join {
       if (welcome !== null) {
         isOver = true;
         this.#joined(address, welcome);
-      } else if (refusal.startsWith('MOVED ')) ask(WHICH_CLUSTER, refused);
+      } else if (refusal.startsWith('MOVED ') || isPassing(refusal)) ask(WHICH_CLUSTER, refused);
       else refused(null);
     };
-    const expected = this.#setup.clusterId ?? this.#redirectedBy.get(nameOf(address));
+    const expected = this.#setup.clusterId ?? this.#clusterAt.get(nameOf(address));
     const identified = (info: Reply): void => {
-      // A login that may not read INFO cannot tell, unless it could at the node that redirected it.
-      const isUnknown = isError(info) && !this.#redirectedBy.has(nameOf(address));
+      // A login that may not read INFO cannot tell, unless it could earlier in this join.
+      const isUnknown = isError(info) && !this.#clusterAt.has(nameOf(address));
       if (isUnknown || clusterIn(info) === expected) ask(this.#addCommand(), added);
-      else if (isError(info)) done(info.text);
-      else done(`these nodes belong to cluster ${clusterIn(info) ?? 'none'}, not ${expected}`);
+      else if (isError(info)) {
+        this.#refused(address, info.text, undefined);
+        done(info.text);
+      } else done(`these nodes belong to cluster ${clusterIn(info) ?? 'none'}, not ${expected}`);
     };
     let awaited = expected === undefined ? added : identified;
     const first = expected === undefined ? this.#addCommand() : WHICH_CLUSTER;
@@ -172,8 +175,9 @@ export class Join {
   #refused(address: HostPort, text: string, clusterId: string | undefined): void {
     const [code, , to = ''] = text.split(' ');
     const moved = code === 'MOVED' ? parseAddress(to) : undefined;
+    if (clusterId !== undefined) this.#clusterAt.set(nameOf(address), clusterId);
     if (moved !== undefined) {
-      if (clusterId !== undefined) this.#redirectedBy.set(nameOf(moved), clusterId);
+      if (clusterId !== undefined) this.#clusterAt.set(nameOf(moved), clusterId);
       if (!this.#asked.has(nameOf(moved))) this.#queue.unshift(moved);
       // The new leader may have died, and this node may learn of the next one.
       this.#again.push(address);
@@ -181,7 +185,7 @@ export class Join {
       this.#isUsedUp = true;
       this.#queue = [];
       this.#again = [];
-    } else if (PASSING.some((each) => each.test(text))) this.#again.push(address);
+    } else if (isPassing(text)) this.#again.push(address);
     else if (code === 'NOCLUSTER') {
       this.#awaitsInit = true;
       this.#again.push(address);

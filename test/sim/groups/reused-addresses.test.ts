@@ -1,6 +1,6 @@
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
-import { ShardedCluster, sharded } from './sharded-cluster.ts';
+import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 /** Another server starts at the node's address. */
 function replace(s, node) {
@@ -95,4 +95,22 @@ t.test("CLUSTER REPLICATE joins no other cluster at a dead leader's address", as
   s.must(stranger, 'RAFT.CLUSTER', 'INIT');
   t.equal(s.call(newcomer, 'CLUSTER', 'REPLICATE', name), 'OK');
   t.equal(newcomer.server.node.replica.clusterId, clusterId);
+});
+
+t.test('a server that waits for its cluster joins no other one at that address', async (t) => {
+  const s = sharded(1, [3]);
+  const [newcomer] = s.start(1).nodes;
+  const [asked, ...others] = s.groups[0].nodes;
+  for (const node of others) node.crash('kill');
+  s.pass(5000);
+  let outcome = null;
+  s.client(newcomer).send(['RAFT.CLUSTER', 'JOIN', addressOf(asked)], (result) => {
+    outcome = result;
+  });
+  s.pass(50);
+  replace(s, asked);
+  s.must(asked, 'RAFT.CLUSTER', 'INIT');
+  s.groups[0].until('the join ends', () => outcome !== null);
+  t.match(outcome.reply.text, /^ERR failed to connect to cluster/);
+  t.equal(asked.server.node.replica.raft.configuration.members.length, 1);
 });
