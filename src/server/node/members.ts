@@ -9,6 +9,7 @@ import { newSecret } from '../../replica/links/handshake.ts';
 import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
+import { isInUse } from '../../slots/directory.ts';
 import { NO_CLUSTER } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
@@ -248,6 +249,10 @@ export class Members {
       return;
     }
     const go = (): void => {
+      if (!isForced && abandonsSlots(replica)) {
+        done(lastWithSlots(nodeId));
+        return;
+      }
       const refusal = replica.membership.remove(nodeId, (committed) =>
         done(committed ? OK : NOT_COMMITTED),
       );
@@ -320,6 +325,22 @@ function isAt(member: HostPort, { host, port }: HostPort): boolean {
 function stillAnswers({ id, host, port }: Member): ErrorReply {
   return new ErrorReply(
     `ERR node ${id} is at ${host}:${port}, and it answers: remove it first (RAFT.NODE REMOVE ${id})`,
+  );
+}
+
+/** Whether a removal ends a group whose slots other groups count on. An orchestrator decides that itself. */
+function abandonsSlots({ raft, keyspace }: Replica): boolean {
+  const state = keyspace.slots?.state;
+  if (raft.configuration.members.length > 1) return false;
+  if (state === undefined || state.external !== undefined) return false;
+  const hasOthers = state.groups.some(({ id, status }) => id !== state.self && status === 'active');
+  return hasOthers && isInUse(state, state.self);
+}
+
+function lastWithSlots(id: NodeId): ErrorReply {
+  return new ErrorReply(
+    `ERR node ${id} is the last member of a group with slots. Move them away first (balsa-admin cluster ` +
+      `remove), or give up their keys with RAFT.NODE REMOVE ${id} FORCE`,
   );
 }
 
