@@ -82,6 +82,11 @@ export interface SlotState extends News {
   };
 }
 
+/** The {@link GroupNode.name} of a member. */
+export function nodeName(group: string, id: number): string {
+  return group + id.toString(16).padStart(8, '0');
+}
+
 export function firstState(self: string, slots: readonly SlotRange[]): SlotState {
   const ranges = normalized(slots).map((range) => ({ ...range, group: self, epoch: 1 }));
   return { self, cluster: self, ranges, groups: [], arrivals: [], departure: null, stale: [] };

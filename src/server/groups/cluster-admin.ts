@@ -7,7 +7,7 @@ import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
 import { formatRanges, normalized, overlap, type SlotRange, without } from '../../slots/ranges.ts';
-import { type GroupRecord, heldBy, type SlotState } from '../../slots/state.ts';
+import { type GroupRecord, heldBy, nodeName, type SlotState } from '../../slots/state.ts';
 import { NO_CLUSTER } from '../errors.ts';
 import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { redirect } from '../node/redirect.ts';
@@ -18,7 +18,6 @@ import { textIn } from './calls/own-commands.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { GIVE_UP_SLOTS, isEmpty, Leaving } from './leaving.ts';
 import type { RequestParts, Requests } from './requests.ts';
-import { nodeName } from './slot-store.ts';
 import type { Waits } from './waits.ts';
 
 /** Milliseconds that a leaving member stays, to answer the FORGET or RESET that tools send next. */

@@ -1,7 +1,6 @@
 import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { GroupNode, GroupRecord } from '../../slots/state.ts';
-import { nodeName } from './slot-store.ts';
+import { type GroupNode, type GroupRecord, nodeName } from '../../slots/state.ts';
 
 /** Election timeouts of silence after which a member is announced as down. */
 const SILENT_ELECTIONS = 3;

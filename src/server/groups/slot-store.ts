@@ -11,7 +11,13 @@ import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { claim, merge } from '../../slots/directory.ts';
 import { SlotView } from '../../slots/slot-view.ts';
-import { firstState, type GroupRecord, type News, type SlotState } from '../../slots/state.ts';
+import {
+  firstState,
+  type GroupRecord,
+  type News,
+  nodeName,
+  type SlotState,
+} from '../../slots/state.ts';
 import { type Guest, recall, remember } from './groups-file.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { LEADER_CHANGED, OwnProposal } from './own-proposal.ts';
@@ -27,10 +33,6 @@ export const OLD_LEVEL: ErrorReply = new ErrorReply(
 export const EXTERNAL: ErrorReply = new ErrorReply(
   'ERR an orchestrator makes the slot map (raft.external-sharding): use RAFT.SHARDGROUP REPLACE',
 );
-
-export function nodeName(group: string, id: number): string {
-  return group + id.toString(16).padStart(8, '0');
-}
 
 /** Where this node's slot map is: in its group's replicated state, or in a file while it is a guest. */
 export class SlotStore {

@@ -2,13 +2,9 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { ClusterFacts, ClusterNode } from '../../commands/local.ts';
 import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { nodeName } from '../../slots/state.ts';
 import { JOINING, NO_CLUSTER } from '../errors.ts';
 import type { Node } from '../node/node.ts';
-
-/** Cluster id and node id, as 40 hex digits. */
-function nodeName(clusterId: string, id: number): string {
-  return clusterId + id.toString(16).padStart(8, '0');
-}
 
 /**
  * The cluster as clients see it. The leader comes first; while none is known, this node does: it is

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { reportedProblems } from '../../../src/status/health.ts';
-import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { addressOf, ShardedCluster, sharded } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { SimCluster } from '../sim-cluster.ts';
 import { isFormed, loseVolume } from './peers-cluster.ts';
@@ -201,3 +201,24 @@ t.test(
     t.match(problemsOf(first), [{ level: 'critical', text: /may have created a second cluster/ }]);
   },
 );
+
+t.test('calls from what is left of a group that was given up raise no alarm', async (t) => {
+  const s = sharded(1, [2, 3]);
+  const lost = s.id(0);
+  const [reused, ...others] = s.groups[0].nodes;
+  s.pass(5000);
+  const host = s.groups[1].nodes.find(({ server }) => server.witnesses.hosted.get(lost));
+  for (const node of others) node.crash('kill');
+  loseVolume(reused);
+  // Outside the cluster, the witness's host does not learn that the group is given up.
+  s.must(s.leader(1), 'RAFT.NODE', 'REMOVE', host.server.node.replica.self);
+  s.pass(15_000);
+  host.restart();
+  s.must(s.leader(1), 'RAFT.SLOTS', 'SEIZE', lost, 'ACCEPT-DATA-LOSS');
+  reused.options.push('--raft.peers', s.groups[1].nodes.map(addressOf).join(','));
+  reused.restart();
+  s.pass(10_000);
+  t.equal(s.view(reused).state.self, s.id(1));
+  t.equal(host.server.witnesses.hosted.all().length, 1);
+  t.same(problemsOf(reused), []);
+});

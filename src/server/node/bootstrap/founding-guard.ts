@@ -2,6 +2,7 @@ import { parsePeers } from '../../../config/formats.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Configuration } from '../../../raft/configuration.ts';
 import type { PeerHello } from '../../../replica/links/handshake.ts';
+import { nodeName } from '../../../slots/state.ts';
 import type { Alarm } from '../../../status/types.ts';
 import { nameOf } from '../request.ts';
 import type { Shared } from '../shared.ts';
@@ -149,12 +150,26 @@ export class FoundingGuard {
     const caller = `${nameOf(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
     this.#call = { text: `${caller} expects its node ${hello.to} at this address`, at };
     if (node.member === null) return;
-    this.#calledAsMemberAt = at;
+    const isLeftover = this.#isFromForgottenGroup(hello);
+    if (!isLeftover) this.#calledAsMemberAt = at;
     if (at < this.#warnAt) return;
     this.#warnAt = at + WARNING_INTERVAL;
+    const remedy = isLeftover
+      ? 'Its group was given up: stop that server, or send it RAFT.NODE UNHOST if it hosts the witness'
+      : 'If this node lost its files and created a second cluster, stop it, empty its dir and join it again';
     logger.warning(
       `Call from another cluster: ${this.#call.text}, but this is cluster ${node.member.clusterId}. ` +
-        'If this node lost its files and created a second cluster, stop it, empty its dir and join it again',
+        remedy,
+    );
+  }
+
+  /** A restored group's id is not its cluster's, so it is also recognized by the member that it calls. */
+  #isFromForgottenGroup({ clusterId, to }: PeerHello): boolean {
+    const groups = this.#server.node.replica?.keyspace.slots?.state.groups ?? [];
+    return groups.some(
+      ({ id, status, nodes }) =>
+        status === 'forgotten' &&
+        (id === clusterId || nodes.some(({ name }) => name === nodeName(id, to))),
     );
   }
 }
