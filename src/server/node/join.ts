@@ -66,8 +66,8 @@ export class Join {
   /** Addresses asked in this round; those that may answer differently later are in `#again`. */
   #asked: Set<string> = new Set();
   #again: HostPort[] = [];
-  /** The cluster that has answered at an address, or named it as its leader's. Another may be there now. */
-  readonly #clusterAt: Map<string, string> = new Map();
+  /** The first cluster that has answered. Another may take over an address while this node waits. */
+  #reached: string | undefined;
   #socket: Socket | null = null;
   #timer: Timer | null = null;
   /** The last failure of each address, which is not logged again. */
@@ -137,10 +137,10 @@ export class Join {
       } else if (refusal.startsWith('MOVED ') || isPassing(refusal)) ask(WHICH_CLUSTER, refused);
       else refused(null);
     };
-    const expected = this.#setup.clusterId ?? this.#clusterAt.get(nameOf(address));
+    const expected = this.#setup.clusterId ?? this.#reached;
     const identified = (info: Reply): void => {
       // A login that may not read INFO cannot tell, unless it could earlier in this join.
-      const isUnknown = isError(info) && !this.#clusterAt.has(nameOf(address));
+      const isUnknown = isError(info) && this.#reached === undefined;
       if (isUnknown || clusterIn(info) === expected) ask(this.#addCommand(), added);
       else if (isError(info)) {
         this.#refused(address, info.text, undefined);
@@ -175,9 +175,8 @@ export class Join {
   #refused(address: HostPort, text: string, clusterId: string | undefined): void {
     const [code, , to = ''] = text.split(' ');
     const moved = code === 'MOVED' ? parseAddress(to) : undefined;
-    if (clusterId !== undefined) this.#clusterAt.set(nameOf(address), clusterId);
+    this.#reached ??= clusterId;
     if (moved !== undefined) {
-      if (clusterId !== undefined) this.#clusterAt.set(nameOf(moved), clusterId);
       if (!this.#asked.has(nameOf(moved))) this.#queue.unshift(moved);
       // The new leader may have died, and this node may learn of the next one.
       this.#again.push(address);

@@ -114,3 +114,17 @@ t.test('a server that waits for its cluster joins no other one at that address',
   t.match(outcome.reply.text, /^ERR failed to connect to cluster/);
   t.equal(asked.server.node.replica.raft.configuration.members.length, 1);
 });
+
+t.test('nor one that is founded at another of its addresses', async (t) => {
+  const s = sharded(1, [2]);
+  const [newcomer] = s.start(1).nodes;
+  const { nodes } = s.groups[0];
+  replace(s, nodes[1]);
+  s.pass(5000);
+  s.simulation.after(1000, () => s.client(nodes[1]).send(['RAFT.CLUSTER', 'INIT'], () => {}));
+  t.match(
+    s.call(newcomer, 'RAFT.CLUSTER', 'JOIN', ...nodes.map(addressOf)),
+    /^-ERR failed to connect/,
+  );
+  t.equal(nodes[1].server.node.replica.raft.configuration.members.length, 1);
+});
