@@ -446,9 +446,11 @@ export class ProxyClient {
     this.#expireUnanswered(limit);
     this.#inDoubt.resolve(replica);
     this.#inDoubt.expire(now);
-    this.#refuseWaiting(
-      ({ since, pending }) => this.#holdHasEnded(since) && (!pending.isPatient || since <= limit),
-    );
+    this.#refuseWaiting(({ since, pending, resendsAfter }) => {
+      // Catching up with a leader is no election, so `raft.election-hold` does not limit it.
+      const isCatchingUp = replica.leader !== NO_NODE && replica.applied < resendsAfter;
+      return this.#holdHasEnded(since) && (!(pending.isPatient || isCatchingUp) || since <= limit);
+    });
   }
 
   /** Gives up commands that a connected leader has left unanswered since before `limit`. */

@@ -18,6 +18,8 @@ export class Forward {
   since: number;
   /** When it first found no group to take it. */
   waitsSince: number;
+  /** What the leader of this node's group had applied when it refused the command; null: it has not. */
+  refusedAt: number | null = null;
   /** Set once its client wants a blocking command to end. */
   unblocked: UnblockWhy | null = null;
 

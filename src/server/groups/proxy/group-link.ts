@@ -48,7 +48,7 @@ export interface Recovery {
 
 export interface GroupLinkEvents {
   ready(link: GroupLink, recovery: Recovery): void;
-  reply(forward: Forward, status: ProxyReplyHead['status'], body: Buffer): void;
+  reply(forward: Forward, head: ProxyReplyHead, body: Buffer): void;
 }
 
 /**
@@ -230,7 +230,7 @@ export class GroupLink {
     if (type === FRAME_PROXY_REPLY) {
       const head = unpackReplyHead(header);
       const forward = head === null ? undefined : this.unanswered.get(head.request);
-      if (head !== null && forward !== undefined) this.#events.reply(forward, head.status, body);
+      if (head !== null && forward !== undefined) this.#events.reply(forward, head, body);
       return;
     }
     const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];

@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { NO_NODE } from '../../../base/ids.ts';
 import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../../replica/links/frame.ts';
@@ -128,7 +129,13 @@ export class GroupProxy {
     const { view } = this.#store;
     if (view === null || lane.isBackingOff) return false;
     const { self } = view.state;
-    const group = slot < 0 ? self : view.destination(slot);
+    let group = slot < 0 ? self : view.destination(slot);
+    const { replica } = this.#host.node;
+    // A follower's map may be old: it calls a slot unserved only once it knows as much as its leader.
+    if (group === undefined && replica?.isLeader === false && replica.leader !== NO_NODE) {
+      if (forward.refusedAt === null) group = self;
+      else if (replica.applied < forward.refusedAt) return false;
+    }
     if (group === undefined || (group !== self && !this.isPlain(session))) {
       if (lane.sent > 0) return false;
       lane.waiting.shift();
@@ -152,7 +159,7 @@ export class GroupProxy {
     if (link === undefined) {
       link = new GroupLink(this.#host, group, () => this.#calls.addresses(group), {
         ready: (ready, recovery) => this.#recover(ready, recovery),
-        reply: (forward, status, body) => this.#reply(forward, status, body),
+        reply: (forward, head, body) => this.#reply(forward, head, body),
       });
       this.#links.set(group, link);
     }
@@ -169,11 +176,12 @@ export class GroupProxy {
     forward.lane.settle(forward);
   }
 
-  #reply(forward: Forward, status: ProxyReplyHead['status'], body: Buffer): void {
+  #reply(forward: Forward, { status, applied }: ProxyReplyHead, body: Buffer): void {
     const { pending, lane } = forward;
     this.#settle(forward);
     if (status === NOT_LEADING || status === NOT_RUN) {
       if (status === NOT_LEADING) this.#links.get(lane.group)?.renew('it no longer leads');
+      else if (lane.group === this.#store.view?.state.self) forward.refusedAt = applied;
       this.#backOff(lane);
       this.#retry(forward);
     } else {

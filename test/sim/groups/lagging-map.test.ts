@@ -1,0 +1,59 @@
+/** A follower that has not applied its group's latest slot map proxies a command. */
+import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
+import { ShardedCluster } from './sharded-cluster.ts';
+
+const SMALL_APPENDS = ['--raft.append-req-max-count', '2', '--raft.append-req-max-size', '300'];
+const OPTIONS = [...SMALL_APPENDS, '--raft.follower-proxy', 'yes'];
+
+/** Returns a follower of the first group that will need about two seconds to catch up. */
+function lagging(s, leader) {
+  const node = s.groups[0].nodes.find((each) => each !== leader);
+  const { network } = s.simulation;
+  network.setLatency(leader.machine.name, node.machine.name, {
+    ...network.options.latency,
+    minimum: 100,
+  });
+  for (let i = 0; i < 40; i++) s.must(leader, 'SET', 'filler{b}', 'x'.repeat(300));
+  return node;
+}
+
+for (const holder of [0, 1]) {
+  t.test(
+    `a slot that group ${holder} has just got is served; one without a group is not`,
+    async (t) => {
+      const s = new ShardedCluster(new Simulation({ seed: 1 }), OPTIONS);
+      s.must(s.start(3).node(0), 'CLUSTER', 'ADDSLOTS', 3300);
+      s.must(s.start(1).node(0), 'CLUSTER', 'ADDSLOTS', 0);
+      for (const group of s.groups) s.link(group);
+      s.settle();
+      const leader = s.leader(0);
+      const follower = lagging(s, leader);
+      s.must(leader, 'CLUSTER', 'ADDSLOTS', 3168);
+      if (holder === 1) t.equal(s.move(0, 1, 3168), 'OK');
+      t.equal(s.call(follower, 'INCR', 'f'), 1);
+      t.equal(s.call(follower, 'INCR', 'c'), '-CLUSTERDOWN Hash slot not served');
+    },
+  );
+}
+
+t.test('the first move causes no error, even with raft.election-hold 0', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }), [
+    ...OPTIONS,
+    '--raft.election-hold',
+    '0',
+  ]);
+  const group = s.start(3, ['--cluster-enabled', 'no']);
+  const [leader, ...others] = group.nodes;
+  const { host, port } = leader.address;
+  s.must(leader, 'RAFT.CLUSTER', 'INIT');
+  for (const node of others) s.must(node, 'RAFT.CLUSTER', 'JOIN', `${host}:${port}`);
+  const [target] = s.start(1).nodes;
+  s.pass(2000);
+  const follower = lagging(s, leader);
+  s.must(target, 'CLUSTER', 'MEET', host, port);
+  s.must(target, 'CLUSTER', 'SETSLOT', 0, 'IMPORTING', s.must(leader, 'CLUSTER', 'MYID'));
+  t.equal(s.move(0, 1, 3168), 'OK');
+  t.equal(follower.server.node.replica.keyspace.slots, null);
+  t.equal(s.call(follower, 'INCR', 'f'), 1);
+});
