@@ -98,9 +98,11 @@ export class Observer {
       'full-log',
       replicas.some(({ snapshots }) => snapshots.bound.holdsWrites) || groups.some(awaitsFollower),
     );
+    // A load outlasts its group's processes, and may be aborted between their start and the next look.
     conditions.observe(
       'load',
-      replicas.some(({ keyspace }) => keyspace.isImporting),
+      groups.some(({ isImporting }) => isImporting) ||
+        replicas.some(({ keyspace }) => keyspace.isImporting),
     );
     conditions.observe(
       'following',
