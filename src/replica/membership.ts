@@ -85,10 +85,15 @@ export class Membership {
     return this.#change(withAddress(this.#raft.configuration, id, address), done);
   }
 
+  /** The newest configuration is applied. */
+  get isSettled(): boolean {
+    return this.#roster.appliedAt.index >= this.#raft.configurationIndex;
+  }
+
   /** Calls `done` when the configuration that is newest now is applied, or never will be. */
   whenSettled(done: Done): void {
     const index = this.#raft.configurationIndex;
-    if (this.#roster.appliedAt.index >= index) {
+    if (this.isSettled) {
       done(true);
       return;
     }

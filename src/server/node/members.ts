@@ -71,6 +71,8 @@ export class Members {
   readonly #server: MembersHost;
   /** The id this node asked to join with; a retry uses it again, to be recognized. */
   #ownId: NodeId | null = null;
+  /** Leader: until then, a learner that has not answered yet may be waiting for the end of its JOIN. */
+  #joinsUntil: number = Number.NEGATIVE_INFINITY;
 
   constructor(server: MembersHost) {
     this.#server = server;
@@ -124,6 +126,7 @@ export class Members {
     const timeout = automatic === undefined ? settings.raftJoinTimeout : 0;
     const id =
       replica?.self ?? automatic?.id ?? this.#ownId ?? node.newNodeId(new Set(), settings.raftId);
+    const isRetry = id === this.#ownId && replica === null && automatic === undefined;
     this.#ownId = id;
     new Join({
       world,
@@ -133,7 +136,7 @@ export class Members {
       self: this.#server.address(),
       isEncrypted: encryptsLinks(settings),
       credentials: peerCredentials(settings),
-      timeoutMs: Math.min(settings.raftJoinTimeout, settings.raftConnectionTimeout * 2),
+      timeoutMs: joinRequestTimeout(settings),
       patienceMs: Math.min(timeout, settings.raftElectionTimeout * PATIENT_ELECTIONS),
       initTimeoutMs: timeout,
       replaces: automatic?.replaces ?? 0,
@@ -144,7 +147,15 @@ export class Members {
         else done(welcome.identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
       },
       failed: (isUsedUp) => {
-        if (isUsedUp) automatic?.usedUp();
+        if (isUsedUp) {
+          this.#ownId = null;
+          automatic?.usedUp();
+        }
+        // The learner that an earlier JOIN left behind was removed, so this one needs a new id.
+        if (isUsedUp && isRetry) {
+          this.join(addresses, done, automatic, clusterId);
+          return;
+        }
         this.#failed(replica !== null && isUsedUp ? WAS_REMOVED : JOIN_FAILED, done);
         if (replica !== null && isUsedUp) this.#server.removed();
       },
@@ -200,12 +211,8 @@ export class Members {
     const used = replica.membership.usedIds();
     const id = wanted === 0 ? node.newNodeId(used, 0) : asNodeId(wanted);
     const settled = (committed: boolean): void => {
-      const { clusterId } = replica;
-      const { level } = replica.keyspace;
-      const { isForAll } = this.#server.access;
-      const door = new SimpleString(isForAll ? 'open' : 'closed');
-      const secret = wantsSecret ? [new SimpleString(replica.keys().secret), door, level] : [];
-      done(committed ? [id, new SimpleString(clusterId), ...secret] : NOT_COMMITTED);
+      this.#expectLearner();
+      done(committed ? this.#welcome(replica, id, wantsSecret) : NOT_COMMITTED);
     };
     const refuse = (why: string | null): void => {
       if (why !== null) done(new ErrorReply(`ERR ${why}`));
@@ -227,7 +234,8 @@ export class Members {
       done(mayStay && known === undefined ? TRY_AGAIN : ID_USED);
       return;
     }
-    const gone = predecessorOf(newcomer, replica);
+    const isJoining = this.#server.now() < this.#joinsUntil || !replica.membership.isSettled;
+    const gone = predecessorOf(newcomer, replica, isJoining);
     if (gone instanceof ErrorReply) {
       done(gone);
       return;
@@ -238,6 +246,23 @@ export class Members {
         ? replica.membership.addLearner(member, settled)
         : replica.membership.replace(gone.id, member, settled),
     );
+  }
+
+  /** If the reply to a joining node is lost, it asks again after its timeout. */
+  #expectLearner(): void {
+    const { settings } = this.#server;
+    this.#joinsUntil =
+      this.#server.now() + joinRequestTimeout(settings) + settings.raftElectionTimeout;
+  }
+
+  /** The reply to a RAFT.NODE ADD that is committed. */
+  #welcome(replica: Replica, id: NodeId, wantsSecret: boolean): Reply {
+    const added = [id, new SimpleString(replica.clusterId)];
+    if (!wantsSecret) return added;
+    // A later entry removes it again, so its JOIN must not succeed.
+    if (findMember(replica.raft.configuration, id) === undefined) return TRY_AGAIN;
+    const door = new SimpleString(this.#server.access.isForAll ? 'open' : 'closed');
+    return [...added, new SimpleString(replica.keys().secret), door, replica.keyspace.level];
   }
 
   remove(id: number, isForced: boolean, done: Done): void {
@@ -301,6 +326,10 @@ export class Members {
   }
 }
 
+function joinRequestTimeout(settings: MembersHost['settings']): number {
+  return Math.min(settings.raftJoinTimeout, settings.raftConnectionTimeout * 2);
+}
+
 function memberOf(id: NodeId, { address, witness }: Newcomer): Member {
   const member: Member = { id, host: address.host, port: address.port, voting: false };
   if (witness === undefined) return member;
@@ -311,11 +340,15 @@ function memberOf(id: NodeId, { address, witness }: Newcomer): Member {
 function predecessorOf(
   { address, replaces }: Newcomer,
   { raft: { configuration }, membership }: Replica,
+  isJoining: boolean,
 ): Member | ErrorReply | undefined {
   const there = configuration.members.find((member) => isAt(member, address));
   const gone = replaces === undefined ? there : findMember(configuration, asNodeId(replaces));
   if (replaces !== undefined && (gone === undefined || (there ?? gone) !== gone)) return TRY_AGAIN;
-  return gone !== undefined && membership.answers(gone.id) ? stillAnswers(gone) : gone;
+  if (gone === undefined) return undefined;
+  if (membership.answers(gone.id)) return stillAnswers(gone);
+  // A node refuses links until its JOIN is answered, so its silence does not show that it is dead.
+  return gone !== there && isJoining && membership.isUnheard(gone.id) ? TRY_AGAIN : gone;
 }
 
 function isAt(member: HostPort, { host, port }: HostPort): boolean {
