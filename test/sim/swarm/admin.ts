@@ -40,12 +40,17 @@ export async function admin(
   return { status, text, start };
 }
 
-export function toolsOn({ world }: SimMachine, lines: string[], password?: string): AdminTools {
+export function toolsOn(
+  { world, disk }: SimMachine,
+  lines: string[],
+  password?: string,
+): AdminTools {
   return {
     world,
     look: world.files,
     view: (path, done) => done(new Error(`${path}: a simulated store has no read-only view`), null),
-    removeDirectory: (path) => world.files.remove(path),
+    removeDirectory: (path) =>
+      disk.names.change([{ ...disk.names.place(path, 'remove'), node: null }]),
     out: (text) => lines.push(text),
     error: (text) => lines.push(text),
     progress: () => {},

@@ -168,7 +168,8 @@ export const replace: Feature = {
     const [node] = group === undefined ? [] : await emptyNodes(run, 1);
     if (group === undefined || node === undefined) return;
     await joinTo(run, node, group);
-    const hasJoined = await run.tasks.until(() => node.isVoter && group.isWhole, 5000);
+    const isIn = (): boolean => node.group === group && node.isVoter && group.isWhole;
+    const hasJoined = await run.tasks.until(isIn, 5000);
     if (hasJoined && !run.isCalming) await removeAny(run, random, group);
   },
 };
