@@ -97,6 +97,11 @@ function trustsLeader(raft: RaftState): boolean {
 }
 
 export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
+  // The leader has stepped down, so its signs of life must hold up no election (SPEC, V11).
+  if (message.from === raft.leader && message.term > raft.term) {
+    raft.leaderLost = true;
+    raft.leader = NO_NODE;
+  }
   const isPromised = isBound(raft) && (!message.transfer || message.unasked);
   const undisturbed = isPromised || (!message.transfer && trustsLeader(raft));
   if (message.preVote) {

@@ -156,3 +156,34 @@ t.test('a leader in the middle of a long message counts as heard', (t) => {
   t.equal(node.role, 'pre-candidate', 'another node does not');
   t.end();
 });
+
+t.test('a former leader that campaigns is not heard as the leader', (t) => {
+  for (const preVote of [true, false]) {
+    const node = new Solo().beaten(2, 1).wait(TIMEOUT / 2);
+    node.take();
+    for (const from of preVote ? [2, 3] : [2]) {
+      // As if each request had arrived in two parts.
+      node.raft.peerIsAlive(asNodeId(2));
+      node.askedForVote(from, 2, { preVote });
+    }
+    if (preVote)
+      t.same(
+        node.sent('vote-response').map((r) => r.granted),
+        [true, true],
+      );
+    else t.equal(node.raft.term, 2);
+  }
+  t.end();
+});
+
+t.test("a late request from the leader's own election changes nothing", (t) => {
+  const node = new Solo().beaten(2, 1).wait(TIMEOUT / 2);
+  node.take();
+  node.askedForVote(2, 1, { preVote: true }).askedForVote(3, 2, { preVote: true });
+  t.equal(node.raft.leader, 2);
+  t.same(
+    node.sent('vote-response').map((r) => r.granted),
+    [false, false],
+  );
+  t.end();
+});
