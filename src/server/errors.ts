@@ -5,6 +5,7 @@ export const NO_CLUSTER: ErrorReply = new ErrorReply(
   'NOCLUSTER No Raft Cluster: RAFT.CLUSTER INIT begins one, RAFT.CLUSTER JOIN host:port joins one',
 );
 export const JOINING: ErrorReply = new ErrorReply('NOCLUSTER No Raft Cluster (joining now)');
+export const ALREADY_MEMBER: ErrorReply = new ErrorReply('ERR Already cluster member');
 export const LOADING: ErrorReply = new ErrorReply('LOADING Raft module is loading data');
 export const NO_LEADER: ErrorReply = new ErrorReply('CLUSTERDOWN No raft leader');
 export const TRANSFERRING: ErrorReply = new ErrorReply('ERR leader transfer is in progress');

@@ -9,7 +9,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NO_REPLY, OK, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import { JOINING, LOADING, NO_CLUSTER } from '../errors.ts';
+import { ALREADY_MEMBER, JOINING, LOADING, NO_CLUSTER } from '../errors.ts';
 import { Bootstrap, type BootstrapHost } from '../node/bootstrap/bootstrap.ts';
 import { Members } from '../node/members.ts';
 import type { PeerDoor } from '../node/peer-door.ts';
@@ -17,7 +17,6 @@ import { redirect } from '../node/redirect.ts';
 import { Explicit } from '../session/internal.ts';
 import type { Session } from '../session/session.ts';
 
-const ALREADY_MEMBER = new ErrorReply('ERR Already cluster member');
 const NO_SUCCESSOR = new ErrorReply('ERR no other voting node is connected');
 const OTHER_LEADER = new ErrorReply('ERR different node elected leader');
 const NOT_EXECUTED = new ErrorReply('Bad command or failed to execute');

@@ -33,8 +33,8 @@ export interface JoinSetup extends RequestSetup {
   readonly log: (text: string) => void;
   /** The cluster has added this node; `leave` removes it again if the join fails here. */
   readonly joined: (welcome: Welcome, leave: () => void) => void;
-  /** `isUsedUp`: this node's id will never be accepted. */
-  readonly failed: (isUsedUp: boolean, why: string) => void;
+  /** `isUsedUp`: this node's id will never be accepted. `isForeign`: another cluster has answered. */
+  readonly failed: (isUsedUp: boolean, why: string, isForeign: boolean) => void;
 }
 
 /** Milliseconds between two rounds. */
@@ -74,6 +74,7 @@ export class Join {
   readonly #logged: Map<string, string> = new Map();
   #over = false;
   #isUsedUp = false;
+  #isForeign = false;
   #awaitsInit = false;
   readonly #startedAt: number;
 
@@ -99,7 +100,8 @@ export class Join {
     const isLate = world.clock.monotonic() - this.#startedAt >= timeout;
     if (this.#again.length === 0 || isLate) {
       this.#over = true;
-      failed(this.#isUsedUp, [...this.#logged].map((each) => each.join(': ')).join('; '));
+      const why = [...this.#logged].map((each) => each.join(': ')).join('; ');
+      failed(this.#isUsedUp, why, this.#isForeign);
       return;
     }
     this.#queue = this.#again;
@@ -145,7 +147,7 @@ export class Join {
       else if (isError(info)) {
         this.#refused(address, info.text, undefined);
         done(info.text);
-      } else done(`these nodes belong to cluster ${clusterIn(info) ?? 'none'}, not ${expected}`);
+      } else done(this.#mismatch(clusterIn(info), expected));
     };
     let awaited = expected === undefined ? added : identified;
     const first = expected === undefined ? this.#addCommand() : WHICH_CLUSTER;
@@ -161,6 +163,11 @@ export class Join {
       this.#again.push(address);
       done('no answer');
     });
+  }
+
+  #mismatch(found: string | undefined, expected: string | undefined): string {
+    this.#isForeign ||= found !== undefined;
+    return `these nodes belong to cluster ${found ?? 'none'}, not ${expected}`;
   }
 
   #addCommand(): string[] {

@@ -10,7 +10,7 @@ import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
-import { NO_CLUSTER } from '../errors.ts';
+import { ALREADY_MEMBER, NO_CLUSTER } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
 import type { Shared } from './shared.ts';
@@ -76,6 +76,8 @@ export class Members {
 
   constructor(server: MembersHost) {
     this.#server = server;
+    // The former leader may have just answered a JOIN.
+    server.events.leadershipChanged.add(() => this.#expectLearner());
   }
 
   init(wanted: string | null, done: Done, ownId?: number): void {
@@ -124,14 +126,15 @@ export class Members {
     }
     node.joining = true;
     const timeout = automatic === undefined ? settings.raftJoinTimeout : 0;
+    const earlierId = automatic === undefined && settings.raftId === 0 ? this.#ownId : null;
     const id =
-      replica?.self ?? automatic?.id ?? this.#ownId ?? node.newNodeId(new Set(), settings.raftId);
-    const isRetry = id === this.#ownId && replica === null && automatic === undefined;
+      replica?.self ?? automatic?.id ?? earlierId ?? node.newNodeId(new Set(), settings.raftId);
+    const expected = clusterId ?? replica?.clusterId;
     this.#ownId = id;
     new Join({
       world,
       addresses,
-      ...(clusterId !== undefined && { clusterId }),
+      ...(expected !== undefined && { clusterId: expected }),
       id,
       self: this.#server.address(),
       isEncrypted: encryptsLinks(settings),
@@ -146,20 +149,31 @@ export class Members {
         if (replica === null) this.#joined(welcome, leave, done);
         else done(welcome.identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
       },
-      failed: (isUsedUp) => {
+      failed: (isUsedUp, _why, isForeign) => {
         if (isUsedUp) {
           this.#ownId = null;
           automatic?.usedUp();
         }
+        if (replica !== null) this.#repeatFailed(replica, { isUsedUp, isForeign }, done);
         // The learner that an earlier JOIN left behind was removed, so this one needs a new id.
-        if (isUsedUp && isRetry) {
-          this.join(addresses, done, automatic, clusterId);
-          return;
-        }
-        this.#failed(replica !== null && isUsedUp ? WAS_REMOVED : JOIN_FAILED, done);
-        if (replica !== null && isUsedUp) this.#server.removed();
+        else if (isUsedUp && id === earlierId) this.join(addresses, done, automatic, clusterId);
+        else this.#failed(JOIN_FAILED, done);
       },
     });
+  }
+
+  /** The JOIN of a node that has joined before. Its id is also refused once the leader has reached it. */
+  #repeatFailed(
+    replica: Replica,
+    { isUsedUp, isForeign }: { readonly isUsedUp: boolean; readonly isForeign: boolean },
+    done: Done,
+  ): void {
+    if (!replica.isUnheard) this.#failed(ALREADY_MEMBER, done);
+    else if (!isUsedUp) this.#failed(isForeign ? OTHER_CLUSTER : JOIN_FAILED, done);
+    else {
+      this.#failed(WAS_REMOVED, done);
+      this.#server.removed();
+    }
   }
 
   #joined(welcome: Welcome, leave: () => void, done: Done): void {

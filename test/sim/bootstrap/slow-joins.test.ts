@@ -1,5 +1,6 @@
 /** Other membership changes while a node waits for the commit of its JOIN. */
 import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
 import { Pending, pass } from '../scene.ts';
 import { SimCluster, type SimNode } from '../sim-cluster.ts';
 import { askNode, replicaOf } from '../upgrades/nodes.ts';
@@ -21,7 +22,9 @@ function slowJoin(seed: number) {
   pass(cluster, 50);
   follower.machine.disk.slowSyncs(0);
   const memberAt = ({ address }: SimNode) =>
-    replicaOf(leader).raft.configuration.members.find(({ host }) => host === address.host);
+    replicaOf(cluster.leader() as SimNode).raft.configuration.members.find(
+      ({ host }) => host === address.host,
+    );
   const remove = () =>
     new Pending(
       cluster.client([leader.address]),
@@ -29,7 +32,7 @@ function slowJoin(seed: number) {
       'REMOVE',
       `${memberAt(newcomer)?.id}`,
     );
-  return { cluster, removed, newcomer, join, words, memberAt, remove };
+  return { cluster, leader, follower, removed, newcomer, join, words, memberAt, remove };
 }
 
 t.test('an empty peer does not replace a node that is joining', async (t) => {
@@ -72,4 +75,60 @@ t.test('a JOIN that timed out can be repeated after its learner was removed', as
   askNode(cluster, newcomer, ...words);
   pass(cluster, 3000);
   t.equal(memberAt(newcomer)?.voting, true);
+});
+
+/** The JOIN has succeeded, but no member has reached the node yet. */
+function unheardJoin(seed: number) {
+  const scene = slowJoin(seed);
+  scene.cluster.until('it has joined', () => scene.newcomer.server?.node.state === 'up');
+  scene.cluster.simulation.network.partition([['node1', 'node2', 'node3'], ['node4']]);
+  return scene;
+}
+
+t.test('a new leader also gives a joining node time to answer', async (t) => {
+  const { cluster, leader, removed, newcomer, memberAt } = unheardJoin(9);
+  askNode(cluster, leader, 'RAFT.TRANSFER_LEADER');
+  removed.restart();
+  pass(cluster, 2500);
+  cluster.simulation.network.healAll();
+  pass(cluster, 8000);
+  t.equal(memberAt(newcomer)?.voting, true);
+});
+
+t.test('a node that the leader reaches during a repeated JOIN keeps its files', async (t) => {
+  const { cluster, leader, follower, newcomer, memberAt } = unheardJoin(10);
+  const addresses = [follower, leader].map(({ address }) => `${address.host}:6379`);
+  const join = new Pending(
+    cluster.client([newcomer.address]),
+    'RAFT.CLUSTER',
+    'JOIN',
+    ...addresses,
+  );
+  pass(cluster, 50);
+  cluster.simulation.network.heal('node4', leader.machine.name);
+  pass(cluster, 10_000);
+  t.equal(join.reply, 'ERR');
+  t.equal(newcomer.exitCode, null);
+  t.equal(memberAt(newcomer)?.voting, true);
+});
+
+t.test('a repeated JOIN adds nothing to another cluster', async (t) => {
+  const { cluster, newcomer } = unheardJoin(11);
+  const other = new SimCluster(cluster.simulation, 1, [], 4);
+  other.form();
+  t.throws(
+    () => askNode(cluster, newcomer, 'RAFT.CLUSTER', 'JOIN', 'node5:6379'),
+    /another cluster/,
+  );
+  t.equal(replicaOf(other.node(0)).raft.configuration.members.length, 1);
+});
+
+t.test('a repeated JOIN takes the raft.id that is set now', async (t) => {
+  const cluster = new SimCluster(new Simulation({ seed: 12 }), 2);
+  const node = cluster.node(1);
+  askNode(cluster, cluster.node(0), 'RAFT.CLUSTER', 'INIT');
+  t.throws(() => askNode(cluster, node, 'RAFT.CLUSTER', 'JOIN', 'node1:1'), /failed to connect/);
+  askNode(cluster, node, 'CONFIG', 'SET', 'raft.id', '51');
+  askNode(cluster, node, 'RAFT.CLUSTER', 'JOIN', 'node1:6379');
+  t.equal(replicaOf(node).self, 51);
 });
