@@ -51,6 +51,8 @@ export function routeBySlot(
       command.flags.includes('asking') || [EXEC_READ, EXEC_WRITE].includes(command.name);
     if (groups.shardGroups.admits(slots, session, slot, isAsking))
       return toImporter(replica, session, slot);
+    if (groups.proxy.asksLeader(session, slot))
+      return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
     return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
   }
   return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
@@ -99,7 +101,10 @@ export function refuseQueued(
   const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
   if (slot === SEVERAL_SLOTS) return CROSS_SLOT;
   const mayStay =
-    slot === NO_SLOT || slots.holder(slot) === slots.state.self || groups.proxy.isPlain(session);
+    slot === NO_SLOT ||
+    slots.holder(slot) === slots.state.self ||
+    groups.proxy.isPlain(session) ||
+    groups.proxy.asksLeader(session, slot);
   return mayStay || groups.shardGroups.admits(slots, session, slot, false)
     ? null
     : movedTo(slots, slot, session.isSecure);

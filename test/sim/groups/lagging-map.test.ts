@@ -1,6 +1,7 @@
-/** A follower that has not applied its group's latest slot map proxies a command. */
+/** A follower that has not applied its group's latest slot map gets a command. */
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
+import { pipeline } from '../scene.ts';
 import { ShardedCluster } from './sharded-cluster.ts';
 
 const SMALL_APPENDS = ['--raft.append-req-max-count', '2', '--raft.append-req-max-size', '300'];
@@ -18,19 +19,25 @@ function lagging(s, leader) {
   return node;
 }
 
+/** Gives the slot of `f` to a group, and returns a follower that does not know yet. */
+function assignedDuringLag(s, holder) {
+  s.must(s.start(3).node(0), 'CLUSTER', 'ADDSLOTS', 3300);
+  s.must(s.start(1).node(0), 'CLUSTER', 'ADDSLOTS', 0);
+  for (const group of s.groups) s.link(group);
+  s.settle();
+  const leader = s.leader(0);
+  const follower = lagging(s, leader);
+  s.must(leader, 'CLUSTER', 'ADDSLOTS', 3168);
+  if (holder === 1) s.must(leader, 'RAFT.SLOTS', 'MOVE', s.id(1), 3168);
+  return follower;
+}
+
 for (const holder of [0, 1]) {
   t.test(
     `a slot that group ${holder} has just got is served; one without a group is not`,
     async (t) => {
       const s = new ShardedCluster(new Simulation({ seed: 1 }), OPTIONS);
-      s.must(s.start(3).node(0), 'CLUSTER', 'ADDSLOTS', 3300);
-      s.must(s.start(1).node(0), 'CLUSTER', 'ADDSLOTS', 0);
-      for (const group of s.groups) s.link(group);
-      s.settle();
-      const leader = s.leader(0);
-      const follower = lagging(s, leader);
-      s.must(leader, 'CLUSTER', 'ADDSLOTS', 3168);
-      if (holder === 1) t.equal(s.move(0, 1, 3168), 'OK');
+      const follower = assignedDuringLag(s, holder);
       t.equal(s.call(follower, 'INCR', 'f'), 1);
       t.equal(s.call(follower, 'INCR', 'c'), '-CLUSTERDOWN Hash slot not served');
     },
@@ -57,3 +64,18 @@ t.test('the first move causes no error, even with raft.election-hold 0', async (
   t.equal(follower.server.node.replica.keyspace.slots, null);
   t.equal(s.call(follower, 'INCR', 'f'), 1);
 });
+
+const WITHOUT_PROXYING = [
+  { holder: 0, commands: ['INCR f', 'INCR c', 'PING'], replies: [1, 'CLUSTERDOWN', 'PONG'] },
+  { holder: 0, commands: ['MULTI', 'INCR f', 'EXEC'], replies: ['OK', 'QUEUED', [1]] },
+  { holder: 0, commands: ['MULTI', 'INCR c', 'EXEC'], replies: ['OK', 'QUEUED', 'CLUSTERDOWN'] },
+  { holder: 1, commands: ['INCR f'], replies: ['MOVED'] },
+];
+for (const { holder, commands, replies } of WITHOUT_PROXYING) {
+  t.test(`without proxying, when group ${holder} has just got a slot: ${commands}`, async (t) => {
+    const s = new ShardedCluster(new Simulation({ seed: 1 }), SMALL_APPENDS);
+    const follower = assignedDuringLag(s, holder);
+    const words = commands.map((command) => command.split(' '));
+    t.strictSame(pipeline(s.groups[0], s.client(follower), ...words), replies);
+  });
+}

@@ -4,6 +4,7 @@ import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../../replica/links/frame.ts';
 import { interruptedAt, interruption } from '../../../replica/outcomes/interruption.ts';
+import type { Replica } from '../../../replica/replica.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { NO_SLOT } from '../../../slots/key-slot.ts';
 import { decodeCommand } from '../../observe/carried.ts';
@@ -69,6 +70,19 @@ export class GroupProxy {
     return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
   }
 
+  /** Whether a command goes to this group's leader, which may know of a group for its slot. */
+  asksLeader({ transport, tracking }: Session, slot: number): boolean {
+    const { view, isApart } = this.#store;
+    if (transport.kind !== 'socket' || tracking !== null || isApart) return false;
+    return view?.destination(slot) === undefined && this.#followed !== null;
+  }
+
+  /** This node's replica, while it follows a leader. */
+  get #followed(): Replica | null {
+    const { replica } = this.#host.node;
+    return replica?.isLeader === false && replica.leader !== NO_NODE ? replica : null;
+  }
+
   isFullFor(session: Session): boolean {
     return session.groupLane?.isIdle === false && groupLaneOf(session).bytes > MAX_LANE_BYTES;
   }
@@ -130,9 +144,9 @@ export class GroupProxy {
     if (view === null || lane.isBackingOff) return false;
     const { self } = view.state;
     let group = slot < 0 ? self : view.destination(slot);
-    const { replica } = this.#host.node;
+    const replica = group === undefined ? this.#followed : null;
     // A follower's map may be old: it calls a slot unserved only once it knows as much as its leader.
-    if (group === undefined && replica?.isLeader === false && replica.leader !== NO_NODE) {
+    if (replica !== null) {
       if (forward.refusedAt === null) group = self;
       else if (replica.applied < forward.refusedAt) return false;
     }
