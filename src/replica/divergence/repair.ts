@@ -108,7 +108,7 @@ export class Repair {
     const { snapshots, roster, events } = this.#setup;
     const member = roster.member(to);
     if (member === undefined || this.isUnderWay) return;
-    if (member.isWitness !== true) {
+    if (!roster.isWitness(to)) {
       events.warning(`Node ${to} has diverged from the majority: sending it a snapshot`);
     }
     snapshots.senders.send(member);

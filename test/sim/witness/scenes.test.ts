@@ -2,7 +2,7 @@ import t from 'tap';
 import { ONE_DATA_MEMBER, reportedProblems } from '../../../src/status/health.ts';
 import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
-import { pass } from '../scene.ts';
+import { Pending, pass } from '../scene.ts';
 import { SimCluster, type SimNode } from '../sim-cluster.ts';
 import { fill, memberOf, nameOf, said, textOf, WitnessCluster } from './witness-cluster.ts';
 
@@ -286,4 +286,18 @@ t.test('one data member with two witnesses gets a warning', async (t) => {
   t.same(reportedProblems(status, []), [{ level: 'warning', text: ONE_DATA_MEMBER }]);
   pass(cluster, 31_000);
   t.ok(log.some((line) => line.includes(ONE_DATA_MEMBER)));
+});
+
+t.test('a witness that asks for a snapshot during its removal has not diverged', async (t) => {
+  const { cluster, a, b, w, log } = group(40);
+  const { self } = memberOf(w);
+  b.crash('kill');
+  new Pending(cluster.client([a.address]), 'RAFT.NODE', 'REMOVE', `${self}`, 'FORCE');
+  pass(cluster, 50);
+  cluster.simulation.network.breakConnections(a.machine.name, w.machine.name);
+  pass(cluster, 500);
+  a.machine.call(() => memberOf(a).repair.requested(self));
+  pass(cluster, 500);
+  t.match(log.join('\n'), /node1 .*Snapshot at entry \d+ saved/);
+  t.notMatch(log.join('\n'), /diverged/);
 });
