@@ -95,8 +95,18 @@ export function teamText({ group, added, slots }: Team): string {
   return `new group${slots.length === 0 ? '' : ` with slots ${formatRanges(slots)}`}: ${servers}`;
 }
 
-/** Where other servers reach it, which need not be where this tool does. */
+/** A server that joined or met an emptied or foreign one at this address would be in another cluster. */
+async function requireMember(nodes: Nodes, address: string): Promise<void> {
+  const [server] = await askGiven(nodes, [address]);
+  if (server?.group !== null) return;
+  throw new AdminError(
+    `${address} is no longer in the cluster: repeat the command with the address of another member`,
+  );
+}
+
+/** Where other servers reach a member, which need not be where this tool does. */
 async function peerAddress(nodes: Nodes, address: string): Promise<string> {
+  await requireMember(nodes, address);
   const reply = await nodes.call(address, ['RAFT.CONFIG', 'GET', 'addr']);
   const own = Array.isArray(reply) ? String(reply[1]) : '';
   return parseAddress(own) === null ? address : own;
@@ -117,11 +127,13 @@ async function type(nodes: Nodes, address: string, ...words: string[]): Promise<
 export async function link(nodes: Nodes, address: string, other: string): Promise<void> {
   const peer = parseAddress(await peerAddress(nodes, other));
   await type(nodes, address, 'CLUSTER', 'MEET', `${peer?.host}`, `${peer?.port}`);
+  // MEET waits for a server that is down, which may return without its files.
+  await requireMember(nodes, other);
 }
 
 async function join(nodes: Nodes, added: readonly Server[], member: string): Promise<void> {
-  const peer = await peerAddress(nodes, member);
   for (const { address } of added) {
+    const peer = await peerAddress(nodes, member);
     await type(nodes, address, 'RAFT.CLUSTER', 'JOIN', peer);
     // No limit: it copies the whole dataset first.
     nodes.tools.progress(`waiting for ${address} to catch up`);

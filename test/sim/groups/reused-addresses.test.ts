@@ -1,5 +1,9 @@
+import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
+import { enlist } from '../../../src/admin/cluster/enlist.ts';
+import { Nodes } from '../../../src/admin/cluster/nodes.ts';
 import { Simulation } from '../machine/sim-world.ts';
+import { toolsOn } from '../swarm/admin.ts';
 import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 /** Another server starts at the node's address. */
@@ -127,4 +131,24 @@ t.test('nor one that is founded at another of its addresses', async (t) => {
     /^-ERR failed to connect/,
   );
   t.equal(nodes[1].server.node.replica.raft.configuration.members.length, 1);
+});
+
+t.test('balsa-admin founds no group beside a member that has returned empty', async (t) => {
+  const s = sharded(9, [1, 1]);
+  const [member, added] = [s.leader(0), s.start(1).node(0)];
+  const [anchor, address] = [member, added].map((node) => `${node.address.host}:6379`);
+  replace(s, member);
+  s.pass(100);
+  const nodes = new Nodes(toolsOn(s.simulation.machine('operator'), []), {
+    values: new Map(),
+    words: [],
+  });
+  const outcome = enlist(nodes, [{ group: null, added: [{ address }], slots: [] }], anchor);
+  const rejection = t.rejects(outcome, /is no longer in the cluster/);
+  for (let i = 0; i < 100; i++) {
+    s.pass(5);
+    await setImmediate();
+  }
+  await rejection;
+  t.equal(added.server.node.state, 'uninitialized');
 });
