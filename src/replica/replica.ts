@@ -326,10 +326,13 @@ export class Replica {
     return this.#applier.applied;
   }
   /** Whether this node leads and has applied an entry of its own term: then its reads are current. */
-  get servesReads(): boolean {
-    const { applied } = this;
+  get isEstablished(): boolean {
     if (!this.isLeader || this.isWitness || this.skips.isPending) return false;
-    return applied >= this.raft.leadershipStart && !this.levels.isRising(applied);
+    return this.applied >= this.raft.leadershipStart;
+  }
+  /** Clients' commands also wait while the feature level rises. */
+  get servesReads(): boolean {
+    return this.isEstablished && !this.levels.isRising(this.applied);
   }
   /** Bytes of clients' entries that were proposed here and are not applied yet. */
   get unappliedBytes(): number {

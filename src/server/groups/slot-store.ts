@@ -98,7 +98,9 @@ export class SlotStore {
   /** This node's replica, if it may append entries now. */
   get leader(): Replica | null {
     const { replica } = this.#host.node;
-    if (replica?.servesReads !== true || replica.isChanging) return null;
+    if (replica?.isEstablished !== true || replica.isChanging) return null;
+    // Slot entries have one form from level 2 on, so only the rise to that level holds them up.
+    if (replica.keyspace.level === FIRST_LEVEL && !replica.servesReads) return null;
     return replica.raft.acceptsProposals && !replica.snapshots.isLoading ? replica : null;
   }
 
