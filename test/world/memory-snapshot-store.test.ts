@@ -1,6 +1,5 @@
 import t from 'tap';
 import { MemorySnapshotStores } from '../../src/world/memory-snapshot-store.ts';
-import { cpuClock } from '../support/cpu-clock.ts';
 import { bytes, type Driver, good, open } from './snapshot-store-driver.ts';
 import { testSnapshotStores } from './snapshot-store-suite.ts';
 
@@ -16,23 +15,27 @@ function driver(): Driver {
 
 testSnapshotStores(driver);
 
-t.test('a hundred thousand records are stored quickly, with snapshots between them', async (t) => {
+t.test('storing a record takes one binary search, also between snapshots', async (t) => {
   const at = driver();
   const store = await open(at);
   const value = Buffer.alloc(1024);
-  const spent = cpuClock();
+  let comparisons = 0;
+  function compare(other) {
+    comparisons++;
+    return Buffer.compare(this, other);
+  }
   for (let part = 0; part < 125; part++) {
     const batch = store.batch();
     for (let i = 0; i < 1000; i++) {
-      const key = Buffer.alloc(8);
+      const key = Object.assign(Buffer.alloc(8), { compare });
       key.writeUInt32BE(Math.imul(part * 1000 + i, 0x9e3779b1) >>> 0, 0);
       batch.put(key, value);
     }
     await good(at, (done) => batch.write((error) => done(error, null)));
     store.view();
   }
-  const took = spent();
-  t.ok(took < 4000, `${took} ms`);
+  const each = comparisons / 125_000;
+  t.ok(each > 1 && each < Math.log2(125_000) + 2, `${each} comparisons for each`);
   t.equal(store.size(), 125_000 * 1032);
 });
 

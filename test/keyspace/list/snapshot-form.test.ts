@@ -7,7 +7,6 @@ import { ListValue } from '../../../src/keyspace/list/value.ts';
 import { ByteReader, Malformed } from '../../../src/keyspace/snapshot/byte-reader.ts';
 import { ByteWriter } from '../../../src/keyspace/snapshot/byte-writer.ts';
 import { Changes } from '../../../src/keyspace/snapshot/changes.ts';
-import { cpuClock } from '../../support/cpu-clock.ts';
 import { SEED } from '../../support/seed.ts';
 import { exerciseForm, type Operation } from '../snapshot/part-exercise.ts';
 import { SnapshotHarness, snapshotHash } from '../snapshot/part-harness.ts';
@@ -119,16 +118,16 @@ t.test('a queue uses numbers again', async (t) => {
   t.ok((parts?.capacity ?? 0) < 300, `${parts?.capacity} numbers`);
 });
 
-t.test('a list that is cut short while it is written writes nothing at that moment', async (t) => {
+t.test('a list that is cut short while it is written writes no node at that moment', async (t) => {
   const harness = saved(ListValue.of([]));
   harness.put(0, ListValue.of(new Array<string>(2000).fill(WIDE)));
   const whole = describe(harness.peek(0));
   harness.begin();
   harness.step(3);
-  const spent = cpuClock();
-  harness.get(0)?.keep(0, 2);
-  const took = spent();
-  t.ok(took < 50, `${took} ms`);
+  const list = harness.get(0);
+  const before = harness.written;
+  list?.keep(0, 2);
+  t.ok(harness.written - before <= Math.ceil(2000 / 256), 'only parts of the order');
   harness.commit();
   t.same(describe(harness.loadOne()), whole);
   harness.save();

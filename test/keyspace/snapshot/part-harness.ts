@@ -143,6 +143,11 @@ export class SnapshotHarness<V extends Value> implements Dataset<V> {
     this.#writing = new SnapshotWriting(this.#changes, { put, tombstone });
   }
 
+  /** Records that have been written since {@link begin}. */
+  get written(): number {
+    return this.#fresh.size;
+  }
+
   /** Writes at most `records` records; returns whether that was all. */
   step(records: number = Number.POSITIVE_INFINITY): boolean {
     let left = records;
