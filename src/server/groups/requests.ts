@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import { parseAddress } from '../../commands/raft/address.ts';
 import { INVALID_ADDRESS } from '../../commands/raft/errors.ts';
@@ -136,13 +137,14 @@ export class Requests {
     const from = handler?.from ?? 'group';
     const needsPassword = from !== 'operator' && this.#host.settings.raftClusterPassword !== '';
     if (needsPassword && !session.isNode) return NODES_ONLY;
-    if (from === 'group' && this.#isOther(args.string(2))) {
+    const isMember = isProxy && this.#isFromMember(args.string(2));
+    if (from === 'group' && !isMember && this.#isOther(args.string(2))) {
       this.#parts.quarantine.calledAs(args.string(2), name === 'NEWS' ? args.string(3) : null);
       return wrongGroup(args.string(2));
     }
     const refusal =
       this.#notLeading(session.isSecure) ??
-      (from === 'group' ? this.#notFor(args.string(2)) : null);
+      (from === 'group' ? this.#notFor(args.string(2), isMember) : null);
     if (refusal !== null) return refusal;
     if (handler === undefined)
       return this.#parts.inbound.accept(session, args.string(3), args.string(4));
@@ -179,9 +181,18 @@ export class Requests {
     return (view?.state.self ?? replica?.clusterId) !== group;
   }
 
-  #notFor(group: string): ErrorReply | null {
+  /** Whether a proxy link asks for this group as its own members do: see `Calls.linkName`. */
+  #isFromMember(name: string): boolean {
+    const { replica } = this.#host.node;
+    const self = replica?.keyspace.slots?.state.self;
+    if (replica === null || self === undefined) return false;
+    if (name === replica.clusterId) return true;
+    return name === self && [...replica.peers.all()].some(({ level }) => level === SECOND_LEVEL);
+  }
+
+  #notFor(group: string, isMember: boolean): ErrorReply | null {
     const { view, decides } = this.#parts.store;
-    if (view?.state.self !== group) return wrongGroup(group);
+    if (!isMember && view?.state.self !== group) return wrongGroup(group);
     return decides ? null : LEADER_CHANGED;
   }
 

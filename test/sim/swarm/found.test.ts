@@ -2,7 +2,7 @@
 import t from 'tap';
 import { groupView } from '../../../src/status/health.ts';
 import { Dataset, put } from '../../redis-files/fixture.ts';
-import { copyFolder, saveGroup } from './actions/backups.ts';
+import { copyFolder, restoreGroup, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
 import { GAP } from './keys.ts';
 import { Run } from './run.ts';
@@ -64,6 +64,35 @@ t.test("a restored copy at a member's address does not answer for the original",
     await run.sleep(300);
     t.equal((await run.ask(leader, 'GET', 'a')).value, 'old');
     t.equal((await run.ask(a, 'GET', 'a')).value, 'new');
+  }),
+);
+
+t.test('a restored group serves the clients of its followers before it is linked', (t) =>
+  story(t, { groups: [1, 1] }, async (run, [a, b]) => {
+    await run.ask(b, 'SET', 'a', '1');
+    const saved = await saveGroup(run, b.group);
+    for (const node of [a, b]) {
+      node.isRetired = true;
+      node.crash('kill');
+    }
+    await restoreGroup(run, saved);
+    const restored = run.fleet.nodes.find((node) => node.leads);
+    const follower = run.addNode({ 'raft.follower-proxy': 'yes' });
+    follower.boot();
+    await run.sleep(200);
+    t.equal((await run.ask(follower, 'RAFT.CLUSTER', 'JOIN', restored.at)).value, 'OK');
+    await run.sleep(1000);
+    t.has(await run.ask(follower, 'INCR', 'a'), { error: '', value: 2 });
+    t.has(await run.ask(follower, 'GET', 'a'), { error: '', value: '2' });
+    const link = await run.ask(
+      restored,
+      'RAFT.SLOTS',
+      'PROXY',
+      saved.state.self,
+      '4000000000',
+      '1',
+    );
+    t.match(link.error, /^WRONGGROUP /, 'but not those of the original cluster');
   }),
 );
 

@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../../../base/feature-level.ts';
+import { FIRST_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { dataMembers } from '../../../raft/configuration.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
@@ -65,6 +65,16 @@ export class Calls {
     const { replica } = this.#host.node;
     if (replica === null || replica.keyspace.level === FIRST_LEVEL) return undefined;
     return replica.keyspace.slots?.state.self ?? replica.clusterId;
+  }
+
+  /**
+   * The id that a proxy link to this group asks for. A restored group shares its id with its original, so
+   * members use their Raft cluster id, which is new. A leader of 0.2 accepts only the group's id.
+   */
+  linkName(group: string): string {
+    const { replica } = this.#host.node;
+    if (replica === null || group !== this.#store.view?.state.self) return group;
+    return replica.peers.link(replica.leader)?.level === SECOND_LEVEL ? group : replica.clusterId;
   }
 
   isConnected(group: string): boolean {

@@ -57,7 +57,7 @@ export interface GroupLinkEvents {
  */
 export class GroupLink {
   readonly #host: GroupsHost;
-  readonly #group: string;
+  readonly #name: () => string;
   readonly #locator: Locator;
   readonly #events: GroupLinkEvents;
   readonly #node: number;
@@ -85,12 +85,12 @@ export class GroupLink {
 
   constructor(
     host: GroupsHost,
-    group: string,
+    name: () => string,
     addresses: () => readonly HostPort[],
     events: GroupLinkEvents,
   ) {
     this.#host = host;
-    this.#group = group;
+    this.#name = name;
     this.#locator = new Locator(addresses);
     this.#events = events;
     this.#node = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
@@ -191,7 +191,7 @@ export class GroupLink {
     const open = encodeCommand([
       'RAFT.SLOTS',
       'PROXY',
-      this.#group,
+      this.#name(),
       `${this.#node}`,
       `${this.#incarnation}`,
     ]);

@@ -171,7 +171,8 @@ export class GroupProxy {
   #linkTo(group: string): GroupLink {
     let link = this.#links.get(group);
     if (link === undefined) {
-      link = new GroupLink(this.#host, group, () => this.#calls.addresses(group), {
+      const name = (): string => this.#calls.linkName(group);
+      link = new GroupLink(this.#host, name, () => this.#calls.addresses(group), {
         ready: (ready, recovery) => this.#recover(ready, recovery),
         reply: (forward, head, body) => this.#reply(forward, head, body),
       });
