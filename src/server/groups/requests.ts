@@ -146,12 +146,17 @@ export class Requests {
       this.#notLeading(session.isSecure) ??
       (from === 'group' ? this.#notFor(args.string(2), isMember) : null);
     if (refusal !== null) return refusal;
-    if (handler === undefined)
-      return this.#parts.inbound.accept(session, args.string(3), args.string(4));
+    if (handler === undefined) return this.#acceptLink(session, args);
     if (this.#parts.store.isExternal && (name !== 'PIECE' || this.#host.node.replica === null))
       return EXTERNAL;
     handler.run(args.rest(2), defer());
     return DEFERRED;
+  }
+
+  #acceptLink(session: Session, args: Args): Reply | Deferred {
+    const name = args.string(2);
+    const isAllowed = (): boolean => this.#isFromMember(name) || !this.#isOther(name);
+    return this.#parts.inbound.accept(session, args.string(3), args.string(4), isAllowed);
   }
 
   /** From this node. `args` begin with the subcommand. */

@@ -96,6 +96,33 @@ t.test('a restored group serves the clients of its followers before it is linked
   }),
 );
 
+t.test("a restored copy drops the original's links when its last 0.2 member is upgraded", (t) =>
+  story(t, { groups: [1, 1] }, async (run, [a, b]) => {
+    await run.ask(a, 'CONFIG', 'SET', 'raft.follower-proxy', 'yes');
+    await run.ask(b, 'SET', 'a', 'old');
+    const { machine } = await saveGroup(run, b.group);
+    await admin(run, ['restore', '--dir', 'new', '--addr', b.at, 'backup'], { machine });
+    b.crash('kill');
+    b.machine.disk.erase();
+    b.machine.restart();
+    copyFolder(machine, 'new', b.machine.world.files, '');
+    const follower = run.addNode();
+    for (const node of [b, follower]) {
+      node.isForeign = true;
+      node.boot();
+    }
+    await run.sleep(300);
+    await run.ask(follower, 'RAFT.CLUSTER', 'JOIN', b.at);
+    await run.sleep(1000);
+    const link = b.replica.peers.link(follower.replica.self);
+    link.level = 2;
+    t.equal((await run.ask(a, 'GET', 'a')).value, 'old');
+    link.level = 3;
+    await run.sleep(300);
+    t.match((await run.ask(a, 'GET', 'a')).error, /WRONGGROUP/);
+  }),
+);
+
 t.test('status reports a follower that has lost its link to the witness', (t) =>
   story(t, { groups: [2], witness: true }, async (run, [leader, follower, witness]) => {
     await run.sleep(1000);

@@ -23,6 +23,8 @@ interface Inbound {
   readonly term: Term;
   /** The entry that follows all commands of its earlier connections. */
   readonly fence: LogIndex;
+  /** Whether this node still answers for the group that the link has asked for. */
+  readonly isAllowed: () => boolean;
   heardAt: number;
   /** The other node has been sent the replies of all entries up to here. */
   settled: LogIndex;
@@ -48,7 +50,12 @@ export class InboundLinks {
   }
 
   /** RAFT.SLOTS PROXY: turns the connection into a link, which replaces the origin's earlier one. */
-  accept(session: Session, nodeText: string, incarnationText: string): Reply | Deferred {
+  accept(
+    session: Session,
+    nodeText: string,
+    incarnationText: string,
+    isAllowed: () => boolean,
+  ): Reply | Deferred {
     const header = new EntryHeader();
     header.node = asNodeId(Number(nodeText));
     header.incarnation = Number(incarnationText);
@@ -72,6 +79,7 @@ export class InboundLinks {
       link,
       term: leader.raft.term,
       fence,
+      isAllowed,
       heardAt: this.#host.now(),
       settled: fence,
     };
@@ -113,6 +121,7 @@ export class InboundLinks {
         this.#links.delete(node);
         this.#host.proxyLinks.forget(node);
       } else if (now - heardAt > SILENT_ELECTIONS * settings.raftElectionTimeout) link.close();
+      else if (!inbound.isAllowed()) link.close();
       else if (!this.#opening.has(inbound)) {
         inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
         link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
