@@ -73,9 +73,15 @@ export function candidacyIsDurable(raft: RaftState): void {
   countVotes(raft);
 }
 
-function requestVotes(raft: RaftState, preVote: boolean): void {
+/** The request to `id`, or its answer, may have been lost with a connection (SPEC, V12). */
+export function repeatPreVote(raft: RaftState, id: NodeId): void {
+  if (raft.role !== 'pre-candidate' || raft.isWitness || raft.votes.has(id)) return;
+  requestVotes(raft, true, id);
+}
+
+function requestVotes(raft: RaftState, preVote: boolean, only?: NodeId): void {
   for (const to of voterIds(raft.configuration)) {
-    if (to === raft.self) continue;
+    if (to === raft.self || (only !== undefined && to !== only)) continue;
     raft.send({
       kind: 'vote-request',
       from: raft.self,

@@ -1,4 +1,5 @@
 import { after, NO_NODE, type NodeId } from '../base/ids.ts';
+import { repeatPreVote } from './election.ts';
 import { replicateToAll } from './sending.ts';
 import { spareNobody } from './spares.ts';
 import type { RaftState } from './state.ts';
@@ -9,6 +10,7 @@ const LEADER_LOST_FRACTION = 0.25;
 /** Messages to `id` arrive again; earlier ones may have been lost. */
 export function linkIsUp(raft: RaftState, id: NodeId): void {
   raft.unreachable.delete(id);
+  repeatPreVote(raft, id);
   const progress = raft.progress.get(id);
   if (progress === undefined) return;
   progress.connected = true;

@@ -18,6 +18,7 @@ import {
   onTimeoutNow,
   onVoteRequest,
   onVoteResponse,
+  repeatPreVote,
 } from './election.ts';
 import { acknowledge, onAppend, onHeartbeat } from './follower.ts';
 import { advanceCommit, onAppendResponse, onHeartbeatResponse } from './leader.ts';
@@ -254,6 +255,11 @@ export class Raft {
   /** The link to `id` is up again: while it lasts, messages arrive, and in order. */
   peerReachable(id: NodeId): void {
     linkIsUp(this.#raft, id);
+  }
+
+  /** `id` has opened a new link to this node: what it sent before may not have arrived. */
+  peerConnected(id: NodeId): void {
+    repeatPreVote(this.#raft, id);
   }
 
   /** Part of a long message from `id` has arrived, or a notice that it is busy. */

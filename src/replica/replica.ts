@@ -301,6 +301,8 @@ export class Replica {
       down: (link) => {
         this.levels.linkDown(link.id);
         this.raft.peerUnreachable(link.id);
+        // An election may need the idle links to other followers. Only traffic shows whether they work.
+        if (!this.isLeader) this.#clockTalk.tellAll();
         this.touch();
       },
       frame: () => {},
@@ -417,6 +419,13 @@ export class Replica {
     if (this.#stopped) return;
     this.#loop.wake();
     this.liveness.busy(from);
+  }
+
+  /** Another node has begun to send on a new consensus link. */
+  connectedFrom(from: NodeId): void {
+    if (this.#stopped) return;
+    this.raft.peerConnected(from);
+    this.touch();
   }
 
   /** Part of a frame from another node's consensus link has arrived. */

@@ -187,3 +187,29 @@ t.test("a late request from the leader's own election changes nothing", (t) => {
   );
   t.end();
 });
+
+t.test('a pre-candidate asks again when a connection returns, in either direction', (t) => {
+  for (const event of ['peerReachable', 'peerConnected']) {
+    const node = new Solo().beaten(2, 1);
+    const asked = (id) => {
+      node.take();
+      node.raft[event](asNodeId(id));
+      return node.sent('vote-request').map(({ to, term, preVote }) => ({ to, term, preVote }));
+    };
+    t.same(asked(3), [], 'a follower does not');
+    node.wait(2 * TIMEOUT);
+    t.same(asked(3), [{ to: 3, term: 2, preVote: true }]);
+    t.same(asked(9), [], 'only voters');
+    node.raft.step({
+      kind: 'vote-response',
+      from: 3,
+      to: 1,
+      term: 1,
+      preVote: true,
+      granted: false,
+    });
+    t.same(asked(3), [], 'not one that has answered');
+    t.has(node.raft, { role: 'pre-candidate', term: 1 });
+  }
+  t.end();
+});

@@ -24,6 +24,7 @@ export class PeerInbound {
   readonly #reader = new FrameReader();
   /** Data has arrived that the other side does not know to have arrived. */
   #owesAnswer = false;
+  #isNew = true;
 
   constructor(setup: PeerInboundSetup) {
     this.#setup = setup;
@@ -45,6 +46,8 @@ export class PeerInbound {
     const { member: replica } = this.#setup.node;
     const turns = replica?.isLeader === false ? replica.turns : undefined;
     turns?.beginUrgent();
+    if (this.#isNew) replica?.connectedFrom(this.from);
+    this.#isNew = false;
     this.#readFrames();
     turns?.endUrgent();
   }

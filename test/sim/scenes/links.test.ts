@@ -41,7 +41,7 @@ t.test('followers whose links are dead elect a leader when theirs dies', async (
     const since = simulation.now;
     cluster.until('somebody leads', () => cluster.leader() !== undefined);
     const took = simulation.now - since;
-    t.ok(took < 6 * ELECTION_TIMEOUT, `seed ${seed}: ${Math.round(took)} ms`);
+    t.ok(took < 2.5 * ELECTION_TIMEOUT, `seed ${seed}: ${Math.round(took)} ms`);
   }
 });
 
@@ -79,3 +79,28 @@ t.test(
     t.ok(simulation.now - since < 100, 'the link was opened anew before anybody needed it');
   },
 );
+
+t.test('a follower that loses its leader tests its idle links before it needs them', async (t) => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const { simulation, leader, followers } = formed(seed, 3);
+    const [one, other] = followers;
+    simulation.run(simulation.now + 1000);
+    const [a, b] = followers.map(({ server }) => server.node.replica);
+    const links = [a.peers.link(b.self), b.peers.link(a.self)];
+    simulation.network.swallowConnections(one.machine.name, other.machine.name);
+    leader.crash('kill');
+    simulation.run(simulation.now + 10);
+    t.same(
+      links.map(({ unansweredSince }) => unansweredSince !== null),
+      [true, true],
+      `seed ${seed}: both await an answer`,
+    );
+    const renewed = links.map(({ connects }) => connects + 1);
+    simulation.run(simulation.now + 2.2 * ELECTION_TIMEOUT);
+    t.same(
+      links.map(({ connects }) => connects),
+      renewed,
+      `seed ${seed}: both have reconnected`,
+    );
+  }
+});
