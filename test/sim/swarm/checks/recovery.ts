@@ -54,6 +54,8 @@ function whatIsUnsettled({ fleet }: Run): string | null {
   const linked = fleet.groups.flatMap(({ slots }) => slots ?? []);
   if (linked.some(({ state, isMoving }) => isMoving || state.stale.length > 0))
     return 'a move has not ended';
+  if (fleet.nodes.some(({ machine, server }) => machine.running && server?.isStopping))
+    return 'a server is still stopping';
   const maps = linked.map(({ state }) => state.ranges).filter((ranges) => ranges.length > 0);
   if (new Set(maps.map((ranges) => JSON.stringify(ranges))).size > 1) return 'the slot maps differ';
   return fleet.groups.every(({ isWhole }) => isWhole) ? null : 'a change of members has not ended';
