@@ -153,6 +153,8 @@ t.test('a cluster grows from one node to three, each join in two entries', (t) =
 
 t.test('a cluster goes on without the leader it removed', (t) => {
   const cluster = new Cluster({ seed: 12, voters: 3 });
+  // The harness opens these links on first use, and loses that message. Servers keep them open.
+  for (const to of [2, 3]) for (let from = 1; from < to; from++) cluster.network.connect(from, to);
   cluster.runUntil(() => cluster.leader() !== null, 4 * TIMEOUT);
   cluster.run(50);
   const old = cluster.leader()?.id ?? 0;
