@@ -28,6 +28,8 @@ export class Changes implements ChangeLog {
   totals: SnapshotTotals = { records: 0, sum: 0, bytes: 0 };
   /** Approximate number of parts that the next snapshot has to write. */
   dirtyParts = 0;
+  /** Bytes of the records that these parts have so far. */
+  dirtyBytes = 0;
   #nextId = 1;
   #dirty: Set<Parts> = new Set();
   /** Large values in the last snapshot or in the one being written. */
@@ -112,6 +114,7 @@ export class Changes implements ChangeLog {
     this.#dirty = new Set();
     this.#dead = new Set();
     this.dirtyParts = 0;
+    this.dirtyBytes = 0;
     this.#writing = writing;
     this.frozen = this.epoch;
     this.epoch++;

@@ -22,6 +22,7 @@ export interface ChangeLog {
   readonly epoch: number;
   readonly frozen: number;
   dirtyParts: number;
+  dirtyBytes: number;
   newId(): number;
   noteChanged(parts: Parts): void;
   writeNow(parts: Parts, part: number): void;
@@ -214,6 +215,7 @@ export abstract class Parts {
     if (this.dirty.length === 0) changes.noteChanged(this);
     this.dirty.push(part);
     changes.dirtyParts++;
+    changes.dirtyBytes += this.bytesOf(part);
   }
 
   #grow(part: number): void {

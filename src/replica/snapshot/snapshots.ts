@@ -127,6 +127,7 @@ export class Snapshots {
       ...setup,
       laggards,
       cutting: () => this.checkpoints.cutting,
+      progress: () => this.checkpoints.progress ?? this.receiver.progress,
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
     });
     this.appends = new WaitingAppends(raft, this.bound);

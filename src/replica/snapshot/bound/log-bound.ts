@@ -3,6 +3,7 @@ import type { Raft } from '../../../raft/raft.ts';
 import type { LogStore } from '../../log-store.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { Laggard, Laggards } from './laggards.ts';
+import { Pacing, type SnapshotProgress } from './pacing.ts';
 
 export interface BoundSettings {
   readonly raftLogMaxFileSize: number;
@@ -13,7 +14,7 @@ export interface BoundSettings {
 const LEAST_LIMIT = 1_000_000;
 
 // All of these are multiples of the limit.
-/** Above this, checkpoints and cuts take more of the node's time. */
+/** Above this, checkpoints and cuts take more of the node's time, and writers keep step with them. */
 const BRISK = 1.05;
 /** Above this, they take what they can, and one follows the other. */
 const PRESSED = 1.2;
@@ -49,6 +50,8 @@ interface LogBoundSetup {
   readonly applied: () => LogIndex;
   /** The last entry that a running cut drops; null: none is running. */
   readonly cutting: () => number | null;
+  /** Of the snapshot that is being written or received; null: none is. */
+  readonly progress: () => SnapshotProgress | null;
   /** The last snapshot or cut has failed. */
   readonly isFailing: () => boolean;
 }
@@ -60,6 +63,7 @@ interface LogBoundSetup {
  */
 export class LogBound {
   readonly #setup: LogBoundSetup;
+  readonly #pacing = new Pacing();
   /** Infinite while nothing would end the waiting: snapshots are off or keep failing, or the disk is full. */
   limit: number = Number.POSITIVE_INFINITY;
   /** Size of the log above which it takes no more. */
@@ -93,7 +97,8 @@ export class LogBound {
     }
     this.limit = limit;
     this.laggard = laggard;
-    this.#allowed = limit * share;
+    const sizes = { bytes: store.bytes, least: limit * BRISK, most: limit * share };
+    this.#allowed = this.#pacing.allowed(this.#setup.progress(), sizes);
     const base = cutting();
     if (base === null) return;
     // Each new entry goes into both files.

@@ -1,6 +1,7 @@
 import { type LogIndex, maxIndex, NO_INDEX, previousIndex, type Term } from '../../../base/ids.ts';
 import type { SnapshotWriting } from '../../../keyspace/snapshot/writing.ts';
 import type { Timer } from '../../../world/world.ts';
+import type { SnapshotProgress } from '../bound/pacing.ts';
 import { RETRY_MS, StoreKeeper } from '../store/keeper.ts';
 import type { SnapshotMeta } from '../store/meta.ts';
 import { CheckpointHistory } from './history.ts';
@@ -8,6 +9,7 @@ import { LogCut } from './log-cut.ts';
 import { type Answer, CheckpointRequests, type Wish } from './requests.ts';
 import { type CheckpointReason, type CheckpointSetup, dueReason, savedWaiter } from './setup.ts';
 import { Shrinkage } from './shrinkage.ts';
+import { type SavePoint, unsavedBytes } from './unsaved.ts';
 import { CheckpointWriter } from './writer.ts';
 
 /** Milliseconds between checks that the files are still there. */
@@ -20,6 +22,8 @@ interface Running {
   readonly writer: CheckpointWriter;
   readonly meta: Omit<SnapshotMeta, 'facts'>;
   readonly startedAt: number;
+  readonly point: SavePoint;
+  readonly expectedBytes: number;
   readonly reason: CheckpointReason;
   /** It is the first since most of the dataset was deleted. */
   readonly isShrunk: boolean;
@@ -44,6 +48,7 @@ export class Checkpoints {
   readonly #shrinkage = new Shrinkage();
   /** The store could not be opened, and no snapshot was stored since. */
   #isUnusable = false;
+  #saved: SavePoint = { index: 0, bytes: 0 };
   #retryAt = 0;
   #lookedAt = 0;
   /** The dataset has been told that its snapshot is lost. */
@@ -76,6 +81,11 @@ export class Checkpoints {
 
   get inProgress(): { readonly index: LogIndex; readonly term: Term } | null {
     return this.#running?.meta ?? null;
+  }
+
+  get progress(): SnapshotProgress | null {
+    const running = this.#running;
+    return running && { bytes: running.writer.bytes, total: running.expectedBytes };
   }
 
   /** In ms of this node's monotonic clock. */
@@ -155,6 +165,7 @@ export class Checkpoints {
   loaded(garbage: readonly string[]): void {
     this.isBlocked = false;
     this.#keeper.sweep(garbage);
+    this.#saved = { index: this.#snapshotIndex, bytes: this.#setup.keyspace.bytes };
     this.history.loaded(this.#setup.keyspace.dirty);
   }
 
@@ -253,8 +264,10 @@ export class Checkpoints {
       disk,
       urgency: () => (bound.urgency === 'none' && isShrunk ? 'some' : bound.urgency),
       isQuiet: () => this.#isQuiet(),
+      advanced: () => bound.urgency === 'all' && this.#setup.touch(),
       done: (error) => this.#written(error),
     });
+    const expectedBytes = disk.isLost ? keyspace.bytes : unsavedBytes(this.#setup, this.#saved);
     const { writing, state } = keyspace.beginSnapshot(writer);
     const { at, usedIds } = this.#setup.membership();
     const meta = {
@@ -275,6 +288,8 @@ export class Checkpoints {
       writer,
       meta,
       startedAt,
+      point: { index, bytes: keyspace.bytes },
+      expectedBytes,
       reason,
       isShrunk,
       dirty: keyspace.dirty,
@@ -331,6 +346,7 @@ export class Checkpoints {
   #committed(running: Running): void {
     const { world, log } = this.#setup;
     this.#running = null;
+    this.#saved = running.point;
     const superseded = running.writing.commit();
     const seconds = (world.clock.monotonic() - running.startedAt) / 1000;
     this.history.made(seconds, running.dirty);

@@ -48,6 +48,7 @@ export class CheckpointWriter implements RecordSink {
   readonly #disk: SnapshotDisk;
   readonly #isQuiet: () => boolean;
   readonly #urgency: () => Urgency;
+  readonly #advanced: (() => void) | undefined;
   readonly #done: (error: Error | null) => void;
   readonly #scratch: Buffer = pieceScratch();
   #writing: SnapshotWriting | null = null;
@@ -70,12 +71,15 @@ export class CheckpointWriter implements RecordSink {
     /** Whether there were no writes since the last call. */
     readonly isQuiet: () => boolean;
     readonly urgency?: () => Urgency;
+    /** More was written, which may give waiting writers room. */
+    readonly advanced?: () => void;
     readonly done: (error: Error | null) => void;
   }) {
     this.#world = setup.world;
     this.#disk = setup.disk;
     this.#isQuiet = setup.isQuiet;
     this.#urgency = setup.urgency ?? (() => 'none');
+    this.#advanced = setup.advanced;
     this.#done = setup.done;
   }
 
@@ -122,6 +126,7 @@ export class CheckpointWriter implements RecordSink {
       this.#sliceEnd = this.#world.clock.microseconds() + this.#pace.microseconds;
       this.#sliceRecords = 0;
       this.#isComplete = writing.step(() => this.#isEnough());
+      this.#advanced?.();
     }
     if (this.#batchBytes >= BATCH_BYTES || this.#isComplete) this.#flush();
     if (this.#isComplete) this.#finishIfDone();

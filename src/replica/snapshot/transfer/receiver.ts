@@ -66,10 +66,12 @@ export class SnapshotReceiver implements LinkOwner {
     readonly from: NodeId;
     readonly index: LogIndex;
     readonly bytes: number;
+    readonly total: number;
   } | null {
     const { stored, bytes } = this.#incoming;
     if (this.#active === null || stored === null) return null;
-    return { from: this.#active.from, index: stored.meta.index, bytes };
+    const { index, facts } = stored.meta;
+    return { from: this.#active.from, index, bytes, total: facts.totals.bytes };
   }
 
   /** Accepts a connection on which another node sends a snapshot; its events go to the result. */

@@ -208,6 +208,6 @@ t.test('how far a snapshot is can be asked', (t) => {
   b.sender.offer(SNAPSHOT);
   pass(b);
   b.sender.chunk(1, PART);
-  t.same(b.follower.receiver.progress, { from: 1, index: 100, bytes: 10 * 206 });
+  t.same(b.follower.receiver.progress, { from: 1, index: 100, bytes: 10 * 206, total: 8000 });
   t.end();
 });

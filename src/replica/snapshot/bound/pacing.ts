@@ -1,0 +1,31 @@
+/** The share of the room that is granted evenly over a snapshot's expected bytes. */
+const EVEN_SHARE = 0.8;
+
+/** A snapshot that is being written or received. */
+export interface SnapshotProgress {
+  readonly bytes: number;
+  /** An estimate, which `bytes` may exceed. */
+  readonly total: number;
+}
+
+/**
+ * Hands out the last room of the log in step with the snapshot that will free it. Writers that got it
+ * all at once would then stand still for the rest of the snapshot.
+ */
+export class Pacing {
+  /** Size of the log when the snapshot began; null: none is under way. */
+  #startBytes: number | null = null;
+
+  /** The size that a log of `bytes` may have now, between `least` and `most`. Called periodically. */
+  allowed(
+    progress: SnapshotProgress | null,
+    { bytes, least, most }: { bytes: number; least: number; most: number },
+  ): number {
+    this.#startBytes = progress === null ? null : Math.min(this.#startBytes ?? bytes, bytes);
+    const from = Math.max(least, this.#startBytes ?? 0);
+    if (progress === null || from >= most) return most;
+    const done = progress.bytes / Math.max(1, progress.total);
+    // Beyond the estimate the share approaches 1, so some room is always left.
+    return from + (most - from) * (done <= 1 ? EVEN_SHARE * done : 1 - (1 - EVEN_SHARE) / done);
+  }
+}
