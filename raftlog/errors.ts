@@ -59,3 +59,11 @@ export function fullError(file: string, offset: number, cause: unknown): RaftLog
   const message = `no space to write at offset ${offset}: ${reason}`;
   return new RaftLogError('RAFTLOG_FULL', message, { file, offset, cause });
 }
+
+/** Durable bytes that the disk cannot return are as good as damaged. */
+export function unreadableError(facts: Required<RaftLogErrorFacts>): RaftLogError {
+  const { cause, offset, index } = facts;
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  const message = `reading entry ${index} at offset ${offset} failed: ${reason}`;
+  return new RaftLogError('RAFTLOG_CORRUPT', message, facts);
+}

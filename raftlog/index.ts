@@ -8,6 +8,7 @@ export type { AppendCallback } from './group/encoder.ts';
 export { type InspectedLog, type Inspection, inspectLog, tornTail } from './inspect.ts';
 export type { Base, HardState } from './layout.ts';
 export type { Log } from './log.ts';
+export { type LogFiles, logFiles } from './log-files.ts';
 export type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
 export { nodeFiles, readOnlyNodeFiles } from './nodejs-files.ts';
 export { type CreateOptions, createLog, openLog, readHeader } from './open.ts';

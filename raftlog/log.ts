@@ -11,6 +11,7 @@ import { BATCH_HEADER_BYTES, type Base, type FileHeader, type HardState } from '
 import type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
 import { indexPieces } from './pieces.ts';
 import { type Records, readRecords, replayRecords } from './read-records.ts';
+import { Scrubber } from './scrub.ts';
 
 /** Update the index file when it lags this many entries behind. */
 const INDEX_LAG = 4096;
@@ -42,6 +43,7 @@ export class Log {
   readonly recovered: Recovered;
   readonly #options: LogOptions;
   readonly #commit: GroupCommit;
+  readonly #scrubber: Scrubber = new Scrubber();
   #header: FileHeader;
   #table: EntryTable;
   #index: IndexFile;
@@ -267,6 +269,25 @@ export class Log {
     if (from > this.#writtenLast) return;
     this.#checkRange(from, this.firstIndex, this.#writtenLast);
     replayRecords(this.#source(), from, this.#writtenLast, onRecord);
+  }
+
+  /**
+   * Verifies about the next `maxBytes` on disk; true when a pass over the log has ended. Throws
+   * `RAFTLOG_CORRUPT` at damage, again and again until a compaction removes it. The log stays usable.
+   */
+  scrub(maxBytes: number): boolean {
+    if (this.#closing) throw closedError(this.path);
+    const { file, end } = this.#commit;
+    const data = [{ path: this.path, file, header: this.#header, end }];
+    return this.#scrubber.step(this.#options.files, data, maxBytes);
+  }
+
+  /**
+   * Prepares to get rid of damage. After a compaction through the returned index or a later one, the
+   * log has no byte that was written before this call, except as a checked copy.
+   */
+  retire(): number {
+    return this.lastIndex;
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { EntryTable } from './entry-table.ts';
-import { ioError, RaftLogError } from './errors.ts';
+import { RaftLogError, unreadableError } from './errors.ts';
 import { FileReader } from './file-reader.ts';
 import type { LogFile } from './file-system.ts';
 import { checkRecord, checkRecordHeader, recordBytes, recordIndex } from './record.ts';
@@ -91,11 +91,11 @@ function readRun(
   let end = at;
   for (let index = first; index <= last; index++) end += table.bytes(index);
   if (end - at === span) {
-    fetch(source, into, at, span, start);
+    fetch(source, into, at, span, first);
     return end;
   }
   const raw = Buffer.allocUnsafe(span);
-  fetch(source, raw, 0, span, start);
+  fetch(source, raw, 0, span, first);
   let to = at;
   for (let index = first; index <= last; ) {
     const batchEnd = endOfRun(table, index, last, 0);
@@ -106,25 +106,27 @@ function readRun(
   return to;
 }
 
+/** Reads `length` bytes from the start of entry `first` on. */
 function fetch(
   source: RecordSource,
   into: Buffer,
   at: number,
   length: number,
-  position: number,
+  first: number,
 ): void {
+  const { table } = source;
+  const position = table.offset(first);
   let got: number;
   try {
     got = source.file.read(into, at, length, position);
-  } catch (error) {
-    throw ioError(source.path, `reading ${length} bytes at offset ${position}`, error);
+  } catch (cause) {
+    throw unreadableError({ file: source.path, offset: position, index: first, cause });
   }
-  if (got < length) {
-    throw new RaftLogError('RAFTLOG_CORRUPT', `the file ends at offset ${position + got}`, {
-      file: source.path,
-      offset: position + got,
-    });
-  }
+  if (got === length) return;
+  let index = first;
+  while (table.offset(index) + table.bytes(index) <= position + got) index++;
+  const facts = { file: source.path, offset: position + got, index };
+  throw new RaftLogError('RAFTLOG_CORRUPT', `the file ends at offset ${facts.offset}`, facts);
 }
 
 function checkAll(source: RecordSource, first: number, buffer: Buffer): void {
