@@ -2,6 +2,7 @@ import { RaftLogError } from './errors.ts';
 import type { FileSystem } from './file-system.ts';
 import { type InspectedLog, type Inspection, inspectLog, tornTail } from './inspect.ts';
 import { FORMAT_VERSION } from './layout.ts';
+import { logExists } from './log-files.ts';
 import { readOnlyNodeFiles } from './nodejs-files.ts';
 import { replayRecords } from './read-records.ts';
 import { payloadStart, recordBytes, recordIndex, recordKind, recordTerm } from './record.ts';
@@ -72,11 +73,11 @@ export function runCli(
   const asked = parse(args.slice(1), command === 'dump' ? RANGE_OPTIONS : []);
   if (typeof asked === 'string') return usage(output, `${command}: ${asked}`);
   const { path } = asked;
-  if (!files.exists(path)) {
-    output.error(`raftlog: ${path}: no such file\n`);
-    return USAGE;
-  }
   try {
+    if (!logExists(files, path)) {
+      output.error(`raftlog: ${path}: no such file\n`);
+      return USAGE;
+    }
     return inspectLog(files, path, (inspection) => {
       const { log } = inspection;
       if (log === null) return report(inspection, output);
@@ -130,7 +131,7 @@ function parse(args: readonly string[], allowed: readonly string[]): Asked | str
 }
 
 function dump(
-  { path, file }: Inspection,
+  { path, segments }: Inspection,
   { scan: { table } }: InspectedLog,
   asked: Asked & { readonly output: CliOutput; readonly describer: CliDescriber | undefined },
 ): void {
@@ -142,11 +143,12 @@ function dump(
     const has = table.last < start ? 'no entries' : `entries ${start} to ${table.last}`;
     output.error(`raftlog: ${path}: nothing to show, the log has ${has}\n`);
   }
-  replayRecords({ path, file, table }, first, last, (buffer, at) => {
+  replayRecords({ path, segments, table }, first, last, (buffer, at) => {
     const index = recordIndex(buffer, at);
     const kind = recordKind(buffer, at);
     const payload = buffer.subarray(payloadStart(at), at + recordBytes(buffer, at));
-    const numbers = [index, recordTerm(buffer, at), kind, table.offset(index), payload.length];
+    const { offset } = segments.locate(table.offset(index));
+    const numbers = [index, recordTerm(buffer, at), kind, offset, payload.length];
     output.out(`${numbers.join(' ')} ${describer?.describe(kind, payload) ?? preview(payload)}\n`);
   });
 }
@@ -157,7 +159,7 @@ function sayFine(path: string, { scan, index }: InspectedLog, output: CliOutput)
 }
 
 function stat(
-  { found }: Inspection,
+  { found, segments, bytes }: Inspection,
   { header, scan, index: state }: InspectedLog,
   output: CliOutput,
 ): void {
@@ -179,14 +181,22 @@ function stat(
     ['term', scan.hardState.term],
     ['vote', scan.hardState.vote],
     ['batches', scan.batches],
-    ['file bytes', found.size],
-    ['log bytes', scan.end],
+    ['file bytes', bytes],
+    ['log bytes', segments.last.start + scan.end],
     ['record bytes', live],
-    ['durable watermark', scan.watermark],
+    ['durable watermark', segments.last.start + scan.watermark],
     ['index', state],
     ['recovery', `${found.row.label}, ${found.row.meaning}`],
   ];
   for (const [name, value] of lines) output.out(`${name.padEnd(18)} ${value}\n`);
+  if (header.part !== 'head') return;
+  for (const {
+    path,
+    header: { base },
+    end,
+  } of segments.all) {
+    output.out(`${'segment'.padEnd(18)} ${path}: ${end} bytes after entry ${base.index}\n`);
+  }
 }
 
 /** Reports problems on the error output. */

@@ -11,34 +11,51 @@ import {
   type FileHeader,
   type HardState,
 } from './layout.ts';
-import { newPath, replaceLog, writeFileHeader } from './new-file.ts';
+import { type Installed, newPath, replaceLog, writeFileHeader } from './new-file.ts';
 import { indexPieces } from './pieces.ts';
 import type { Records } from './read-records.ts';
 
 const FINAL_STEP_BYTES = 1 << 20;
 
-/** What a compaction needs from its log. */
+/** Drops the front of a log. An error ends it and leaves the log as it was, unless that has failed. */
+export interface Compaction {
+  readonly base: Base;
+  /** Last entry that needs no more copying. */
+  readonly copiedIndex: number;
+  /** Copies about `maxBytes`; true once nothing is left to copy, which with segments is at once. */
+  step(maxBytes: number): boolean;
+  /** Syncs what has been copied. Optional; no step may be taken until `done`. */
+  flush(done: AppendCallback): void;
+  finish(done: AppendCallback): void;
+  abort(): void;
+}
+
+/** What a copy needs from its log. */
 export interface CompactionHost {
   readonly files: FileSystem;
   readonly path: string;
   readonly commit: GroupCommit;
   readonly header: FileHeader;
+  /** The copy becomes a segment. */
+  readonly toSegment: boolean;
+  /** Calls back when nothing else holds the log's appends. */
+  readonly whenIdle: (next: () => void) => void;
   readonly base: Base;
   /** Hard state and last entry as written to the file. */
   readonly hardState: () => HardState;
   readonly lastIndex: () => number;
   readonly read: (first: number, last: number, maxBytes: number) => Records;
   /** The new file is in place; queued batches move by `shift` bytes. */
-  readonly replaced: (header: FileHeader, table: EntryTable, shift: number) => void;
+  readonly replaced: (installed: Installed, table: EntryTable, shift: number) => void;
   readonly ended: () => void;
 }
 
 /**
  * Drops the front of a log: copies everything after `base` to a new file, slice by slice as the
  * caller has time, then replaces the old file. Until then the old file is the log, so a crash or
- * failure loses nothing.
+ * failure loses nothing. This also turns a single file into a segment, and rewrites lost segments.
  */
-export class Compaction {
+export class Copying implements Compaction {
   readonly base: Base;
   readonly #host: CompactionHost;
   readonly #header: FileHeader;
@@ -53,6 +70,7 @@ export class Compaction {
   #syncing = false;
   #ended = false;
   #removed = false;
+  #holds = false;
 
   constructor(host: CompactionHost, file: LogFile, header: FileHeader) {
     this.base = host.base;
@@ -104,17 +122,20 @@ export class Compaction {
     this.#check();
     this.#syncing = true;
     // Appends continue while the bulk is synced; then only what they added is left to copy.
-    this.#sync(done, () => {
-      this.#host.commit.hold(() => {
-        try {
-          while (!this.#copy(FINAL_STEP_BYTES));
-          if (this.#mustTruncate || this.#hardStateChanged()) this.#writeBatch([], 0, 0);
-        } catch (error) {
-          this.#stop(error, done);
-          return;
-        }
-        this.#sync(done, () => this.#replace(done));
-      });
+    this.#sync(done, () => this.#host.whenIdle(() => this.#copyRest(done)));
+  }
+
+  #copyRest(done: AppendCallback): void {
+    this.#holds = true;
+    this.#host.commit.hold(() => {
+      try {
+        while (!this.#copy(FINAL_STEP_BYTES));
+        if (this.#mustTruncate || this.#hardStateChanged()) this.#writeBatch([], 0, 0);
+      } catch (error) {
+        this.#stop(error, done);
+        return;
+      }
+      this.#sync(done, () => this.#replace(done));
     });
   }
 
@@ -180,7 +201,7 @@ export class Compaction {
   #sync(done: AppendCallback, next: () => void): void {
     this.#file?.syncCallback((error) => {
       if (error !== null) this.#stop(ioError(newPath(this.#host.path), 'syncing', error), done);
-      else if (this.#ended) this.#stop(this.#over(), done);
+      else if (this.#ended) this.#stop(endedError(this.#host.path), done);
       else next();
     });
   }
@@ -195,9 +216,9 @@ export class Compaction {
     }
     this.#file?.close();
     this.#file = null;
-    let opened: LogFile;
+    let installed: Installed;
     try {
-      opened = replaceLog(files, path);
+      installed = replaceLog(files, path, this.#header);
     } catch (error) {
       // It is now unknown which of the two files a crash would leave.
       const failed = ioError(path, 'installing the compacted log', error);
@@ -205,16 +226,14 @@ export class Compaction {
       this.#stop(failed, done);
       return;
     }
-    const old = commit.file;
     const { identity } = this.#header;
     const shift = commit.replaceFile({
-      file: opened,
+      file: installed.file,
       identity,
       end: this.#end,
       ...this.#copied,
     });
-    old.close();
-    this.#host.replaced(this.#header, this.#table, shift);
+    this.#host.replaced(installed, this.#table, shift);
     this.#end = 0;
     this.#ended = true;
     this.#host.ended();
@@ -224,7 +243,7 @@ export class Compaction {
 
   #stop(cause: unknown, done: AppendCallback): void {
     this.#giveUp();
-    this.#host.commit.release();
+    if (this.#holds) this.#host.commit.release();
     done(cause instanceof Error ? cause : ioError(this.#host.path, 'compacting', cause));
   }
 
@@ -247,17 +266,15 @@ export class Compaction {
   }
 
   #check(): void {
-    if (this.#ended || this.#syncing) throw this.#over();
-  }
-
-  #over(): RaftLogError {
-    return new RaftLogError('RAFTLOG_CLOSED', 'the compaction has ended', {
-      file: this.#host.path,
-    });
+    if (this.#ended || this.#syncing) throw endedError(this.#host.path);
   }
 }
 
-export function startCompaction(host: CompactionHost): Compaction {
+export function endedError(file: string): RaftLogError {
+  return new RaftLogError('RAFTLOG_CLOSED', 'the compaction has ended', { file });
+}
+
+export function startCopying(host: CompactionHost): Copying {
   const { files, path, base } = host;
   const { clusterId, nodeId, secret, generation, contentVersion = 1 } = host.header;
   const fields = {
@@ -267,8 +284,10 @@ export function startCompaction(host: CompactionHost): Compaction {
     contentVersion,
     base,
     hardState: host.hardState(),
-    generation: generation + 1,
+    // A roll that is under way takes the next number.
+    generation: generation + (host.header.part === undefined ? 1 : 2),
+    ...(host.toSegment && { part: 'first' as const }),
   };
   const { file, header } = writeFileHeader(files, path, fields);
-  return new Compaction(host, file, header);
+  return new Copying(host, file, header);
 }

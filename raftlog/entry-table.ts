@@ -16,7 +16,9 @@ class Page {
  * plus two numbers per change of term.
  */
 export class EntryTable {
-  readonly base: Base;
+  base: Base;
+  /** The entry before the first one of the first page. `#count` counts from there. */
+  #origin: number;
   #count = 0;
   readonly #pages: Page[] = [];
   /** Entries from `#runFirst[i]` on have term `#runTerm[i]`, up to the next run. */
@@ -25,12 +27,13 @@ export class EntryTable {
 
   constructor(base: Base) {
     this.base = base;
+    this.#origin = base.index;
     this.#runFirst = [base.index];
     this.#runTerm = [base.term];
   }
 
   get last(): number {
-    return this.base.index + this.#count;
+    return this.#origin + this.#count;
   }
 
   get lastTerm(): number {
@@ -46,21 +49,21 @@ export class EntryTable {
     return index > this.base.index && index <= this.last;
   }
 
-  /** File offset of the record of `index`. */
+  /** Position of the record of `index`: in a single file, its offset. */
   offset(index: number): number {
-    const place = index - this.base.index - 1;
+    const place = index - this.#origin - 1;
     return this.#page(place).offsets[place & PAGE_MASK] as number;
   }
 
   /** Length of the record in bytes, header included. */
   bytes(index: number): number {
-    const place = index - this.base.index - 1;
+    const place = index - this.#origin - 1;
     return this.#page(place).lengths[place & PAGE_MASK] as number;
   }
 
   chain(index: number): number {
     if (index === this.base.index) return this.base.chain;
-    const place = index - this.base.index - 1;
+    const place = index - this.#origin - 1;
     return this.#page(place).chains[place & PAGE_MASK] as number;
   }
 
@@ -88,7 +91,7 @@ export class EntryTable {
     page.lengths[at] = bytes;
     page.chains[at] = chain;
     if (term !== this.lastTerm) {
-      this.#runFirst.push(this.base.index + this.#count + 1);
+      this.#runFirst.push(this.#origin + this.#count + 1);
       this.#runTerm.push(term);
     }
     this.#count++;
@@ -105,11 +108,30 @@ export class EntryTable {
   /** Drops the entries from `from` on; `from` must be above the base. */
   truncate(from: number): void {
     if (from > this.last) return;
-    this.#count = from - this.base.index - 1;
+    this.#count = from - this.#origin - 1;
     while ((this.#runFirst[this.#runFirst.length - 1] as number) >= from) {
       this.#runFirst.pop();
       this.#runTerm.pop();
     }
+  }
+
+  baseAt(index: number): Base {
+    return { index, term: this.term(index), chain: this.chain(index) };
+  }
+
+  /** Makes `index` the base. Returns where its record ended, or 0 if it was the base already. */
+  dropThrough(index: number): number {
+    if (index === this.base.index) return 0;
+    const end = this.offset(index) + this.bytes(index);
+    this.base = this.baseAt(index);
+    const runs = this.#runFirst.findLastIndex((first) => first <= index);
+    this.#runFirst.splice(0, runs + 1, index);
+    this.#runTerm.splice(0, runs);
+    const pages = (index - this.#origin) >>> PAGE_BITS;
+    this.#pages.splice(0, pages);
+    this.#origin += pages * PAGE_ENTRIES;
+    this.#count -= pages * PAGE_ENTRIES;
+    return end;
   }
 
   #page(place: number): Page {

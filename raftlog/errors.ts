@@ -67,3 +67,9 @@ export function unreadableError(facts: Required<RaftLogErrorFacts>): RaftLogErro
   const message = `reading entry ${index} at offset ${offset} failed: ${reason}`;
   return new RaftLogError('RAFTLOG_CORRUPT', message, facts);
 }
+
+/** Whether a system call failed for a full disk or an exhausted quota. */
+export function isNoSpace(error: unknown): boolean {
+  const code = error instanceof Error && 'code' in error ? error.code : null;
+  return code === 'ENOSPC' || code === 'EDQUOT';
+}

@@ -9,7 +9,7 @@ import {
   type HeaderFound,
 } from './layout.ts';
 import { decide, type Findings, type RecoveryRow, type Verdict } from './recovery.ts';
-import { type BatchVisitor, laterWatermark, type Scan, scanLog } from './scan.ts';
+import { type BatchVisitor, laterWatermark, type Preceding, type Scan, scanLog } from './scan.ts';
 
 /** Everything found in a data file, and the matching row of the recovery table. */
 export interface Examination {
@@ -30,6 +30,9 @@ export interface ExamineOptions {
   /** Bytes that were durable according to the index file; 0 if it does not belong to this log. */
   readonly attestedByIndex: (header: FileHeader) => number;
   readonly visit?: BatchVisitor;
+  readonly after?: Preceding;
+  /** Another segment follows, so all of this one was durable. */
+  readonly isSealed?: boolean;
 }
 
 export function examine(options: ExamineOptions): Examination {
@@ -42,16 +45,17 @@ export function examine(options: ExamineOptions): Examination {
   const found = decodeFileHeader(reader.buffer.subarray(start, start + length));
   if (found.kind !== 'log') return withoutLog(path, size, found.kind, headerDetail(found, size));
   const { header } = found;
-  const scan = scanLog(reader, header, options.visit ?? null);
+  const scan = scanLog(reader, header, options.visit ?? null, options.after ?? null);
   const { stop, end } = scan;
-  const byIndex = options.attestedByIndex(header);
+  const byIndex = options.isSealed === true ? size : options.attestedByIndex(header);
   const byBatch = mayHide(stop.found) ? laterWatermark(reader, end, header.identity) : 0;
   const findings: Findings = {
     file: 'log',
     stop: stop.found,
     attested: Math.max(byIndex, byBatch) > end,
   };
-  const witness = byBatch > end ? 'a later batch' : 'the index file';
+  const outside = options.isSealed === true ? 'a later segment' : 'the index file';
+  const witness = byBatch > end ? 'a later batch' : outside;
   const durable = byBatch > end ? byBatch : byIndex;
   const because = findings.attested ? `; ${witness} says ${durable} bytes were durable` : '';
   const detail = `${stop.detail} at offset ${stop.offset}, index ${stop.index}${because}`;

@@ -13,12 +13,12 @@ export class FileReader {
   buffer: Buffer = Buffer.alloc(0);
   readonly path: string;
   readonly size: number;
-  readonly #file: LogFile;
+  readonly #file: Pick<LogFile, 'read'>;
   #start = 0;
   #length = 0;
 
   /** Never reads at or beyond `size`. */
-  constructor(file: LogFile, path: string, size: number) {
+  constructor(file: Pick<LogFile, 'read'>, path: string, size: number) {
     this.#file = file;
     this.path = path;
     this.size = size;

@@ -15,6 +15,8 @@ export interface FileSystem {
   rename(from: string, to: string): void;
   remove(path: string): void;
   syncDirectory(path: string): void;
+  /** The same without blocking; never calls back before it returns. */
+  syncDirectoryCallback?(path: string, done: (error: Error | null) => void): void;
 }
 
 export interface LogFile {
@@ -31,4 +33,32 @@ export interface LogFile {
   close(): void;
   /** Whether `path` still names this file. */
   isAt?(path: string): boolean;
+}
+
+/** Syncs a folder, without blocking if `files` can. */
+export function syncDirectoryLater(
+  files: FileSystem,
+  path: string,
+  done: (error: unknown) => void,
+): void {
+  try {
+    if (files.syncDirectoryCallback !== undefined) {
+      files.syncDirectoryCallback(path, done);
+      return;
+    }
+    files.syncDirectory(path);
+  } catch (error) {
+    done(error);
+    return;
+  }
+  done(null);
+}
+
+/** For a file that is durable or worthless, or when another error is already on its way. */
+export function closeQuietly(file: { close(): void } | null): void {
+  try {
+    file?.close();
+  } catch {
+    // Nothing depends on it.
+  }
 }

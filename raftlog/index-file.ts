@@ -1,6 +1,6 @@
 import { crc32c, getU32, getU64, putU32, putU64 } from './bytes.ts';
 import type { EntryTable } from './entry-table.ts';
-import type { FileSystem, LogFile } from './file-system.ts';
+import { closeQuietly, type FileSystem, type LogFile } from './file-system.ts';
 import type { FileHeader } from './layout.ts';
 
 const INDEX_HEADER_BYTES = 64;
@@ -57,10 +57,13 @@ export class IndexFile {
   /** The header found at opening; null if the file was new, damaged, or of another log. */
   readonly facts: IndexFacts | null;
   readonly #log: FileHeader;
+  readonly #origin: number;
   #file: LogFile | null = null;
   #error: Error | null = null;
 
-  constructor(files: FileSystem, path: string, log: FileHeader) {
+  /** Positions are stored minus `origin`, which is how the next opening counts them. */
+  constructor(files: FileSystem, path: string, log: FileHeader, origin = 0) {
+    this.#origin = origin;
     this.#log = log;
     let facts: IndexFacts | null = null;
     try {
@@ -95,10 +98,11 @@ export class IndexFile {
       for (let index = from; index <= last; index += CHUNK_ENTRIES) {
         const count = Math.min(CHUNK_ENTRIES, last - index + 1);
         const bytes = Buffer.allocUnsafe(count * OFFSET_BYTES);
-        for (let i = 0; i < count; i++) putU64(bytes, i * OFFSET_BYTES, table.offset(index + i));
+        for (let i = 0; i < count; i++)
+          putU64(bytes, i * OFFSET_BYTES, table.offset(index + i) - this.#origin);
         this.#file.write([bytes], placeOffset(index - table.base.index - 1));
       }
-      this.#file.write([this.#header(last - table.base.index, durableBytes)], 0);
+      this.#file.write([this.#header(last - table.base.index, durableBytes - this.#origin)], 0);
     } catch (error) {
       this.#giveUp(error);
     }
@@ -108,6 +112,7 @@ export class IndexFile {
     try {
       this.#file?.close();
     } catch (error) {
+      this.#file = null;
       this.#giveUp(error);
     }
     this.#file = null;
@@ -127,6 +132,7 @@ export class IndexFile {
 
   #giveUp(error: unknown): void {
     this.#error = error instanceof Error ? error : new Error(String(error));
+    closeQuietly(this.#file);
     this.#file = null;
   }
 }

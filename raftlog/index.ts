@@ -8,10 +8,10 @@ export type { AppendCallback } from './group/encoder.ts';
 export { type InspectedLog, type Inspection, inspectLog, tornTail } from './inspect.ts';
 export type { Base, HardState } from './layout.ts';
 export type { Log } from './log.ts';
-export { type LogFiles, logFiles } from './log-files.ts';
+export { type LogFiles, logExists, logFiles, moveLog, removeLog } from './log-files.ts';
 export type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
 export { nodeFiles, readOnlyNodeFiles } from './nodejs-files.ts';
-export { type CreateOptions, createLog, openLog, readHeader } from './open.ts';
+export { type CreateOptions, createLog, openLog } from './open.ts';
 export type { Records } from './read-records.ts';
 export {
   checkRecord,
@@ -26,3 +26,4 @@ export {
   recordTerm,
   sealRecord,
 } from './record.ts';
+export { readHeader } from './segments/head.ts';

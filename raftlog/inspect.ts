@@ -1,13 +1,19 @@
 import type { RaftLogError } from './errors.ts';
-import { type Examination, examine, problem } from './examine.ts';
+import type { Examination } from './examine.ts';
 import type { FileSystem, LogFile } from './file-system.ts';
 import { firstWrongOffset, indexPath, readIndexFacts } from './index-file.ts';
 import type { FileHeader } from './layout.ts';
 import type { Scan } from './scan.ts';
+import type { Segments } from './segments/segments.ts';
+import { Survey } from './survey.ts';
 
 /** A log as seen by a tool that changes nothing. */
 export interface Inspection {
   readonly path: string;
+  readonly segments: Segments;
+  /** Size of the data files, up to the first damaged one. */
+  readonly bytes: number;
+  /** The last data file, or the first damaged one, and what was found in it. */
   readonly file: LogFile;
   readonly found: Examination;
   /** What opening the log would throw; null if it can be opened. */
@@ -29,22 +35,25 @@ export function inspectLog<T>(
   path: string,
   use: (inspection: Inspection) => T,
 ): T {
-  const file = files.open(path, { create: false });
+  let survey: Survey | null = null;
   let index: LogFile | null = null;
   try {
     index = files.exists(indexPath(path)) ? files.open(indexPath(path), { create: false }) : null;
     const attestedByIndex = (header: FileHeader): number =>
       index === null ? 0 : (readIndexFacts(index, header)?.durableBytes ?? 0);
-    const found = examine({ path, file, attestedByIndex });
-    const { header, scan } = found;
+    survey = new Survey(files, path, attestedByIndex);
+    const { found, header, error, segments, bytes } = survey;
+    const { scan } = found;
+    // Without a log this throws the system's own error.
+    const file = survey.opened.at(-1) ?? files.open(path, { create: false });
     const log =
       header === null || scan === null
         ? null
         : { header, scan, index: indexState(index, header, scan) };
-    return use({ path, file, found, error: problem(found), log });
+    return use({ path, file, found, segments, bytes, error, log });
   } finally {
     index?.close();
-    file.close();
+    survey?.close();
   }
 }
 
@@ -57,8 +66,8 @@ function indexState(index: LogFile | null, header: FileHeader, scan: Scan): stri
 }
 
 /** What the next opening will cut off the end of the log, in words; null if nothing. */
-export function tornTail({ path, found, log }: Inspection): string | null {
-  const { row, size, detail } = found;
+export function tornTail({ found, log }: Inspection): string | null {
+  const { path, row, size, detail } = found;
   if (row.verdict !== 'cut' || log === null) return null;
   const { end } = log.scan;
   const next = `${size - end} bytes from offset ${end} will be truncated at the next start`;

@@ -3,8 +3,8 @@ import { crc32c, getU32, getU64, putU32, putU64 } from './bytes.ts';
 /** The headers of the data file and of its batches; FORMAT.md explains every field. */
 export const FILE_HEADER_BYTES = 128;
 export const BATCH_HEADER_BYTES = 64;
-/** Version 2 adds the content version. A log that needs none is written as version 1. */
-export const FORMAT_VERSION = 2;
+/** Version 2 adds the content version, and 3 segments. A file has the lowest that can describe it. */
+export const FORMAT_VERSION = 3;
 export const CLUSTER_ID_BYTES = 32;
 const SECRET_BYTES = 32;
 const FILE_MAGIC: Buffer = Buffer.from('raftlog\n', 'latin1');
@@ -23,18 +23,22 @@ export interface Base {
   readonly chain: number;
 }
 
+type Part = 'head' | 'first' | 'next';
+
 export interface FileHeader {
   readonly clusterId: string;
   readonly nodeId: number;
   readonly base: Base;
   /** Hard state before the first batch. */
   readonly hardState: HardState;
-  /** Counts how often the file has been replaced. */
+  /** Counts how often the file has been replaced. A segment's number; in a head, that of the first. */
   readonly generation: number;
   /** Secret shared by the members of the cluster, as 64 hexadecimal digits, or empty. */
   readonly secret: string;
   /** See {@link Log.contentVersion}; absent: 1. */
   readonly contentVersion?: number;
+  /** In a segmented log: its head, a segment that begins a log, or one that continues it. */
+  readonly part?: Part;
   /** Distinguishes this file from others; the batch headers and the index file carry it. */
   readonly identity: number;
 }
@@ -57,13 +61,18 @@ export interface BatchHead {
 const TRUNCATES = 1;
 const SECRET_AT = 88;
 const CONTENT_VERSION_AT = 120;
+const PART_AT = 124;
+const PARTS: readonly Part[] = ['head', 'first', 'next'];
 
 export function encodeFileHeader(header: Omit<FileHeader, 'identity'>): Buffer {
   const bytes = Buffer.alloc(FILE_HEADER_BYTES);
   FILE_MAGIC.copy(bytes);
-  const { contentVersion = 1 } = header;
-  putU32(bytes, 8, contentVersion > 1 ? FORMAT_VERSION : 1);
-  if (contentVersion > 1) putU32(bytes, CONTENT_VERSION_AT, contentVersion);
+  const { contentVersion = 1, part } = header;
+  const singleVersion = contentVersion > 1 ? 2 : 1;
+  const version = part === undefined ? singleVersion : 3;
+  putU32(bytes, 8, version);
+  if (version > 1) putU32(bytes, CONTENT_VERSION_AT, contentVersion);
+  if (part !== undefined) putU32(bytes, PART_AT, PARTS.indexOf(part));
   bytes.write(header.clusterId, 16, CLUSTER_ID_BYTES, 'latin1');
   putU32(bytes, 48, header.nodeId);
   putU32(bytes, 52, header.base.chain);
@@ -75,6 +84,10 @@ export function encodeFileHeader(header: Omit<FileHeader, 'identity'>): Buffer {
   bytes.write(header.secret, SECRET_AT, SECRET_BYTES, 'hex');
   putU32(bytes, 12, fileHeaderCrc(bytes));
   return bytes;
+}
+
+export function withIdentity(fields: Omit<FileHeader, 'identity'>): FileHeader {
+  return { ...fields, identity: fileHeaderCrc(encodeFileHeader(fields)) };
 }
 
 /** Result of decoding the first bytes of a file. */
@@ -93,6 +106,8 @@ export function decodeFileHeader(bytes: Buffer): HeaderFound {
   if (identity !== fileHeaderCrc(bytes)) return { kind: 'damaged-header' };
   const version = getU32(bytes, 8);
   if (version < 1 || version > FORMAT_VERSION) return { kind: 'other-version', version };
+  const part = version > 2 ? PARTS[getU32(bytes, PART_AT)] : null;
+  if (part === undefined) return { kind: 'damaged-header' };
   const id = bytes.toString('latin1', 16, 16 + CLUSTER_ID_BYTES);
   const padding = id.indexOf('\0');
   const secret = bytes.subarray(SECRET_AT, SECRET_AT + SECRET_BYTES);
@@ -106,6 +121,7 @@ export function decodeFileHeader(bytes: Buffer): HeaderFound {
       generation: getU32(bytes, 84),
       secret: secret.every((byte) => byte === 0) ? '' : secret.toString('hex'),
       ...(version > 1 && { contentVersion: getU32(bytes, CONTENT_VERSION_AT) }),
+      ...(part !== null && { part }),
       identity,
     },
   };

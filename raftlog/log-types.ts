@@ -1,9 +1,12 @@
+import type { EntryTable } from './entry-table.ts';
 import type { FileSystem } from './file-system.ts';
-import type { Base, HardState } from './layout.ts';
+import type { IndexFile } from './index-file.ts';
+import type { Base, FileHeader, HardState } from './layout.ts';
+import type { Segments } from './segments/segments.ts';
 
 export interface LogOptions {
   readonly files: FileSystem;
-  /** The data file. The index file has the same name with `.idx` appended. */
+  /** The data file, or the head of a segmented log. The names of its other files begin with this. */
   readonly path: string;
   /** If off, an append is acknowledged once it is written, and a power failure may lose it. */
   readonly fsync: boolean;
@@ -16,6 +19,27 @@ export interface LogOptions {
    * a new file size each time. Default 256 KiB; 0 for none.
    */
   readonly preallocate?: number;
+  /**
+   * The content version from which on the log is kept in segments: 1 for always, by default never. A
+   * single file migrates with its next compaction. A segmented log stays so.
+   */
+  readonly segmentsFrom?: number;
+  /** The size at which a segment ends, or a sixteenth of the log if that is more. Default 8 MiB. */
+  readonly segmentBytes?: () => number;
+}
+
+/** What `openLog` makes a log of. */
+export interface LogParts {
+  readonly options: LogOptions;
+  readonly segments: Segments;
+  readonly index: IndexFile;
+  readonly header: FileHeader;
+  readonly table: EntryTable;
+  readonly hardState: HardState;
+  readonly baseEnd: number;
+  /** Of the last data file. */
+  readonly size: number;
+  readonly recovered: Recovered;
 }
 
 /** What opening the log found. */

@@ -1,36 +1,33 @@
 import { whyRefused } from './batch-rules.ts';
-import type { Compaction } from './compaction.ts';
-import { startCompaction } from './compaction.ts';
+import { type Compaction, Copying, startCopying } from './compaction.ts';
 import type { EntryTable } from './entry-table.ts';
 import { ioError, RaftLogError } from './errors.ts';
-import type { LogFile } from './file-system.ts';
+import { closeQuietly } from './file-system.ts';
 import { closedError, type FsyncStats, GroupCommit } from './group/commit.ts';
 import type { AppendCallback } from './group/encoder.ts';
 import { IndexFile, indexPath } from './index-file.ts';
-import { BATCH_HEADER_BYTES, type Base, type FileHeader, type HardState } from './layout.ts';
-import type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
+import {
+  BATCH_HEADER_BYTES,
+  type Base,
+  FILE_HEADER_BYTES,
+  type FileHeader,
+  type HardState,
+} from './layout.ts';
+import type { AppendBatch, LogOptions, LogParts, Recovered } from './log-types.ts';
+import type { Installed } from './new-file.ts';
 import { indexPieces } from './pieces.ts';
-import { type Records, readRecords, replayRecords } from './read-records.ts';
-import { Scrubber } from './scrub.ts';
+import { type RecordSource, type Records, readRecords, replayRecords } from './read-records.ts';
+import { isInPlace, Scrubber } from './scrub.ts';
+import { repairHead } from './segments/head.ts';
+import { removeSegmentsBefore } from './segments/names.ts';
+import { Roller, segmentBytes } from './segments/roller.ts';
+import type { Segment, Segments } from './segments/segments.ts';
+import { Unlinking } from './segments/unlinking.ts';
 
 /** Update the index file when it lags this many entries behind. */
 const INDEX_LAG = 4096;
 /** An index that lags further, as after a compaction, catches up by this many entries at a time. */
 const INDEX_STEP = 16_384;
-
-/** Made by {@link openLog}. */
-export interface LogParts {
-  readonly options: LogOptions;
-  readonly file: LogFile;
-  readonly index: IndexFile;
-  readonly header: FileHeader;
-  readonly table: EntryTable;
-  readonly hardState: HardState;
-  /** End of the last batch. */
-  readonly end: number;
-  readonly size: number;
-  readonly recovered: Recovered;
-}
 
 /** An open log. Only one may be open per file; entries are numbered without gaps. */
 export class Log {
@@ -44,6 +41,11 @@ export class Log {
   readonly #options: LogOptions;
   readonly #commit: GroupCommit;
   readonly #scrubber: Scrubber = new Scrubber();
+  readonly #segments: Segments;
+  readonly #roller: Roller;
+  /** Position up to which the first segment holds compacted entries. */
+  #baseEnd: number;
+  /** The head, or the header of the single file. */
   #header: FileHeader;
   #table: EntryTable;
   #index: IndexFile;
@@ -57,7 +59,9 @@ export class Log {
   #compaction: Compaction | null = null;
 
   constructor(parts: LogParts) {
-    const { options } = parts;
+    const { options, segments } = parts;
+    this.#segments = segments;
+    this.#baseEnd = parts.baseEnd;
     this.path = options.path;
     this.recovered = parts.recovered;
     this.#options = options;
@@ -72,20 +76,50 @@ export class Log {
     this.#indexFrom = parts.table.last + 1;
     this.#commit = new GroupCommit({
       path: options.path,
-      file: parts.file,
-      identity: parts.header.identity,
-      end: parts.end,
+      file: segments.last.file,
+      identity: segments.last.header.identity,
+      end: segments.last.end,
       allocated: parts.size,
       fsync: options.fsync,
-      preallocate: options.preallocate ?? 256 * 1024,
+      preallocate:
+        options.preallocate ??
+        Math.min(256 * 1024, this.isSegmented ? segmentBytes(options) : Infinity),
       microseconds: options.microseconds,
       synced: options.synced,
       written: (last, hardState) => {
+        segments.last.end = this.#commit.end;
         this.#writtenLast = last;
         this.#writtenHardState = hardState;
       },
       durable: () => this.#noteDurable(),
     });
+    this.#roller = new Roller({
+      options,
+      commit: this.#commit,
+      segments,
+      written: () => ({
+        base: this.#table.baseAt(this.#writtenLast),
+        hardState: this.#writtenHardState,
+        contentVersion: this.contentVersion,
+      }),
+      mayRoll: () => this.isSegmented && !this.#closing && !this.isCopying,
+    });
+    this.#roller.reserve();
+  }
+
+  /** Whether compaction unlinks segments, and so needs no free space. */
+  get isSegmented(): boolean {
+    return this.#header.part === 'head';
+  }
+
+  /** Whether the next compaction turns the single file into a segment. */
+  get awaitsMigration(): boolean {
+    return !this.isSegmented && this.contentVersion >= (this.#options.segmentsFrom ?? Infinity);
+  }
+
+  /** Whether a compaction is running that copies entries. */
+  get isCopying(): boolean {
+    return this.#compaction instanceof Copying;
   }
 
   get clusterId(): string {
@@ -144,9 +178,16 @@ export class Log {
     return this.#table.last - this.#table.base.index;
   }
 
-  /** Length of the data file including all that is queued, without the zeros written ahead. */
+  /** Length of the log from its base on, including all that is queued. */
   get bytes(): number {
-    return this.#commit.queuedEnd;
+    return (
+      this.#queuedEnd - Math.max(this.#segments.first.start, this.#baseEnd - FILE_HEADER_BYTES)
+    );
+  }
+
+  /** Position of the next batch. */
+  get #queuedEnd(): number {
+    return this.#segments.last.start + this.#commit.queuedEnd;
   }
 
   /** Bytes of appends not yet written, because a sync is running or there is no space. */
@@ -166,7 +207,7 @@ export class Log {
 
   /** Microseconds since the running sync started; 0 if none is running. */
   get syncingFor(): number {
-    return this.#commit.syncingFor;
+    return Math.max(this.#commit.syncingFor, this.#roller.syncingFor);
   }
 
   /** Why the index file is no longer kept, or null. The log does not depend on it. */
@@ -208,7 +249,7 @@ export class Log {
     const first = this.lastIndex + 1;
     const chain = this.#table.lastChain;
     const { hardState, count, pieces, bytes } = batch;
-    const offset = this.#commit.queuedEnd + BATCH_HEADER_BYTES;
+    const offset = this.#queuedEnd + BATCH_HEADER_BYTES;
     const shape = { count, bytes, offset, maxTerm: hardState.term };
     const wrong = indexPieces(pieces, shape, this.#table);
     if (wrong !== null) {
@@ -222,6 +263,7 @@ export class Log {
 
   /** Retries the appends that wait for space. */
   retry(): void {
+    this.#roller.reserve();
     this.#commit.retry();
   }
 
@@ -246,12 +288,12 @@ export class Log {
   /** Approximate length of all records after an entry. */
   bytesAfter(index: number): number {
     if (index >= this.lastIndex) return 0;
-    return this.bytes - this.#table.offset(Math.max(index + 1, this.firstIndex));
+    return this.#queuedEnd - this.#table.offset(Math.max(index + 1, this.firstIndex));
   }
 
-  /** Whether the data file is still in place, neither deleted nor replaced while open. */
+  /** Whether the data files are still in place, neither deleted nor replaced while open. */
   get isInPlace(): boolean {
-    return this.#commit.file.isAt?.(this.path) ?? this.#options.files.exists(this.path);
+    return this.#segments.all.every((segment) => isInPlace(this.#options.files, segment));
   }
 
   /**
@@ -277,9 +319,10 @@ export class Log {
    */
   scrub(maxBytes: number): boolean {
     if (this.#closing) throw closedError(this.path);
-    const { file, end } = this.#commit;
-    const data = [{ path: this.path, file, header: this.#header, end }];
-    return this.#scrubber.step(this.#options.files, data, maxBytes);
+    const { files, path } = this.#options;
+    if (!this.#scrubber.step(files, this.#segments.all, maxBytes)) return false;
+    if (this.isSegmented && this.#compaction === null) repairHead(files, path, this.#header);
+    return true;
   }
 
   /**
@@ -287,6 +330,8 @@ export class Log {
    * log has no byte that was written before this call, except as a checked copy.
    */
   retire(): number {
+    for (const one of this.#segments.all) one.retiredAt = Math.min(one.retiredAt, this.lastIndex);
+    this.#roller.roll();
     return this.lastIndex;
   }
 
@@ -298,22 +343,41 @@ export class Log {
     this.#checkRange(index, this.#table.base.index, this.#durableLast);
     if (this.#compaction !== null) throw this.#misuse('a compaction is running');
     if (this.#closing) throw closedError(this.path);
-    const compaction = startCompaction({
-      files: this.#options.files,
-      path: this.path,
+    const { files, path } = this.#options;
+    const { contentVersion } = this;
+    const segments = this.#segments;
+    const host = {
+      files,
+      path,
       commit: this.#commit,
-      header: { ...this.#header, contentVersion: this.contentVersion },
-      base: { index, term: this.#table.term(index), chain: this.#table.chain(index) },
-      hardState: () => this.#writtenHardState,
+      base: this.#table.baseAt(index),
       lastIndex: () => this.#writtenLast,
-      read: (first, last, maxBytes) => this.read(first, last, maxBytes),
-      replaced: (header, table, shift) => this.#adopt(header, table, shift),
       ended: () => {
         this.#compaction = null;
       },
+    };
+    const mayStay = (one: Segment): boolean => index < one.retiredAt && isInPlace(files, one);
+    if (this.isSegmented && segments.neededAfter(index).every(mayStay)) {
+      const dropped = (head: FileHeader): void => this.#dropFront(head);
+      this.#compaction = new Unlinking({
+        ...host,
+        segments,
+        roller: this.#roller,
+        contentVersion,
+        dropped,
+      });
+      return this.#compaction;
+    }
+    this.#compaction = startCopying({
+      ...host,
+      header: { ...segments.last.header, contentVersion },
+      toSegment: this.isSegmented || this.awaitsMigration,
+      whenIdle: (next) => this.#roller.whenIdle(next),
+      hardState: () => this.#writtenHardState,
+      read: (first, last, maxBytes) => this.read(first, last, maxBytes),
+      replaced: (installed, table, shift) => this.#adopt(installed, table, shift),
     });
-    this.#compaction = compaction;
-    return compaction;
+    return this.#compaction;
   }
 
   /**
@@ -355,6 +419,7 @@ export class Log {
   #closed(error: RaftLogError | null, done: AppendCallback): void {
     if (error === null) this.#writeIndex(this.#table.last);
     this.#index.close();
+    for (const { file } of this.#segments.all.slice(0, -1)) closeQuietly(file);
     try {
       this.#commit.file.close();
     } catch (cause) {
@@ -365,7 +430,8 @@ export class Log {
   }
 
   #truncate(from: number): void {
-    this.#compaction?.truncated(from);
+    if (this.#compaction instanceof Copying) this.#compaction.truncated(from);
+    this.#segments.truncated(from);
     this.#table.truncate(from);
     this.#writtenLast = Math.min(this.#writtenLast, from - 1);
     this.#durableLast = Math.min(this.#durableLast, from - 1);
@@ -375,6 +441,7 @@ export class Log {
   #noteDurable(): void {
     this.#durableLast = this.#writtenLast;
     if (this.#durableLast - this.#indexFrom + 1 >= INDEX_LAG) this.#advanceIndex(this.#durableLast);
+    this.#roller.poll();
   }
 
   #advanceIndex(towards: number): void {
@@ -382,23 +449,43 @@ export class Log {
   }
 
   #writeIndex(last: number): void {
-    this.#index.write(this.#table, this.#indexFrom, last, this.#commit.durableEnd);
+    const durable = this.#segments.last.start + this.#commit.durableEnd;
+    this.#index.write(this.#table, this.#indexFrom, last, durable);
     this.#indexFrom = last + 1;
   }
 
-  /** A compaction has replaced the file. */
-  #adopt(header: FileHeader, table: EntryTable, shift: number): void {
-    this.#header = header;
-    table.append(this.#table, shift);
+  /** A copy has replaced all data files. */
+  #adopt({ path, file, header, head }: Installed, table: EntryTable, shift: number): void {
+    table.append(this.#table, shift - this.#segments.last.start);
     this.#table = table;
+    this.#baseEnd = 0;
+    const old = this.#segments.all.splice(0);
+    this.#segments.add(path, file, header, this.#commit.end);
+    this.#compacted(head, old);
+  }
+
+  #dropFront(head: FileHeader): void {
+    const { all } = this.#segments;
+    const count = head.generation - this.#segments.first.header.generation;
+    this.#baseEnd = Math.max(this.#baseEnd, this.#table.dropThrough(head.base.index));
+    this.#compacted(head, all.splice(0, count));
+    this.#roller.reserve();
+  }
+
+  #compacted(head: FileHeader, old: readonly Segment[]): void {
+    const { files, path } = this.#options;
+    this.#header = head;
+    // Unlinking an open file is quick, and closing it frees its blocks in the background.
+    if (this.isSegmented) removeSegmentsBefore(files, path, head.generation);
+    for (const { file } of old) closeQuietly(file);
     this.#index.close();
-    this.#index = new IndexFile(this.#options.files, indexPath(this.path), header);
+    this.#index = new IndexFile(files, indexPath(path), head, this.#segments.first.start);
     this.#indexFrom = this.firstIndex;
     this.#advanceIndex(this.#writtenLast);
   }
 
-  #source(): { path: string; file: LogFile; table: EntryTable } {
-    return { path: this.path, file: this.#commit.file, table: this.#table };
+  #source(): RecordSource {
+    return { path: this.path, segments: this.#segments, table: this.#table };
   }
 
   #checkRange(index: number, low: number, high: number): void {

@@ -24,6 +24,13 @@ function makeFiles(open: (path: string, create: boolean) => number): FileSystem 
     },
     rename: (from, to) => fs.renameSync(from, to),
     remove: (path) => fs.unlinkSync(path),
+    syncDirectoryCallback(path, done): void {
+      const descriptor = fs.openSync(path, 'r');
+      fs.fsync(descriptor, (error) => {
+        fs.close(descriptor, () => {});
+        done(error);
+      });
+    },
     syncDirectory(path): void {
       const descriptor = fs.openSync(path, 'r');
       try {

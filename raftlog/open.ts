@@ -1,20 +1,23 @@
+import { dirname } from 'node:path';
 import { ioError, RaftLogError } from './errors.ts';
-import { type Examination, examine, problem } from './examine.ts';
-import type { FileSystem, LogFile } from './file-system.ts';
+import type { Examination } from './examine.ts';
+import { closeQuietly, type LogFile } from './file-system.ts';
 import { IndexFile, indexPath } from './index-file.ts';
 import {
   type Base,
   CLUSTER_ID_BYTES,
-  decodeFileHeader,
   FILE_HEADER_BYTES,
   type FileHeader,
   type HardState,
-  type HeaderFound,
 } from './layout.ts';
 import { Log } from './log.ts';
+import { logExists, removeLog } from './log-files.ts';
 import type { LogOptions, Recovered } from './log-types.ts';
 import { dropNewFile, newPath, replaceLog, writeFileHeader } from './new-file.ts';
 import type { Scan } from './scan.ts';
+import { readHead, readHeader, storeHead } from './segments/head.ts';
+import { segmentNumbers, segmentsBefore, tombstonePath } from './segments/names.ts';
+import { Survey } from './survey.ts';
 import { writeAgain } from './write-again.ts';
 
 export interface CreateOptions extends LogOptions {
@@ -42,10 +45,14 @@ export function createLog(options: CreateOptions): Log {
   checkIdentity(options);
   const base = options.base ?? { index: 0, term: 0, chain: 0 };
   const hardState = options.hardState ?? { term: 0, vote: 0 };
+  const part = contentVersion >= (options.segmentsFrom ?? Infinity) && { part: 'first' as const };
+  let isNew = false;
   try {
+    isNew = !logExists(files, path);
+    if (isNew) removeLog(files, path);
     const generation = generationAfter(options);
     const fields = { clusterId, nodeId, secret, base, hardState, generation, contentVersion };
-    const { file } = writeFileHeader(files, path, fields);
+    const { file, header } = writeFileHeader(files, path, { ...fields, ...part });
     try {
       file.sync();
     } catch (error) {
@@ -54,11 +61,20 @@ export function createLog(options: CreateOptions): Log {
     }
     file.close();
     if (files.exists(indexPath(path))) files.remove(indexPath(path));
-    replaceLog(files, path).close();
+    replaceLog(files, path, header).file.close();
   } catch (error) {
+    if (isNew) discard(options);
     throw error instanceof RaftLogError ? error : ioError(path, 'creating the log', error);
   }
   return openLog(options);
+}
+
+function discard({ files, path }: LogOptions): void {
+  try {
+    removeLog(files, path);
+  } catch {
+    // What stays is an empty log, as after a crash.
+  }
 }
 
 /**
@@ -69,42 +85,70 @@ export function createLog(options: CreateOptions): Log {
 export function openLog(options: LogOptions): Log {
   const { files, path } = options;
   const notes: string[] = [];
-  const file = openFile(options, notes);
+  removeUnfinished(options, notes);
   const opened: { index: IndexFile | null } = { index: null };
   const attestedByIndex = (header: FileHeader): number => {
     opened.index = new IndexFile(files, indexPath(path), header);
     return opened.index.facts?.durableBytes ?? 0;
   };
+  let survey: Survey | null = null;
   try {
-    const found = examine({ path, file, attestedByIndex });
-    const error = problem(found);
-    const { scan, header } = found;
+    survey = new Survey(files, path, attestedByIndex);
+    const { found, error, header, segments, baseEnd } = survey;
+    const { scan } = found;
     const { index } = opened;
     if (error !== null) throw error;
-    if (file === null || index === null || scan === null || header === null) {
+    if (index === null || scan === null || header === null) {
       throw new RaftLogError('RAFTLOG_ABSENT', 'no such log', { file: path });
     }
-    const size = settle(file, { found, scan, attested: index.facts?.durableBytes ?? 0 }, notes);
-    const note = completeIndex(index, scan, size);
+    const { file, start, end } = segments.last;
+    const attested = (index.facts?.durableBytes ?? 0) - start;
+    const size = settle(file, { found, scan, attested }, notes);
+    if (survey.isHeadRebuilt)
+      notes.push(`${path}: absent, damaged or outdated: rebuilt from the segments`);
+    settleNames(options, header, notes);
+    const note = completeIndex(index, scan, start + end);
     if (note !== null) notes.push(`${indexPath(path)}: ${note}`);
-    const { table, hardState, end } = scan;
+    const { table, hardState } = scan;
     const cutBytes = found.row.verdict === 'cut' ? found.size - end : 0;
     const recovered = describe(header, scan, { row: found.row.label, cutBytes, notes });
     return new Log({
       options,
-      file,
+      segments,
       index,
       header,
       table,
       hardState,
-      end,
+      baseEnd,
       size,
       recovered,
     });
   } catch (error) {
     closeQuietly(opened.index);
-    closeQuietly(file);
+    closeQuietly(survey);
     throw error;
+  }
+}
+
+/** Makes head and names durable, which a killed process may not have done; then removes leftovers. */
+function settleNames({ files, path }: LogOptions, header: FileHeader, notes: string[]): void {
+  const isSegmented = header.part === 'head';
+  let first = isSegmented ? header.generation : Infinity;
+  try {
+    if (isSegmented) storeHead(files, path, header);
+  } catch (error) {
+    notes.push(ioError(path, 'writing the head', error).message);
+    // An older head may come back, and needs its segments.
+    first = 0;
+  }
+  try {
+    const leftovers = segmentsBefore(files, path, first);
+    if (files.exists(tombstonePath(path))) leftovers.push(tombstonePath(path));
+    if (isSegmented || leftovers.length > 0) files.syncDirectory(dirname(path));
+    for (const name of leftovers) files.remove(name);
+    if (leftovers.length > 0) files.syncDirectory(dirname(path));
+  } catch (error) {
+    throw ioError(path, 'opening the log', error);
   }
 }
 
@@ -131,11 +175,10 @@ function settle(
 }
 
 /** Completes the index; returns a note if offsets were missing. */
-function completeIndex(index: IndexFile, scan: Scan, size: number): string | null {
-  const { table, end } = scan;
+function completeIndex(index: IndexFile, { table }: Scan, end: number): string | null {
   const wrong = index.firstWrong(table);
   if (wrong > table.last && index.facts !== null) return null;
-  index.write(table, wrong, table.last, Math.min(end, size));
+  index.write(table, wrong, table.last, end);
   if (table.last === table.base.index) return null;
   const why = index.facts === null ? 'absent, damaged, or of another log' : 'not up to date';
   return `${why}: written from entry ${wrong} on`;
@@ -161,14 +204,13 @@ function describe(
   };
 }
 
-function openFile(options: LogOptions, notes: string[]): LogFile | null {
+function removeUnfinished(options: LogOptions, notes: string[]): void {
   const { files, path } = options;
   try {
     if (files.exists(newPath(path))) {
       files.remove(newPath(path));
       notes.push(`${newPath(path)}: removed an incomplete log`);
     }
-    return files.exists(path) ? files.open(path, { create: false }) : null;
   } catch (error) {
     throw ioError(path, 'opening the log', error);
   }
@@ -177,24 +219,13 @@ function openFile(options: LogOptions, notes: string[]): LogFile | null {
 /** Generation of the new log. Throws if there is a log that must not be replaced. */
 function generationAfter(options: CreateOptions): number {
   const { files, path } = options;
-  const found = readHeader(files, path);
-  if (found.kind === 'empty') return 0;
+  const found = options.replace === true ? readHead(files, path) : readHeader(files, path);
+  const newest = segmentNumbers(files, path).at(-1) ?? -1;
+  if (found.kind === 'empty' && newest < 0) return 0;
   if (options.replace !== true) {
     throw new RaftLogError('RAFTLOG_EXISTS', 'the log already exists', { file: path });
   }
-  return found.kind === 'log' ? found.header.generation + 1 : 0;
-}
-
-/** What the first bytes of the file at `path` are; `empty` if there is none. Changes nothing. */
-export function readHeader(files: FileSystem, path: string): HeaderFound {
-  if (!files.exists(path)) return { kind: 'empty' };
-  const file = files.open(path, { create: false });
-  try {
-    const bytes = Buffer.alloc(FILE_HEADER_BYTES);
-    return decodeFileHeader(bytes.subarray(0, file.read(bytes, 0, FILE_HEADER_BYTES, 0)));
-  } finally {
-    file.close();
-  }
+  return Math.max(newest, found.kind === 'log' ? found.header.generation : -1) + 1;
 }
 
 function checkIdentity(options: CreateOptions): void {
@@ -209,13 +240,5 @@ function checkIdentity(options: CreateOptions): void {
   if (!/^([0-9a-f]{64})?$/.test(secret)) {
     const message = 'a secret has 64 hexadecimal digits';
     throw new RaftLogError('RAFTLOG_MISUSE', message, { file });
-  }
-}
-
-function closeQuietly(file: { close(): void } | null): void {
-  try {
-    file?.close();
-  } catch {
-    // The caller already gets an error, and that is the one that matters.
   }
 }

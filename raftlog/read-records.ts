@@ -1,16 +1,16 @@
 import type { EntryTable } from './entry-table.ts';
 import { RaftLogError, unreadableError } from './errors.ts';
 import { FileReader } from './file-reader.ts';
-import type { LogFile } from './file-system.ts';
 import { checkRecord, checkRecordHeader, recordBytes, recordIndex } from './record.ts';
+import type { Segments } from './segments/segments.ts';
 
 /** Records closer together than this in the file are fetched with one read. */
 const GAP_BYTES = 4096;
 
-/** Where to read; `table` has the offset of every record. */
+/** Where to read; `table` has the position of every record. */
 export interface RecordSource {
   readonly path: string;
-  readonly file: LogFile;
+  readonly segments: Segments;
   readonly table: EntryTable;
 }
 
@@ -55,9 +55,9 @@ export function replayRecords(
   last: number,
   onRecord: (buffer: Buffer, at: number) => void,
 ): void {
-  const { table, path, file } = source;
+  const { table, path, segments } = source;
   if (from > last) return;
-  const reader = new FileReader(file, path, table.offset(last) + table.bytes(last));
+  const reader = new FileReader(segments, path, table.offset(last) + table.bytes(last));
   for (let index = from; index <= last; index++) {
     const at = reader.view(table.offset(index), table.bytes(index));
     const whole = checkRecordHeader(reader.buffer, at);
@@ -118,14 +118,14 @@ function fetch(
   const position = table.offset(first);
   let got: number;
   try {
-    got = source.file.read(into, at, length, position);
+    got = source.segments.read(into, at, length, position);
   } catch (cause) {
-    throw unreadableError({ file: source.path, offset: position, index: first, cause });
+    throw unreadableError({ ...source.segments.locate(position), index: first, cause });
   }
   if (got === length) return;
   let index = first;
   while (table.offset(index) + table.bytes(index) <= position + got) index++;
-  const facts = { file: source.path, offset: position + got, index };
+  const facts = { ...source.segments.locate(position + got), index };
   throw new RaftLogError('RAFTLOG_CORRUPT', `the file ends at offset ${facts.offset}`, facts);
 }
 
@@ -140,7 +140,7 @@ function checkAll(source: RecordSource, first: number, buffer: Buffer): void {
 }
 
 function damaged(source: RecordSource, index: number): RaftLogError {
-  const offset = source.table.offset(index);
+  const { file, offset } = source.segments.locate(source.table.offset(index));
   const message = `entry ${index} at offset ${offset} is damaged`;
-  return new RaftLogError('RAFTLOG_CORRUPT', message, { file: source.path, offset, index });
+  return new RaftLogError('RAFTLOG_CORRUPT', message, { file, offset, index });
 }

@@ -45,15 +45,22 @@ export interface Stop {
 /** Called for every valid batch, once its entries are in `table`. */
 export type BatchVisitor = (head: BatchHead, table: EntryTable) => void;
 
+/** What precedes a segment: the scan whose table it extends, and its positions minus its offsets. */
+export interface Preceding {
+  readonly scan: Scan;
+  readonly start: number;
+}
+
 /** Reads the batches of a log up to the first that is damaged or does not follow. */
 export function scanLog(
   reader: FileReader,
   header: FileHeader,
   visit: BatchVisitor | null = null,
+  after: Preceding | null = null,
 ): Scan {
-  const table = new EntryTable(header.base);
+  const table = after?.scan.table ?? new EntryTable(header.base);
   let hardState = header.hardState;
-  let batches = 0;
+  let batches = after?.scan.batches ?? 0;
   let end = FILE_HEADER_BYTES;
   let watermark = 0;
   for (;;) {
@@ -61,7 +68,7 @@ export function scanLog(
     const stop =
       head === null
         ? stopWithoutBatch(reader, end, table)
-        : (whyNotNext(head, table, hardState) ?? readBody(reader, head, table));
+        : (whyNotNext(head, table, hardState) ?? readBody(reader, head, table, after?.start ?? 0));
     if (head === null || stop !== null) {
       const why = stop ?? { found: 'end', offset: end, index: table.last + 1, detail: '' };
       return { table, hardState, batches, end, watermark, stop: why };
@@ -126,7 +133,12 @@ function whyNotNext(head: BatchHead, table: EntryTable, before: HardState): Stop
 }
 
 /** Checks the records of a batch; adds them to the table only if all are valid. */
-function readBody(reader: FileReader, head: BatchHead, table: EntryTable): Stop | null {
+function readBody(
+  reader: FileReader,
+  head: BatchHead,
+  table: EntryTable,
+  shift: number,
+): Stop | null {
   const start = head.offset + BATCH_HEADER_BYTES;
   const end = start + head.bodyBytes;
   if (end > reader.size) {
@@ -136,7 +148,7 @@ function readBody(reader: FileReader, head: BatchHead, table: EntryTable): Stop 
   const records = head.truncates ? tableFrom(table, head.first - 1) : table;
   let position = start;
   for (let i = 0; i < head.count; i++) {
-    const stop = readRecord(reader, position, end, records, head.hardState.term);
+    const stop = readRecord(reader, position, end, records, head.hardState.term, shift);
     if (stop !== null) return undo(table, head, stop);
     position += records.bytes(records.last);
   }
@@ -171,6 +183,7 @@ function readRecord(
   end: number,
   records: EntryTable,
   batchTerm: number,
+  shift: number,
 ): Stop | null {
   const index = records.last + 1;
   if (offset + RECORD_HEADER_BYTES > end)
@@ -192,7 +205,7 @@ function readRecord(
     const range = `${records.lastTerm}..${batchTerm}`;
     return contradiction(offset, index, `record has term ${term}, not in ${range}`);
   }
-  records.push(offset, length, chain, term);
+  records.push(offset + shift, length, chain, term);
   return null;
 }
 

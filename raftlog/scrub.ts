@@ -1,12 +1,11 @@
 import { crc32c } from './bytes.ts';
 import { RaftLogError, unreadableError } from './errors.ts';
-import type { FileSystem, LogFile } from './file-system.ts';
+import type { FileSystem } from './file-system.ts';
 import {
   BATCH_HEADER_BYTES,
   decodeBatchHead,
   decodeFileHeader,
   FILE_HEADER_BYTES,
-  type FileHeader,
 } from './layout.ts';
 import {
   chainOverHeader,
@@ -15,20 +14,12 @@ import {
   recordBytes,
   recordChain,
 } from './record.ts';
+import type { Segment } from './segments/segments.ts';
 
 const MAX_READ_BYTES = 1 << 20;
 
-/** An open data file. */
-export interface DataFile {
-  readonly path: string;
-  readonly file: LogFile;
-  readonly header: FileHeader;
-  /** End of its last batch. */
-  readonly end: number;
-}
-
 /** Whether a file was neither deleted nor replaced while open. */
-function isInPlace(files: FileSystem, { file, path }: DataFile): boolean {
+export function isInPlace(files: FileSystem, { file, path }: Segment): boolean {
   return file.isAt?.(path) ?? files.exists(path);
 }
 
@@ -37,7 +28,7 @@ export class Scrubber {
   #pass: FileScrub[] = [];
 
   /** `current`: the log's files now. Returns true at the end of a pass. */
-  step(files: FileSystem, current: readonly DataFile[], maxBytes: number): boolean {
+  step(files: FileSystem, current: readonly Segment[], maxBytes: number): boolean {
     if (this.#pass.length === 0) this.#pass = current.map((data) => new FileScrub(data));
     let left = Math.max(1, maxBytes);
     for (let scrub = this.#pass[0]; scrub !== undefined; scrub = this.#pass[0]) {
@@ -52,7 +43,7 @@ export class Scrubber {
 
 /** A cursor in one file. It can rest inside a payload, and never moves past damage. */
 class FileScrub {
-  readonly data: DataFile;
+  readonly data: Segment;
   readonly #end: number;
   #offset = 0;
   #batchEnd: number = FILE_HEADER_BYTES;
@@ -62,7 +53,7 @@ class FileScrub {
   /** The record whose payload is being read. */
   #record: { start: number; end: number; stored: number; crc: number } | null = null;
 
-  constructor(data: DataFile) {
+  constructor(data: Segment) {
     this.data = data;
     this.#end = data.end;
     this.#index = data.header.base.index + 1;

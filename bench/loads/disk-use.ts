@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { logFiles, nodeFiles } from '../../raftlog/index.ts';
 import { batchOf, Pipeline } from '../pipeline.ts';
 import { keyOf } from './steady.ts';
 
@@ -23,7 +24,11 @@ export function directoryBytes(dir: string): number {
 
 /** The log, and its copy while it is compacted. */
 function logBytes(dir: string): number {
-  return fileBytes(path.join(dir, LOG)) + fileBytes(path.join(dir, `${LOG}.new`));
+  const log = path.join(dir, LOG);
+  return [...logFiles(nodeFiles, log).data, `${log}.new`].reduce(
+    (sum, file) => sum + fileBytes(file),
+    0,
+  );
 }
 
 /** The largest log and the largest data directory among some nodes, from now until `stop`. */

@@ -85,6 +85,13 @@ export class GroupCommit {
     return this.#durableEnd;
   }
 
+  /** The lowest index from which a waiting batch truncates; infinite if none does. */
+  get truncatesFrom(): number {
+    let from = Infinity;
+    for (const { truncates, first } of this.#queue) if (truncates) from = Math.min(from, first);
+    return from;
+  }
+
   get failure(): RaftLogError | null {
     return this.#failure;
   }
@@ -171,7 +178,7 @@ export class GroupCommit {
     return this.#queuedEnd - before;
   }
 
-  /** When drained: cuts off everything after the last batch and makes the file durable. */
+  /** When drained or held: cuts off everything after the last batch and makes the file durable. */
   settleFile(done: (error: RaftLogError | null) => void): void {
     const { path } = this.#options;
     try {

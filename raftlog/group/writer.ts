@@ -1,8 +1,7 @@
+import { isNoSpace } from '../errors.ts';
 import type { LogFile } from '../file-system.ts';
 import { GroupEncoder, type QueuedBatch, queuedBytes } from './encoder.ts';
 
-/** Errors of a full disk or an exhausted quota. */
-const NO_SPACE: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
 const NOTHING: Uint8Array = new Uint8Array(0);
 
 /** Result of writing a group. */
@@ -107,7 +106,7 @@ export class GroupWriter {
     try {
       this.#file.write(pieces, this.#end);
     } catch (error) {
-      if (error instanceof Error && 'code' in error && NO_SPACE.includes(error.code)) return error;
+      if (isNoSpace(error)) return error;
       throw error;
     }
     this.#end += bytes;

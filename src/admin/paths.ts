@@ -5,7 +5,6 @@ const DEFAULT_LOG = 'redisraft.db';
 /** A node's files, named as its server names them. */
 export interface NodePaths {
   readonly log: string;
-  readonly index: string;
   readonly snapshot: string;
   /** Held by a server running on these files. */
   readonly lock: string;
@@ -19,5 +18,5 @@ export function nodePaths(dir: string, logFilename: string = DEFAULT_LOG): NodeP
     ? logFilename
     : `${dir.replace(/(.)\/+$/, '$1')}/${logFilename}`;
   const lock = log.replace(/[^/]*$/, '.$&.lock');
-  return { log, index: `${log}.idx`, snapshot: `${log}.image`, lock };
+  return { log, snapshot: `${log}.image`, lock };
 }

@@ -1,8 +1,11 @@
 import {
   createLog,
   type Log,
+  logExists,
+  logFiles,
   openLog,
   RECORD_HEADER_BYTES,
+  removeLog,
   sealRecord,
 } from '../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
@@ -10,7 +13,7 @@ import type { NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
 import { ENTRY_CONFIGURATION, packConfiguration, readTime, TIME_BYTES } from '../replica/entry.ts';
 import { newSecret } from '../replica/links/handshake.ts';
-import { needsNewerRelease } from '../replica/log-version.ts';
+import { needsNewerRelease, SEGMENTS_LEVEL } from '../replica/log-version.ts';
 import { decideStart } from '../replica/snapshot/start-table.ts';
 import { META_KEY, type StoredMeta, unpackMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
@@ -115,9 +118,8 @@ class Recovery {
   async run(dir: string, isSure: boolean): Promise<void> {
     const { to } = this.#plan;
     const { world, out, ask } = this.#tools;
-    for (const path of [to.log, to.snapshot]) {
-      if (world.files.exists(path)) throw new AdminError(`${path} already exists`);
-    }
+    if (logExists(world.files, to.log)) throw new AdminError(`${to.log} already exists`);
+    if (world.files.exists(to.snapshot)) throw new AdminError(`${to.snapshot} already exists`);
     const tooNew = needsNewerRelease(this.#tools.look, this.#plan.from.log);
     if (tooNew !== null) throw new AdminError(tooNew);
     await refuseIfInUse(this.#tools, this.#plan.from);
@@ -137,9 +139,7 @@ class Recovery {
       out(`${dir} holds node ${id} of the new cluster ${this.#clusterId}. Start it:`);
     } finally {
       if (view !== null) await finished((done) => view.close(done));
-      for (const path of [source, `${source}.idx`]) {
-        if (world.files.exists(path)) world.files.remove(path);
-      }
+      removeLog(world.files, source);
       this.#tools.progress('');
     }
   }
@@ -149,7 +149,7 @@ class Recovery {
     const { from } = this.#plan;
     const { world, look, view } = this.#tools;
     if (!world.snapshots.exists(from.snapshot)) {
-      if (!look.exists(from.log)) throw new LookError(`${from.log}: no such file`);
+      if (!logExists(look, from.log)) throw new LookError(`${from.log}: no such file`);
       return null;
     }
     try {
@@ -165,7 +165,7 @@ class Recovery {
   #copyLog(path: string, stored: StoredMeta | null): Log | null {
     const { look, out } = this.#tools;
     const { log } = this.#plan.from;
-    if (!look.exists(log)) {
+    if (!logExists(look, log)) {
       out(`${log} is missing: only the snapshot can be recovered.`);
       return null;
     }
@@ -182,7 +182,17 @@ class Recovery {
 
   #openCopy(path: string): Log {
     const { look, world } = this.#tools;
-    const from = look.open(this.#plan.from.log, { create: false });
+    const { log } = this.#plan.from;
+    removeLog(world.files, path);
+    for (const name of new Set([log, ...logFiles(look, log).data])) {
+      if (look.exists(name)) this.#copyFile(name, path + name.slice(log.length));
+    }
+    return openLog({ ...this.#logOptions, path });
+  }
+
+  #copyFile(source: string, path: string): void {
+    const { look, world } = this.#tools;
+    const from = look.open(source, { create: false });
     const to = world.files.open(path, { create: true });
     to.truncate(0);
     const buffer = Buffer.alloc(READ_BYTES);
@@ -196,7 +206,6 @@ class Recovery {
     from.close();
     to.close();
     this.#tools.progress('');
-    return openLog({ ...this.#logOptions, path });
   }
 
   get #logOptions(): Pick<Parameters<typeof openLog>[0], 'files' | 'fsync' | 'microseconds'> {
@@ -302,6 +311,7 @@ class Recovery {
       ...this.#logOptions,
       path: building,
       replace: true,
+      segmentsFrom: SEGMENTS_LEVEL,
       contentVersion: old?.contentVersion ?? meta?.keyspace.level ?? FIRST_LEVEL,
       base,
       clusterId: this.#clusterId,

@@ -1,4 +1,4 @@
-import { createLog } from '../../raftlog/index.ts';
+import { createLog, logExists, moveLog } from '../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
@@ -7,6 +7,7 @@ import { parseReachable } from '../config/formats.ts';
 import { quoteWord, toByteString } from '../config/words.ts';
 import { nodeIdFromRandom } from '../raft/raft.ts';
 import { newSecret } from '../replica/links/handshake.ts';
+import { SEGMENTS_LEVEL } from '../replica/log-version.ts';
 import type { StoredMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { Address, Files, Random } from '../world/world.ts';
@@ -186,7 +187,9 @@ class Restoring {
     await refuseIfInUse(this.#tools, this.#wanted.paths);
     const { files } = this.#tools.world;
     const { paths, force } = this.#wanted;
-    const there = [paths.log, paths.snapshot].filter((path) => files.exists(path));
+    const there = [paths.log, paths.snapshot].filter((path) =>
+      path === paths.log ? logExists(files, path) : files.exists(path),
+    );
     if (there.length > 0 && !force) {
       const what = `${there.join(' and ')} ${there.length > 1 ? 'are' : 'is'} already present`;
       throw new AdminError(`${what}; --force renames existing files`);
@@ -244,14 +247,14 @@ class Restoring {
 
   #putAside(): void {
     const { files, clock } = this.#tools.world;
-    const { log, index, snapshot } = this.#wanted.paths;
+    const { log, snapshot } = this.#wanted.paths;
     const suffix = `.${clock.wall()}.bak`;
     // The log first: a snapshot without a log belongs to no node.
     for (const path of [log, snapshot]) {
-      if (!files.exists(path)) continue;
-      files.rename(path, `${path}${suffix}`);
+      if (path === log && logExists(files, log)) moveLog(files, log, `${log}${suffix}`);
+      else if (files.exists(path)) files.rename(path, `${path}${suffix}`);
+      else continue;
       this.#tools.out(`${path} was renamed to ${path}${suffix}`);
-      if (path === log && files.exists(index)) files.remove(index);
     }
     files.syncDirectory(folderOf(log));
   }
@@ -265,6 +268,7 @@ class Restoring {
       files,
       path: building,
       replace: true,
+      segmentsFrom: SEGMENTS_LEVEL,
       fsync: true,
       clusterId,
       nodeId: this.#nodeId,
@@ -310,9 +314,7 @@ export function publishLog(files: Files, building: string, path: string): void {
   // It was about the folder's former node, and would keep the new one from serving.
   const quarantine = `${path}.quarantined`;
   if (files.exists(quarantine)) files.remove(quarantine);
-  files.rename(building, path);
-  if (files.exists(`${building}.idx`)) files.rename(`${building}.idx`, `${path}.idx`);
-  files.syncDirectory(folderOf(path));
+  moveLog(files, building, path);
 }
 
 /** Where others will reach the new node. */

@@ -1,4 +1,10 @@
-import { type Inspection, inspectLog, RaftLogError, tornTail } from '../../raftlog/index.ts';
+import {
+  type Inspection,
+  inspectLog,
+  logExists,
+  RaftLogError,
+  tornTail,
+} from '../../raftlog/index.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { LogFound } from '../replica/snapshot/start-table.ts';
 import type { Damage, LogReport } from './report.ts';
@@ -16,7 +22,7 @@ export interface VerifiedLog {
 
 /** Checks every byte of a log; null if there is none. Changes nothing. */
 export function verifyLog(tools: AdminTools, path: string): VerifiedLog | null {
-  if (!tools.look.exists(path)) return null;
+  if (!logExists(tools.look, path)) return null;
   try {
     return inspectLog(tools.look, path, verified);
   } catch (error) {
@@ -27,7 +33,7 @@ export function verifyLog(tools: AdminTools, path: string): VerifiedLog | null {
 function damageOf(file: string, error: unknown): Damage {
   const { offset, index } = error instanceof RaftLogError ? error : { offset: null, index: null };
   return {
-    file,
+    file: error instanceof RaftLogError ? error.file : file,
     ...(offset === null ? {} : { offset }),
     ...(index === null ? {} : { index }),
     what: messageOf(error),
@@ -54,7 +60,7 @@ function verified(inspection: Inspection): VerifiedLog {
       last: table.last,
       term: hardState.term,
       vote: hardState.vote,
-      bytes: found.size,
+      bytes: inspection.bytes,
       recovery: `${found.row.meaning} (${found.row.label})`,
       indexFile: log.index,
     },

@@ -1,6 +1,26 @@
-import { type FileSystem, readHeader } from '../../raftlog/index.ts';
+import { type FileSystem, type LogOptions, readHeader } from '../../raftlog/index.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL, unsupportedLevel } from '../base/feature-level.ts';
 import { VERSION } from '../base/version.ts';
+
+/** The feature level from which on logs are segmented. Older releases cannot read those. */
+export const SEGMENTS_LEVEL = 3;
+const SEGMENTS_PER_LIMIT = 16;
+const MIN_SEGMENT_BYTES: number = 64 * 1024;
+/** A compaction may leave this much garbage, which even a small volume must have room for. */
+const MAX_SEGMENT_BYTES: number = 8 * 1024 * 1024;
+
+/** How a node's log is divided. Follows changes of the setting. */
+export function segmentOptions(settings: {
+  readonly raftLogMaxFileSize: number;
+}): Pick<LogOptions, 'segmentsFrom' | 'segmentBytes'> {
+  return {
+    segmentsFrom: SEGMENTS_LEVEL,
+    segmentBytes: () => {
+      const share = Math.ceil((settings.raftLogMaxFileSize || Infinity) / SEGMENTS_PER_LIMIT);
+      return Math.min(MAX_SEGMENT_BYTES, Math.max(MIN_SEGMENT_BYTES, share));
+    },
+  };
+}
 
 /**
  * Why the log at `path` needs a newer release; null: it does not. To be asked before anything is

@@ -179,6 +179,8 @@ export interface Files {
   rename(from: string, to: string): void;
   remove(path: string): void;
   syncDirectory(path: string): void;
+  /** The same without blocking; never calls back before it returns. */
+  syncDirectoryCallback?(path: string, done: (error: Error | null) => void): void;
 }
 
 export interface File {

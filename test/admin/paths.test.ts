@@ -5,7 +5,6 @@ import { UsageError } from '../../src/admin/tools.ts';
 t.test('the files of a node have the names that its server gives them', async (t) => {
   t.same(nodePaths('/data'), {
     log: '/data/redisraft.db',
-    index: '/data/redisraft.db.idx',
     snapshot: '/data/redisraft.db.image',
     lock: '/data/.redisraft.db.lock',
   });

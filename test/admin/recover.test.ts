@@ -1,6 +1,7 @@
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { nodeFiles, removeLog } from '../../raftlog/index.ts';
 import { admin, folderOf } from '../support/admin-fixture.ts';
 import { eventually, freePort, RealCluster, RealNode } from '../support/real-cluster.ts';
 
@@ -75,7 +76,7 @@ t.test('a snapshot without a log is enough', async (t) => {
   await node.call('SET', 'a', '1');
   await node.call('SAVE');
   await node.stop('SIGTERM');
-  rmSync(path.join(dir, 'redisraft.db'));
+  removeLog(nodeFiles, path.join(dir, 'redisraft.db'));
   const made = path.join(folder, 'new');
   const { status, out } = await admin(['recover', '--from', dir, '--dir', made, '--yes']);
   t.equal(status, 0);

@@ -105,7 +105,10 @@ t.test('a restored folder holds a new cluster of one node with the same data', a
   const start = `balsa-server --dir ${dir} --port 7000 --bind 10.1.2.3 --raft.addr 10.1.2.3:7000\n`;
   t.match(out, start);
   t.match(out, 'RAFT.CLUSTER JOIN 10.1.2.3:7000');
-  t.same(readdirSync(dir).sort(), ['redisraft.db', 'redisraft.db.idx', 'redisraft.db.image']);
+  t.same(
+    readdirSync(dir).sort(),
+    ['', '.0000000000.seg', '.idx', '.image', '.next'].map((end) => `redisraft.db${end}`),
+  );
   const verified = await admin(['verify', '--dir', dir]);
   t.equal(verified.status, 0);
   t.match(verified.out, `digest ${made.digest}`);

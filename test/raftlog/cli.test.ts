@@ -143,7 +143,7 @@ t.test('--help and --version answer on the standard output', async (t) => {
   t.match(run(['--help']), { status: 0, out: /raftlog dump FILE/, error: '' });
   t.match(run(['dump', '--help']), { status: 0, out: /raftlog dump FILE/, error: '' });
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
-  t.match(run(['--version']), { status: 0, out: `raftlog ${version}, format 2\n` });
+  t.match(run(['--version']), { status: 0, out: `raftlog ${version}, format 3\n` });
 });
 
 t.test('looking into a log does not change its files', async (t) => {

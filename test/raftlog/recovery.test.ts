@@ -221,9 +221,9 @@ t.test('a log of another format version is refused as such', async (t) => {
     generation: 0,
     secret: '',
   });
-  header.writeUInt32LE(3, 8);
+  header.writeUInt32LE(4, 8);
   header.writeUInt32LE(crc32c(header, 16, FILE_HEADER_BYTES, crc32c(header, 0, 12, 0)), 12);
   const files = new FaultyFiles();
   files.put(PATH, header);
-  t.throws(() => reopen(files), { code: 'RAFTLOG_VERSION', message: /\(R6\).*version 3/ });
+  t.throws(() => reopen(files), { code: 'RAFTLOG_VERSION', message: /\(R6\).*version 4/ });
 });

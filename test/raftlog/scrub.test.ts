@@ -5,7 +5,10 @@ import { finishNow } from './compaction-fixture.ts';
 import { appendNow, type FixtureOptions, newLog, PATH, reopen, textsOf } from './log-fixture.ts';
 
 const CORRUPT = { code: 'RAFTLOG_CORRUPT' };
-const SHAPES: Record<string, FixtureOptions> = { 'one file': {} };
+const SHAPES: Record<string, FixtureOptions> = {
+  'one file': {},
+  segments: { segmentsFrom: 1, segmentBytes: () => 300 },
+};
 
 function pass(log: Log): number {
   let steps = 1;

@@ -84,6 +84,14 @@ export class FaultyFiles implements FileSystem {
     this.#durableNames = new Map(this.#names);
   }
 
+  syncDirectoryCallback(_path: string, done: (error: Error | null) => void): void {
+    this.change();
+    this.addSync(() => {
+      if (this.failSync === null) this.#durableNames = new Map(this.#names);
+      done(this.failSync);
+    });
+  }
+
   /** Calls back for all waiting syncs, and for those that start meanwhile. */
   completeSyncs(): void {
     while (this.completeOneSync());
@@ -130,6 +138,17 @@ export class FaultyFiles implements FileSystem {
     const next = new FaultyFiles();
     for (const [path, inode] of this.#durableNames) next.put(path, leftOver(path, inode, fate));
     return next;
+  }
+
+  /** Lets some of the created, replaced and removed names reach the disk before their folder's sync. */
+  leakNames(leaks: () => boolean): void {
+    const inodes = new Set([...this.#durableNames.values(), ...this.#names.values()]);
+    for (const inode of [...inodes].filter(leaks)) {
+      for (const [path, old] of this.#durableNames) {
+        if (old === inode && !this.#names.has(path)) this.#durableNames.delete(path);
+      }
+      for (const [path, now] of this.#names) if (now === inode) this.#durableNames.set(path, inode);
+    }
   }
 
   /** The disk after only the process has crashed: no write is lost. */
@@ -196,9 +215,12 @@ class FaultyFile implements LogFile {
     const inode = this.#open();
     // Data written while it runs is not part of it.
     const content = Buffer.from(inode.content);
+    const before = inode.durable;
     this.#files.addSync(() => {
       const failure = this.#files.failSync;
-      if (failure === null) inode.durable = content;
+      // A sync through another descriptor may have stored more meanwhile.
+      if (failure === null)
+        inode.durable = inode.durable === before ? content : Buffer.from(inode.content);
       done(failure);
     });
   }

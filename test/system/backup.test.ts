@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { logFiles, nodeFiles } from '../../raftlog/index.ts';
 import { eventually, freePort, RealCluster, RealNode, ROOT } from '../support/real-cluster.ts';
 import { type Outcome, run } from '../support/redis-tools.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -207,7 +208,10 @@ t.test('folders of nodes are checked', async (t) => {
   const sound = await admin('verify', '--dir', node.dir);
   t.match(sound, { code: 0, error: '' });
   t.match(sound.out, /start: loads the snapshot of entry \d+, applies entries \d+ to \d+ \(S9\)/);
-  const log = path.join(node.dir, 'redisraft.db');
+  const log =
+    logFiles(nodeFiles, path.join(node.dir, 'redisraft.db')).data.find((file) =>
+      readFileSync(file).includes('briefest'),
+    ) ?? '';
   copyFileSync(log, `${log}.kept`);
   const bytes = readFileSync(log);
   const at = bytes.indexOf('briefest');
@@ -215,7 +219,7 @@ t.test('folders of nodes are checked', async (t) => {
   writeFileSync(log, bytes);
   const damaged = await admin('verify', '--dir', node.dir);
   t.match(damaged, { code: 1, error: '' });
-  t.match(damaged.out, /^DAMAGED .*redisraft\.db: .*\(R16\).* at offset \d+, index \d+/m);
+  t.match(damaged.out, /^DAMAGED .*redisraft\.db\.\d+\.seg: .*\(R16\).* at offset \d+, index \d+/m);
   copyFileSync(`${log}.kept`, log);
   rmSync(`${log}.kept`);
   await node.start();

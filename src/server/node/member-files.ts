@@ -1,9 +1,18 @@
-import { type CreateOptions, createLog, type Log, openLog } from '../../../raftlog/index.ts';
+import {
+  type CreateOptions,
+  createLog,
+  type Log,
+  type LogOptions,
+  logExists,
+  moveLog,
+  openLog,
+  removeLog,
+} from '../../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
-import { needsNewerRelease } from '../../replica/log-version.ts';
+import { needsNewerRelease, segmentOptions } from '../../replica/log-version.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import { decideStart, type LogFound } from '../../replica/snapshot/start-table.ts';
 import { SnapshotDisk } from '../../replica/snapshot/store/disk.ts';
@@ -85,13 +94,14 @@ export class NodeFiles {
     return this.#memory;
   }
 
-  get #logOptions(): Pick<CreateOptions, 'files' | 'path' | 'fsync' | 'microseconds' | 'synced'> {
+  get #logOptions(): LogOptions {
     return {
       files: this.#doors.files,
       path: this.path,
       fsync: this.#settings.raftLogFsync && !this.isInMemory,
       microseconds: () => this.#world.clock.microseconds(),
       synced: (microseconds) => this.#events.timings?.synced(microseconds),
+      ...(!this.isInMemory && segmentOptions(this.#settings)),
     };
   }
 
@@ -197,7 +207,7 @@ export class NodeFiles {
 
   #openLog(): Log | null {
     const { files } = this.#doors;
-    if (!files.exists(this.path)) return null;
+    if (!logExists(files, this.path)) return null;
     const log = openLog(this.#logOptions);
     for (const note of log.recovered.notes) this.#logger.warning(note);
     if (log.lastIndex === 0 && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
@@ -205,13 +215,13 @@ export class NodeFiles {
         'RAFT.CLUSTER INIT was interrupted: no cluster was created. Run it again',
       );
       log.abandon();
-      files.remove(this.path);
+      removeLog(files, this.path);
       return null;
     }
     // The node died before it had stored the founding entries, and before it spoke to any peer.
     if (log.lastIndex === 0 && this.markers.reservedId === log.nodeId) {
       log.abandon();
-      files.remove(this.path);
+      removeLog(files, this.path);
       return null;
     }
     const { raftId } = this.#settings;
@@ -238,7 +248,7 @@ export class NodeFiles {
   /** Throws if a new member's files cannot be created. */
   probe(): void {
     const { files } = this.#doors;
-    if (files.exists(this.path)) throw new Error(`${this.path} already exists`);
+    if (logExists(files, this.path)) throw new Error(`${this.path} already exists`);
     const trial = `${this.path}.trial`;
     files.open(trial, { create: true }).close();
     files.remove(trial);
@@ -265,9 +275,7 @@ export class NodeFiles {
   destroy(done: (error: Error | null) => void): void {
     const { files, snapshots } = this.#doors;
     try {
-      for (const path of [this.path, `${this.path}.idx`, `${this.path}.new`])
-        if (files.exists(path)) files.remove(path);
-      files.syncDirectory(this.#folder);
+      removeLog(files, this.path);
     } catch (cause) {
       done(cause instanceof Error ? cause : new Error(String(cause)));
       return;
@@ -280,10 +288,8 @@ export class NodeFiles {
     if (this.isInMemory) return;
     const { files } = this.#world;
     const { path } = this;
-    if (files.exists(path)) files.rename(path, `${path}.${nodeId}.bak`);
-    if (files.exists(`${path}.idx`)) files.remove(`${path}.idx`);
     // The log goes first: a start refuses a log without its snapshot, but not the reverse.
-    files.syncDirectory(this.#folder);
+    if (logExists(files, path)) moveLog(files, path, `${path}.${nodeId}.bak`);
     const snapshot = this.#snapshotPath;
     if (files.exists(snapshot)) files.rename(snapshot, `${snapshot}.${nodeId}.bak`);
     files.syncDirectory(this.#folder);

@@ -1,6 +1,7 @@
 import type { SimNode } from '../sim-cluster.ts';
 import { BY_HAND, CHANGE, compact, FILL, steps } from './crash-dataset.ts';
 import type { Scenario } from './crash-points.ts';
+import { putLog } from './disk-fixture.ts';
 import type { Trial } from './trial.ts';
 
 /** Snapshots are sent in chunks, with only a few under way. */
@@ -9,7 +10,6 @@ const OPTIONS = [
   ...['--raft.snapshot-req-max-size', '60000', '--raft.snapshot-req-max-count', '2'],
 ];
 const OWN_CLUSTER = 'd'.repeat(32);
-const LOG = 'redisraft.db';
 
 function others(trial: Trial): SimNode[] {
   return trial.cluster.nodes.filter((node) => node !== trial.subject);
@@ -158,7 +158,7 @@ function leaveSnapshot(trial: Trial, clusterId: string): void {
   trial.ask(subject, ['SET', 'leftover:2', 'x']);
   compact(trial);
   trial.stop(subject);
-  subject.machine.disk.remove(LOG);
+  putLog(subject, new Map());
   trial.start(subject);
 }
 

@@ -3,7 +3,7 @@ import t from 'tap';
 import { decodeBatchHead } from '../../../raftlog/layout.ts';
 import { recordBytes } from '../../../raftlog/record.ts';
 import type { SimCluster, SimNode } from '../sim-cluster.ts';
-import { askNode, diskCluster, type Lines, LOG_NAME } from './disk-fixture.ts';
+import { askNode, diskCluster, FIRST_SEGMENT, type Lines, LOG_NAME } from './disk-fixture.ts';
 
 const INDEX_NAME = `${LOG_NAME}.idx`;
 const KEYS = 8;
@@ -54,7 +54,7 @@ function stopped(how: 'closed' | 'killed'): Stopped {
     cluster.until('it has stopped', () => node.exitCode !== null);
   }
   node.machine.disk.settle();
-  const layout = layoutOf(node.machine.disk.contents(LOG_NAME) ?? Buffer.alloc(0));
+  const layout = layoutOf(node.machine.disk.contents(FIRST_SEGMENT) ?? Buffer.alloc(0));
   return { cluster, node, lines: lines as Lines[], layout };
 }
 
@@ -108,15 +108,17 @@ function sector(at: (layout: Layout) => number): Damage['where'] {
 const WHOLE = /^8 keys; $/;
 /** Refused: the row, with the offset and the entry. */
 function corrupt(row: string): RegExp {
-  return new RegExp(`^refused: ${LOG_NAME}: [^:]+ \\(${row}\\): .* at offset \\d+, index \\d+`);
+  return new RegExp(
+    `^refused: ${FIRST_SEGMENT}: [^:]+ \\(${row}\\): .* at offset \\d+, index \\d+`,
+  );
 }
 function header(row: string): RegExp {
-  return new RegExp(`^refused: ${LOG_NAME}: [^:]+ \\(${row}\\): \\d+ bytes$`);
+  return new RegExp(`^refused: ${FIRST_SEGMENT}: [^:]+ \\(${row}\\): \\d+ bytes$`);
 }
 /** Nothing vouches for a killed process's last batch: it is truncated, with a warning. */
 function cut(row: string, keys = 7): RegExp {
   return new RegExp(
-    `^${keys} keys; ${LOG_NAME}: cut \\d+ bytes from offset \\d+: [^:]+ \\(${row}\\): .* index \\d+`,
+    `^${keys} keys; ${FIRST_SEGMENT}: cut \\d+ bytes from offset \\d+: [^:]+ \\(${row}\\): .* index \\d+`,
   );
 }
 function mended(from: string, keys = 8): RegExp {
@@ -212,12 +214,12 @@ for (const how of ['closed', 'killed'] as const) {
       const state = stopped(how);
       const { disk } = state.node.machine;
       const [offset, length] = damage.where(state.layout);
-      disk.damage(damage.file ?? LOG_NAME, offset, length, damage.how ?? 'flip');
-      const before = disk.contents(LOG_NAME);
+      disk.damage(damage.file ?? FIRST_SEGMENT, offset, length, damage.how ?? 'flip');
+      const before = disk.contents(FIRST_SEGMENT);
       const found = start(state);
       t.match(found, damage[how], damage.title);
       if (!found.startsWith('refused')) continue;
-      t.strictSame(disk.contents(LOG_NAME), before, `${damage.title}: the file is as it was`);
+      t.strictSame(disk.contents(FIRST_SEGMENT), before, `${damage.title}: the file is as it was`);
       state.node.restart();
       t.throws(() => state.cluster.until('', () => false, 1000), 'no later start is less strict');
     }

@@ -3,6 +3,7 @@ import t from 'tap';
 import { META_KEY } from '../../../src/replica/snapshot/store/meta.ts';
 import type { SnapshotEntry } from '../../../src/world/snapshot-store.ts';
 import { BY_HAND, CHANGE, compact, FILL, save, steps } from './crash-dataset.ts';
+import { copyLog, putLog } from './disk-fixture.ts';
 import { BATCHES, putEntries, storedEntries } from './stored-snapshot.ts';
 import { Trial } from './trial.ts';
 
@@ -14,8 +15,7 @@ interface Stopped {
   readonly trial: Trial;
   /** What clients could read. */
   readonly contents: string;
-  readonly log: Buffer;
-  readonly index: Buffer | null;
+  readonly log: ReadonlyMap<string, Buffer>;
   readonly snapshot: Buffer;
 }
 
@@ -34,9 +34,8 @@ function stopped(prepare: (trial: Trial) => void, options: readonly string[] = B
   return {
     trial,
     contents,
-    log: read('redisraft.db'),
+    log: copyLog(trial.subject),
     snapshot: read(BATCHES),
-    index: disk.contents('redisraft.db.idx'),
   };
 }
 
@@ -56,10 +55,9 @@ function start({ trial, contents }: Stopped): string {
 }
 
 /** Restores the original files. */
-function restore({ trial, log, index, snapshot }: Stopped): void {
+function restore({ trial, log, snapshot }: Stopped): void {
   const { disk } = trial.subject.machine;
-  disk.put('redisraft.db', log);
-  if (index !== null) disk.put('redisraft.db.idx', index);
+  putLog(trial.subject, log);
   disk.put(BATCHES, snapshot);
   trial.watch.forget();
 }

@@ -4,6 +4,7 @@ import type { Outcome, SimClient, Words } from '../sim-client.ts';
 import { SimCluster, type SimNode } from '../sim-cluster.ts';
 
 export const LOG_NAME = 'redisraft.db';
+export const FIRST_SEGMENT = `${LOG_NAME}.0000000000.seg`;
 export const MISCONF: string =
   'MISCONF The Raft log cannot be written: No space left on device. ' +
   'Writes are refused until there is space again.';
@@ -42,6 +43,19 @@ export function diskCluster(
 export function fill(node: SimNode): void {
   const { disk } = node.machine;
   disk.limitSpace(disk.names.used());
+}
+
+/** The files of a node's log, by name. */
+export function copyLog({ machine: { disk } }: SimNode): Map<string, Buffer> {
+  const names = [...disk.names.folder('.', 'list').names.keys()];
+  const own = names.filter((name) => /^redisraft\.db(\.idx|\.next|\.\d+\.seg)?$/.test(name));
+  return new Map(own.map((name) => [name, disk.contents(name) as Buffer]));
+}
+
+/** Replaces a node's log by a copy; an empty one deletes it. */
+export function putLog(node: SimNode, copy: ReadonlyMap<string, Buffer>): void {
+  for (const name of copyLog(node).keys()) node.machine.disk.remove(name);
+  for (const [name, bytes] of copy) node.machine.disk.put(name, bytes);
 }
 
 export function empty(node: SimNode): void {

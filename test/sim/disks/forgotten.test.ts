@@ -1,9 +1,7 @@
 /** Nodes that return with less than they had acknowledged. */
 import t from 'tap';
 import { formed } from '../../support/sent.ts';
-import { LOG_NAME } from './disk-fixture.ts';
-
-const FILES = [LOG_NAME, `${LOG_NAME}.idx`];
+import { copyLog, putLog } from './disk-fixture.ts';
 
 for (const [fsync, outcome] of [
   ['yes', 'it stops, and says why'],
@@ -18,11 +16,11 @@ for (const [fsync, outcome] of [
       const client = cluster.client([leader.address]);
       const { disk } = node.machine;
       disk.settle();
-      const old = FILES.map((path) => disk.contents(path));
+      const old = copyLog(node);
       for (let i = 0; i < 20; i++) cluster.ask(client, ['SET', `k${i}`, 'v']);
       simulation.run(simulation.now + 500);
       node.crash('kill');
-      for (const [i, path] of FILES.entries()) disk.put(path, old[i] ?? Buffer.alloc(0));
+      putLog(node, old);
       node.restart();
       simulation.run(simulation.now + 500);
       // Later writes would reveal it, but there are none.

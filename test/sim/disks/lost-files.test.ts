@@ -2,7 +2,7 @@
 import t from 'tap';
 import { NodeConsole, oneNode } from '../../support/node-console.ts';
 import type { SimCluster, SimNode } from '../sim-cluster.ts';
-import { LOG_NAME } from './disk-fixture.ts';
+import { copyLog, putLog } from './disk-fixture.ts';
 import { BATCHES } from './stored-snapshot.ts';
 
 /** Restarts a node after a power cut, with only what is on the disk. */
@@ -41,8 +41,7 @@ t.test('SAVE notices it at once', async (t) => {
 t.test('a log in whose place there is another one is written anew', async (t) => {
   const { simulation, leader, node, cluster } = oneNode(4);
   node.fill();
-  const { disk } = leader.machine;
-  disk.put(LOG_NAME, disk.contents(LOG_NAME) ?? Buffer.alloc(0));
+  putLog(leader, copyLog(leader));
   node.ask('SET later v');
   simulation.run(simulation.now + 10_000);
   node.ask('SET last v');
@@ -54,8 +53,8 @@ t.test('a log that is gone is written anew', async (t) => {
   const { simulation, leader, node, cluster } = oneNode(3);
   node.fill();
   const before = node.ask('DBSIZE');
-  leader.machine.disk.remove(LOG_NAME);
-  simulation.run(simulation.now + 5000);
+  putLog(leader, new Map());
+  simulation.run(simulation.now + 10_000);
   t.equal(node.ask('SET later v'), 'OK');
   const next = startedAgain(cluster, leader);
   t.equal(Number(next.ask('DBSIZE')), Number(before) + 1);

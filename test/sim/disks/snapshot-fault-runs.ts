@@ -90,7 +90,7 @@ export const WITH_ENTRIES: FaultRun = {
     trial.step(['SET', 'afterwards', '1']);
     trial.askUntil(trial.subject, ['SAVE'], /^OK$/);
   },
-  ends: /^the log cannot be written: redisraft\.db: |^redisraft\.db.*EIO/,
+  ends: /^the log cannot be written: redisraft\.db(\.\d+\.seg)?: |^redisraft\.db.*EIO/,
 };
 
 export const START: FaultRun = {

@@ -2,7 +2,7 @@
 import t from 'tap';
 import { asTerm } from '../../../src/base/ids.ts';
 import { compact, FILL, save, steps } from './crash-dataset.ts';
-import { LOG_NAME } from './disk-fixture.ts';
+import { copyLog, FIRST_SEGMENT, LOG_NAME } from './disk-fixture.ts';
 import { BATCHES, changeMeta, metaOf } from './stored-snapshot.ts';
 import { Trial } from './trial.ts';
 
@@ -27,12 +27,13 @@ function stop(trial: Trial): Files {
   trial.stop(trial.subject);
   const { disk } = trial.subject.machine;
   disk.settle();
-  return new Map([LOG_NAME, INDEX, BATCHES].map((path) => [path, disk.contents(path)]));
+  return new Map([...copyLog(trial.subject), [BATCHES, disk.contents(BATCHES)]]);
 }
 
 function put(trial: Trial, files: Files, paths: readonly string[]): void {
   const { disk } = trial.subject.machine;
-  for (const path of paths) {
+  const names = paths.includes(LOG_NAME) ? [...copyLog(trial.subject).keys(), ...files.keys()] : [];
+  for (const path of [...paths, ...names.filter((name) => name.endsWith('.seg'))]) {
     const bytes = files.get(path) ?? null;
     if (bytes !== null) disk.put(path, bytes);
     else if (disk.contents(path) !== null) disk.remove(path);
@@ -209,6 +210,6 @@ t.test('a damaged log is refused, whatever the snapshot has', async (t) => {
   save(trial);
   trial.step(['SET', 'behind', '1']);
   stop(trial);
-  trial.subject.machine.disk.damage(LOG_NAME, 300, 1);
-  t.match(start(trial), /^redisraft\.db: .* at offset \d+/);
+  trial.subject.machine.disk.damage(FIRST_SEGMENT, 300, 1);
+  t.match(start(trial), /^redisraft\.db\.0+\.seg: .* at offset \d+/);
 });

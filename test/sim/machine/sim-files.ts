@@ -89,6 +89,21 @@ export class SimFiles implements Files {
     });
   }
 
+  syncDirectoryCallback(path: string, done: (error: Error | null) => void): void {
+    this.#process.enter(0);
+    const folder = this.#disk.names.folder(path, 'sync');
+    const end = new SyncEnd(() => {
+      if (!this.#process.alive) return;
+      const fault = this.#disk.dueFault('sync-directory', path);
+      if (fault === null && !this.#disk.isLie('sync-directory', path))
+        this.#disk.names.sync(folder);
+      const error = fault === null ? null : new SimSystemError(fault.code, `sync '${path}'`);
+      this.#process.tell('synced', error?.code ?? path, () => done(error));
+    });
+    this.change('sync-directory', path, () => {});
+    this.#process.kernel.schedule(end, this.#process.localNow() + this.#disk.syncTime());
+  }
+
   /** Every change of the disk goes through here: it is traced, and may be the one to crash in. */
   change(what: string, path: string, apply: () => void): void {
     const doom = this.#disk.beginOperation();

@@ -132,12 +132,11 @@ function carelessAside(files: Files): Files {
     makeDirectory: (path) => files.makeDirectory(path),
     remove: (path) => files.remove(path),
     rename: (from, to) => {
-      isAside = to.endsWith('.bak');
+      isAside = to.includes('.bak');
       files.rename(from, to);
     },
     syncDirectory: (path) => {
       if (!isAside) files.syncDirectory(path);
-      isAside = false;
     },
   };
 }
@@ -173,7 +172,11 @@ const PLANTED: readonly Planted[] = [
     plant: lies('.image/batches'),
   },
   { title: 'folders are not synced', in: CHECKPOINTS, plant: lies('', 'sync-directory') },
-  { title: 'the log that was cut is not synced', in: CHECKPOINTS, plant: lies('redisraft.db.new') },
+  {
+    title: 'the header of a new segment is not synced',
+    in: CHECKPOINTS,
+    plant: lies('redisraft.db.next'),
+  },
   {
     title: 'the log is cut before the snapshot is durable',
     in: CHECKPOINTS,

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { logFiles } from '../../../raftlog/index.ts';
 import { witnessesOf } from '../../../src/raft/configuration.ts';
 import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
@@ -101,7 +102,10 @@ t.test('damaged files stop the witness, not its host, and a new one takes its pl
   const before = witnessIds(made);
   host.crash('kill');
   host.machine.restart();
-  const file = host.machine.world.files.open(`${FOLDER}/${ID}.db`, { create: false });
+  const file = host.machine.world.files.open(
+    logFiles(host.machine.world.files, `${FOLDER}/${ID}.db`).data[0] ?? '',
+    { create: false },
+  );
   file.write([Buffer.alloc(64, 'x')], 0);
   file.close();
   host.boot();

@@ -20,7 +20,10 @@ const SYNC_BYTES: number = 1024 * 1024;
 /** Both of these are so many times as large while writers wait, or are about to. */
 const HURRY = 16;
 
-/** Drops entries from the log that are in the newest snapshot. */
+/**
+ * Drops entries from the log that are in the newest snapshot. A single-file log is copied in slices; a
+ * segmented one has nothing to copy, and is done after the first step.
+ */
 export class LogCut {
   readonly #setup: Omit<
     CheckpointSetup,

@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import { SimInode } from '../../machine/sim-inode.ts';
 import type { SimNode } from '../../sim-cluster.ts';
 
@@ -8,8 +9,14 @@ export const LEAST_LIMIT = 1_000_000;
 export function logBytes(node: SimNode): number {
   const log = node.machine.running ? node.server?.node.member?.store.log : undefined;
   if (log === undefined) return 0;
-  const copy = node.machine.disk.names.node(`${log.path}.new`);
-  return log.bytes + (copy instanceof SimInode ? copy.size : 0);
+  const { names } = node.machine.disk.names.folder(dirname(log.path), 'list');
+  const prefix = basename(log.path);
+  let bytes = log.isSegmented ? log.waitingBytes : log.bytes;
+  for (const [name, file] of names) {
+    const counts = name.startsWith(prefix) && /^\.(new|\d+\.seg)$/.test(name.slice(prefix.length));
+    if (counts && file instanceof SimInode) bytes += file.size;
+  }
+  return bytes;
 }
 
 /** How a node's log breaks the bound of docs/persistence.md; null: it does not. */
