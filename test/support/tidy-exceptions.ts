@@ -43,6 +43,7 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/raftlog/full-disk-runs.test.ts',
   'test/raftlog/full-disk.test.ts',
   'test/raftlog/power-cut.test.ts',
+  'test/raftlog/segments/crashes.test.ts',
   'test/resp/fuzz.test.ts',
   'test/server/hostile-input.test.ts',
   'test/support/suite.test.ts',
