@@ -48,7 +48,7 @@ async function copyRecords(
     for (;;) {
       const entries = await given<readonly SnapshotEntry[]>((done) => scan.next(done));
       if (entries.length === 0) return;
-      const batch = disk.store?.batch();
+      const batch = disk.store?.batch(made.meta.keyspace.level);
       for (const { key, value } of entries) {
         batch?.put(withGeneration(key, made.generation), value);
         bytes += value.length;

@@ -56,3 +56,31 @@ function codeOf(error: unknown): string {
   if (error.message.includes('No such file or directory')) return 'CORRUPT';
   return SYSTEM_TEXTS.find(([text]) => error.message.includes(text))?.[1] ?? '';
 }
+
+export function damagedStore(folder: string, what: string): SnapshotStoreError {
+  return new SnapshotStoreError('CORRUPT', `the snapshot store in ${folder} is damaged: ${what}`);
+}
+
+export function isDiskFull(error: Error): boolean {
+  return 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
+}
+
+/** Whether the files are at fault, so that trying again will not help. */
+export function isDamage(error: Error): boolean {
+  return 'code' in error && error.code === 'CORRUPT';
+}
+
+/**
+ * Reports how a promise ended. The callback runs outside of all promises, so that an exception in
+ * it ends the process as it does elsewhere, instead of becoming a rejection.
+ */
+export function settle<T>(
+  path: string,
+  promise: Promise<T>,
+  done: (error: Error | null, value: T | null) => void,
+): void {
+  promise.then(
+    (value) => queueMicrotask(() => done(null, value)),
+    (error: unknown) => queueMicrotask(() => done(snapshotStoreError(path, error), null)),
+  );
+}

@@ -1,11 +1,11 @@
 import { readdirSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
-import { SnapshotStoreError } from './level-errors.ts';
+import { damagedStore } from './level-errors.ts';
 import { LogCheck } from './level-log.ts';
 
 /** Names of data files. LevelDB has other files before it has ever stored anything. */
-const DATA_FILE = /^\d+\.(log|ldb|sst)$/;
+const DATA_FILE = /^\d+\.(log|ldb|sst|blob)$/;
 
 /** Whether a LevelDB was ever opened in this folder. */
 export function holdsLevel(folder: string): boolean {
@@ -23,7 +23,7 @@ export async function checkLevel(folder: string): Promise<void> {
   const data = names.filter((name) => DATA_FILE.test(name));
   // LevelDB would start afresh, and take some of the old files for its own.
   if (!names.includes('CURRENT') && data.length > 0) {
-    throw damaged(folder, `the file CURRENT is missing, but ${data[0]} is there`);
+    throw damagedStore(folder, `the file CURRENT is missing, but ${data[0]} is there`);
   }
   const logs = data.filter((name) => name.endsWith('.log'));
   const check = new LogCheck();
@@ -31,7 +31,7 @@ export async function checkLevel(folder: string): Promise<void> {
     const bytes = await unlessMissing(fs.readFile(path.join(folder, name)));
     const lost = bytes === null ? null : check.add(name, bytes);
     if (lost !== null) {
-      throw damaged(
+      throw damagedStore(
         folder,
         `${lost.name} cannot be read at byte ${lost.offset}, and later changes follow`,
       );
@@ -67,7 +67,7 @@ function doomedName(folder: string): string {
   return `${folder}.deleted`;
 }
 
-async function syncFolder(folder: string): Promise<void> {
+export async function syncFolder(folder: string): Promise<void> {
   const handle = await fs.open(folder, 'r');
   try {
     await handle.sync();
@@ -87,8 +87,4 @@ async function unlessMissing<T>(promise: Promise<T>): Promise<T | null> {
 
 function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';
-}
-
-function damaged(folder: string, what: string): SnapshotStoreError {
-  return new SnapshotStoreError('CORRUPT', `the snapshot store in ${folder} is damaged: ${what}`);
 }

@@ -5,8 +5,8 @@ import { messageOf } from '../base/message-of.ts';
 import { RealSnapshotStores } from './real-snapshot-store.ts';
 import type { SnapshotStore } from './snapshot-store.ts';
 
-/** LevelDB never changes these files; the others are small. */
-const TABLE = /\.(ldb|sst)$/;
+/** A store never changes the tables and blob files that it finds; the others are small. */
+const TABLE = /\.(ldb|sst|blob)$/;
 const LOCK = 'LOCK';
 /** For people, rewritten at every start. */
 const NOTES: readonly string[] = ['LOG', 'LOG.old'];

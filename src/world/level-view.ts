@@ -1,6 +1,6 @@
 import type { ClassicLevel, Iterator as LevelIterator } from 'classic-level';
 import { assert } from '../base/assert.ts';
-import type { SnapshotEntry, StoreView } from './snapshot-store.ts';
+import { behind, Entry, type SnapshotEntry, type StoreView } from './snapshot-store.ts';
 import type { RecordQuery } from './sorted-records.ts';
 
 type Database = ClassicLevel<Buffer, Buffer>;
@@ -12,28 +12,12 @@ const LARGEST_FETCH = 4096;
 /** Maximum bytes per fetch: LevelDB takes a 32-bit number. */
 const MOST_BYTES = 2 ** 31;
 
-const LAST_BYTE: Buffer = Buffer.alloc(1);
-
 /** A scan that stopped in the middle of its range, kept for a read that continues there. */
 interface OpenScan {
   readonly scan: Scan;
   readonly next: Buffer;
   readonly to: Buffer;
   readonly maxBytes: number;
-}
-
-/**
- * Not a literal: V8 would see these survive a collection and put all later ones among the old objects,
- * where they keep their buffers until the whole heap is collected.
- */
-class Entry implements SnapshotEntry {
-  readonly key: Buffer;
-  readonly value: Buffer;
-
-  constructor(key: Buffer, value: Buffer) {
-    this.key = key;
-    this.value = value;
-  }
 }
 
 type ReadDone = (error: Error | null, entries: readonly SnapshotEntry[]) => void;
@@ -88,7 +72,7 @@ export class LevelView implements StoreView {
       leave(scan.close());
     } else {
       const { to, maxBytes } = query;
-      this.#keep({ scan, next: Buffer.concat([last.key, LAST_BYTE]), to, maxBytes });
+      this.#keep({ scan, next: behind(last.key), to, maxBytes });
     }
     return entries;
   }

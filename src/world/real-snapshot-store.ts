@@ -3,8 +3,10 @@ import { promisify } from 'node:util';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { assert } from '../base/assert.ts';
+import { realBlobIo } from './blobs/real-io.ts';
+import { BlobStores } from './blobs/stores.ts';
 import { LevelBatches, type NativeBatch } from './level-batches.ts';
-import { snapshotStoreError } from './level-errors.ts';
+import { settle } from './level-errors.ts';
 import { Inventory } from './level-files/inventory.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
@@ -57,7 +59,7 @@ const SIZE_SHARE = 100;
  * changes, and that all files are there, but not the checksums of table blocks: callers must be
  * able to recognize what they stored.
  */
-export class RealSnapshotStores implements SnapshotStores {
+class LevelStores implements SnapshotStores {
   open(path: string, done: (error: Error | null, store: SnapshotStore | null) => void): void {
     settle(path, openStore(path), done);
   }
@@ -68,6 +70,19 @@ export class RealSnapshotStores implements SnapshotStores {
 
   destroy(path: string, done: (error: Error | null) => void): void {
     settle(path, removeFolder(path), done);
+  }
+}
+
+/**
+ * Smaller values gain nothing from blob files. Small files often lose all their values, and so need no
+ * compaction; and compacting one needs little free space.
+ */
+const BLOB_SIZES = { minBytes: 16 * 1024, fileBytes: 4 * 1024 * 1024 } as const;
+
+/** The snapshots of this machine: LevelDB, and blob files in its folder. */
+export class RealSnapshotStores extends BlobStores {
+  constructor() {
+    super({ indexes: new LevelStores(), io: realBlobIo, later: setImmediate, ...BLOB_SIZES });
   }
 }
 
@@ -289,19 +304,4 @@ class RealSnapshotBatch implements SnapshotBatch {
     this.#written = true;
     this.#write({ batch: this.#batch, bytes: this.#bytes, done });
   }
-}
-
-/**
- * Reports how a promise ended. The callback runs outside of all promises, so that an exception in
- * it ends the process as it does elsewhere, instead of becoming a rejection.
- */
-function settle<T>(
-  path: string,
-  promise: Promise<T>,
-  done: (error: Error | null, value: T | null) => void,
-): void {
-  promise.then(
-    (value) => queueMicrotask(() => done(null, value)),
-    (error: unknown) => queueMicrotask(() => done(snapshotStoreError(path, error), null)),
-  );
 }

@@ -1,6 +1,9 @@
+import type { FeatureLevel } from '../base/feature-level.ts';
+
 /**
  * Ordered keys and values on disk, for snapshots of the dataset: LevelDB on a real machine, a file
  * in the simulator, memory where nothing must be kept. Keys are compared byte by byte.
+ * Those that begin with four bytes 0xff are reserved.
  */
 export interface SnapshotStores {
   /**
@@ -15,11 +18,14 @@ export interface SnapshotStores {
 }
 
 export interface SnapshotStore {
-  /** A new set of changes that take effect together. */
-  batch(): SnapshotBatch;
+  /**
+   * A new set of changes that take effect together. They use only formats that `level` has (default:
+   * the first).
+   */
+  batch(level?: FeatureLevel): SnapshotBatch;
   /** `value` is null if there is no such key. */
   get(key: Buffer, done: (error: Error | null, value: Buffer | null) => void): void;
-  /** The current content, unaffected by later writes. Must be closed. */
+  /** The current content, unaffected by later writes. Until it is closed, it keeps that content on disk. */
   view(): StoreView;
   /** Approximate bytes on disk; as of a while ago, unless `isFresh`. */
   size(options?: { readonly isFresh: boolean }): number;
@@ -28,7 +34,7 @@ export interface SnapshotStore {
   /** Whether it has gathered files that only reopening removes, and no view is open. */
   needsReopening?(): boolean;
   /** Frees the disk space of what was deleted in this range. */
-  reclaim(range: SnapshotRange, done: (error: Error | null) => void): void;
+  reclaim(range: ReclaimRange, done: (error: Error | null) => void): void;
   /** After this, only `done` is called back. */
   close(done: (error: Error | null) => void): void;
 }
@@ -54,9 +60,35 @@ export interface SnapshotRange {
   readonly to: Buffer;
 }
 
+export interface ReclaimRange extends SnapshotRange {
+  /** Disk space is short: free even what takes much copying. */
+  readonly isThorough?: boolean;
+}
+
 export interface SnapshotEntry {
   readonly key: Buffer;
   readonly value: Buffer;
+}
+
+/**
+ * Not a literal: V8 would see these survive a collection and put all later ones among the old objects,
+ * where they keep their buffers until the whole heap is collected.
+ */
+export class Entry implements SnapshotEntry {
+  readonly key: Buffer;
+  readonly value: Buffer;
+
+  constructor(key: Buffer, value: Buffer) {
+    this.key = key;
+    this.value = value;
+  }
+}
+
+const LAST_BYTE: Buffer = Buffer.alloc(1);
+
+/** The first key after `key`. */
+export function behind(key: Buffer): Buffer {
+  return Buffer.concat([key, LAST_BYTE]);
 }
 
 export interface StoreView {
@@ -69,6 +101,8 @@ export interface StoreView {
       readonly limit: number;
       readonly maxBytes: number;
       readonly reverse?: boolean;
+      /** The values may be anything. Blob files are not read, so their damage is no error. */
+      readonly keysOnly?: boolean;
     },
     done: (error: Error | null, entries: readonly SnapshotEntry[]) => void,
   ): void;

@@ -146,6 +146,23 @@ t.test('damage in a table is named with its file and offset', async (t) => {
   t.ok(damages[0].offset <= 9000 && damages[0].offset > 0);
 });
 
+t.test('a flipped, cut or missing blob file is named, and an orphan is left alone', async (t) => {
+  for (const [what, spoil] of [
+    ['does not match its checksum', (file: string) => writeFileSync(file, '????', { flag: 'r+' })],
+    ['is cut short', (file: string) => writeFileSync(file, readFileSync(file).subarray(0, -1))],
+    ['is missing', (file: string) => rmSync(file)],
+  ] as const) {
+    const { dir, snapshot } = copy(`blob ${what}`);
+    spoil(path.join(snapshot, '000001.blob'));
+    writeFileSync(path.join(snapshot, '000009.blob'), 'orphan');
+    const before = contents(dir);
+    const { status, out } = await admin(['verify', '--dir', dir]);
+    t.equal(status, 1);
+    t.match(out, new RegExp(`^DAMAGED ${snapshot}.* 000001.blob ${what}$`, 'm'));
+    t.same(contents(dir), before);
+  }
+});
+
 t.test('files of a snapshot that are missing or unreadable are named', async (t) => {
   for (const [name, spoil] of [
     ['CURRENT', (snapshot: string) => rmSync(path.join(snapshot, 'CURRENT'))],

@@ -102,7 +102,13 @@ async function checkpoint(
   const { keyspace } = harness;
   let begun: ReturnType<typeof keyspace.beginSnapshot> | null = null;
   await finished((done) => {
-    const writer = new CheckpointWriter({ world, disk, isQuiet: () => true, done });
+    const writer = new CheckpointWriter({
+      world,
+      disk,
+      level: keyspace.level,
+      isQuiet: () => true,
+      done,
+    });
     begun = keyspace.beginSnapshot(writer);
     writer.start(begun.writing, 0);
   });

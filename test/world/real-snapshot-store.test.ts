@@ -30,6 +30,7 @@ function driver(t: Tap): Driver {
 }
 
 testSnapshotStores(driver);
+testSnapshotStores((t) => ({ ...driver(t), folder: path.join(t.testdirName, 'blobs'), level: 3 }));
 
 /** The error with which opening fails. */
 async function openError(at: Driver): Promise<Error | null> {

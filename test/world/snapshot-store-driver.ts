@@ -13,6 +13,8 @@ export interface Driver {
   readonly stores: SnapshotStores;
   /** An empty folder. */
   readonly folder: string;
+  /** The feature level of what {@link write} writes. */
+  readonly level?: number;
   /** Lets time pass until this holds. */
   wait(until: () => boolean): Promise<void>;
 }
@@ -73,8 +75,9 @@ export function writeLater(
   store: SnapshotStore,
   changes: Changes,
   done: (error: Error | null) => void,
+  level?: number,
 ): void {
-  const batch = store.batch();
+  const batch = store.batch(level);
   for (const [key, value] of Object.entries(changes)) {
     if (value === null) batch.delete(bytes(key));
     else batch.put(bytes(key), bytes(value));
@@ -83,7 +86,9 @@ export function writeLater(
 }
 
 export function write(driver: Driver, store: SnapshotStore, changes: Changes): Promise<unknown> {
-  return good(driver, (done) => writeLater(store, changes, (error) => done(error, null)));
+  return good(driver, (done) =>
+    writeLater(store, changes, (error) => done(error, null), driver.level),
+  );
 }
 
 export async function get(

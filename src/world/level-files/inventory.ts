@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { blobNumber } from '../blobs/io.ts';
 import { Manifest } from './manifest.ts';
 
 /** Bytes that the manifest and LOG may take: so many, and so many more for each table. */
@@ -22,11 +23,11 @@ export class Inventory {
     this.#update();
   }
 
-  /** Total bytes of the files, which may come and go meanwhile. 0 if they cannot be read. */
+  /** Total bytes of LevelDB's files, which may come and go meanwhile. 0 if they cannot be read. */
   size(): number {
     try {
       const tables = this.#update();
-      const names = fs.readdirSync(this.#folder);
+      const names = fs.readdirSync(this.#folder).filter((name) => blobNumber(name) === null);
       return names.reduce((sum, name) => sum + (tables.get(name) ?? this.#sizeOf(name)), 0);
     } catch {
       return 0;

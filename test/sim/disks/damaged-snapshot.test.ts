@@ -4,7 +4,7 @@ import { META_KEY } from '../../../src/replica/snapshot/store/meta.ts';
 import type { SnapshotEntry } from '../../../src/world/snapshot-store.ts';
 import { BY_HAND, CHANGE, compact, FILL, save, steps } from './crash-dataset.ts';
 import { copyLog, putLog } from './disk-fixture.ts';
-import { BATCHES, putEntries, storedEntries } from './stored-snapshot.ts';
+import { BATCHES, putEntries, SNAPSHOT, storedEntries } from './stored-snapshot.ts';
 import { Trial } from './trial.ts';
 
 const REFUSED = /^the snapshot in redisraft\.db\.image cannot be (used|loaded): /;
@@ -17,6 +17,7 @@ interface Stopped {
   readonly contents: string;
   readonly log: ReadonlyMap<string, Buffer>;
   readonly snapshot: Buffer;
+  readonly blobs: ReadonlyMap<string, Buffer>;
 }
 
 /** A stopped node with a snapshot and some later entries. */
@@ -36,6 +37,11 @@ function stopped(prepare: (trial: Trial) => void, options: readonly string[] = B
     contents,
     log: copyLog(trial.subject),
     snapshot: read(BATCHES),
+    blobs: new Map(
+      [...disk.names.folder(SNAPSHOT, 'list').names.keys()]
+        .filter((name) => name.endsWith('.blob'))
+        .map((name) => [`${SNAPSHOT}/${name}`, read(`${SNAPSHOT}/${name}`)]),
+    ),
   };
 }
 
@@ -55,10 +61,11 @@ function start({ trial, contents }: Stopped): string {
 }
 
 /** Restores the original files. */
-function restore({ trial, log, snapshot }: Stopped): void {
+function restore({ trial, log, snapshot, blobs }: Stopped): void {
   const { disk } = trial.subject.machine;
   putLog(trial.subject, log);
   disk.put(BATCHES, snapshot);
+  for (const [path, bytes] of blobs) disk.put(path, bytes);
   trial.watch.forget();
 }
 
@@ -203,4 +210,15 @@ t.test('flipped bits in the file of the store', async (t) => {
     const state = stopped(prepare);
     tell(t, state, fileFlips(state, Math.ceil(state.snapshot.length / 60)));
   }
+});
+
+t.test('blob files that are flipped, cut or gone', async (t) => {
+  const state = stopped(severalSnapshots);
+  const { disk } = state.trial.subject.machine;
+  const damages = [...state.blobs].flatMap(([path, bytes]) => [
+    { title: `${path} is flipped`, spoil: () => disk.damage(path, bytes.length >> 1, 1) },
+    { title: `${path} is cut`, spoil: () => disk.put(path, bytes.subarray(0, -1)) },
+    { title: `${path} is gone`, spoil: () => disk.remove(path) },
+  ]);
+  tell(t, state, damages);
 });

@@ -9,7 +9,7 @@ import type { SimDisk } from '../machine/sim-disk.ts';
 import { decodeBatches, encodeBatch } from '../machine/sim-snapshot-format.ts';
 import { LOG_NAME } from './disk-fixture.ts';
 
-const SNAPSHOT: string = `${LOG_NAME}.image`;
+export const SNAPSHOT: string = `${LOG_NAME}.image`;
 export const BATCHES: string = `${SNAPSHOT}/batches`;
 
 /** Everything in the snapshot store on a disk, in order. */

@@ -1,4 +1,5 @@
 import { assert } from '../../../src/base/assert.ts';
+import { BlobStores } from '../../../src/world/blobs/stores.ts';
 import { CollectedBatch, MemoryView } from '../../../src/world/memory-snapshot-store.ts';
 import type {
   SnapshotBatch,
@@ -9,6 +10,7 @@ import type {
 } from '../../../src/world/snapshot-store.ts';
 import type { RecordChange, SortedRecords } from '../../../src/world/sorted-records.ts';
 import type { Files } from '../../../src/world/world.ts';
+import { SimBlobIo } from './blobs/sim-blob-io.ts';
 import { SimEvent } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
 import { type Delay, drawDelay, SimSystemError } from './sim-options.ts';
@@ -29,6 +31,9 @@ const REWRITE_SIZE = 8 * 1024;
 const BATCHES_PER_OPENING = 25;
 const REWRITE_FACTOR = 4;
 
+/** Far less than in a real store, so that the small datasets of simulations have several blob files. */
+const BLOB_SIZES = { minBytes: 1024, fileBytes: 32 * 1024 } as const;
+
 export interface SimSnapshotParts {
   readonly disk: SimDisk;
   readonly files: Files;
@@ -36,7 +41,16 @@ export interface SimSnapshotParts {
 }
 
 /** Snapshots on the disk of a simulated machine, as one process sees them. */
-export class SimSnapshotStores implements SnapshotStores {
+export class SimSnapshotStores extends BlobStores {
+  constructor(parts: SimSnapshotParts) {
+    const soon = (callback: () => void): void => later(parts, 'blobs', callback);
+    const io = new SimBlobIo(parts.files, soon);
+    super({ indexes: new SimIndexes(parts), io, later: soon, ...BLOB_SIZES });
+  }
+}
+
+/** What stands in for LevelDB. */
+class SimIndexes implements SnapshotStores {
   readonly #parts: SimSnapshotParts;
   readonly #open: Set<string> = new Set();
 
@@ -87,7 +101,9 @@ export class SimSnapshotStores implements SnapshotStores {
       for (const name of [batchesName(path), temporaryName(path)]) {
         if (files.exists(name)) files.remove(name);
       }
-      if (files.exists(path)) files.syncDirectory(path);
+      if (!files.exists(path)) return;
+      files.syncDirectory(path);
+      for (const name of files.list(path)) files.remove(`${path}/${name}`);
     });
     later(this.#parts, `destroy ${path}`, () => done(error));
   }

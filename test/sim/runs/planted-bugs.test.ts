@@ -55,7 +55,7 @@ function changedStore(
   change: (batch: SnapshotBatch) => SnapshotBatch,
 ): SnapshotStore {
   return {
-    batch: () => change(store.batch()),
+    batch: (level) => change(store.batch(level)),
     get: (key, done) => store.get(key, done),
     view: () => store.view(),
     size: () => store.size(),

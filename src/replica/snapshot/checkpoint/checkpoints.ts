@@ -262,6 +262,7 @@ export class Checkpoints {
     const writer = new CheckpointWriter({
       world,
       disk,
+      level: keyspace.level,
       urgency: () => (bound.urgency === 'none' && isShrunk ? 'some' : bound.urgency),
       isQuiet: () => this.#isQuiet(),
       advanced: () => bound.urgency === 'all' && this.#setup.touch(),

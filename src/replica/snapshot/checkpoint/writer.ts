@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../../../base/feature-level.ts';
 import type {
   RecordPlace,
   RecordSink,
@@ -46,6 +47,7 @@ const MAX_BATCHES = 2;
 export class CheckpointWriter implements RecordSink {
   readonly #world: World;
   readonly #disk: SnapshotDisk;
+  readonly #level: FeatureLevel | undefined;
   readonly #isQuiet: () => boolean;
   readonly #urgency: () => Urgency;
   readonly #advanced: (() => void) | undefined;
@@ -68,6 +70,8 @@ export class CheckpointWriter implements RecordSink {
   constructor(setup: {
     readonly world: World;
     readonly disk: SnapshotDisk;
+    /** That of the snapshot. Absent: the first. */
+    readonly level?: FeatureLevel;
     /** Whether there were no writes since the last call. */
     readonly isQuiet: () => boolean;
     readonly urgency?: () => Urgency;
@@ -77,6 +81,7 @@ export class CheckpointWriter implements RecordSink {
   }) {
     this.#world = setup.world;
     this.#disk = setup.disk;
+    this.#level = setup.level;
     this.#isQuiet = setup.isQuiet;
     this.#urgency = setup.urgency ?? (() => 'none');
     this.#advanced = setup.advanced;
@@ -90,7 +95,7 @@ export class CheckpointWriter implements RecordSink {
 
   put(place: RecordPlace, payload: Buffer): number {
     const { generation } = this.#disk;
-    this.#batch ??= this.#disk.store?.batch() ?? null;
+    this.#batch ??= this.#disk.store?.batch(this.#level) ?? null;
     const batch = this.#batch;
     let pieces = 0;
     const put = (key: Buffer, value: Buffer): void => {
@@ -105,7 +110,7 @@ export class CheckpointWriter implements RecordSink {
   }
 
   tombstone(place: RecordPlace): void {
-    this.#batch ??= this.#disk.store?.batch() ?? null;
+    this.#batch ??= this.#disk.store?.batch(this.#level) ?? null;
     const { key, value } = tombstone(this.#disk.generation, place);
     this.#batch?.put(key, value);
     this.#batchBytes += key.length + value.length;

@@ -165,7 +165,8 @@ export class SnapshotDisk {
       return;
     }
     const view = store.view();
-    view.read({ ...range, limit: DELETES_PER_BATCH, maxBytes: CLEAR_BYTES }, (error, entries) => {
+    const query = { ...range, limit: DELETES_PER_BATCH, maxBytes: CLEAR_BYTES, keysOnly: true };
+    view.read(query, (error, entries) => {
       view.close();
       if (error !== null || this.#store !== store) done(error);
       else if (entries.length === 0 && isFirst) done(null);

@@ -1,11 +1,11 @@
-import type { SnapshotEntry, SnapshotRange, StoreView } from '../../../world/snapshot-store.ts';
+import {
+  behind,
+  type SnapshotEntry,
+  type SnapshotRange,
+  type StoreView,
+} from '../../../world/snapshot-store.ts';
 
-const LAST_BYTE: Buffer = Buffer.alloc(1);
-
-/** The first key after `key`. */
-export function behind(key: Buffer): Buffer {
-  return Buffer.concat([key, LAST_BYTE]);
-}
+export { behind };
 
 /**
  * Reads a range of a view from start to end. Only so can a store report, at the end, that something

@@ -260,7 +260,7 @@ export class IncomingSnapshot {
     if (this.#isWriting || this.#waiting.length === 0 || store === null) return;
     const chunks: Waiting[] = [];
     let bytes = 0;
-    const batch = store.batch();
+    const batch = store.batch(this.stored?.meta.keyspace.level);
     while (bytes < BATCH_BYTES) {
       const chunk = this.#waiting.shift();
       if (chunk === undefined) break;

@@ -1,0 +1,67 @@
+import { readdirSync } from 'node:fs';
+import * as fs from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { withoutFirst } from '../../../raftlog/nodejs-files.ts';
+import { settle } from '../level-errors.ts';
+import { syncFolder } from '../level-folder.ts';
+import { type BlobIo, blobNumber } from './io.ts';
+
+/** Blob files on this machine. Like LevelDB, it reads and writes in other threads. */
+export const realBlobIo: BlobIo = {
+  names(folder: string): readonly string[] | null {
+    try {
+      return readdirSync(folder);
+    } catch {
+      return null;
+    }
+  },
+  sizes: (folder, done) => settle(folder, sizes(folder), done),
+  append: (path, pieces, position, done) =>
+    settle(dirname(path), append(path, pieces, position), done),
+  read: (path, position, length, done) => settle(dirname(path), read(path, position, length), done),
+  remove: (path, done) => settle(dirname(path), fs.rm(path, { force: true }), done),
+};
+
+async function sizes(folder: string): Promise<Map<number, number>> {
+  const found = new Map<number, number>();
+  for (const name of await fs.readdir(folder)) {
+    const file = blobNumber(name);
+    if (file !== null) found.set(file, (await fs.stat(`${folder}/${name}`)).size);
+  }
+  return found;
+}
+
+async function append(path: string, pieces: readonly Buffer[], position: number): Promise<void> {
+  const file = await fs.open(path, position === 0 ? 'wx' : 'r+');
+  try {
+    let rest: readonly Uint8Array[] = pieces;
+    for (let at = position; rest.length > 0; ) {
+      const { bytesWritten } = await file.writev(rest, at);
+      rest = withoutFirst(rest, bytesWritten);
+      at += bytesWritten;
+    }
+    await file.datasync();
+  } catch (error) {
+    await file.truncate(position).catch(() => {});
+    throw error;
+  } finally {
+    await file.close();
+  }
+  if (position === 0) await syncFolder(dirname(path));
+}
+
+async function read(path: string, position: number, length: number): Promise<Buffer> {
+  const file = await fs.open(path, 'r');
+  try {
+    const bytes = Buffer.allocUnsafe(length);
+    let filled = 0;
+    while (filled < length) {
+      const { bytesRead } = await file.read(bytes, filled, length - filled, position + filled);
+      if (bytesRead === 0) break;
+      filled += bytesRead;
+    }
+    return bytes.subarray(0, filled);
+  } finally {
+    await file.close();
+  }
+}
