@@ -354,6 +354,7 @@ export class Log {
       lastIndex: () => this.#writtenLast,
       ended: () => {
         this.#compaction = null;
+        this.#roller.reserve();
       },
     };
     const mayStay = (one: Segment): boolean => index < one.retiredAt && isInPlace(files, one);
