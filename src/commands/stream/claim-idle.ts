@@ -14,16 +14,19 @@ export function findIdle(
   { stream, group }: StreamAndGroup,
   { time, count }: { readonly time: number; readonly count: number },
 ): readonly StreamId[] {
+  // Charges are stored behaviour, so they are those of a search without an index.
   budget.look(group.pending.size);
-  const ids = group.idleSince(time);
-  budget.sort(ids.length);
+  const deliveries = group.deliveries();
+  budget.sort(deliveries.countUpTo(time));
+  const ids: StreamId[] = [];
   let left = count;
-  for (const [i, id] of ids.entries()) {
+  for (const id of deliveries.idsUpTo(time)) {
+    ids.push(id);
     budget.put(1);
     const entry = stream.entries.find(id);
     if (entry === undefined) continue;
     spendEntry(budget, entry);
-    if (--left === 0) return ids.slice(0, i + 1);
+    if (--left === 0) break;
   }
   return ids;
 }

@@ -1,5 +1,5 @@
 import type { Consumer, ConsumerGroup, Pending } from '../../keyspace/stream/group.ts';
-import { compareIds, type StreamId } from '../../keyspace/stream/id.ts';
+import { compareIds, idAfter, type StreamId } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -64,6 +64,9 @@ function readRange(args: Args): PendingRange | ErrorReply {
 /** Bytes of a pending entry, or of a consumer, in a reply. */
 const PENDING_BYTES = 150;
 
+/** Up to this many entries are sorted or walked in no time. */
+const FEW = 256;
+
 function runPending(context: RunContext, request: PendingRequest): Reply {
   const { key, range } = request;
   const stream = readStream(context, key);
@@ -99,15 +102,27 @@ function listPending(context: RunContext, group: ConsumerGroup, range: PendingRa
     replies.push([idReply(id), pending.consumer.name, Math.max(0, idle), pending.count]);
     return replies.length < count;
   };
-  if (name === undefined) {
-    group.forEachPending(add, start);
-    return replies;
+  const consumer: Consumer | undefined = name === undefined ? undefined : group.consumer(name);
+  if (name !== undefined && consumer === undefined) return replies;
+  const table = (consumer ?? group).pending;
+  const time = now - minIdle;
+  const maySkip = minIdle > 0 && table.size > FEW && compareIds(start, end) < 0;
+  let from = start;
+  if (maySkip && group.deliveries().countUpTo(time) <= FEW) {
+    // Jumps from one idle entry to the next, and charges for those between as a walk does.
+    for (const id of [...group.deliveries().idsUpTo(time)].sort(compareIds)) {
+      const pending = group.find(id) as Pending;
+      if (compareIds(id, start) < 0 || compareIds(id, end) >= 0) continue;
+      if (consumer !== undefined && pending.consumer !== consumer) continue;
+      budget.find(table.countBetween(from, id));
+      if (!add(id, pending)) return replies;
+      from = idAfter(id) ?? end;
+    }
+    budget.find(table.countBetween(from, end));
+    from = end;
   }
-  const consumer: Consumer | undefined = group.consumer(name);
-  consumer?.forEachPending((id) => {
-    const pending = group.find(id);
-    return pending === undefined || add(id, pending);
-  }, start);
+  if (consumer === undefined) group.forEachPending(add, from);
+  else consumer.forEachPending((id) => add(id, group.find(id) as Pending), from);
   return replies;
 }
 

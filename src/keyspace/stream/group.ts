@@ -1,5 +1,6 @@
 import type { DigestSink } from '../collection.ts';
 import { flat } from '../flat.ts';
+import { DeliveryIndex } from './delivery-index.ts';
 import { feedId, feedInteger, type StreamId, sumOf, type Uint64 } from './id.ts';
 import { getUint64, ID_WORDS, idAt, setUint64 } from './id-list.ts';
 import { type ChunkWatch, IdTable, type Place } from './id-table.ts';
@@ -132,8 +133,8 @@ export class ConsumerGroup {
   readonly #pending: IdTable;
   /** In name order. */
   readonly #consumers: Consumer[] = [];
-  /** No pending entry was delivered before this. Not part of the state: it only saves searches. */
-  #oldest: number;
+  /** Made when first needed. Not part of the state, nor of {@link memory}: it only saves searches. */
+  #deliveries: DeliveryIndex | undefined = undefined;
   /** Consumers by slot. Free slots are reused. */
   readonly #slots: (Consumer | undefined)[] = [];
 
@@ -147,7 +148,6 @@ export class ConsumerGroup {
     this.#lastId = lastId;
     this.#entriesRead = entriesRead;
     this.#pending = pending;
-    this.#oldest = pending.size === 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
   }
 
   /** Id of the last entry delivered. */
@@ -190,7 +190,7 @@ export class ConsumerGroup {
   }
 
   /** Ids of all pending entries. */
-  get pending(): Pick<IdTable, 'size' | 'first' | 'last' | 'chunks'> {
+  get pending(): Pick<IdTable, 'size' | 'first' | 'last' | 'chunks' | 'countBetween'> {
     return this.#pending;
   }
 
@@ -263,13 +263,13 @@ export class ConsumerGroup {
     const { consumer } = pending;
     this.stream?.undo?.beforePending(this, id);
     this.stream?.listener?.beforePending(this, id);
-    this.#oldest = Math.min(this.#oldest, pending.time);
     let place = this.#pending.edit(id.ms, id.seq);
     if (place === undefined) {
       place = this.#pending.add(id.ms, id.seq);
       this.#grew(PENDING_BYTES);
       consumer.pending.add(id.ms, id.seq);
     } else {
+      this.#deliveries?.remove(place.words, place.at);
       const owner = this.#owner(place.words, place.at);
       if (owner !== consumer) {
         owner.pending.remove(id.ms, id.seq);
@@ -277,21 +277,19 @@ export class ConsumerGroup {
       }
     }
     write(place, pending);
+    this.#deliveries?.add(place.words, place.at);
   }
 
-  /** Ids of entries last delivered at `time` or before, in the order of their deliveries. */
-  idleSince(time: number): StreamId[] {
-    if (this.#oldest > time) return [];
-    const found: { readonly id: StreamId; readonly time: number }[] = [];
-    let oldest = Number.POSITIVE_INFINITY;
+  /** The pending entries by the time of their last delivery. */
+  deliveries(): Pick<DeliveryIndex, 'countUpTo' | 'idsUpTo'> {
+    if (this.#deliveries !== undefined) return this.#deliveries;
+    const index = new DeliveryIndex(TIME);
     this.#pending.walk((words, at) => {
-      const delivered = Number(getUint64(words, at + TIME));
-      oldest = Math.min(oldest, delivered);
-      if (delivered <= time) found.push({ id: idAt(words, at), time: delivered });
+      index.add(words, at);
       return true;
     });
-    this.#oldest = oldest;
-    return found.sort((a, b) => a.time - b.time).map(({ id }) => id);
+    this.#deliveries = index;
+    return index;
   }
 
   /** Returns whether the entry was pending. */
@@ -301,6 +299,7 @@ export class ConsumerGroup {
     this.stream?.undo?.beforePending(this, id);
     this.stream?.listener?.beforePending(this, id);
     this.#grew(-PENDING_BYTES);
+    this.#deliveries?.remove(place.words, place.at);
     this.#owner(place.words, place.at).pending.remove(id.ms, id.seq);
     return this.#pending.remove(id.ms, id.seq);
   }

@@ -153,6 +153,17 @@ export class IdTable {
     }
   }
 
+  /** Number of ids from `from` on that are below `to`, which must not be below `from`. */
+  countBetween(from: StreamId, to: StreamId): number {
+    if (this.#size === 0) return 0;
+    want(from.ms, from.seq);
+    let c = this.#chunkOf();
+    let count = -this.#indexIn(this.#chunks[c] as IdChunk);
+    want(to.ms, to.seq);
+    for (const last = this.#chunkOf(); c < last; c++) count += (this.#chunks[c] as IdChunk).count;
+    return count + this.#indexIn(this.#chunks[c] as IdChunk);
+  }
+
   copy(): IdTable {
     const copy = new IdTable(this.#stride - ID_WORDS);
     for (const { words, count } of this.#chunks)
