@@ -72,6 +72,7 @@ export interface LocalSubscriptions {
   end(session: LocalSession, kind: SubscriptionKind, names: readonly string[]): void;
   /** Names with a subscriber on any node. */
   names(kind: SubscriptionKind): readonly string[];
+  nameCount(kind: SubscriptionKind): number;
   /** Subscribers of this name on all nodes. */
   count(kind: SubscriptionKind, name: string): number;
 }
@@ -390,7 +391,8 @@ export interface LocalNode {
   /** Followers as ROLE lists them on a leader: host, port, log index reached. */
   followers(): readonly (readonly [string, number, number])[];
   readonly lastApplied: number;
-  clients(): readonly ClientFacts[];
+  /** All, or only the one with this id. */
+  clients(id?: number): readonly ClientFacts[];
   /** Closes a connection; false if the id is unknown. The caller's own closes after its reply. */
   killClient(id: number, self: LocalSession): boolean;
   /** Ends a client's wait in a blocking command; false if it is not waiting here. */

@@ -52,6 +52,8 @@ export class Keyspace {
   programs: Database;
   /** Grows when users change, which live among the programs. */
   usersVersion = 0;
+  /** One name for each step of that since this node has looked. If some are missing, any may have changed. */
+  readonly changedUsers: string[] = [];
   /** Names of users that were deleted since this node has looked, though there may be new ones. */
   readonly goneUsers: Set<string> = new Set();
   /**

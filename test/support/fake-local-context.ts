@@ -192,6 +192,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
     begin: (_session, kind, names) => this.calls.push(`begin ${kind} ${names.join(' ')}`),
     end: (_session, kind, names) => this.calls.push(`end ${kind} ${names.join(' ')}`),
     names: () => ['a', 'b'],
+    nameCount: () => 2,
     count: () => 2,
   };
   readonly calls: string[] = [];
@@ -231,8 +232,8 @@ class FakeNode extends FakeFacilities implements LocalNode {
     ];
   }
 
-  clients(): readonly ClientFacts[] {
-    return this.connections;
+  clients(id?: number): readonly ClientFacts[] {
+    return this.connections.filter((client) => id === undefined || client.id === id);
   }
 
   killClient(id: number, self: LocalSession): boolean {

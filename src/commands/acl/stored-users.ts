@@ -21,6 +21,9 @@ export const SOURCE_PREFIX = 'user-source:';
 /** Users by their rules, because each script of a user asks for its rights. */
 const known: Map<string, User> = new Map();
 const MAX_KNOWN = 100_000;
+const MAX_CHANGED_USERS = 1024;
+/** The key that {@link hasUsers} found last. It mostly still exists, which saves the search. */
+let lastFound: string = PREFIX + DEFAULT_USER;
 
 export function storedText({ programs }: Keyspace, key: string): string | undefined {
   const value = programs.peek(key);
@@ -88,17 +91,22 @@ export function userNames({ programs }: Keyspace): readonly string[] {
 
 /** Whether anybody has made or changed one. */
 export function hasUsers({ programs }: Keyspace): boolean {
-  let isFound = false;
+  if (programs.peek(lastFound) !== undefined) return true;
   programs.forEachName((key) => {
-    isFound ||= key.startsWith(PREFIX);
+    if (key.startsWith(PREFIX)) lastFound = key;
   });
-  return isFound;
+  return programs.peek(lastFound) !== undefined;
+}
+
+export function noteUserChange(keyspace: Keyspace, name: string): void {
+  keyspace.usersVersion++;
+  if (keyspace.changedUsers.length < MAX_CHANGED_USERS) keyspace.changedUsers.push(name);
 }
 
 export function keepUser(keyspace: Keyspace, name: string, user: User): void {
   keepText(keyspace, PREFIX + name, user.describe());
   noteChange(keyspace, PREFIX + name);
-  keyspace.usersVersion++;
+  noteUserChange(keyspace, name);
 }
 
 /** False: there is none. */
@@ -110,7 +118,7 @@ export function dropUser(keyspace: Keyspace, name: string): boolean {
   if (!keyspace.programs.has(PREFIX + DEFAULT_USER))
     keyspace.programs.set(PREFIX + DEFAULT_USER, DEFAULT_RULES);
   keyspace.goneUsers.add(name);
-  keyspace.usersVersion++;
+  noteUserChange(keyspace, name);
   return true;
 }
 

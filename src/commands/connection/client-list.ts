@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply, VerbatimReply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
-import type { LocalCommand } from '../command.ts';
+import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import type { ClientFacts } from '../local.ts';
 
@@ -37,7 +37,7 @@ export const clientList: LocalCommand = {
       if (isError(type)) return type;
       return listing(node.clients().filter((client) => client.type === type));
     }
-    if (args.count > 3 && args.is(2, 'ID')) return listByIds(node.clients(), args);
+    if (args.count > 3 && args.is(2, 'ID')) return listByIds(node, args);
     return SYNTAX_ERROR;
   },
 };
@@ -54,7 +54,7 @@ export const clientInfo: LocalCommand = {
   syntax: '',
   tips: ['nondeterministic_output'],
   run({ node, session }) {
-    const own = node.clients().find((client) => client.id === session.id);
+    const [own] = node.clients(session.id);
     assert(own !== undefined, 'the connection that sends a command is listed');
     // Without the totals: some clients parse this line, and reject fields that 7.4 does not have.
     return new VerbatimReply('txt', `${describe(own)}\n`);
@@ -62,13 +62,12 @@ export const clientInfo: LocalCommand = {
 };
 
 /** In the order requested, including repeats; unknown ids are skipped. */
-function listByIds(clients: readonly ClientFacts[], args: Args): Reply {
-  const byId = new Map<number | bigint, ClientFacts>(clients.map((c) => [c.id, c]));
+function listByIds(node: LocalContext['node'], args: Args): Reply {
   const chosen: ClientFacts[] = [];
   for (let i = 3; i < args.count; i++) {
     const id = readInteger(args, i);
     if (isError(id)) return BAD_CLIENT_ID;
-    const client = byId.get(id);
+    const [client] = node.clients(Number(id));
     if (client !== undefined) chosen.push(client);
   }
   return listing(chosen);

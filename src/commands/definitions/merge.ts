@@ -5,6 +5,7 @@ import {
   DEFAULT_RULES,
   DEFAULT_USER,
   keepText,
+  noteUserChange,
   REPLACED_DEFAULT,
   rulesOf,
   storedText,
@@ -138,7 +139,7 @@ function putUserItem(keyspace: Keyspace, item: string, text: string | undefined)
   if (text === undefined) keyspace.programs.delete(item, 0);
   else keepText(keyspace, item, text);
   if (name === null || rulesOf(keyspace, name) === before) return;
-  keyspace.usersVersion++;
+  noteUserChange(keyspace, name);
   // A login against a new group's own users proves nothing to the cluster.
   const isOther = text === undefined || standingOf(keyspace) !== 'complete';
   if (before !== undefined && isOther)

@@ -68,7 +68,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
     summary: 'Counts the patterns that clients have subscribed to, on all nodes.',
     syntax: '',
     run: (context) =>
-      leavesCountToLeader(context) ? 0 : context.node.subscriptions.names('pattern').length,
+      leavesCountToLeader(context) ? 0 : context.node.subscriptions.nameCount('pattern'),
   }),
   subcommand({
     name: 'pubsub|shardchannels',

@@ -1,6 +1,7 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { lengthOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
+import { ProgramMemo } from '../program-memo.ts';
 import { FUNCTION, LIBRARY } from './libraries.ts';
 import { isScriptKey } from './programs.ts';
 
@@ -12,8 +13,14 @@ interface ProgramStats {
   libraryBytes: number;
 }
 
+const memo: ProgramMemo<ProgramStats, 'all'> = new ProgramMemo(count);
+
 /** How many scripts and functions the cluster has, and the sizes of their sources. */
-export function programStats({ programs }: Keyspace): Readonly<ProgramStats> {
+export function programStats(keyspace: Keyspace): Readonly<ProgramStats> {
+  return memo.get(keyspace, 'all');
+}
+
+function count({ programs }: Keyspace): ProgramStats {
   const stats = { scripts: 0, scriptBytes: 0, libraries: 0, functions: 0, libraryBytes: 0 };
   programs.forEach((name, value) => {
     if (!isString(value)) return;

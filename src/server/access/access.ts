@@ -2,7 +2,7 @@ import { NO_NODE } from '../../base/ids.ts';
 import type { Logger } from '../../base/logger.ts';
 import { GONE } from '../../commands/acl/internal-users.ts';
 import type { Denial } from '../../commands/acl/selector.ts';
-import { DEFAULT_USER, findUser, userNames } from '../../commands/acl/stored-users.ts';
+import { DEFAULT_USER } from '../../commands/acl/stored-users.ts';
 import type { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -30,6 +30,7 @@ import { Door } from './door.ts';
 import { EffectiveUsers } from './effective-users.ts';
 import { whenAllKnow } from './news.ts';
 import { NOBODY, revokeSessions } from './revocation.ts';
+import { UserTable } from './user-table.ts';
 
 const REFUSALS = {
   key: new ErrorReply('NOPERM No permissions to access a key'),
@@ -72,9 +73,7 @@ export class Access implements LocalUsers {
   #version = -1;
   /** The users were taken over before this node had applied a log. */
   #isProvisional = true;
-  readonly #users: Map<string, User> = new Map();
-  /** Whether any user may not do everything: without that, a command costs only a few comparisons. */
-  #isLimited = false;
+  readonly #users: UserTable = new UserTable();
 
   constructor(host: AccessHost) {
     this.#host = host;
@@ -118,7 +117,7 @@ export class Access implements LocalUsers {
     if (session.isNode) return null;
     // A connection that is closing may be that of a deleted user.
     const isPresent = !session.closing || session.user === DEFAULT_USER;
-    if (kind === 'socket' && !this.#isLimited && isPresent) return null;
+    if (kind === 'socket' && !this.#users.isLimited && isPresent) return null;
     // Until then it may know less than the other node; the command waits, and comes here again.
     if (kind === 'proxy' && this.#host.node.replica?.servesReads !== true) return null;
     const user = this.#users.get(session.user) ?? NOBODY;
@@ -231,19 +230,18 @@ export class Access implements LocalUsers {
     // Replaying the log deletes users of the past, not those who have logged in since the start.
     const gone = assumed === null ? stored?.goneUsers : undefined;
     this.#isProvisional = stored === undefined || !this.knowsUsers;
+    const changed = keyspace.changedUsers.splice(0);
+    const areAllNamed =
+      keyspace === this.#keyspace && keyspace.usersVersion === this.#version + changed.length;
     this.#keyspace = keyspace;
     this.#version = keyspace.usersVersion;
-    this.#users.clear();
-    this.#isLimited = false;
-    for (const name of userNames(keyspace)) {
-      const user = findUser(keyspace, name, this.#host.table) ?? NOBODY;
-      this.#users.set(name, user);
-      if (!user.isUnlimited) this.#isLimited = true;
-    }
+    this.#users.update(keyspace, this.#host.table, areAllNamed ? changed : null);
     const change = {
       users: this.#users,
       keyspace,
       gone,
+      keepsLogins:
+        areAllNamed && gone?.size === 0 && changed.every((name) => this.#users.has(name)),
       assumed: stored === undefined ? null : assumed,
     };
     revokeSessions(this.#host, change);

@@ -6,6 +6,7 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import type { Node } from '../node/node.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
+import type { UserTable } from './user-table.ts';
 
 /** For clients whose user has just been deleted. */
 export const NOBODY: User = new User();
@@ -18,11 +19,13 @@ interface RevocationHost {
 }
 
 interface UsersChange {
-  readonly users: ReadonlyMap<string, User>;
+  readonly users: UserTable;
   /** Holds `users`. */
   readonly keyspace: Keyspace;
   /** Users that were deleted since the last change. */
   readonly gone: ReadonlySet<string> | undefined;
+  /** Only rights have changed, which concerns just the clients that wait or listen. */
+  readonly keepsLogins: boolean;
   /** The provisional users that clients have logged in against, if there were any. */
   readonly assumed: Keyspace | null;
 }
@@ -30,9 +33,9 @@ interface UsersChange {
 /** Ends the connections, logins and waits that the users no longer allow. */
 export function revokeSessions(
   { clients, node, relayed }: RevocationHost,
-  { users, keyspace, gone, assumed }: UsersChange,
+  { users, keyspace, gone, keepsLogins, assumed }: UsersChange,
 ): void {
-  for (const { session } of [...clients.all()]) {
+  for (const { session } of [...(keepsLogins ? clients.engaged() : clients.all())]) {
     const user = users.get(session.user);
     // A new user of the same name is somebody else. The default user is always there.
     const isGone = session.user !== DEFAULT_USER && gone?.has(session.user) === true;

@@ -21,7 +21,7 @@ export function memory(source: InfoSource): Fields {
   const overhead = Math.min(used, EMPTY_BYTES + programs.scriptBytes + programs.libraryBytes);
   const datasetShare = (used - overhead) / Math.max(1, used - EMPTY_BYTES);
   let clientBytes = 0;
-  for (const { heldBytes } of clients.all()) clientBytes += heldBytes;
+  for (const { heldBytes } of clients.active()) clientBytes += heldBytes;
   return [
     ...withHuman('used_memory', used),
     ...withHuman('used_memory_rss', resident),

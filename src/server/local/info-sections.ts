@@ -56,7 +56,7 @@ export function clients(source: InfoSource): Fields {
   const blocked = source.node.replica?.blocked.facts();
   let watching = 0;
   const watched = new Set<string>();
-  for (const { session } of source.clients.all()) {
+  for (const { session } of source.clients.engaged()) {
     const { watches } = session;
     if (watches?.isEmpty === false) watching++;
     for (const { db, key } of watches?.keys ?? []) watched.add(`${db}:${key}`);
@@ -96,9 +96,9 @@ export function stats(source: InfoSource): Fields {
     ...statistics.sinceReset(lifetimeCounters(source)),
     ['total_eviction_exceeded_time', facts.evictor.totalExceededTime],
     ['current_eviction_exceeded_time', facts.evictor.exceededTime],
-    ['pubsub_channels', pubsub.subscriptions.names('channel').length],
-    ['pubsub_patterns', pubsub.subscriptions.names('pattern').length],
-    ['pubsubshard_channels', pubsub.subscriptions.names('shard').length],
+    ['pubsub_channels', pubsub.subscriptions.nameCount('channel')],
+    ['pubsub_patterns', pubsub.subscriptions.nameCount('pattern')],
+    ['pubsubshard_channels', pubsub.subscriptions.nameCount('shard')],
     ['latest_fork_usec', 0],
     ['total_forks', 0],
     ['migrate_cached_sockets', source.groups.migrations.cachedSockets],

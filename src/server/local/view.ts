@@ -97,7 +97,7 @@ export class LocalView implements LocalNode {
     const { world, facts, clients } = this.#server;
     const { total } = world.process.memory();
     let clientBuffers = 0;
-    for (const { queryBufferBytes, socket } of clients.all()) {
+    for (const { queryBufferBytes, socket } of clients.active()) {
       clientBuffers += queryBufferBytes + socket.buffered;
     }
     const databases = (this.keyspace?.databases() ?? [])
@@ -196,8 +196,8 @@ export class LocalView implements LocalNode {
     return this.#server.node.replica?.applied ?? 0;
   }
 
-  clients(): readonly ClientFacts[] {
-    return this.#server.clients.facts();
+  clients(id?: number): readonly ClientFacts[] {
+    return this.#server.clients.facts(id);
   }
 
   killClient(id: number, self: LocalSession): boolean {

@@ -54,6 +54,8 @@ export class Subscriptions implements LocalSubscriptions {
   /** Those of all nodes. */
   readonly #patterns = new PatternIndex();
   readonly #others: Map<NodeId, Map<string, SubscriberCount>> = new Map();
+  /** Distinct names here and on `nodes`: counted when first asked for, then kept up to date. */
+  #tally: ({ readonly nodes: readonly NodeId[] } & Record<SubscriptionKind, number>) | null = null;
   readonly #nodes: OtherNodes;
   /** Called when the number of a name's subscribers may have changed, on any node. */
   onChange: (kind: SubscriptionKind, name: string) => void = () => {};
@@ -92,8 +94,10 @@ export class Subscriptions implements LocalSubscriptions {
   #add(session: Session, kind: SubscriptionKind, name: string): void {
     const all = this.#subscribers[kind];
     const subscribers = all.get(name) ?? new Set();
+    this.#retally(kind, name, -1);
     subscribers.add(session);
     all.set(name, subscribers);
+    this.#retally(kind, name, 1);
     this.#nodes.changed([[kind, name, subscribers.size]]);
     this.#changed(kind, name);
   }
@@ -115,7 +119,9 @@ export class Subscriptions implements LocalSubscriptions {
     const subscribers = this.#subscribers[kind].get(name);
     if (subscribers?.delete(session) !== true) return;
     if (subscribers.size === 0) {
+      this.#retally(kind, name, -1);
       this.#subscribers[kind].delete(name);
+      this.#retally(kind, name, 1);
     }
     this.#nodes.changed([[kind, name, subscribers.size]]);
     this.#changed(kind, name);
@@ -143,6 +149,23 @@ export class Subscriptions implements LocalSubscriptions {
       for (const [of, name] of others.values()) if (of === kind) names.add(name);
     }
     return [...names];
+  }
+
+  nameCount(kind: SubscriptionKind): number {
+    const nodes = [...this.#others.keys()].filter((node) => this.#nodes.isThere(node));
+    if (this.#tally === null || this.#tally.nodes.join() !== nodes.join()) {
+      this.#tally = { nodes, channel: 0, pattern: 0, shard: 0 };
+      for (const each of KINDS) this.#tally[each] = this.names(each).length;
+    }
+    return this.#tally[kind];
+  }
+
+  /** Takes a name out of the tally before it changes (-1), and puts it back afterwards (1). */
+  #retally(kind: SubscriptionKind, name: string, sign: -1 | 1): void {
+    const tally = this.#tally;
+    if (tally === null) return;
+    const isOn = (node: NodeId): boolean => this.#others.get(node)?.has(kind + name) === true;
+    if (this.#subscribers[kind].has(name) || tally.nodes.some(isOn)) tally[kind] += sign;
   }
 
   count(kind: SubscriptionKind, name: string): number {
@@ -181,10 +204,13 @@ export class Subscriptions implements LocalSubscriptions {
   heard(from: NodeId, counts: readonly SubscriberCount[], isWhole: boolean): void {
     const outdated = isWhole ? (this.#others.get(from)?.values() ?? []) : [];
     const known = isWhole ? new Map() : (this.#others.get(from) ?? new Map());
+    if (isWhole) this.#tally = null;
     for (const count of counts) {
       const key = count[0] + count[1];
+      this.#retally(count[0], count[1], -1);
       if (count[2] > 0) known.set(key, count);
       else known.delete(key);
+      this.#retally(count[0], count[1], 1);
     }
     this.#others.set(from, known);
     for (const [kind, name] of [...outdated, ...counts]) this.#changed(kind, name);

@@ -15,6 +15,8 @@ const RESERVED_PLACES = 32;
  * password. Not by the clock, because a guest's input may wait while this process is busy.
  */
 const GUEST_ROUNDS = 300;
+/** In ms. `timeout` is in whole seconds. */
+const IDLE_CHECK_INTERVAL = 1000;
 
 /** The kind of place a new connection gets. */
 export type Place = 'regular' | 'reserved' | 'none';
@@ -36,7 +38,10 @@ export class Clients {
   readonly #strangers: Map<Connection, number> = new Map();
   /** In reserved places. */
   readonly #surplus: Map<Connection, number> = new Map();
+  readonly #active: Set<Connection> = new Set();
+  readonly #engaged: Set<Connection> = new Set();
   #round = 0;
+  #nextIdleCheck = 0;
   /** Clients closed because of `maxmemory-clients`. */
   evicted = 0;
 
@@ -64,6 +69,7 @@ export class Clients {
   add(connection: Connection): void {
     const { session } = connection;
     this.#connections.set(session.id, connection);
+    this.activate(connection);
     if (session.isSurplus) this.#surplus.set(connection, this.#round);
     else if (connection.isStranger) this.#strangers.set(connection, this.#round);
   }
@@ -77,6 +83,8 @@ export class Clients {
 
   remove(connection: Connection): void {
     this.#connections.delete(connection.session.id);
+    this.#active.delete(connection);
+    this.#engaged.delete(connection);
     this.#strangers.delete(connection);
     this.#surplus.delete(connection);
   }
@@ -89,6 +97,36 @@ export class Clients {
     return this.#connections.values();
   }
 
+  /** Those that may have bytes in a buffer. Periodic checks skip the others, which may be thousands. */
+  active(): IterableIterator<Connection> {
+    return this.#active.values();
+  }
+
+  /** The active ones, and those that wait, subscribe or watch keys. */
+  engaged(): IterableIterator<Connection> {
+    return this.#engaged.values();
+  }
+
+  /** It has input or output. */
+  activate(connection: Connection): void {
+    connection.isActive = true;
+    if (!this.#connections.has(connection.session.id)) return;
+    this.#active.add(connection);
+    this.#engaged.add(connection);
+  }
+
+  #deactivateIfIdle(connection: Connection): void {
+    const { session, role } = connection;
+    // Links write to their sockets directly.
+    if (role === 'peer' || role === 'replica' || connection.isHeld) return;
+    if (connection.heldBytes + session.pushed > 0) return;
+    connection.isActive = false;
+    this.#active.delete(connection);
+    const waits = session.pending > 0 || session.blockedOn !== null;
+    if (!waits && session.subscriptions === null && session.watches?.isEmpty !== false)
+      this.#engaged.delete(connection);
+  }
+
   kill(id: number): boolean {
     const connection = this.#connections.get(id);
     connection?.close();
@@ -98,12 +136,15 @@ export class Clients {
   /** Closes connections that were idle for `seconds`; 0: none. */
   closeIdle(seconds: number): void {
     if (seconds === 0) return;
-    const limit = this.#world.clock.monotonic() - seconds * 1000;
-    for (const connection of [...this.#connections.values()]) {
+    const now = this.#world.clock.monotonic();
+    if (now < this.#nextIdleCheck) return;
+    this.#nextIdleCheck = now + IDLE_CHECK_INTERVAL;
+    const limit = now - seconds * 1000;
+    for (const connection of this.#connections.values()) {
+      if (connection.lastInteraction >= limit) continue;
       const { pending, subscriptions, isMonitor } = connection.session;
       const busy = pending > 0 || subscriptions !== null || isMonitor || connection.isHeld;
-      if (!busy && connection.role !== 'replica' && connection.lastInteraction < limit)
-        connection.close();
+      if (!busy && connection.role !== 'replica') connection.close();
     }
   }
 
@@ -150,17 +191,18 @@ export class Clients {
 
   /** Closes connections whose clients have left replies unread for too long. */
   closeOverLimit(): void {
-    for (const connection of [...this.#connections.values()]) {
+    for (const connection of [...this.#active]) {
       if (connection.exceedsOutputLimit()) connection.close();
+      else this.#deactivateIfIdle(connection);
     }
   }
 
   /** Closes the connections that hold the most memory until all together hold at most `limit` bytes. */
   closeLargest(limit: number): void {
     let total = 0;
-    for (const { heldBytes } of this.#connections.values()) total += heldBytes;
+    for (const { heldBytes } of this.#active) total += heldBytes;
     if (total <= limit) return;
-    const largestFirst = [...this.#connections.values()].sort((a, b) => b.heldBytes - a.heldBytes);
+    const largestFirst = [...this.#active].sort((a, b) => b.heldBytes - a.heldBytes);
     for (const connection of largestFirst) {
       if (total <= limit) return;
       if (connection.session.noEvict) continue;
@@ -175,9 +217,11 @@ export class Clients {
     }
   }
 
-  facts(): ClientFacts[] {
+  /** Of all connections, or only of the one with this id. */
+  facts(id?: number): ClientFacts[] {
     const now = this.#world.clock.monotonic();
-    return [...this.#connections.values()].map((connection): ClientFacts => {
+    const chosen = id === undefined ? [...this.all()] : [this.get(id) ?? []].flat();
+    return chosen.map((connection): ClientFacts => {
       const { session, socket } = connection;
       return {
         id: session.id,

@@ -37,7 +37,10 @@ export interface ConnectionHost {
   /** Ends the session's blocking command: its reply follows. */
   endBlocked(session: Session): void;
   closed(connection: Connection): void;
-  readonly clients: { loggedOut(connection: Connection): void };
+  readonly clients: {
+    loggedOut(connection: Connection): void;
+    activate(connection: Connection): void;
+  };
   /** False: no client is read now; {@link Connection.proceed} is called when that ends. */
   readonly isReading: boolean;
   readonly statistics: { netInput: number; netOutput: number };
@@ -90,6 +93,8 @@ export class Connection implements Transport, SocketEvents {
   readonly session: Session;
   readonly connectedAt: MonotonicMs;
   lastInteraction: MonotonicMs;
+  /** Its buffers are being watched. Set by `Clients`. */
+  isActive = false;
   netInput = 0;
   netOutput = 0;
   readonly #host: ConnectionHost;
@@ -177,7 +182,12 @@ export class Connection implements Transport, SocketEvents {
     return this.#held !== null;
   }
 
+  activate(): void {
+    if (!this.isActive) this.#host.clients.activate(this);
+  }
+
   data(chunk: Buffer): void {
+    this.activate();
     if (this.#upgraded !== null) {
       this.#upgraded.data(chunk);
       return;
@@ -370,6 +380,7 @@ export class Connection implements Transport, SocketEvents {
 
   flush(session: Session): void {
     if (this.#closed) return;
+    this.activate();
     const { length } = session.out;
     if (length > 0) {
       this.#host.statistics.netOutput += length;

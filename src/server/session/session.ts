@@ -197,6 +197,7 @@ export class Session extends FlowState implements LocalSession {
       pending.reply = reply;
       pending.pushed = replyBytes(reply);
       this.pushed += pending.pushed;
+      this.transport.activate?.();
       this.enqueue(pending);
     } else this.#write(reply, this.protocol);
   }
@@ -485,6 +486,8 @@ export interface SessionHost {
 /** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
 export interface Transport extends Holder {
   flush(session: Session): void;
+  /** Output has grown that cannot be flushed yet. */
+  activate?(): void;
   close(): void;
   /** `own`: not a client's, but for this node's own commands. */
   readonly kind: 'socket' | 'proxy' | 'own';

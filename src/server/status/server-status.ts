@@ -58,7 +58,7 @@ export function clientsStatus(source: StatusSource): ClientsStatus {
   let subscribed = 0;
   let maxInputBuffer = 0;
   let maxOutputBuffer = 0;
-  for (const { session, queryBufferBytes, socket } of clients.all()) {
+  for (const { session, queryBufferBytes, socket } of clients.engaged()) {
     if (session.subscriptions !== null) subscribed++;
     // Its command waits at the leader.
     if (session.blockedOn?.state === REPLY_FROM_ELSEWHERE) blocked++;

@@ -26,7 +26,7 @@ const NO_PROCESS = {
 };
 
 class Host implements ConnectionHost {
-  readonly clients = { loggedOut: (): void => {} };
+  readonly clients = { loggedOut: (): void => {}, activate: (): void => {} };
   readonly access = { acknowledge: (): void => {} };
   readonly settings = {
     protoMaxBulkLen: 1000,
