@@ -11,6 +11,7 @@ import {
   type Term,
 } from '../base/ids.ts';
 import { voterIds } from './configuration.ts';
+import { isElectable } from './floor.ts';
 import { Gathering } from './gathering.ts';
 import { isBound } from './lease.ts';
 import type { TimeoutNow, VoteRequest, VoteResponse } from './message.ts';
@@ -96,12 +97,6 @@ function requestVotes(raft: RaftState, preVote: boolean, only?: NodeId): void {
   }
 }
 
-/** Whether this node has a live leader, so that an election would only disrupt (§4.2.3). */
-function trustsLeader(raft: RaftState): boolean {
-  if (raft.role === 'leader') return true;
-  return !raft.leaderLost && raft.now < raft.leaderHeard + raft.options.electionTimeout;
-}
-
 export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
   // The leader has stepped down, so its signs of life must hold up no election (SPEC, V11).
   if (message.from === raft.leader && message.term > raft.term) {
@@ -109,13 +104,13 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
     raft.leader = NO_NODE;
   }
   const isPromised = isBound(raft) && (!message.transfer || message.unasked);
-  const undisturbed = isPromised || (!message.transfer && trustsLeader(raft));
+  const undisturbed = isPromised || (!message.transfer && raft.trustsLeader);
   if (message.preVote) {
-    const isElectable = raft.log.isUpToDate(message.lastIndex, message.lastTerm);
-    const granted = !undisturbed && message.term > raft.term && isElectable;
+    const isUpToDate = isElectable(raft, message.lastIndex, message.lastTerm);
+    const granted = !undisturbed && message.term > raft.term && isUpToDate;
     respond(raft, message, granted, granted ? message.term : raft.term);
     // The other node misses its leader, too, and only this one can replace it: no use in waiting.
-    if (!undisturbed && !isElectable && raft.role === 'follower') raft.electionDeadline = raft.now;
+    if (!undisturbed && !isUpToDate && raft.role === 'follower') raft.electionDeadline = raft.now;
     // Two nodes whose requests cross would both become candidates, and split the vote (SPEC, V10).
     if (granted && raft.role === 'pre-candidate' && message.from < raft.self)
       giveUp(raft, `node ${message.from} campaigns, too`);
@@ -137,7 +132,7 @@ export function onVoteRequest(raft: RaftState, message: VoteRequest): void {
     !isPromised &&
     raft.role !== 'leader' &&
     raft.leader === NO_NODE &&
-    raft.log.isUpToDate(message.lastIndex, message.lastTerm);
+    isElectable(raft, message.lastIndex, message.lastTerm);
   if (granted && raft.vote === NO_NODE) {
     raft.vote = message.from;
     raft.persistHardState();

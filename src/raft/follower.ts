@@ -74,7 +74,7 @@ function refuse(raft: RaftState, message: Append): void {
     refused: message.previousIndex,
     hintIndex,
     hintTerm,
-    mayForget: raft.options.mayForget,
+    mayForget: raft.options.mayForget || raft.floor !== null,
   });
 }
 
@@ -97,11 +97,16 @@ export function acknowledge(raft: RaftState): void {
 
 export function onHeartbeat(raft: RaftState, message: Heartbeat): void {
   if (!acceptLeader(raft, message)) return;
-  commitTo(raft, minIndex(message.commit, raft.log.last));
+  commitTo(raft, minIndex(message.commit, trustedEnd(raft)));
   answerHeartbeat(raft, message.from, message.readSequence, promise(raft, message));
   // The leader may not know how much is here: an answer was lost with a connection, or withheld
   // while this node campaigned (SPEC, R6).
   if (minIndex(raft.durable, raft.matched) > message.commit) acknowledge(raft);
+}
+
+/** A damaged log may have other entries than those that the leader knows of (SPEC, D3). */
+function trustedEnd(raft: RaftState): LogIndex {
+  return raft.floor === null ? raft.log.last : maxIndex(raft.matched, raft.commit);
 }
 
 function answerHeartbeat(
@@ -117,8 +122,8 @@ function answerHeartbeat(
     term: raft.term,
     readSequence,
     leaseEnd,
-    lastIndex: raft.log.last,
-    mayForget: raft.options.mayForget,
+    lastIndex: trustedEnd(raft),
+    mayForget: raft.options.mayForget || raft.floor !== null,
   });
 }
 

@@ -20,6 +20,7 @@ import {
   onVoteResponse,
   repeatPreVote,
 } from './election.ts';
+import { limitFloor, refill, releaseFloor } from './floor.ts';
 import { acknowledge, onAppend, onHeartbeat } from './follower.ts';
 import { advanceCommit, onAppendResponse, onHeartbeatResponse } from './leader.ts';
 import { distrustClock, holdsLease, promiseAtStart } from './lease.ts';
@@ -30,9 +31,9 @@ import {
   type Refusal,
   refuseConfiguration,
 } from './membership.ts';
-import type { Message } from './message.ts';
+import type { EntryBatch, Message } from './message.ts';
 import type { Progress } from './progress.ts';
-import type { LogSizes, RaftOptions, Restored } from './setup.ts';
+import type { LogSizes, Position, RaftOptions, Restored } from './setup.ts';
 import {
   compact,
   installSnapshot,
@@ -66,8 +67,9 @@ export class Raft {
     readonly restored: Restored;
   }) {
     this.#raft = new RaftState(setup);
+    releaseFloor(this.#raft);
     // No other node could be elected: there is nothing to wait for.
-    if (this.#raft.isOnlyVoter) this.#raft.electionDeadline = setup.now;
+    if (this.#raft.isOnlyVoter && this.floor === null) this.#raft.electionDeadline = setup.now;
     else promiseAtStart(this.#raft);
   }
 
@@ -108,6 +110,14 @@ export class Raft {
   }
   get durable(): LogIndex {
     return this.#raft.durable;
+  }
+  /** Where the log ended before it was damaged; null: it lacks nothing that it had. */
+  get floor(): Position | null {
+    return this.#raft.floor;
+  }
+  /** This node leads, or has heard its leader lately. */
+  get trustsLeader(): boolean {
+    return this.#raft.trustsLeader;
   }
   /** Term and vote are on disk. Only then may a snapshot be made durable. */
   get hardStateIsDurable(): boolean {
@@ -325,6 +335,16 @@ export class Raft {
     snapshotSent(this.#raft, id, index);
   }
 
+  /** The leader of `end.term` has told this process where its log ends. */
+  limitFloor(end: Position): void {
+    limitFloor(this.#raft, end);
+  }
+
+  /** Without a leader: takes entries whose chain follows this log. False: they are refused. */
+  refill(batch: EntryBatch): boolean {
+    return refill(this.#raft, batch);
+  }
+
   /** Whether the state is being loaded; meanwhile this node does not campaign. */
   set loading(on: boolean) {
     setLoading(this.#raft, on);
@@ -362,6 +382,7 @@ export function nodeIdFromRandom(bits: number): NodeId {
 function onPersisted(raft: RaftState, sequence: number): void {
   const durable = raft.durable;
   raft.markPersisted(sequence);
+  releaseFloor(raft);
   if (raft.hardStateIsDurable) candidacyIsDurable(raft);
   if (raft.role === 'leader') {
     if (raft.durable > durable) raft.gathering.stored(raft.now, raft.durable);

@@ -1,4 +1,4 @@
-import type { LogIndex } from '../base/ids.ts';
+import type { LogIndex, Term } from '../base/ids.ts';
 import type { Configuration } from './configuration.ts';
 import type { HardState } from './effects.ts';
 import type { TermIndex } from './term-index.ts';
@@ -32,6 +32,12 @@ export interface ConfigurationAt {
   readonly configuration: Configuration;
 }
 
+/** An entry, or the end of a log. */
+export interface Position {
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
 /** What a node knows at start: from its log, or nothing for a new node. */
 export interface Restored {
   readonly hardState: HardState;
@@ -40,4 +46,6 @@ export interface Restored {
   readonly configurations: readonly ConfigurationAt[];
   /** Known to be committed: the base of the log. */
   readonly commit: LogIndex;
+  /** Where the log ended before it was damaged (SPEC, D1). */
+  readonly floor?: Position | null;
 }

@@ -7,6 +7,7 @@ import {
   nextIndex,
   type Term,
 } from '../base/ids.ts';
+import { releaseFloor } from './floor.ts';
 import { acknowledge } from './follower.ts';
 import { becomeFollower } from './roles.ts';
 import { replicateTo } from './sending.ts';
@@ -81,6 +82,7 @@ export function installSnapshot(raft: RaftState, snapshot: SnapshotPoint): void 
   raft.beginAfter(snapshot.index, snapshot.term);
   endCampaign(raft);
   raft.resetElectionTimer();
+  releaseFloor(raft);
   acknowledge(raft);
 }
 

@@ -17,7 +17,7 @@ import type { Effects, Forgotten } from './effects.ts';
 import { Gathering } from './gathering.ts';
 import type { EntryBatch, Message } from './message.ts';
 import { Progress } from './progress.ts';
-import type { LogSizes, RaftOptions, Restored } from './setup.ts';
+import type { LogSizes, Position, RaftOptions, Restored } from './setup.ts';
 import type { TermIndex } from './term-index.ts';
 
 /** Who wants an election although there is a leader. */
@@ -58,6 +58,8 @@ export class RaftState {
    */
   matched: LogIndex = NO_INDEX;
   readonly configurations: Configurations;
+  /** Where the log ended before it was damaged; null: it lacks nothing that it had (SPEC, D1). */
+  floor: Position | null;
 
   electionDeadline: MonotonicMs;
   /** When the leader was last heard from; votes are refused for a while after that. */
@@ -132,6 +134,7 @@ export class RaftState {
     this.log = setup.restored.log;
     this.commit = setup.restored.commit;
     this.durable = this.log.last;
+    this.floor = setup.restored.floor ?? null;
     this.configurations = new Configurations(setup.restored.configurations);
     this.#ownFirst = (this.log.last + 1) as LogIndex;
     this.heartbeatDeadline = this.now;
@@ -161,8 +164,15 @@ export class RaftState {
    * the entries that the old majority, itself included, needs (§4.2.2; SPEC, C6).
    */
   get mayCampaign(): boolean {
-    if (this.isLoading || voterIds(this.configuration).length === 0) return false;
+    if (this.isLoading || this.floor !== null) return false;
+    if (voterIds(this.configuration).length === 0) return false;
     return this.configurations.isVoterSince(this.commit, this.self);
+  }
+
+  /** Whether this node has a live leader, so that an election would only disrupt (§4.2.3). */
+  get trustsLeader(): boolean {
+    if (this.role === 'leader') return true;
+    return !this.leaderLost && this.now < this.leaderHeard + this.options.electionTimeout;
   }
 
   get isWitness(): boolean {

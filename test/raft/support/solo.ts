@@ -25,6 +25,7 @@ export interface SoloSetup {
   readonly base?: number;
   readonly term?: number;
   readonly vote?: number;
+  readonly floor?: { readonly index: number; readonly term: number };
   readonly raft?: Partial<RaftOptions>;
   /** It has only just started. */
   readonly isFresh?: boolean;
@@ -59,7 +60,7 @@ export function snapshotOf(
 }
 
 /** Entries from `first` on with these terms, as a leader would send them. */
-function batch(
+export function batch(
   first: number,
   terms: readonly number[],
   configurations: readonly ConfigurationAt[] = [],
@@ -119,6 +120,7 @@ export class Solo {
           },
         ],
         commit: asLogIndex(base),
+        floor: setup.floor,
       },
     });
     // It may have promised something before it started; that is over.

@@ -1,0 +1,66 @@
+/** The rules for a node whose disk has lost entries that it may have acknowledged (SPEC, section 12). */
+import {
+  type LogIndex,
+  minIndex,
+  NO_NODE,
+  NO_TERM,
+  nextTerm,
+  previousIndex,
+  type Term,
+} from '../base/ids.ts';
+import type { EntryBatch } from './message.ts';
+import { becomeFollower } from './roles.ts';
+import type { Position } from './setup.ts';
+import type { RaftState } from './state.ts';
+import { termInRuns } from './term-index.ts';
+
+/** The index of a floor if the log may have had any entry of its term. */
+export const UNKNOWN_INDEX: LogIndex = Number.MAX_SAFE_INTEGER as LogIndex;
+
+/** Whether a log that ends at `end` is at least as up to date as one that ends at `other`. */
+export function reaches(end: Position, other: Position): boolean {
+  return end.term > other.term || (end.term === other.term && end.index >= other.index);
+}
+
+/** Whether a candidate's log has all that this node has, or had (D2). */
+export function isElectable(raft: RaftState, index: LogIndex, term: Term): boolean {
+  const { log, floor } = raft;
+  return log.isUpToDate(index, term) && (floor === null || reaches({ index, term }, floor));
+}
+
+/** Drops the floor once the disk has reached it (D4). */
+export function releaseFloor(raft: RaftState): void {
+  const { floor, durable: index } = raft;
+  if (floor === null || !reaches({ index, term: raft.log.term(index) ?? NO_TERM }, floor)) return;
+  raft.floor = null;
+  if (raft.isOnlyVoter) raft.electionDeadline = raft.now;
+}
+
+/** The leader of `end.term` has no entry after `end.index`, so this node never had one (D4). */
+export function limitFloor(raft: RaftState, end: Position): void {
+  if (raft.floor?.term !== end.term) return;
+  raft.floor = { index: minIndex(raft.floor.index, end.index), term: end.term };
+  releaseFloor(raft);
+}
+
+/**
+ * Takes entries that do not come from a leader (D5). The caller has checked by their chain that they
+ * follow this log's entry before them. False: they are not taken.
+ */
+export function refill(raft: RaftState, batch: EntryBatch): boolean {
+  const { log, floor } = raft;
+  const { first, last, runs } = batch;
+  const term = termInRuns(runs, last);
+  if (raft.trustsLeader || term > (floor?.term ?? raft.term)) return false;
+  if (first <= raft.commit || previousIndex(first) > log.last) return false;
+  if (first <= log.last) {
+    const isConflict = log.term(first) !== termInRuns(runs, first);
+    const isCovered = floor !== null && reaches(floor, { index: log.last, term: log.lastTerm });
+    if (!isConflict || !(isCovered || term > log.lastTerm)) return false;
+  }
+  // A leader of this term may believe that the entries which are replaced are here.
+  const next = first <= log.last ? nextTerm(raft.term) : raft.term;
+  becomeFollower(raft, next, NO_NODE, 'repairing the log');
+  raft.appendForeign(batch, first);
+  return true;
+}
