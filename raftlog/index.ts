@@ -9,7 +9,7 @@ export { type InspectedLog, type Inspection, inspectLog, tornTail } from './insp
 export type { Base, HardState } from './layout.ts';
 export type { Log } from './log.ts';
 export { type LogFiles, logExists, logFiles, moveLog, removeLog } from './log-files.ts';
-export type { AppendBatch, LogOptions, Recovered } from './log-types.ts';
+export type { AppendBatch, LogEnd, LogOptions, Recovered } from './log-types.ts';
 export { nodeFiles, readOnlyNodeFiles } from './nodejs-files.ts';
 export { type CreateOptions, createLog, openLog } from './open.ts';
 export type { Records } from './read-records.ts';
@@ -26,4 +26,5 @@ export {
   recordTerm,
   sealRecord,
 } from './record.ts';
+export { type EntryRun, laterHardState, Salvage } from './salvage/salvage.ts';
 export { readHeader } from './segments/head.ts';

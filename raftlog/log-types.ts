@@ -26,6 +26,19 @@ export interface LogOptions {
   readonly segmentsFrom?: number;
   /** The size at which a segment ends, or a sixteenth of the log if that is more. Default 8 MiB. */
   readonly segmentBytes?: () => number;
+  /**
+   * For users who know from elsewhere what was durable. Asked before a tail is cut off; an answer other
+   * than null makes `openLog` fail with `RAFTLOG_CORRUPT`.
+   */
+  readonly lacks?: (end: LogEnd & Pick<Recovered, 'clusterId' | 'nodeId'>) => string | null;
+}
+
+/** Where the readable part of a log ends. */
+export interface LogEnd {
+  readonly hardState: HardState;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  has(index: number, term: number): boolean;
 }
 
 /** What `openLog` makes a log of. */

@@ -101,6 +101,7 @@ export function openLog(options: LogOptions): Log {
     if (index === null || scan === null || header === null) {
       throw new RaftLogError('RAFTLOG_ABSENT', 'no such log', { file: path });
     }
+    requireEnd(options, header, scan);
     const { file, start, end } = segments.last;
     const attested = (index.facts?.durableBytes ?? 0) - start;
     const size = settle(file, { found, scan, attested }, notes);
@@ -150,6 +151,19 @@ function settleNames({ files, path }: LogOptions, header: FileHeader, notes: str
   } catch (error) {
     throw ioError(path, 'opening the log', error);
   }
+}
+
+function requireEnd(
+  { lacks, path }: LogOptions,
+  header: FileHeader,
+  { table, hardState }: Pick<Scan, 'table' | 'hardState'>,
+): void {
+  const { last: lastIndex, lastTerm, base } = table;
+  const has = (index: number, term: number): boolean =>
+    index <= base.index || (index <= lastIndex && table.term(index) === term);
+  const loss = lacks?.({ ...header, hardState, lastIndex, lastTerm, has }) ?? null;
+  if (loss !== null)
+    throw new RaftLogError('RAFTLOG_CORRUPT', loss, { file: path, index: lastIndex + 1 });
 }
 
 /** Cuts off a torn tail and makes the rest durable; returns the size of the file. */
