@@ -1,3 +1,4 @@
+import { readdirSync, rmSync } from 'node:fs';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { snapshotStoreError } from './level-errors.ts';
@@ -17,7 +18,12 @@ const held: ClassicLevel[] = [];
 export async function holdFolder(path: string): Promise<void> {
   const lock = new NativeLevel(path, SMALLEST);
   try {
-    await lock.open();
+    await lock.open().catch((error: unknown) => {
+      if (snapshotStoreError(path, error).code !== 'CORRUPT') throw error;
+      // LevelDB reads its files only once it has the lock, and they hold nothing.
+      for (const name of readdirSync(path)) if (name !== 'LOCK') rmSync(`${path}/${name}`);
+      return lock.open();
+    });
   } catch (error) {
     throw snapshotStoreError(path, error);
   }

@@ -54,6 +54,8 @@ function codeOf(error: unknown): string {
   if (code !== '' && !code.startsWith('LEVEL_')) return code;
   // A file that LevelDB relies on is gone: it opens only files it knows of.
   if (error.message.includes('No such file or directory')) return 'CORRUPT';
+  // It has read beyond the end of a table.
+  if (/\.(ldb|sst): Invalid argument/.test(error.message)) return 'CORRUPT';
   return SYSTEM_TEXTS.find(([text]) => error.message.includes(text))?.[1] ?? '';
 }
 

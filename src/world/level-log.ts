@@ -17,6 +17,10 @@ export class LogCheck {
   /** The first place that cannot be read; null: there is none so far. */
   #damage: { readonly name: string; readonly offset: number } | null = null;
 
+  get damage(): { readonly offset: number } | null {
+    return this.#damage;
+  }
+
   /** Add logs from the oldest on. Returns where a batch was lost, or null. */
   add(name: string, bytes: Buffer): { readonly name: string; readonly offset: number } | null {
     for (let block = 0; block < bytes.length; block += BLOCK) {

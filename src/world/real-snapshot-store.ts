@@ -8,6 +8,7 @@ import { BlobStores } from './blobs/stores.ts';
 import { LevelBatches, type NativeBatch } from './level-batches.ts';
 import { settle } from './level-errors.ts';
 import { Inventory } from './level-files/inventory.ts';
+import { FileScrub } from './level-files/scrub.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
@@ -123,6 +124,9 @@ class RealSnapshotStore implements SnapshotStore {
   readonly #database: Database;
   readonly #batches: LevelBatches;
   readonly #inventory: Inventory;
+  readonly #scrub: FileScrub;
+  /** LevelDB's log may have batches that are in no table. */
+  #isLogged = false;
   /** Its descriptor. */
   readonly #folder: number;
   /** In order; the first one is being written. */
@@ -140,6 +144,7 @@ class RealSnapshotStore implements SnapshotStore {
     this.#database = database;
     this.#batches = new LevelBatches(database);
     this.#inventory = inventory;
+    this.#scrub = new FileScrub(path, inventory);
     this.#folder = folder;
   }
 
@@ -179,16 +184,34 @@ class RealSnapshotStore implements SnapshotStore {
     return this.#size;
   }
 
+  isReplaced(): boolean {
+    if (!fs.existsSync(this.#path)) return false;
+    const [there, opened] = [fs.statSync(this.#path), fs.fstatSync(this.#folder)];
+    return there.ino !== opened.ino || there.dev !== opened.dev;
+  }
+
   isInPlace(): boolean {
     try {
-      const there = fs.statSync(this.#path);
-      const opened = fs.fstatSync(this.#folder);
-      const isSameFolder = there.ino === opened.ino && there.dev === opened.dev;
-      return isSameFolder && this.#inventory.isComplete();
+      return !this.isReplaced() && this.#inventory.isComplete();
     } catch (error) {
       // Running out of file descriptors says nothing about the files.
       return error instanceof Error && 'code' in error && /^E[MN]FILE$/.test(String(error.code));
     }
+  }
+
+  scrub(done: (error: Error | null, bytes: number | null) => void): void {
+    this.#use();
+    this.#answer(this.#scrubSome(), done);
+  }
+
+  async #scrubSome(): Promise<number> {
+    const isWriting = this.#writes.length > 0;
+    const bytes = this.#scrub.step(isWriting);
+    if (bytes > 0 || isWriting || !this.#isLogged) return bytes;
+    // Nothing shows that a log was cut between two batches. Any compaction makes it a table, from memory.
+    this.#isLogged = false;
+    await this.#database.compactRange(NO_KEY, NO_KEY);
+    return 0;
   }
 
   needsReopening(): boolean {
@@ -233,6 +256,7 @@ class RealSnapshotStore implements SnapshotStore {
 
   #enqueue(write: Write): void {
     this.#use();
+    this.#isLogged = true;
     this.#writes.push(write);
     if (this.#writes.length === 1) this.#writeFirst();
   }

@@ -66,8 +66,20 @@ function openFilesLimit(): number {
   }
 }
 
+function bootId(): number {
+  try {
+    return (
+      Number.parseInt(readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').slice(0, 8), 16) ||
+      0
+    );
+  } catch {
+    return 0;
+  }
+}
+
 class RealProcess implements ProcessFacts {
   readonly pid: number = process.pid;
+  readonly bootId: number = bootId();
   readonly os: string = process.platform;
   readonly architecture: string = process.arch;
   readonly runtime: string = `node ${process.versions.node}`;

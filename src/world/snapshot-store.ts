@@ -31,6 +31,10 @@ export interface SnapshotStore {
   size(options?: { readonly isFresh: boolean }): number;
   /** Whether the folder that was opened is still in place, with everything in it. */
   isInPlace(): boolean;
+  /** Whether another folder has taken its name. */
+  isReplaced?(): boolean;
+  /** Verifies some of the files, for damage that reading would miss. `bytes` 0 ends a pass. */
+  scrub?(done: (error: Error | null, bytes: number | null) => void): void;
   /** Whether it has gathered files that only reopening removes, and no view is open. */
   needsReopening?(): boolean;
   /** Frees the disk space of what was deleted in this range. */

@@ -202,6 +202,8 @@ export interface File {
 /** Facts about the process, for INFO. */
 export interface ProcessFacts {
   readonly pid: number;
+  /** 32 bits that change when the machine starts, and so may have lost unsynced writes; 0: unknown. */
+  readonly bootId: number;
   readonly os: string;
   readonly architecture: string;
   readonly runtime: string;

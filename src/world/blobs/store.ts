@@ -83,6 +83,20 @@ export class BlobStore implements SnapshotStore {
     return this.#setup.index.isInPlace() && this.#setup.files.areInPlace();
   }
 
+  isReplaced(): boolean {
+    return this.#setup.index.isReplaced?.() === true;
+  }
+
+  /** Only the index: reading a value checks its part of a blob file. */
+  scrub(done: (error: Error | null, bytes: number | null) => void): void {
+    const { index, later } = this.#setup;
+    const answer: typeof done = (error, bytes) => {
+      if (this.#closing === null) done(error, bytes);
+    };
+    if (index.scrub === undefined) later(() => answer(null, 0));
+    else index.scrub(answer);
+  }
+
   needsReopening(): boolean {
     return this.#setup.index.needsReopening?.() === true;
   }

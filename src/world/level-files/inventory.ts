@@ -6,6 +6,8 @@ import { Manifest } from './manifest.ts';
 /** Bytes that the manifest and LOG may take: so many, and so many more for each table. */
 const HISTORY_BYTES = 2_000_000;
 const HISTORY_BYTES_PER_TABLE = 2000;
+/** Up to so many tables are checked for their size too. Reading a mapped one that was cut is fatal. */
+const MAX_MEASURED = 64;
 
 /**
  * The files of an open LevelDB. It follows the manifest, because asking LevelDB for its tables, or the
@@ -38,10 +40,24 @@ export class Inventory {
   isComplete(): boolean {
     const tables = this.#update();
     const there = new Set(fs.readdirSync(this.#folder));
-    const missed = [...tables.keys()].filter((name) => !there.has(name));
+    const missed = [...tables.keys()].filter(
+      (name) =>
+        !there.has(name) ||
+        (tables.size <= MAX_MEASURED && this.#sizeOf(name) !== tables.get(name)),
+    );
     // A compaction may have ended in between.
     this.#update();
     return there.has('CURRENT') && !missed.some((name) => tables.has(name));
+  }
+
+  /** The manifest, as far as it has been read. */
+  get manifest(): { readonly name: string; readonly bytes: number } {
+    return { name: this.#manifestName, bytes: this.#manifest.offset };
+  }
+
+  /** Bytes by file name. */
+  tables(): ReadonlyMap<string, number> {
+    return this.#update();
   }
 
   /** Whether the manifest and LOG, which grow with each table ever written, have become too long. */

@@ -74,3 +74,17 @@ export class EventQueue {
 function isBefore(a: SimEvent, b: SimEvent): boolean {
   return a.time < b.time || (a.time === b.time && a.sequence < b.sequence);
 }
+
+/** Calls back outside all processes. */
+export class TestEvent extends SimEvent {
+  readonly #callback: () => void;
+
+  constructor(callback: () => void) {
+    super();
+    this.#callback = callback;
+  }
+
+  fire(): void {
+    this.#callback();
+  }
+}

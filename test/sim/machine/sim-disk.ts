@@ -58,6 +58,8 @@ export class SimDisk {
   readonly #faults: Map<FaultKind, Fault[]> = new Map();
   /** Faults that have struck since they were last cleared. */
   struck = 0;
+  /** One more than the power failures so far. */
+  boots = 1;
   #slow = 0;
   #limit: number | null = null;
   readonly #lies: { readonly kind: FaultKind; readonly path: string }[] = [];
@@ -160,6 +162,13 @@ export class SimDisk {
     this.names.file(path, 'damage').damage(offset, length, how);
   }
 
+  /** Shortens a file for good, even if it is open. */
+  cut(path: string, size: number): void {
+    const inode = this.names.file(path, 'cut');
+    inode.truncate(size);
+    inode.settle();
+  }
+
   /** The contents that processes see; null if there is no such file. */
   contents(path: string): Buffer | null {
     const node = this.names.node(path);
@@ -204,6 +213,7 @@ export class SimDisk {
 
   /** The machine loses power. */
   crash(random: Prng = this.random, way?: Way): void {
+    this.boots++;
     this.names.crash(random, way);
     for (const inode of this.#dirty) inode.crash(random, way);
     this.#dirty.clear();

@@ -2,6 +2,7 @@ import { assert } from '../../../src/base/assert.ts';
 import type { Prng } from '../../../src/base/prng.ts';
 import type { LinkWorld } from '../../../src/replica/links/peer-link.ts';
 import type { World } from '../../../src/world/world.ts';
+import { TestEvent } from './event-queue.ts';
 import { SimClock } from './sim-clock.ts';
 import { type CrashKind, SimDisk } from './sim-disk.ts';
 import { SimFiles } from './sim-files.ts';
@@ -152,6 +153,14 @@ export class SimMachine implements NetworkHost {
     throw new ProcessGone();
   }
 
+  /** Like {@link exit}. `next` is called a moment later, unless another process has started by then. */
+  exitAnd(next: () => void): never {
+    const { kernel } = this.#parts;
+    const lives = this.#lives;
+    kernel.schedule(new TestEvent(() => this.#lives === lives && next()), kernel.now + 20);
+    this.exit();
+  }
+
   /** Starts the next process on the disk as it is. */
   restart(): World {
     assert(this.#process === null, 'a machine is restarted after a crash');
@@ -234,6 +243,7 @@ export class SimMachine implements NetworkHost {
     const world = worldOf(process, {
       random: kernel.random(`process ${this.name} ${this.#lives}`),
       network: doors,
+      bootId: this.disk.boots,
       files,
       snapshots: new SimSnapshotStores({ disk: this.disk, files, process }),
       log: (line) => {

@@ -29,6 +29,7 @@ function emptyDirectory(process: SimProcess): Directory {
 }
 
 export interface ProcessDoors {
+  readonly bootId: number;
   readonly random: Prng;
   readonly network: Network;
   readonly files: Files;
@@ -47,7 +48,7 @@ export function worldOf(process: SimProcess, doors: ProcessDoors): World {
     snapshots: doors.snapshots,
     directory: emptyDirectory(process),
     scripts: sharedScripts,
-    process: new SimProcessFacts(process, doors.log),
+    process: Object.assign(new SimProcessFacts(process, doors.log), { bootId: doors.bootId }),
   };
 }
 

@@ -106,6 +106,15 @@ export class SimSnapshotFile {
     if (failed !== null) done(failed);
   }
 
+  /** Fails unless all that was stored can still be read. */
+  verify(): Error | null {
+    return failure(() => {
+      const { end } = decodeBatches(this.#readAll());
+      if (end < this.#size)
+        throw new SimSystemError('CORRUPT', `'${this.#name}' is damaged at byte ${end}`);
+    });
+  }
+
   /** Fails if the disk's reads do. */
   touch(): Error | null {
     return failure(() => this.#opened().read(Buffer.alloc(1), 0, 1, 0));

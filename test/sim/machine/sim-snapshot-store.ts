@@ -13,6 +13,7 @@ import type { Files } from '../../../src/world/world.ts';
 import { SimBlobIo } from './blobs/sim-blob-io.ts';
 import { SimEvent } from './event-queue.ts';
 import type { SimDisk } from './sim-disk.ts';
+import { parent } from './sim-names.ts';
 import { type Delay, drawDelay, SimSystemError } from './sim-options.ts';
 import type { SimProcess } from './sim-process.ts';
 import {
@@ -104,6 +105,9 @@ class SimIndexes implements SnapshotStores {
       if (!files.exists(path)) return;
       files.syncDirectory(path);
       for (const name of files.list(path)) files.remove(`${path}/${name}`);
+      const { names } = this.#parts.disk;
+      names.change([{ ...names.place(path, 'remove'), node: null }]);
+      files.syncDirectory(parent(path));
     });
     later(this.#parts, `destroy ${path}`, () => done(error));
   }
@@ -173,6 +177,11 @@ class SimSnapshotStore implements SnapshotStore {
 
   isInPlace(): boolean {
     return this.#parts.files.exists(batchesName(this.#snapshot.path));
+  }
+
+  scrub(done: (error: Error | null, bytes: number) => void): void {
+    const error = this.#failure === null ? this.#snapshot.file.verify() : null;
+    this.#answer('scrub', () => done(error, 0));
   }
 
   /** Far more often than a real store, so that simulations meet it. */

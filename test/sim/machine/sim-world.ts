@@ -1,6 +1,6 @@
 import { assert } from '../../../src/base/assert.ts';
 import type { Prng } from '../../../src/base/prng.ts';
-import { SimEvent } from './event-queue.ts';
+import { TestEvent } from './event-queue.ts';
 import { SimKernel } from './sim-kernel.ts';
 import { type MachineOptions, SimMachine } from './sim-machine.ts';
 import { SimNetwork } from './sim-network.ts';
@@ -146,18 +146,5 @@ export class Simulation {
     }
     this.#kernel.advanceTo(time);
     return 'reached';
-  }
-}
-
-class TestEvent extends SimEvent {
-  readonly #callback: () => void;
-
-  constructor(callback: () => void) {
-    super();
-    this.#callback = callback;
-  }
-
-  fire(): void {
-    this.#callback();
   }
 }
