@@ -232,7 +232,7 @@ class Recovery {
       term: (index: number) => log.term(index),
     };
     const verdict = decideStart(found, snapshot);
-    if (verdict.kind === 'fatal') throw new AdminError(verdict.text);
+    if ('text' in verdict) throw new AdminError(verdict.text);
     const known = snapshot?.index ?? 0;
     const last = Math.max(known, log.lastIndex);
     out(`Node ${log.nodeId} of cluster ${log.clusterId} has all entries up to ${last}.`);

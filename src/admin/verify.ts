@@ -62,6 +62,8 @@ export const verify: AdminCommand = {
   },
 };
 
+const ON_DAMAGE = 'repairs itself if a sound copy exists, and does not serve otherwise';
+
 async function verifyGroups(
   tools: AdminTools,
   files: readonly string[],
@@ -104,7 +106,7 @@ async function verifyFolder(
   const notes = [...(log?.notes ?? []), ...(snapshot?.notes ?? [])];
   if (!hasSnapshot) notes.push(`${paths.snapshot} is missing`);
   if (damages.length > 0) {
-    const start = { row: 'damaged', what: 'does not start on damaged files' };
+    const start = { row: 'damaged', what: ON_DAMAGE };
     return {
       sound: false,
       log: log?.report ?? null,
@@ -133,7 +135,7 @@ function fit({
   const found = log?.found ?? null;
   const verdict = decideStart(found, meta);
   const damages: Damage[] = [];
-  if (verdict.kind === 'fatal') damages.push({ file: path, what: verdict.text });
+  if ('text' in verdict) damages.push({ file: path, what: verdict.text });
   const overlaps = found !== null && meta !== null && verdict.kind === 'run';
   if (overlaps && found.chain(meta.index) !== meta.chain) {
     const what = `the snapshot of entry ${meta.index} belongs to a different log`;
@@ -157,6 +159,8 @@ function startText(verdict: StartVerdict, snapshot: SnapshotMeta | null, last: n
       return 'belongs to no cluster; the snapshot is put aside when it joins one';
     case 'fatal':
       return 'does not start';
+    case 'gap':
+      return ON_DAMAGE;
     case 'reset-log':
       return `loads the snapshot of entry ${snapshot?.index}; starts a new log after it`;
     case 'run': {

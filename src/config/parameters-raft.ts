@@ -247,6 +247,15 @@ export const RAFT_PARAMETERS: {
     legacy: ['snapshot-req-max-size'],
     text: 'Bytes in one snapshot chunk.',
   },
+  raftScrubRate: {
+    name: 'raft.scrub-rate',
+    type: 'memory',
+    default: 1000000,
+    min: 0,
+    max: INT64_MAX,
+    change: 'any-time',
+    text: 'Most bytes of log and snapshot that are verified per second in the background; 0 turns that off.',
+  },
   raftLogMaxCacheSize: {
     name: 'raft.log-max-cache-size',
     type: 'memory',

@@ -97,6 +97,7 @@ export interface Settings
   readonly raftSnapshotReqMaxCount: number;
   readonly raftSnapshotReqMaxSize: number;
   readonly raftLogMaxCacheSize: number;
+  readonly raftScrubRate: number;
   readonly raftLogMaxFileSize: number;
   readonly raftSnapshotMaxDirty: number;
   readonly raftMaxUncommittedSize: number;

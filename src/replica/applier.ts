@@ -156,7 +156,7 @@ export class Applier {
     this.#isWatched = this.#journal.look();
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
-      this.#store.visit(this.applied + 1, until, (_index, buffer, start, end) => {
+      const isRead = this.#store.visit(this.applied + 1, until, (_index, buffer, start, end) => {
         try {
           this.#entry(buffer, start, end);
         } catch (error) {
@@ -164,7 +164,7 @@ export class Applier {
           throw error;
         }
       });
-      if (expired()) return;
+      if (!isRead || expired()) return;
     }
   }
 

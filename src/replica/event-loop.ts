@@ -19,6 +19,7 @@ import type { LogStore } from './log-store.ts';
 import type { Membership } from './membership.ts';
 import type { Performer } from './performer.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
+import type { StorageRepair } from './repair/storage-repair.ts';
 import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
 import type { SkipAgreement } from './skips/skip-agreement.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -47,6 +48,7 @@ interface DrivenReplica {
   readonly liveness: Liveness;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly storage: StorageRepair;
   readonly skips: SkipAgreement;
   readonly isLeader: boolean;
   readonly servesReads: boolean;
@@ -131,7 +133,10 @@ export class EventLoop {
     turns.arm(this.#nextDeadline(now), now);
     // These come last, because each may stop the node.
     if (this.#setup.mustLeave()) events.removed();
-    else if (hasChores && this.#hasRightRole()) witness?.turn(now);
+    else if (hasChores && this.#hasRightRole()) {
+      witness?.turn(now);
+      replica.storage.turn(now);
+    }
   }
 
   /** A leader's own entries: no-op, configurations and time. */

@@ -1,5 +1,6 @@
-import type { Base, HardState, Log } from '../../raftlog/index.ts';
+import type { Base, HardState, Log, Records } from '../../raftlog/index.ts';
 import {
+  RaftLogError,
   RECORD_HEADER_BYTES,
   recordBytes,
   recordChain,
@@ -27,6 +28,7 @@ import {
 import { EntryCache } from './entry-cache.ts';
 import type { EntryHeader } from './entry-header.ts';
 import { configurationOf, type ReceivedBody } from './received.ts';
+import type { MarkFile } from './repair/mark-file.ts';
 
 export interface LogStart {
   readonly base: Base;
@@ -61,6 +63,13 @@ export class LogStore implements LogSizes {
   #last: number;
   /** Bytes of own entries that the log has not been given yet. */
   #gathered = 0;
+  /** Null: nothing is kept on disk. */
+  mark: MarkFile | null = null;
+  /** Durable bytes of the log are damaged or gone. */
+  isDamaged = false;
+  /** The last entry that could not be read for that reason. */
+  unreadable = 0;
+  onDamage: (what: string) => void = () => {};
 
   /** `replace` puts a new, empty log in place of the current one. */
   constructor(log: Log, replace: ReplaceLog) {
@@ -90,6 +99,10 @@ export class LogStore implements LogSizes {
     this.#chain = start.base.chain;
     this.#last = start.base.index;
     this.#gathered = 0;
+    this.isDamaged = false;
+    this.unreadable = 0;
+    this.mark?.promise(start.hardState);
+    this.mark?.stored(this.#log, start.hardState.term);
   }
 
   /** Size of the log once it has all entries. */
@@ -211,7 +224,12 @@ export class LogStore implements LogSizes {
       for (const piece of pieces) bytes += piece.length;
     }
     this.#gathered = step.last >= this.#last ? 0 : Math.max(0, this.#gathered - bytes);
-    const { log } = this;
+    const { log, mark } = this;
+    // Steps that a snapshot has voided need no answer.
+    const answer = (error: Error | null = null): void => {
+      if (this.#log === log) done(error);
+    };
+    mark?.promise(step.hardState);
     log.append(
       {
         hardState: { term: step.hardState.term, vote: step.hardState.vote },
@@ -221,9 +239,10 @@ export class LogStore implements LogSizes {
         pieces,
         bytes,
       },
-      // Steps that a snapshot has voided need no answer.
       (error) => {
-        if (this.#log === log) done(error);
+        if (error !== null || mark === null || this.#log !== log) return answer(error);
+        if (count > 0) mark.stored(log, step.hardState.term);
+        mark.whenDurable(answer);
       },
     );
   }
@@ -277,12 +296,13 @@ export class LogStore implements LogSizes {
     return { last: asLogIndex(last), bytes };
   }
 
-  /** The records `first` to `last` for a peer, from memory or from disk. */
-  pieces(first: number, last: number): Uint8Array[] {
+  /** The records `first` to `last` for a peer, from memory or from disk. Null: they are damaged. */
+  pieces(first: number, last: number): Uint8Array[] | null {
     const pieces: Uint8Array[] = [];
     let from = first;
     while (from <= last && !this.cache.has(from)) {
-      const read = this.log.read(from, Math.min(last, this.cache.first - 1), READ_BYTES);
+      const read = this.#read(from, Math.min(last, this.cache.first - 1));
+      if (read === null) return null;
       pieces.push(read.buffer);
       from = read.last + 1;
     }
@@ -290,12 +310,14 @@ export class LogStore implements LogSizes {
     return pieces;
   }
 
-  /** Calls `visitor` for each entry in order. */
-  visit(first: number, last: number, visitor: EntryVisitor): void {
+  /** Calls `visitor` for each entry in order. False: it has stopped early, before a damaged one. */
+  visit(first: number, last: number, visitor: EntryVisitor): boolean {
     let index = first;
     while (index <= last && !this.cache.has(index)) {
       const until = this.cache.count > 0 ? Math.min(last, this.cache.first - 1) : last;
-      const { buffer, last: reached } = this.log.read(index, until, READ_BYTES);
+      const read = this.#read(index, until);
+      if (read === null) return false;
+      const { buffer, last: reached } = read;
       let at = 0;
       for (; index <= reached; index++) {
         const end = at + recordBytes(buffer, at);
@@ -306,6 +328,39 @@ export class LogStore implements LogSizes {
     for (; index <= last; index++) {
       visitor(index, this.cache.chunk(index), this.cache.start(index), this.cache.end(index));
     }
+    return true;
+  }
+
+  #read(first: number, last: number): Records | null {
+    try {
+      return this.log.read(first, last, READ_BYTES);
+    } catch (error) {
+      this.unreadable = Math.max(this.unreadable, first, this.#damaged(error).index ?? last);
+      return null;
+    }
+  }
+
+  /** Verifies some more of the log's files. True: a pass has ended. */
+  scrub(maxBytes: number): boolean {
+    try {
+      return this.log.scrub(maxBytes);
+    } catch (error) {
+      this.#damaged(error);
+      return true;
+    }
+  }
+
+  /** Throws any other error again. */
+  #damaged(error: unknown): RaftLogError {
+    if (!(error instanceof RaftLogError) || error.code !== 'RAFTLOG_CORRUPT') throw error;
+    this.reportDamage(error.message);
+    return error;
+  }
+
+  reportDamage(what: string): void {
+    if (this.isDamaged) return;
+    this.isDamaged = true;
+    this.onDamage(what);
   }
 
   /** Drops entries up to `base`, which the log no longer has. */

@@ -64,7 +64,7 @@ export function receiveEntries(
 }
 
 /** Like {@link configurationOf}, but returns null for malformed bytes. */
-function readConfiguration(
+export function readConfiguration(
   index: number,
   buffer: Buffer,
   start: number,

@@ -8,8 +8,11 @@ import type { FeatureLevels } from './feature-levels.ts';
 import {
   FRAME_CHECKSUM,
   FRAME_CLOCK,
+  FRAME_FETCH,
+  FRAME_FETCHED,
   FRAME_FORGOTTEN,
   FRAME_HANDOVER,
+  FRAME_HOLDINGS,
   FRAME_LEVEL,
   FRAME_MESSAGE,
   FRAME_PLACES,
@@ -27,6 +30,7 @@ import { readMessageFrame, readSubscribers } from './links/published.ts';
 import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
+import type { Refill } from './repair/refill.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -45,6 +49,7 @@ interface ReceptionSetup {
   readonly levels: FeatureLevels;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly refill: Refill;
   readonly readIndexes: ReadIndexes;
   readonly events: ReplicaEvents;
   /** Tells the core the time. */
@@ -117,6 +122,10 @@ export class Reception {
       case FRAME_PREPARING:
         this.#setup.snapshots.awaited.promised();
         return true;
+      case FRAME_HOLDINGS:
+      case FRAME_FETCH:
+      case FRAME_FETCHED:
+        return this.#setup.refill.receive(from, frame);
       default:
         return false;
     }

@@ -12,6 +12,8 @@ import type { SubscriberReport } from './links/published.ts';
 import type { ReplaceLog } from './log-store.ts';
 import type { OutcomeListener } from './outcomes/outcomes.ts';
 import type { Proposal } from './proposals.ts';
+import type { ScrubSettings } from './repair/scrubber.ts';
+import type { Findings, RepairEvents } from './repair/storage-repair.ts';
 import type { JournalSettings } from './skips/apply-journal.ts';
 import { LITTLE, logLimit } from './snapshot/bound/log-bound.ts';
 import type { CheckpointSettings } from './snapshot/checkpoint/setup.ts';
@@ -22,6 +24,7 @@ export interface ReplicaSettings
   extends LinkSettings,
     CheckpointSettings,
     SenderSettings,
+    ScrubSettings,
     JournalSettings,
     StreamSettings {
   readonly raftElectionTimeout: number;
@@ -65,7 +68,7 @@ export interface PubSubEvents {
 }
 
 /** What the server needs to know. Called inside a turn, never from within a call into the replica. */
-export interface ReplicaEvents {
+export interface ReplicaEvents extends RepairEvents {
   /** Null: nobody collects them. */
   readonly timings: Timings | null;
   /** {@link turnEnded} follows before anything else happens. */
@@ -89,9 +92,6 @@ export interface ReplicaEvents {
   transferFailed(): void;
   /** This node was removed from the cluster, and everything up to its removal is applied. */
   removed(): void;
-  /** This node must stop at once, and not restart before an operator has looked at it. */
-  unfit(why: string): void;
-  warning(text: string): void;
   notice(text: string): void;
   verbose(text: string): void;
 }
@@ -114,6 +114,8 @@ export interface ReplicaSetup {
   readonly replaceLog: ReplaceLog;
   /** Open, with a snapshot that matches the log. */
   readonly disk: SnapshotDisk;
+  /** Null: nothing is kept on disk. */
+  readonly findings: Findings | null;
   readonly table: CommandTable;
   readonly keyspace: Keyspace;
   readonly settings: ReplicaSettings;

@@ -12,7 +12,7 @@ import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
-import type { Restored } from '../raft/setup.ts';
+import type { Position } from '../raft/setup.ts';
 import type { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
 import { Appender } from './appender.ts';
@@ -43,6 +43,7 @@ import { Performer } from './performer.ts';
 import { type Proposal, Proposals } from './proposals.ts';
 import { ReadIndexes } from './reads/read-indexes.ts';
 import { Reception } from './reception.ts';
+import { StorageRepair } from './repair/storage-repair.ts';
 import {
   type ReplicaEvents,
   type ReplicaSettings,
@@ -100,6 +101,7 @@ export class Replica {
   readonly levels: FeatureLevels;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
+  readonly storage: StorageRepair;
   readonly skips: SkipAgreement;
   #removed = false;
   #stopped = false;
@@ -121,9 +123,8 @@ export class Replica {
     this.keys = () => ({ secret: setup.secret(), password: setup.password() });
     this.store = new LogStore(setup.log, setup.replaceLog);
     const snapshot = setup.disk.stored?.meta ?? null;
-    const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));
     this.keyspace.level = snapshot?.keyspace.level ?? FIRST_LEVEL;
-    this.raft = this.#makeRaft(restored);
+    this.raft = this.#makeRaft(snapshot, setup.findings?.floor ?? null);
     const { proxy } = setup.events;
     const incarnation = setup.world.random.uint32();
     this.proposals = new Proposals((own) => proxy.takeOver(own));
@@ -157,6 +158,7 @@ export class Replica {
     this.#leadership = new Leadership({ ...all, clockTalk: this.#clockTalk });
     this.levels = new FeatureLevels(all);
     this.repair = new Repair({ ...all, touch: appended });
+    this.storage = new StorageRepair({ ...all, touch: appended, applied: () => this.applied });
     this.divergence = new DivergenceDetector({ ...all, repair: this.repair });
     this.skips = new SkipAgreement({ ...all, journal, divergence: this.divergence });
     this.membership = new Membership({ ...all, appender, levels: this.levels, appended });
@@ -169,7 +171,8 @@ export class Replica {
     this.touch();
   }
 
-  #makeRaft(restored: Restored): Raft {
+  #makeRaft(snapshot: SnapshotMeta | null, floor: Position | null): Raft {
+    const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));
     const { random, clock } = this.#world;
     return new Raft({
       self: this.self,
@@ -177,7 +180,7 @@ export class Replica {
       random: new Prng(random.uint32(), random.uint32()),
       sizes: this.store,
       now: clock.monotonic(),
-      restored,
+      restored: { ...restored, floor },
     });
   }
 
@@ -221,7 +224,7 @@ export class Replica {
 
   #makeLoop(): EventLoop {
     const { raft, store, peers, snapshots } = this;
-    const parts = { raft, store, peers, snapshots, events: this.#events };
+    const parts = { raft, store, peers, snapshots };
     return new EventLoop({
       replica: this,
       world: this.#world,
@@ -242,6 +245,7 @@ export class Replica {
     return new Reception({
       ...parts,
       readIndexes: this.readIndexes,
+      refill: this.storage.refill,
       clockTalk: this.#clockTalk,
       events: this.#events,
       wake: () => this.#loop.wake(),
@@ -362,7 +366,8 @@ export class Replica {
 
   /** This node has joined, but no other node has ever contacted it. */
   get isUnheard(): boolean {
-    return this.raft.last === 0 && this.raft.configuration.members.length === 0;
+    const { last, configuration, floor } = this.raft;
+    return last === 0 && configuration.members.length === 0 && floor === null;
   }
 
   member(id: NodeId): Member | undefined {
@@ -456,11 +461,14 @@ export class Replica {
     this.#stopped = true;
     this.turns.stop();
     this.candidacy.stop();
+    this.storage.stop();
     this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();
     this.snapshots.stop((failed) => {
-      this.store.log.close((error) => this.peers.removalNotices.close(() => done(error ?? failed)));
+      this.store.log.close((error) =>
+        this.storage.close(() => this.peers.removalNotices.close(() => done(error ?? failed))),
+      );
     });
   }
 }

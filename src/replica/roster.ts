@@ -119,6 +119,16 @@ export class Roster {
     }
   }
 
+  /** A damaged log names these members. They may have what it has lost, its configurations included. */
+  suggest(members: readonly Member[]): void {
+    for (const member of members.slice(0, MAX_UNLISTED)) {
+      const { id } = member;
+      if (this.usedIds.has(id) || id === this.#raft.self) continue;
+      this.#unlisted.set(id, { ...member, voting: false });
+      if (member.isHosted === true) this.#hosted.add(id);
+    }
+  }
+
   /** Another node opened a link to this one. Returns why that is refused, or null. */
   met(hello: PeerHello): string | null {
     const id = helloNode(hello);

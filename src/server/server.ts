@@ -65,8 +65,8 @@ export interface ServerSetup {
   readonly logger: Logger;
   /** The server has stopped; the process may exit with this code. */
   readonly exited: (code: number) => void;
-  /** In place of `exited`: it has left its group, and another server is to start on the empty directory. */
-  readonly restart?: () => void;
+  /** In place of `exited`: another server is to start on the directory, which is empty or needs repair. */
+  readonly restart?: (why: 'removed' | 'repair') => void;
   /** Gives the second thread what it needs to tell other nodes that this one is alive while it is busy. */
   readonly vouch: (orders: LifeOrders) => void;
 }
@@ -460,6 +460,12 @@ export class Server
     this.#shutdown.finish(false);
   }
 
+  reopen(why: string): void {
+    this.logger.warning(why);
+    this.#restarts = !this.isStopping;
+    this.#shutdown.finish(false);
+  }
+
   /** Called by the shutdown once everything that comes first is done. */
   close(archive: boolean): void {
     this.#output.flush();
@@ -469,7 +475,8 @@ export class Server
     for (const connection of [...this.clients.all()]) connection.socket.end();
     const { exited, restart } = this.#setup;
     closeFiles(this, archive, (isClean) => {
-      if (isClean && this.#restarts && restart !== undefined) restart();
+      if (isClean && this.#restarts && restart !== undefined)
+        restart(archive ? 'removed' : 'repair');
       else exited(isClean && !this.#isUnfit ? 0 : 1);
     });
   }

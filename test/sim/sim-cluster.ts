@@ -57,6 +57,11 @@ export class SimNode {
       world: second,
       standsStillFor: () => this.machine.standsStillFor,
     });
+    const exited = (code: number): void => {
+      this.exitCode = code;
+      this.server = null;
+      this.machine.exit();
+    };
     const server = new Server({
       world: this.http === null ? world : { ...world, http: this.http },
       vouch: (orders) => this.machine.tellSecond(() => life.follow(orders)),
@@ -71,10 +76,11 @@ export class SimNode {
         level: 'verbose',
         role: () => 'X',
       }),
-      exited: (code) => {
-        this.exitCode = code;
+      exited,
+      restart: (why) => {
+        if (why === 'removed') exited(0);
         this.server = null;
-        this.machine.exit();
+        this.machine.exitAnd(() => this.restart());
       },
     });
     if (this.http !== null) new HttpPort(server).open(() => {});

@@ -58,6 +58,12 @@ export const FRAME_READ_INDEX_REQUEST = 29;
 export const FRAME_READ_INDEX = 30;
 /** To builds above level 2, in answer to {@link FRAME_REPAIR}: that snapshot is being written. */
 export const FRAME_PREPARING = 31;
+/** Between builds above level 2, for `repair/refill.ts`. The entries that the sender has, and its floor. */
+export const FRAME_HOLDINGS = 32;
+/** First, last and term of wanted entries, and the chain that they must follow. */
+export const FRAME_FETCH = 33;
+/** First and last of the records in the body. */
+export const FRAME_FETCHED = 34;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */
@@ -74,10 +80,10 @@ export function frameHead(type: number, header: Uint8Array, bodyBytes: number): 
 }
 
 /** A frame whose header is a list of whole numbers (f64). A later release may append more. */
-export function numbersFrame(type: number, values: readonly number[]): Buffer {
+export function numbersFrame(type: number, values: readonly number[], bodyBytes = 0): Buffer {
   const header = Buffer.alloc(values.length * NUMBER_BYTES);
   for (const [i, value] of values.entries()) header.writeDoubleLE(value, i * NUMBER_BYTES);
-  return frameHead(type, header, 0);
+  return frameHead(type, header, bodyBytes);
 }
 
 /** The numbers of such a header, up to the first that is negative or not whole. */

@@ -113,7 +113,8 @@ export class Peers {
     }
     const { store } = this.#setup;
     const pieces = store.pieces(message.first, message.last);
-    link.sendMessage(message, store.chainAt(message.previousIndex), pieces);
+    // The core starts over with this node once the log is repaired.
+    if (pieces !== null) link.sendMessage(message, store.chainAt(message.previousIndex), pieces);
   }
 
   /** Tells a node that its removal is committed; best effort. */

@@ -20,6 +20,7 @@ import { WaitingWriters } from './bound/waiting-writers.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
 import type { CheckpointSettings, CheckpointSetup } from './checkpoint/setup.ts';
 import type { SnapshotDisk } from './store/disk.ts';
+import { isDamage, isIoError } from './store/errors.ts';
 import { RETRY_MS } from './store/keeper.ts';
 import { SnapshotLoader } from './store/loader.ts';
 import { INCOMING_KEY, type SnapshotMeta, type StoredMeta } from './store/meta.ts';
@@ -274,9 +275,18 @@ export class Snapshots {
       log,
       done: (error, garbage) => {
         if (error === null) this.#loaded(stored, garbage);
-        else this.#setup.broken(error);
+        else this.#loadFailed(stored, error);
       },
     });
+  }
+
+  #loadFailed(stored: StoredMeta, error: Error): void {
+    const { world, warn, broken } = this.#setup;
+    this.disk.failed(error);
+    if (isDamage(error) || this.disk.damage !== null) return;
+    if (!isIoError(error)) broken(error);
+    warn(`${error.message}. Trying again`);
+    this.#wait = world.timers.after(RETRY_MS, () => this.#load(stored));
   }
 
   #loaded(stored: StoredMeta, garbage: readonly string[]): void {
@@ -386,6 +396,7 @@ export class Snapshots {
   #swap(stored: StoredMeta): void {
     const { raft, store, perform, adopted, log } = this.#setup;
     const { meta } = stored;
+    this.disk.isLost = false;
     perform();
     const { index, term, chain } = meta;
     // Later entries may have been acknowledged, and must not be lost.
@@ -417,8 +428,13 @@ export class Snapshots {
   }
 }
 
-function sourceOf({ store, stored }: SnapshotDisk): SnapshotSource | null {
-  return store === null || stored === null ? null : { store, stored };
+export function sourceOf(disk: SnapshotDisk): SnapshotSource | null {
+  const { store, stored } = disk;
+  if (store === null || stored === null || disk.damage !== null) return null;
+  const failed = (error: Error): void => {
+    if (disk.store === store) disk.failed(error);
+  };
+  return { store, stored, failed };
 }
 
 export function pointOf(meta: SnapshotMeta): SnapshotPoint {

@@ -23,19 +23,21 @@ export type StartVerdict =
   | { readonly kind: 'run'; readonly row: string }
   /** The log does not lead to the snapshot, and restarts after it. */
   | { readonly kind: 'reset-log'; readonly row: string }
+  /** The log does not go back to a snapshot: `text` says so. Only another node can fill the gap. */
+  | { readonly kind: 'gap'; readonly row: string; readonly text: string }
   /** Continuing could lose or mix up data: `text` says what is wrong and what to do. */
   | { readonly kind: 'fatal'; readonly row: string; readonly text: string };
 
 /**
  * How to start with each pair of log and snapshot. If either cannot be read at all, that was found
- * before (raftlog's recovery table, and the checksums of the snapshot), and is fatal too.
+ * before (raftlog's recovery table, and the checksums of the snapshot).
  */
 export function decideStart(log: LogFound | null, snapshot: SnapshotMeta | null): StartVerdict {
   if (log === null)
     return snapshot === null ? { kind: 'new', row: 'S1' } : { kind: 'orphan', row: 'S2' };
   if (snapshot === null) {
     if (log.base === 0) return { kind: 'run', row: 'S3' };
-    return fatal(
+    return gap(
       'S4',
       `Log refers to snapshot ${log.base} which was not loaded: there is no snapshot`,
     );
@@ -47,7 +49,7 @@ export function decideStart(log: LogFound | null, snapshot: SnapshotMeta | null)
     );
   }
   if (snapshot.index < log.base) {
-    return fatal(
+    return gap(
       'S6',
       `Log starts behind entry ${log.base}, and the snapshot ends at ${snapshot.index}: entries are missing`,
     );
@@ -55,6 +57,10 @@ export function decideStart(log: LogFound | null, snapshot: SnapshotMeta | null)
   if (snapshot.index > log.last) return { kind: 'reset-log', row: 'S7' };
   if (log.term(snapshot.index) !== snapshot.term) return { kind: 'reset-log', row: 'S8' };
   return { kind: 'run', row: 'S9' };
+}
+
+function gap(row: string, text: string): StartVerdict {
+  return { kind: 'gap', row, text };
 }
 
 function fatal(row: string, what: string): StartVerdict {

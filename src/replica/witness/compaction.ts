@@ -3,7 +3,6 @@ import type { Raft } from '../../raft/raft.ts';
 import { FRAME_REPAIR, numbersFrame } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
 import type { LogStore } from '../log-store.ts';
-import type { ReplicaEvents } from '../replica-setup.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
 
 /** Milliseconds between two looks at the files, and so between requests for a snapshot. */
@@ -14,7 +13,6 @@ interface CompactionSetup {
   readonly store: LogStore;
   readonly peers: Peers;
   readonly snapshots: Snapshots;
-  readonly events: Pick<ReplicaEvents, 'unfit'>;
 }
 
 /**
@@ -31,21 +29,17 @@ export class WitnessCompaction {
     this.#setup = setup;
   }
 
-  /** Periodic work. May stop the node. */
+  /** Periodic work. */
   turn(now: number): void {
-    const { raft, store, peers, snapshots, events } = this.#setup;
+    const { raft, store, peers, snapshots } = this.#setup;
     const { checkpoints, disk } = snapshots;
     if (snapshots.isInstalling || checkpoints.isBusy) return;
     checkpoints.mendStore();
     if (now < this.#lookAt || checkpoints.isBusy) return;
     this.#lookAt = now + LOOK_INTERVAL;
-    if (disk.isLost || !disk.isInPlace || !store.log.isInPlace) {
-      events.unfit(
-        `${store.log.path} or its snapshot was deleted while in use, and a witness cannot rewrite ` +
-          'them. Move the remaining files away, and join it again',
-      );
-      return;
-    }
+    if (!store.log.isInPlace) store.reportDamage(`${store.log.path} was deleted or replaced`);
+    if (disk.isLost || !disk.isInPlace) disk.reportDamage(`${disk.path} was deleted or replaced`);
+    if (store.isDamaged || disk.damage !== null) return;
     const index = disk.stored?.meta.index ?? NO_INDEX;
     if (index > this.#compacted) {
       checkpoints.cut(index, (failure) => {

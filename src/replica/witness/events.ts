@@ -3,7 +3,7 @@ import type { ReplicaEvents } from '../replica-setup.ts';
 /** All that a witness tells its server. */
 export type WitnessEvents = Pick<
   ReplicaEvents,
-  'removed' | 'unfit' | 'warning' | 'notice' | 'verbose'
+  'removed' | 'unfit' | 'reopen' | 'warning' | 'notice' | 'verbose'
 >;
 
 const ignore = (): void => {};
@@ -30,6 +30,7 @@ export function withoutClients(events: WitnessEvents, server: ReplicaEvents): Re
     timings: null,
     removed: () => events.removed(),
     unfit: (why) => events.unfit(why),
+    reopen: (why) => events.reopen(why),
     warning: (text) => events.warning(text),
     notice: (text) => events.notice(text),
     verbose: (text) => events.verbose(text),

@@ -43,10 +43,14 @@ export class LogWalker {
   apply(commit: LogIndex, expired: () => boolean): void {
     while (this.applied < commit) {
       const until = Math.min(commit, this.applied + SLICE_ENTRIES);
-      this.#setup.store.visit(this.applied + 1, until, (index, buffer, start, end) => {
-        this.#entry(asLogIndex(index), buffer, start, end);
-      });
-      if (expired()) return;
+      const isRead = this.#setup.store.visit(
+        this.applied + 1,
+        until,
+        (index, buffer, start, end) => {
+          this.#entry(asLogIndex(index), buffer, start, end);
+        },
+      );
+      if (!isRead || expired()) return;
     }
   }
 

@@ -91,7 +91,9 @@ export class EffectiveUsers {
   }
 
   /** Whether the log up to `index` holds all that preceded this node's membership. */
-  #coversJoin({ raft, self }: Replica, index: number): boolean {
+  #coversJoin({ raft, self, storage }: Replica, index: number): boolean {
+    // A damaged log may have lost a change of the users.
+    if (raft.floor !== null || index < Math.min(storage.restoredIndex, raft.last)) return false;
     const { commitAtJoin } = this.#host.node;
     const needed = Math.max(raft.configurationIndex, commitAtJoin, this.#door.closedUntil);
     return index >= needed && findMember(raft.configuration, self) !== undefined;

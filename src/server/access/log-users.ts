@@ -51,9 +51,10 @@ export class LogUsers {
     while (this.#index < raft.last) {
       if (clock.monotonic() > deadline) return null;
       const last = Math.min(raft.last, this.#index + SLICE_ENTRIES);
-      store.visit(this.#index + 1, last, (_, buffer, start, end) =>
+      const isRead = store.visit(this.#index + 1, last, (_, buffer, start, end) =>
         this.#entry(buffer, start, end),
       );
+      if (!isRead) return null;
       this.#index = last;
     }
     return this.#copy;

@@ -1,5 +1,6 @@
 import { type LogIndex, NO_NODE } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { sourceOf } from '../../replica/snapshot/snapshots.ts';
 import type { SnapshotSource } from '../../replica/snapshot/transfer/outgoing.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Clock } from '../../world/world.ts';
@@ -95,8 +96,8 @@ export class FreshSnapshot {
   }
 
   #open(): void {
-    const { store, stored } = this.#replica.snapshots.disk;
-    if (store !== null && stored !== null) this.#finish({ store, stored });
+    const source = sourceOf(this.#replica.snapshots.disk);
+    if (source !== null) this.#finish(source);
     else this.#finish(this.#replica.applied === 0 ? NOTHING_COMMITTED : STORE_GONE);
   }
 

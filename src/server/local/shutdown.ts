@@ -103,9 +103,9 @@ export class Shutdown {
    */
   #drain(): void {
     if (this.#state !== 'handing-over' || this.#drainTimer !== null) return;
-    const { clients, world, unanswered } = this.#server;
+    const { clients, world, unanswered, node } = this.#server;
     const isOver = this.#server.now() >= this.#farewell;
-    if (isOver && this.#endWaits() && unanswered === 0) {
+    if (isOver && this.#endWaits() && unanswered === 0 && !node.replica?.storage.isOnlyCopy) {
       this.finish(false);
       return;
     }

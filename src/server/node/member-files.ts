@@ -5,7 +5,6 @@ import {
   type LogOptions,
   logExists,
   moveLog,
-  openLog,
   removeLog,
 } from '../../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
@@ -13,9 +12,14 @@ import type { Logger } from '../../base/logger.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
 import { needsNewerRelease, segmentOptions } from '../../replica/log-version.ts';
+import { DamagedFiles, folderOf } from '../../replica/repair/damaged-files.ts';
+import { markPath } from '../../replica/repair/mark.ts';
+import { RepairingStart } from '../../replica/repair/start.ts';
+import type { Findings } from '../../replica/repair/storage-repair.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import { decideStart, type LogFound } from '../../replica/snapshot/start-table.ts';
 import { SnapshotDisk } from '../../replica/snapshot/store/disk.ts';
+import { isDamage } from '../../replica/snapshot/store/errors.ts';
 import { MemoryFiles } from '../../world/memory-files.ts';
 import { MemorySnapshotStores } from '../../world/memory-snapshot-store.ts';
 import type { SnapshotStores } from '../../world/snapshot-store.ts';
@@ -27,6 +31,7 @@ export interface MemberFiles {
   readonly log: Log;
   readonly disk: SnapshotDisk;
   readonly replaceLog: ReplaceLog;
+  readonly findings: Findings | null;
 }
 
 /** Milliseconds between checks whether a full disk has space again. */
@@ -73,8 +78,7 @@ export class NodeFiles {
 
   /** The folder of log and snapshot. */
   get #folder(): string {
-    const slash = this.path.lastIndexOf('/');
-    return slash < 0 ? '.' : this.path.slice(0, slash) || '/';
+    return folderOf(this.path);
   }
 
   get markers(): Markers {
@@ -122,10 +126,10 @@ export class NodeFiles {
     }
     const disk = new SnapshotDisk(this.#world.snapshots, this.#snapshotPath);
     this.#disk = disk;
-    const take = (): void => {
+    const take = (damage: string | null = null): void => {
       let found: MemberFiles | null;
       try {
-        found = this.#take(disk);
+        found = this.#take(disk, damage);
       } catch (cause) {
         done(cause instanceof Error ? cause : new Error(String(cause)), null);
         return;
@@ -145,8 +149,10 @@ export class NodeFiles {
       return;
     }
     this.#openDisk(disk, (error) => {
+      const text = `the snapshot in ${disk.path} cannot be used: ${error?.message}`;
       if (error === null) take();
-      else done(new Error(`the snapshot in ${disk.path} cannot be used: ${error.message}`), null);
+      else if (isDamage(error)) disk.close(() => take(text));
+      else done(new Error(text), null);
     });
   }
 
@@ -162,8 +168,29 @@ export class NodeFiles {
     });
   }
 
-  #take(disk: SnapshotDisk): MemberFiles | null {
-    const log = this.#openLog();
+  #newStart(): RepairingStart {
+    const options = { ...this.#logOptions, files: this.#doors.files };
+    return new RepairingStart(options, this.#world.process.bootId);
+  }
+
+  /** `damage`: why the snapshot cannot be read. */
+  #take(disk: SnapshotDisk, damage: string | null): MemberFiles | null {
+    const start = this.#newStart();
+    start.damage = damage;
+    const opened = start.open();
+    const log =
+      typeof opened === 'string'
+        ? this.#checked(start.replaceLog(opened, disk.stored?.meta ?? null, false), start)
+        : this.#matched(opened === null ? null : this.#checked(opened, start), disk, start);
+    if (damage !== null) {
+      if (log === null) throw new Error(damage);
+      start.damaged.moveSnapshot(disk.path);
+    }
+    return log === null ? null : this.#member(log, disk, start);
+  }
+
+  /** The log that continues from the snapshot. */
+  #matched(log: Log | null, disk: SnapshotDisk, start: RepairingStart): Log | null {
     const found: LogFound | null =
       log === null
         ? null
@@ -189,7 +216,10 @@ export class NodeFiles {
         log?.abandon();
         throw new Error(verdict.text);
       case 'run':
-        return log === null ? null : this.#member(log, disk);
+        return log;
+      case 'gap':
+        log?.abandon();
+        return start.replaceLog(start.damage ?? verdict.text, snapshot, true);
       case 'reset-log': {
         if (log === null || snapshot === null) return null;
         const { index, term, chain } = snapshot;
@@ -199,27 +229,28 @@ export class NodeFiles {
         const { clusterId, nodeId, secret, hardState } = log;
         log.abandon();
         const contentVersion = snapshot.keyspace.level ?? FIRST_LEVEL;
-        const start = { base: { index, term, chain }, hardState, contentVersion };
-        return this.#member(this.#replace({ clusterId, nodeId, secret }, start), disk);
+        const empty = { base: { index, term, chain }, hardState, contentVersion };
+        return this.#replace({ clusterId, nodeId, secret }, empty);
       }
     }
   }
 
-  #openLog(): Log | null {
+  /** Null: it is the remnant of a cluster that never began. */
+  #checked(log: Log, start: RepairingStart): Log | null {
     const { files } = this.#doors;
-    if (!logExists(files, this.path)) return null;
-    const log = openLog(this.#logOptions);
+    const isBlank = log.lastIndex === 0 && start.damaged.floor === null;
     for (const note of log.recovered.notes) this.#logger.warning(note);
-    if (log.lastIndex === 0 && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
+    if (isBlank && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
       this.#logger.warning(
         'RAFT.CLUSTER INIT was interrupted: no cluster was created. Run it again',
       );
       log.abandon();
+      this.#removeMark();
       removeLog(files, this.path);
       return null;
     }
     // The node died before it had stored the founding entries, and before it spoke to any peer.
-    if (log.lastIndex === 0 && this.markers.reservedId === log.nodeId) {
+    if (isBlank && this.markers.reservedId === log.nodeId) {
       log.abandon();
       removeLog(files, this.path);
       return null;
@@ -234,11 +265,19 @@ export class NodeFiles {
     return log;
   }
 
-  #member(log: Log, disk: SnapshotDisk): MemberFiles {
+  #member(log: Log, disk: SnapshotDisk, opening: RepairingStart): MemberFiles {
     const { clusterId, nodeId, secret } = log;
     const identity = { clusterId, nodeId, secret };
     const replaceLog = (start: LogStart): Log => this.#replace(identity, start);
-    return { log, disk, replaceLog };
+    return { log, disk, replaceLog, findings: this.isInMemory ? null : opening.finish(log) };
+  }
+
+  /** Before the log goes: a mark without its log makes the next start fetch that log again. */
+  #removeMark(): void {
+    const { files } = this.#doors;
+    if (!files.exists(markPath(this.path))) return;
+    files.remove(markPath(this.path));
+    files.syncDirectory(this.#folder);
   }
 
   #replace(identity: Identity, start: LogStart): Log {
@@ -267,20 +306,27 @@ export class NodeFiles {
       files.syncDirectory(this.#folder);
       this.#logger.warning(`Moved a snapshot without a log to ${aside}`);
     }
+    this.#removeMark();
     const log = createLog({ ...this.#logOptions, ...identity, hardState });
-    return this.#member(log, disk);
+    return this.#member(log, disk, this.#newStart());
   }
 
   /** Deletes log and snapshot, the log first as in {@link archive}. The log must be closed. */
   destroy(done: (error: Error | null) => void): void {
     const { files, snapshots } = this.#doors;
+    const damaged = new DamagedFiles(files, this.path);
     try {
+      this.#removeMark();
       removeLog(files, this.path);
+      damaged.removeLogs();
+      damaged.removeFloor();
     } catch (cause) {
       done(cause instanceof Error ? cause : new Error(String(cause)));
       return;
     }
-    (this.#disk ?? new SnapshotDisk(snapshots, this.#snapshotPath)).destroy(done);
+    (this.#disk ?? new SnapshotDisk(snapshots, this.#snapshotPath)).destroy((error) =>
+      error === null ? damaged.removeSnapshots(snapshots, done) : done(error),
+    );
   }
 
   /** Moves a removed node's files aside, so that the next start begins afresh. */
@@ -288,8 +334,10 @@ export class NodeFiles {
     if (this.isInMemory) return;
     const { files } = this.#world;
     const { path } = this;
+    this.#removeMark();
     // The log goes first: a start refuses a log without its snapshot, but not the reverse.
     if (logExists(files, path)) moveLog(files, path, `${path}.${nodeId}.bak`);
+    new DamagedFiles(files, path).archive(`${nodeId}.bak`);
     const snapshot = this.#snapshotPath;
     if (files.exists(snapshot)) files.rename(snapshot, `${snapshot}.${nodeId}.bak`);
     files.syncDirectory(this.#folder);

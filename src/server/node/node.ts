@@ -52,7 +52,7 @@ export class Node {
 
   get state(): NodeState {
     const isLoading = this.#replica?.snapshots.isLoading ?? this.isAboutToInit;
-    return isLoading ? 'loading' : this.#state;
+    return isLoading || this.#replica?.raft.floor ? 'loading' : this.#state;
   }
 
   /** Of the log. */

@@ -80,6 +80,7 @@ export class HostedWitness {
     const hosted = {
       removed: () => this.discard(REMOVED),
       unfit: (why: string) => this.#fail(why),
+      reopen: (why: string) => this.#reopen(why),
       warning: (text: string) => server.warning(this.#named(text)),
       notice: (text: string) => server.notice(this.#named(text)),
       verbose: (text: string) => server.verbose(this.#named(text)),
@@ -104,6 +105,14 @@ export class HostedWitness {
       this.#state = this.#node.member === null ? 'empty' : 'up';
       if (error !== null) this.#fail(error.message);
       else if (this.#state === 'empty') this.discard('its log is gone');
+    });
+  }
+
+  #reopen(why: string): void {
+    this.#setup.server.warning(this.#named(why));
+    this.#halt(() => {
+      this.#node = this.#newNode();
+      this.open();
     });
   }
 

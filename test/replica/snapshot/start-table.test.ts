@@ -69,10 +69,10 @@ const ROWS: Readonly<Record<string, Row>> = {
   S1: { kind: 'new', is: (log, snapshot) => log === null && snapshot === null },
   S2: { kind: 'orphan', is: (log, snapshot) => log === null && snapshot !== null },
   S3: { kind: 'run', is: (log, snapshot) => log?.base === 0 && snapshot === null },
-  S4: { kind: 'fatal', is: (log, snapshot) => (log?.base ?? 0) > 0 && snapshot === null },
+  S4: { kind: 'gap', is: (log, snapshot) => (log?.base ?? 0) > 0 && snapshot === null },
   S5: { kind: 'fatal', is: (log, snapshot) => isBoth(log, snapshot, (l, i) => !isOne(l, i)) },
   S6: {
-    kind: 'fatal',
+    kind: 'gap',
     is: (log, snapshot) => isBoth(log, snapshot, (l, i) => isOne(l, i) && i.index < l.base),
   },
   S7: {
@@ -147,8 +147,8 @@ t.test('a start that would lose or mix up data says what is wrong and what to do
     [snapshotOf('a'.repeat(32), 9, 1), /^Log starts behind entry 10, and the snapshot ends at 9/],
   ] as const) {
     const verdict = decideStart(log, snapshot);
-    const said = verdict.kind === 'fatal' ? verdict.text : verdict.kind;
+    const said = 'text' in verdict ? verdict.text : verdict.kind;
     t.match(said, text);
-    t.match(said, help);
+    t.equal(help.test(said), verdict.kind === 'fatal');
   }
 });

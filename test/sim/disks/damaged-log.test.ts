@@ -112,17 +112,17 @@ function corrupt(row: string): RegExp {
     `^refused: ${FIRST_SEGMENT}: [^:]+ \\(${row}\\): .* at offset \\d+, index \\d+`,
   );
 }
-function header(row: string): RegExp {
-  return new RegExp(`^refused: ${FIRST_SEGMENT}: [^:]+ \\(${row}\\): \\d+ bytes$`);
-}
-/** Nothing vouches for a killed process's last batch: it is truncated, with a warning. */
-function cut(row: string, keys = 7): RegExp {
+/** No entry is damaged, so the log is rebuilt. */
+const REPAIRED = /^8 keys; Storage damage found: /;
+/** Only the mark vouches for a killed process's last batch. */
+const SHORT = /^refused: .* it ends at entry \d+, but entry \d+ of term 1 was durable/;
+function cut(row: string, keys: number): RegExp {
   return new RegExp(
     `^${keys} keys; ${FIRST_SEGMENT}: cut \\d+ bytes from offset \\d+: [^:]+ \\(${row}\\): .* index \\d+`,
   );
 }
-function mended(from: string, keys = 8): RegExp {
-  return new RegExp(`^${keys} keys; ${INDEX_NAME}: ${from}`);
+function mended(from: string): RegExp {
+  return new RegExp(`^8 keys; ${INDEX_NAME}: ${from}`);
 }
 
 const DAMAGE: readonly Damage[] = [
@@ -130,22 +130,22 @@ const DAMAGE: readonly Damage[] = [
     (byte): Damage => ({
       title: `byte ${byte} of the file header`,
       where: () => [byte, 1],
-      closed: header(byte === 0 ? 'R4' : 'R5'),
-      killed: header(byte === 0 ? 'R4' : 'R5'),
+      closed: REPAIRED,
+      killed: REPAIRED,
     }),
   ),
   ...[0, 4, 8, 16, 24, 32, 40, 48, 52, 56, 60].flatMap((byte): Damage[] => [
     {
       title: `byte ${byte} of the header of a batch in the middle`,
       where: inBatch(3, byte),
-      closed: corrupt('R12'),
-      killed: corrupt('R12'),
+      closed: REPAIRED,
+      killed: REPAIRED,
     },
     {
       title: `byte ${byte} of the header of the last batch`,
       where: inBatch(-1, byte),
-      closed: corrupt('R12'),
-      killed: cut('R11'),
+      closed: REPAIRED,
+      killed: REPAIRED,
     },
   ]),
   ...[0, 4, 8, 12, 16, 24, 32, 60].flatMap((byte): Damage[] => [
@@ -159,7 +159,7 @@ const DAMAGE: readonly Damage[] = [
       title: `byte ${byte} of the last record`,
       where: inRecord(-1, byte),
       closed: corrupt('R16'),
-      killed: cut('R15'),
+      killed: SHORT,
     },
   ]),
   {
@@ -174,15 +174,14 @@ const DAMAGE: readonly Damage[] = [
     how: 'zero',
     where: (layout) => [batch(layout, -1).offset, layout.end - batch(layout, -1).offset],
     closed: corrupt('R10'),
-    // FORMAT.md, What cannot be told: this looks like a batch that was never written.
-    killed: mended('not up to date: written from entry 1 on', 7),
+    killed: SHORT,
   },
   {
     title: 'zeros in the place of the end of the last batch',
     how: 'zero',
     where: (layout) => [layout.end - 20, 20],
     closed: corrupt('R16'),
-    killed: cut('R15'),
+    killed: SHORT,
   },
   {
     title: 'a bit in the zeros written ahead',

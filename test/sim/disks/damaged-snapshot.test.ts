@@ -8,6 +8,7 @@ import { BATCHES, putEntries, SNAPSHOT, storedEntries } from './stored-snapshot.
 import { Trial } from './trial.ts';
 
 const REFUSED = /^the snapshot in redisraft\.db\.image cannot be (used|loaded): /;
+const UNFIT = 'Cannot start: ';
 /** The log shows that a snapshot is missing, or that it was a different one. */
 const NOT_WITH_THE_LOG = /^Log (refers to snapshot|starts behind entry|and snapshot)/;
 
@@ -49,7 +50,9 @@ function stopped(prepare: (trial: Trial) => void, options: readonly string[] = B
 function start({ trial, contents }: Stopped): string {
   trial.start(trial.subject);
   try {
-    trial.until('it leads', () => trial.subject.leads, 5000);
+    const isUnfit = (): boolean => trial.subject.exitCode === 1;
+    trial.cluster.until('it leads', () => trial.subject.leads || isUnfit(), 5000);
+    if (isUnfit()) return trial.lines.findLast((line) => line.includes(UNFIT)).split(UNFIT)[1];
     trial.converge();
   } catch (error) {
     trial.stop(trial.subject);
@@ -103,7 +106,7 @@ function flipped(bytes: Buffer, at: number, mask: number): Buffer {
   return copy;
 }
 
-function tell(t: Tap, state: Stopped, damages: Iterable<Damage>): void {
+function tell(t: Tap, state: Stopped, damages: Iterable<Damage>, isRefused = true): void {
   const tally: Tally = { same: 0, refused: 0 };
   restore(state);
   t.equal(start(state), 'same', 'without damage');
@@ -111,7 +114,11 @@ function tell(t: Tap, state: Stopped, damages: Iterable<Damage>): void {
     const problem = tryDamage(state, tally, spoil);
     if (problem !== null) t.fail(`${title}: ${problem}`);
   }
-  t.ok(tally.refused > 0, `${tally.refused} starts were refused, ${tally.same} found everything`);
+  t.equal(
+    tally.refused > 0,
+    isRefused,
+    `${tally.refused} starts were refused, ${tally.same} found everything`,
+  );
 }
 
 type Tap = Pick<typeof t, 'fail' | 'ok' | 'equal'>;
@@ -202,7 +209,7 @@ t.test('flipped bits in a snapshot where the log has everything, too', async (t)
     steps(trial, FILL.slice(2));
     save(trial);
   }, []);
-  tell(t, state, flips(state));
+  tell(t, state, flips(state), false);
 });
 
 t.test('flipped bits in the file of the store', async (t) => {

@@ -5,6 +5,7 @@ import { SimCluster, type SimNode } from '../sim-cluster.ts';
 
 export const LOG_NAME = 'redisraft.db';
 export const FIRST_SEGMENT = `${LOG_NAME}.0000000000.seg`;
+export const MARK_NAME = `${LOG_NAME}.mark`;
 export const MISCONF: string =
   'MISCONF The Raft log cannot be written: No space left on device. ' +
   'Writes are refused until there is space again.';
@@ -48,7 +49,7 @@ export function fill(node: SimNode): void {
 /** The files of a node's log, by name. */
 export function copyLog({ machine: { disk } }: SimNode): Map<string, Buffer> {
   const names = [...disk.names.folder('.', 'list').names.keys()];
-  const own = names.filter((name) => /^redisraft\.db(\.idx|\.next|\.\d+\.seg)?$/.test(name));
+  const own = names.filter((name) => /^redisraft\.db(\.idx|\.mark|\.next|\.\d+\.seg)?$/.test(name));
   return new Map(own.map((name) => [name, disk.contents(name) as Buffer]));
 }
 

@@ -46,7 +46,8 @@ export class DurabilityWatch {
     }
     const snapshot = snapshots.disk.stored?.meta.index ?? 0;
     const base = store.log.base.index;
-    if (base > snapshot)
+    // A damaged snapshot is gone until it has been rewritten.
+    if (base > snapshot && !snapshots.disk.isLost)
       throw problem(node, `the log begins behind ${base}, the snapshot is of ${snapshot}`);
     if (raft.hardStateIsDurable) Object.assign(known, { term: raft.term, vote: raft.vote });
     // An INIT whose first entry was never stored has not happened.

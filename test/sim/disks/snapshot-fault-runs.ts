@@ -137,7 +137,6 @@ export const RECEIVING: FaultRun = {
     steps(trial, CHANGE);
     trial.converge();
   },
-  ends: NOT_USED,
 };
 
 export const REPLACING: FaultRun = {

@@ -2,7 +2,7 @@
 import t from 'tap';
 import { asTerm } from '../../../src/base/ids.ts';
 import { compact, FILL, save, steps } from './crash-dataset.ts';
-import { copyLog, FIRST_SEGMENT, LOG_NAME } from './disk-fixture.ts';
+import { copyLog, LOG_NAME, MARK_NAME } from './disk-fixture.ts';
 import { BATCHES, changeMeta, metaOf } from './stored-snapshot.ts';
 import { Trial } from './trial.ts';
 
@@ -10,6 +10,7 @@ const INDEX = `${LOG_NAME}.idx`;
 const HELP =
   '. This node cannot start from these files. Remove it from the cluster (RAFT.NODE REMOVE), move its ' +
   'files away and join it again as a new node.';
+const ALONE = '. No other node has a copy. Restore a backup';
 
 type Files = ReadonlyMap<string, Buffer | null>;
 
@@ -41,7 +42,7 @@ function put(trial: Trial, files: Files, paths: readonly string[]): void {
   trial.watch.forget();
 }
 
-const LOG = [LOG_NAME, INDEX];
+const LOG = [LOG_NAME, INDEX, MARK_NAME];
 const SNAPSHOT = [BATCHES];
 const NOTHING: Files = new Map();
 
@@ -112,7 +113,7 @@ t.test('S4: a log that was cut is refused without its snapshot', async (t) => {
   stop(trial);
   const { index } = metaOf(trial.subject.machine.disk);
   put(trial, NOTHING, SNAPSHOT);
-  const text = `Log refers to snapshot ${index} which was not loaded: there is no snapshot${HELP}`;
+  const text = `Log refers to snapshot ${index} which was not loaded: there is no snapshot${ALONE}`;
   t.equal(start(trial), text);
 });
 
@@ -142,7 +143,7 @@ t.test('S6: an older snapshot is refused where the log begins behind it', async 
   put(trial, new Map([[BATCHES, older]]), SNAPSHOT);
   t.equal(
     start(trial),
-    `Log starts behind entry ${base}, and the snapshot ends at ${index}: entries are missing${HELP}`,
+    `Log starts behind entry ${base}, and the snapshot ends at ${index}: entries are missing${ALONE}`,
   );
 });
 
@@ -203,13 +204,4 @@ t.test('S9: an older snapshot and all entries behind it', async (t) => {
   stop(trial);
   t.match(start(trial), /^up/);
   t.equal(trial.contents(), contents);
-});
-
-t.test('a damaged log is refused, whatever the snapshot has', async (t) => {
-  const trial = begun();
-  save(trial);
-  trial.step(['SET', 'behind', '1']);
-  stop(trial);
-  trial.subject.machine.disk.damage(FIRST_SEGMENT, 300, 1);
-  t.match(start(trial), /^redisraft\.db\.0+\.seg: .* at offset \d+/);
 });

@@ -96,7 +96,7 @@ export class Trial {
     subject.server = null;
     this.simulation.after(DOWN_MS, () => {
       this.#isReviving = false;
-      subject.restart();
+      if (!subject.machine.running && !this.#isDownOnPurpose) subject.restart();
       this.revived();
     });
   }

@@ -137,7 +137,7 @@ export class Checkpoints {
   /** Everything applied is in a snapshot. */
   get #isSaved(): boolean {
     const { applied, disk } = this.#setup;
-    return !disk.isLost && applied() <= (disk.stored?.meta.index ?? 0);
+    return !disk.isLost && disk.damage === null && applied() <= (disk.stored?.meta.index ?? 0);
   }
 
   /**
@@ -164,6 +164,7 @@ export class Checkpoints {
   /** The snapshot in the store has become the state; it does not need the records of `garbage`. */
   loaded(garbage: readonly string[]): void {
     this.isBlocked = false;
+    this.#hasStartedOver = false;
     this.#keeper.sweep(garbage);
     this.#saved = { index: this.#snapshotIndex, bytes: this.#setup.keyspace.bytes };
     this.history.loaded(this.#setup.keyspace.dirty);
@@ -175,7 +176,7 @@ export class Checkpoints {
    */
   turn(): void {
     const { world, keyspace, raft, disk } = this.#setup;
-    this.#lookForLoss(LOOK_MS);
+    this.#lookForLoss(disk.damage === null || disk.isLost ? LOOK_MS : 0);
     this.#shrinkage.observe(keyspace.bytes, raft.now);
     const running = this.#running;
     if (running !== null) {
@@ -235,11 +236,14 @@ export class Checkpoints {
     if (now < this.#lookedAt + interval || this.isBlocked || this.isBusy) return;
     this.#lookedAt = now;
     if (!store.log.isInPlace) {
-      warn(`${store.log.path} was deleted or replaced while in use: rewriting it`);
+      store.onDamage(`${store.log.path} was deleted or replaced while in use: rewriting it`);
       this.#cut.restore();
     }
     if (!disk.isInPlace) {
-      warn(`${disk.path} was deleted or replaced while in use: rewriting it`);
+      const text = `${disk.path} was deleted or replaced while in use: rewriting it`;
+      // Damaged files are deleted in the end, but somebody may want what was put there.
+      if (disk.store?.isReplaced?.() === true) warn(text);
+      else disk.reportDamage(text);
       if (this.#running !== null) this.#failed(this.#running, FOLDER_GONE, true);
       disk.isLost = disk.stored !== null;
       this.#keeper.lost();
@@ -358,7 +362,8 @@ export class Checkpoints {
         `${seconds.toFixed(2)} s`,
     );
     if (!this.#setup.disk.isInPlace) {
-      this.#requests.answer(FOLDER_GONE);
+      this.#requests.answer(this.#setup.disk.damage ?? FOLDER_GONE);
+      this.#hasStartedOver = false;
       this.#lookForLoss(0);
       return;
     }
@@ -381,7 +386,9 @@ export class Checkpoints {
   #commitFailed(running: Running, error: Error): void {
     this.#setup.disk.reopen((failed) => {
       if (this.#running !== running) return;
-      if (failed !== null) {
+      if (this.#setup.disk.damage !== null) {
+        this.#failed(running, this.#setup.disk.damage, true);
+      } else if (failed !== null) {
         this.#isUnusable = true;
         this.#setup.bound.failed();
         this.#retry?.cancel();
@@ -419,6 +426,11 @@ export class Checkpoints {
       answer(failure);
       this.#setup.touch();
     });
+  }
+
+  /** Compacts a damaged log up to `index`, whoever needs its entries. Not while {@link isBusy}. */
+  purge(index: number, answer: Answer): void {
+    this.#cut.restore(index, answer);
   }
 
   /** Drops all entries that are applied and that no node needs, after a snapshot if that takes one. */

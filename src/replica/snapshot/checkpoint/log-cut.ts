@@ -92,15 +92,15 @@ export class LogCut {
     this.#step(this.#compaction);
   }
 
-  /** The file was deleted while open: copies all its entries to a new one. */
-  restore(): void {
+  /** Files were deleted or damaged while open: compacts up to `base`, even if that frees nothing. */
+  restore(base: number = this.#setup.store.log.base.index, done: Answer = () => {}): void {
     const { world, store } = this.#setup;
     const { log } = store;
     if (this.#compaction !== null || log.failure !== null) return;
-    this.#done = () => {};
+    this.#done = done;
     try {
       world.files.makeDirectory(log.path.slice(0, log.path.lastIndexOf('/') + 1) || '.');
-      this.#compaction = log.compact(log.base.index);
+      this.#compaction = log.compact(base);
     } catch (error) {
       this.#failed(messageOf(error));
       return;
@@ -180,6 +180,7 @@ export class LogCut {
     compaction.finish(
       this.#whenSynced(compaction, () => {
         this.#compaction = null;
+        this.hasFailed = false;
         const base = asLogIndex(compaction.base.index);
         raft.compacted(base);
         store.forget(base);

@@ -5,7 +5,7 @@ import type {
   SnapshotStore,
   SnapshotStores,
 } from '../../../world/snapshot-store.ts';
-import { SnapshotError } from './errors.ts';
+import { isDamage, isIoError, SnapshotError } from './errors.ts';
 import { META_KEY, packMeta, type StoredMeta, unpackMeta } from './meta.ts';
 import { recordKeys } from './record.ts';
 
@@ -14,6 +14,8 @@ const FIRST_GENERATION = 1;
 const DELETES_PER_BATCH = 500;
 /** Bytes per read of records that are to be deleted. */
 const CLEAR_BYTES: number = 4 * 1024 * 1024;
+/** Failed reads that count as damage. One may be a passing fault of a volume whose files are sound. */
+const MAX_IO_ERRORS = 3;
 
 type Done = (error: Error | null) => void;
 
@@ -25,10 +27,16 @@ export class SnapshotDisk {
   #stored: StoredMeta | null = null;
   /** Calls under way that open the store, or close it in order to open it again. */
   #openings = 0;
+  #ioErrors = 0;
   /** Calls of {@link close} that wait for them. */
   readonly #closers: Done[] = [];
   /** The snapshot that counted has disappeared. */
   isLost = false;
+  /** What is wrong with the store's files; null: nothing is known. It lasts until they are replaced. */
+  damage: string | null = null;
+  onDamage: (what: string) => void = () => {};
+  /** Moves the closed store out of the way. */
+  moveDamaged: () => void = () => {};
   /** Number of pieces of each record that is split; all others have one. */
   readonly #pieces: Map<string, number> = new Map();
 
@@ -46,9 +54,22 @@ export class SnapshotDisk {
     return this.#store;
   }
 
-  /** False: the folder was deleted or replaced while it was in use. */
+  /** Whoever fails to read the store says so here. */
+  failed(error: Error): void {
+    if (!isDamage(error) && !(isIoError(error) && ++this.#ioErrors >= MAX_IO_ERRORS)) return;
+    this.#ioErrors = 0;
+    this.reportDamage(error.message);
+  }
+
+  reportDamage(what: string): void {
+    if (this.damage !== null) return;
+    this.damage = what.includes(this.path) ? what : `${this.path}: ${what}`;
+    this.onDamage(this.damage);
+  }
+
+  /** False: the folder was deleted, replaced or damaged while it was in use. */
   get isInPlace(): boolean {
-    return this.#store === null || this.#store.isInPlace();
+    return this.damage === null && (this.#store === null || this.#store.isInPlace());
   }
 
   /** The newest snapshot; null: there is none. */
@@ -98,7 +119,10 @@ export class SnapshotDisk {
         done(error instanceof Error ? error : new Error(String(error)));
         return;
       }
-      this.open(done);
+      this.open((error) => {
+        if (error !== null && isDamage(error)) this.failed(error);
+        done(error);
+      });
     });
   }
 

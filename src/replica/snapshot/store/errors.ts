@@ -1,3 +1,5 @@
+import { Malformed } from '../../../keyspace/snapshot/byte-reader.ts';
+
 /**
  * - `SNAPSHOT_DAMAGED`: records or the head are damaged, missing, or contradict each other.
  * - `SNAPSHOT_FORMAT`: it has a format that this program does not know.
@@ -14,4 +16,16 @@ export class SnapshotError extends Error {
     super(message, cause === undefined ? {} : { cause });
     this.code = code;
   }
+}
+
+/** Whether stored bytes are wrong or gone, as opposed to a lack of space, rights or memory. */
+export function isDamage(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const code = 'code' in error ? error.code : null;
+  return code === 'SNAPSHOT_DAMAGED' || code === 'CORRUPT' || error instanceof Malformed;
+}
+
+export function isIoError(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return ('code' in error && error.code === 'EIO') || isIoError(error.cause);
 }

@@ -104,6 +104,7 @@ export class StoreKeeper {
   #reclaimed(error: Error | null): void {
     if (this.#stopped) return;
     if (error !== null) {
+      this.#setup.disk.failed(error);
       this.#setup.warn(`Compacting ${this.#setup.disk.path} failed: ${error.message}`);
       this.failed();
       return;
@@ -234,6 +235,8 @@ export class StoreKeeper {
   #putAside(): void {
     const { disk, world, warn } = this.#setup;
     if (!this.#isLost) return;
+    if (disk.damage !== null) disk.moveDamaged();
+    disk.damage = null;
     this.#isLost = false;
     const aside = `${disk.path}.${world.clock.wall()}.bak`;
     if (!world.files.exists(disk.path)) return;

@@ -4,7 +4,7 @@ import { SnapshotLoading } from '../../../keyspace/snapshot-loading.ts';
 import type { SnapshotEntry, SnapshotRange, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
 import type { SnapshotDisk } from './disk.ts';
-import { SnapshotError } from './errors.ts';
+import { isDamage, SnapshotError } from './errors.ts';
 import type { StoredMeta } from './meta.ts';
 import { type Piece, readPiece, recordRange } from './record.ts';
 import { behind } from './record-scan.ts';
@@ -240,7 +240,8 @@ export class SnapshotLoader {
   #fail(error: Error): void {
     this.stop();
     const text = `the snapshot in ${this.#disk.path} cannot be loaded: ${error.message}`;
-    this.#done(new SnapshotError('SNAPSHOT_DAMAGED', text), []);
+    const code = isDamage(error) ? 'SNAPSHOT_DAMAGED' : 'SNAPSHOT_CLOSED';
+    this.#done(new SnapshotError(code, text, error), []);
   }
 }
 

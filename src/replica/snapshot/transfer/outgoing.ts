@@ -12,6 +12,8 @@ const READ_ENTRIES = 1000;
 export interface SnapshotSource {
   readonly store: SnapshotStore;
   readonly stored: StoredMeta;
+  /** Gets why it could not be read, so that it is repaired. */
+  readonly failed?: (error: Error) => void;
 }
 
 /** A snapshot as it was when this was made, split into chunks; later checkpoints do not change it. */
@@ -19,6 +21,7 @@ export class OutgoingSnapshot {
   readonly store: SnapshotStore;
   readonly stored: StoredMeta;
   readonly #view: StoreView;
+  readonly #failed: SnapshotSource['failed'];
   #scan: RecordScan | null = null;
   #maxBytes = 0;
   /** Read but not sent yet: at most one read more than a chunk. */
@@ -27,7 +30,8 @@ export class OutgoingSnapshot {
   #isReadToEnd = false;
   #closed = false;
 
-  constructor({ store, stored }: SnapshotSource) {
+  constructor({ store, stored, failed }: SnapshotSource) {
+    this.#failed = failed;
     this.store = store;
     this.stored = stored;
     this.#view = store.view();
@@ -68,8 +72,10 @@ export class OutgoingSnapshot {
       if (this.#closed || scan !== this.#scan) return;
       if (entries.length === 0) this.#isReadToEnd = true;
       const problem = error?.message ?? this.#take(entries);
-      if (problem !== null) done(new SnapshotError('SNAPSHOT_DAMAGED', problem), []);
-      else done(null, this.#cut());
+      if (problem === null) return done(null, this.#cut());
+      const failure = new SnapshotError('SNAPSHOT_DAMAGED', problem);
+      this.#failed?.(error ?? failure);
+      done(failure, []);
     });
   }
 

@@ -169,7 +169,7 @@ export class ExportRun {
         const query = { ...step.value, limit: READ_ENTRIES, maxBytes: READ_BYTES };
         this.#open?.view.read(query, (error, read) => {
           if (error === null) resume(read);
-          else this.end(unreadable(error));
+          else this.#unreadable(error);
         });
       }
     };
@@ -184,10 +184,16 @@ export class ExportRun {
     try {
       return work.next(entries);
     } catch (error) {
-      const isSound = error instanceof NotExportable;
-      this.end(isSound ? new ErrorReply(`ERR cannot export: ${error.message}`) : unreadable(error));
+      if (error instanceof NotExportable)
+        this.end(new ErrorReply(`ERR cannot export: ${error.message}`));
+      else this.#unreadable(error);
       return null;
     }
+  }
+
+  #unreadable(error: unknown): void {
+    if (error instanceof Error) this.#open?.source.failed?.(error);
+    this.end(unreadable(error));
   }
 
   /** Nothing is awaited any more. Returns who did. */

@@ -27,7 +27,7 @@ export class Markers {
 
   /** A file that shows that this node was a member once; null: there is none. */
   get formerMembership(): string | null {
-    const found = this.#find(/^(\d+\.bak|image)$/);
+    const found = this.#find(/^(\d+\.bak|image|mark)$/);
     return found === undefined ? null : `${this.#logPath}.${found[0]}`;
   }
 

@@ -35,9 +35,9 @@ export function memberReport({ access }: MembersHost, replica: Replica, to: Node
   const report: MemberReport = { state: 'member', id, clusterId, members, index };
   // A node that joins later is a learner until it has a log. A witness does not know the cluster's
   // users, so it cannot tell who may have the secret.
-  if (!isVoter(configuration, to) || replica.isWitness) return report;
+  if (!isVoter(configuration, to) || replica.isWitness || raft.floor !== null) return report;
   const pieces = raft.firstIndex === 1 ? store.pieces(1, FOUNDING_ENTRIES) : [];
-  const records = Buffer.concat(pieces).toString('base64');
+  const records = Buffer.concat(pieces ?? []).toString('base64');
   const isOpen = raft.last === FOUNDING_ENTRIES || (access.knowsUsers && access.isForAll);
   // A restarted node does not know yet how much of its log is committed.
   const commit = access.knowsUsers || isOpen ? raft.commit : raft.last;

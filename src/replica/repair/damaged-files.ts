@@ -1,0 +1,114 @@
+import { logFiles } from '../../../raftlog/index.ts';
+import { asLogIndex, asTerm } from '../../base/ids.ts';
+import { reaches } from '../../raft/floor.ts';
+import type { Position } from '../../raft/setup.ts';
+import type { SnapshotStores } from '../../world/snapshot-store.ts';
+import type { Files } from '../../world/world.ts';
+
+const LOG = /^\d+$/;
+const SNAPSHOT = /^\d+\.image(\.deleted)?$/;
+const FLOOR = /^floor-(\d{1,16})-(\d{1,16})$/;
+
+export function folderOf(path: string): string {
+  const slash = path.lastIndexOf('/');
+  return slash < 0 ? '.' : path.slice(0, slash) || '/';
+}
+
+/** What lies beside a log while its node repairs itself: `<log>.damaged.*`. See FORMAT.md. */
+export class DamagedFiles {
+  readonly #files: Files;
+  readonly #logPath: string;
+  readonly #folder: string;
+  readonly prefix: string;
+
+  constructor(files: Files, logPath: string) {
+    this.#files = files;
+    this.#logPath = logPath;
+    this.#folder = folderOf(logPath);
+    this.prefix = `${logPath}.damaged.`;
+  }
+
+  /** Data files of damaged logs, oldest first. */
+  get logs(): string[] {
+    const numbers = this.#suffixes(LOG).sort((a, b) => Number(a) - Number(b));
+    return numbers.map((number) => this.prefix + number);
+  }
+
+  get snapshots(): string[] {
+    return this.#suffixes(SNAPSHOT).map((suffix) => this.prefix + suffix.replace('.deleted', ''));
+  }
+
+  /** It is the name of an empty file, which no torn write and no flipped byte can change. */
+  get floor(): Position | null {
+    let highest: Position | null = null;
+    for (const suffix of this.#suffixes(FLOOR)) {
+      const [, term, index] = suffix.split('-');
+      const floor = { index: asLogIndex(Number(index)), term: asTerm(Number(term)) };
+      if (highest === null || reaches(floor, highest)) highest = floor;
+    }
+    return highest;
+  }
+
+  /** Leaves no log. The floor is durable first (SPEC, D1). */
+  moveLog({ index, term }: Position): void {
+    const files = this.#files;
+    files.open(`${this.prefix}floor-${term}-${index}`, { create: true }).close();
+    files.syncDirectory(this.#folder);
+    const { data, other } = logFiles(files, this.#logPath);
+    for (const path of other) files.remove(path);
+    let number = this.#nextNumber;
+    for (const path of data) files.rename(path, `${this.prefix}${number++}`);
+    files.syncDirectory(this.#folder);
+  }
+
+  /** The store must be closed. */
+  moveSnapshot(path: string): void {
+    if (!this.#files.exists(path)) return;
+    this.#files.rename(path, `${this.prefix}${this.#nextNumber}.image`);
+    this.#files.syncDirectory(this.#folder);
+  }
+
+  removeLogs(): void {
+    this.#remove(LOG);
+  }
+
+  removeFloor(): void {
+    this.#remove(FLOOR);
+  }
+
+  #remove(pattern: RegExp): void {
+    const suffixes = this.#suffixes(pattern);
+    for (const suffix of suffixes) this.#files.remove(this.prefix + suffix);
+    if (suffixes.length > 0) this.#files.syncDirectory(this.#folder);
+  }
+
+  removeSnapshots(stores: SnapshotStores, done: (error: Error | null) => void): void {
+    const left = this.snapshots;
+    const next = (error: Error | null): void => {
+      const path = left.pop();
+      if (error !== null || path === undefined) done(error);
+      else stores.destroy(path, next);
+    };
+    next(null);
+  }
+
+  /** Keeps them for the operator, under names that no later member takes for its own. */
+  archive(ending: string): void {
+    for (const suffix of [...this.#suffixes(LOG), ...this.#suffixes(SNAPSHOT)])
+      this.#files.rename(this.prefix + suffix, `${this.prefix}${suffix}.${ending}`);
+    this.removeFloor();
+  }
+
+  get #nextNumber(): number {
+    return Math.max(0, ...this.#suffixes(/^\d/).map((name) => Number.parseInt(name, 10))) + 1;
+  }
+
+  #suffixes(pattern: RegExp): string[] {
+    if (!this.#files.exists(this.#folder)) return [];
+    const start = this.prefix.slice(this.prefix.lastIndexOf('/') + 1);
+    return this.#files
+      .list(this.#folder)
+      .flatMap((name) => (name.startsWith(start) ? name.slice(start.length) : []))
+      .filter((suffix) => pattern.test(suffix));
+  }
+}

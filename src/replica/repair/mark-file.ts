@@ -1,0 +1,199 @@
+import type { Base, HardState, Log } from '../../../raftlog/index.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { File, Files } from '../../world/world.ts';
+import { folderOf } from './damaged-files.ts';
+import {
+  COPY_OFFSETS,
+  encodeIdentity,
+  encodeState,
+  type Mark,
+  type MarkState,
+  markPath,
+  readMarks,
+} from './mark.ts';
+
+/** Milliseconds between two syncs while only the last entry changes. */
+const MARK_SYNC_INTERVAL = 1000;
+
+interface MarkFileSetup {
+  readonly files: Files;
+  readonly log: Log;
+  /** What the last process left for this log. */
+  readonly found: Mark | null;
+  readonly bootId: number;
+  readonly settings: { readonly raftLogFsync: boolean };
+  readonly hasPeers: () => boolean;
+  readonly warn: (text: string) => void;
+}
+
+/**
+ * Keeps the mark up to date. The last entry is written before it is acknowledged, and synced later; a
+ * term or vote is synced alongside the log. The mark is a second copy, so the node runs on without it.
+ */
+export class MarkFile {
+  readonly #setup: MarkFileSetup;
+  readonly #path: string;
+  readonly #bytes: Buffer;
+  readonly #state: { -readonly [Field in keyof MarkState]: MarkState[Field] };
+  #file: File | null = null;
+  #base: Base;
+  #isDirty = false;
+  #isSyncing = false;
+  /** Syncs that must end before term and vote are durable here. */
+  #owed = 0;
+  /** Callbacks that wait for them: one for each step in the core's disk queue. */
+  readonly #waiting: (() => void)[] = [];
+  #syncAt = 0;
+  #hasWarned = false;
+
+  constructor(setup: MarkFileSetup) {
+    const { log, found, bootId } = setup;
+    const { lastIndex: index, lastTerm: term, hardState, contentVersion } = log;
+    this.#setup = setup;
+    this.#path = markPath(log.path);
+    this.#bytes = encodeIdentity(log);
+    this.#base = log.base;
+    const isSame = found?.index === index && found.term === term;
+    const writtenInTerm = isSame ? found.writtenInTerm : hardState.term;
+    const flags = { isClosed: false, hasPeers: false, waitsForDisk: true };
+    this.#state = { contentVersion, hardState, index, term, writtenInTerm, bootId, ...flags };
+    this.#open();
+  }
+
+  /** The log is about to be given this term and vote. */
+  promise(hardState: HardState): void {
+    const { term, vote } = this.#state.hardState;
+    if (hardState.term === term && hardState.vote === vote) return;
+    this.#state.hardState = hardState;
+    this.#syncNow();
+  }
+
+  /** The log has made entries durable that it was given in `term`. */
+  stored(log: Log, term: number): void {
+    const state = this.#state;
+    state.index = log.durableIndex;
+    state.term = log.term(state.index);
+    state.writtenInTerm = Math.max(state.writtenInTerm, state.term, term);
+    state.contentVersion = log.contentVersion;
+    this.#write(0);
+  }
+
+  /** Whether term and vote are durable here, and no earlier callback waits. */
+  get isDurable(): boolean {
+    return this.#owed === 0 && this.#waiting.length === 0;
+  }
+
+  whenDurable(callback: () => void): void {
+    if (this.isDurable) callback();
+    else this.#waiting.push(callback);
+  }
+
+  /** Periodic work. */
+  turn(now: number, log: Log): void {
+    // A compaction may have copied entries, under the current term.
+    if (log.base !== this.#base) this.stored(log, this.#state.hardState.term);
+    this.#base = log.base;
+    if (now < this.#syncAt || this.#isSyncing || this.#state.isClosed) return;
+    this.#syncAt = now + MARK_SYNC_INTERVAL;
+    if (this.#file === null) this.#open();
+    else if (this.#isDirty) this.#sync();
+  }
+
+  /** Rewrites the file if it is damaged or gone, and says whether it was. */
+  scrub(): boolean {
+    const { files, log } = this.#setup;
+    if (this.#file === null || this.#isSyncing) return false;
+    const isInPlace = this.#file.isAt?.(this.#path) !== false;
+    if (isInPlace && readMarks(files, log.path).length === COPY_OFFSETS.length) return false;
+    this.#closeFile();
+    this.#open();
+    return true;
+  }
+
+  /** After the log is closed. */
+  close(done: () => void): void {
+    this.#state.isClosed = true;
+    this.#syncNow();
+    this.whenDurable(() => {
+      this.#closeFile();
+      done();
+    });
+  }
+
+  #open(): void {
+    const { files } = this.#setup;
+    try {
+      const isNew = !files.exists(this.#path);
+      this.#file = files.open(this.#path, { create: true });
+      for (const offset of COPY_OFFSETS) this.#write(offset);
+      if (isNew && this.#file !== null) files.syncDirectory(folderOf(this.#path));
+    } catch (error) {
+      this.#failed(error);
+    }
+    this.#syncNow();
+  }
+
+  #write(offset: number): void {
+    const state = this.#state;
+    state.hasPeers = this.#setup.hasPeers();
+    state.waitsForDisk = this.#setup.settings.raftLogFsync;
+    state.bootId = offset === 0 ? this.#setup.bootId : 0;
+    this.#isDirty = true;
+    try {
+      this.#file?.write([encodeState(this.#bytes, state)], offset);
+    } catch (error) {
+      this.#failed(error);
+    }
+  }
+
+  #syncNow(): void {
+    if (this.#file === null) return;
+    if (this.#setup.settings.raftLogFsync || this.#state.isClosed)
+      this.#owed = this.#isSyncing ? 2 : 1;
+    if (this.#isSyncing) this.#write(0);
+    else this.#sync();
+  }
+
+  #sync(): void {
+    for (const offset of COPY_OFFSETS) this.#write(offset);
+    const file = this.#file;
+    this.#isDirty = false;
+    if (file === null) {
+      this.#release();
+      return;
+    }
+    this.#isSyncing = true;
+    file.syncCallback((error) => {
+      this.#isSyncing = false;
+      if (this.#file !== file) file.close();
+      else if (error !== null) this.#failed(error);
+      if (this.#owed > 0) this.#owed--;
+      if (this.#owed > 0) this.#sync();
+      else this.#release();
+    });
+  }
+
+  #release(): void {
+    this.#owed = 0;
+    while (this.#owed === 0 && this.#waiting.length > 0) this.#waiting.shift()?.();
+  }
+
+  /** A mark that is no longer kept would vouch for too little, so it must go. */
+  #failed(error: unknown): void {
+    const { files, warn } = this.#setup;
+    this.#closeFile();
+    if (files.exists(this.#path)) files.remove(this.#path);
+    if (!this.#hasWarned) {
+      warn(
+        `Cannot write ${this.#path}: ${messageOf(error)}. Until that works again, a log that is cut ` +
+          'short may go unnoticed',
+      );
+    }
+    this.#hasWarned = true;
+  }
+
+  #closeFile(): void {
+    if (!this.#isSyncing) this.#file?.close();
+    this.#file = null;
+  }
+}

@@ -1,0 +1,91 @@
+import {
+  createLog,
+  type Log,
+  type LogOptions,
+  laterHardState,
+  logExists,
+  logFiles,
+  openLog,
+  RaftLogError,
+  Salvage,
+} from '../../../raftlog/index.ts';
+import type { Files } from '../../world/world.ts';
+import type { SnapshotMeta } from '../snapshot/store/meta.ts';
+import { assess } from './assessment.ts';
+import { DamagedFiles } from './damaged-files.ts';
+import { isSameNode, lossOf, type Mark, readMarks } from './mark.ts';
+import type { Findings } from './storage-repair.ts';
+
+type Options = LogOptions & { readonly files: Files };
+
+/** Opens a node's log at its start, and replaces a damaged one by an empty log with a floor. */
+export class RepairingStart {
+  readonly #options: Options;
+  readonly #bootId: number;
+  readonly damaged: DamagedFiles;
+  #mark: Mark | null;
+  /** The first thing that was found wrong. */
+  damage: string | null = null;
+
+  constructor(options: Options, bootId: number) {
+    this.#options = options;
+    this.#bootId = bootId;
+    this.damaged = new DamagedFiles(options.files, options.path);
+    this.#mark = readMarks(options.files, options.path)[0] ?? null;
+  }
+
+  /** The log, null if this node has none, or what is wrong with it. */
+  open(): Log | null | string {
+    const { files, path } = this.#options;
+    const mark = this.#mark;
+    if (!logExists(files, path))
+      return mark?.hasPeers === true || this.damaged.floor !== null ? `${path} is missing` : null;
+    try {
+      return openLog({ ...this.#options, lacks: (end) => lossOf(end, mark, this.#bootId) });
+    } catch (error) {
+      if (error instanceof RaftLogError && isDamage(error)) return error.message;
+      throw error;
+    }
+  }
+
+  /**
+   * The old log must be closed. Throws, with all files as they were, if that would lose entries that
+   * no other node has.
+   */
+  replaceLog(why: string, snapshot: SnapshotMeta | null, isLogSound: boolean): Log {
+    const { files, path } = this.#options;
+    const { damaged } = this;
+    const salvage = new Salvage(files, [...damaged.logs, ...logFiles(files, path).data]);
+    const facts = { mark: this.#mark, bootId: this.#bootId, isResumed: damaged.floor !== null };
+    const restart = assess({ ...facts, salvage, snapshot, isLogSound });
+    if (typeof restart === 'string') throw new Error(`${why}. ${restart}`);
+    this.damage ??= why;
+    damaged.moveLog(restart.floor);
+    this.#mark = null;
+    return createLog({ ...this.#options, ...restart, replace: true });
+  }
+
+  /** Once the log is settled. The mark may have a later term or vote, since both are synced at once. */
+  finish(log: Log): Findings {
+    const { damaged } = this;
+    const { floor, logs, snapshots, prefix } = damaged;
+    const mark = this.#mark !== null && isSameNode(this.#mark, log) ? this.#mark : null;
+    const hardState = laterHardState(log.hardState, mark?.hardState ?? log.hardState);
+    if (hardState.term !== log.hardState.term || hardState.vote !== log.hardState.vote)
+      log.append(
+        { hardState, truncateFrom: 0, first: 0, count: 0, pieces: [], bytes: 0 },
+        () => {},
+      );
+    const isUnfinished = floor !== null || logs.length + snapshots.length > 0;
+    const damage = this.damage ?? (isUnfinished ? `${prefix}* shows an unfinished repair` : null);
+    const salvage = floor === null ? null : new Salvage(this.#options.files, logs);
+    return { damaged, mark, floor, salvage, damage };
+  }
+}
+
+function isDamage({ code, cause }: RaftLogError): boolean {
+  if (code === 'RAFTLOG_CORRUPT' || code === 'RAFTLOG_HEADER' || code === 'RAFTLOG_ABSENT')
+    return true;
+  const failure: NodeJS.ErrnoException | null = cause instanceof Error ? cause : null;
+  return failure?.code === 'EIO' && failure.syscall === 'read';
+}
