@@ -158,6 +158,26 @@ tests:
             exp_annotations: { summary: "The data of a differed from the majority. Check its memory and disk." }
   - interval: 1m
     input_series:
+      - { series: 'balsa_storage_damage_timestamp_seconds{job="balsa",instance="a"}', values: 0x29 1800x30 }
+    alert_rule_test:
+      - { alertname: BalsaStorageDamaged, eval_time: 29m }
+      - alertname: BalsaStorageDamaged
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: balsa, instance: a }
+            exp_annotations: { summary: "a has found damaged files. Check its disk." }
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_storage_state{job="balsa",instance="a",state="stalled"}', values: 0x29 1x30 }
+    alert_rule_test:
+      - { alertname: BalsaRepairStalled, eval_time: 29m }
+      - alertname: BalsaRepairStalled
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa, instance: a, state: stalled }
+            exp_annotations: { summary: "a cannot repair its files. Start all members, and read its log." }
+  - interval: 1m
+    input_series:
       - { series: 'redis_rdb_last_bgsave_status{job="balsa",instance="a"}', values: 1x29 0x30 }
     alert_rule_test:
       - { alertname: BalsaSnapshotFailing, eval_time: 29m }

@@ -117,6 +117,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The data of {{ $labels.instance }} differed from the majority. Check its memory and disk."
+      - alert: BalsaStorageDamaged
+        expr: time() - (balsa_storage_damage_timestamp_seconds > 0) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged files. Check its disk."
+      - alert: BalsaRepairStalled
+        expr: balsa_storage_state{state="stalled"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair its files. Start all members, and read its log."
       - alert: BalsaSourceLinkDown
         expr: redis_master_link_up{job=~".*balsa.*"} == 0 unless redis_master_sync_in_progress == 1
         for: 30s

@@ -220,6 +220,9 @@ function nodeProblems({ time, server, log, memory, snapshot }: NodeStatus): Prob
     log.checksum === 'disputed' &&
       critical(`${node} has a checksum that no majority confirms. Start any stopped voter`),
     log.checksum === 'diverged' && warning(`${node} has diverged, and is replacing its dataset`),
+    log.storage?.state === 'repairing' && warning(`${node} is repairing damaged files`),
+    log.storage?.state === 'stalled' &&
+      critical(`${node} has lost entries, and reaches no copy of them. Start all members`),
     log.durability === 'no-fsync' &&
       warning(`${node} runs with raft.log-fsync no: a power failure can lose writes`),
     log.durability === 'memory' && warning(`${node} keeps its log in memory: a restart loses it`),

@@ -110,6 +110,18 @@ export interface LogStatus {
   readonly checksum: 'ok' | 'unchecked' | 'disputed' | 'diverged';
   readonly verifiedIndex: number;
   readonly divergences: number;
+  /** Absent from a node of release 0.2. */
+  readonly storage?: StorageStatus;
+}
+
+/** Damage to log and snapshot. The counts are since the process started. */
+export interface StorageStatus {
+  /** `stalled`: no sound copy can be reached. */
+  readonly state: 'ok' | 'repairing' | 'stalled';
+  readonly damages: number;
+  readonly repairs: number;
+  readonly lastDamage: { readonly what: string; readonly at: number } | null;
+  readonly scrubPasses: number;
 }
 
 export interface SnapshotStatus {

@@ -17,6 +17,7 @@ export function metricFamilies(server: HttpHost, durations: Durations): MetricFa
     ...node(status),
     ...consensus(status),
     ...storage(status),
+    ...repairs(status),
     ...slots(status),
     ...replicationMetrics(status),
     histogram('balsa_commit_duration_seconds', 'From append to commit of a batch.', commit),
@@ -124,5 +125,19 @@ function storage({ log, snapshot }: NodeStatus): MetricFamily[] {
     gauge('balsa_snapshot_duration_seconds', 'Duration of the last snapshot.', durationSeconds),
     counter('balsa_snapshots_created_total', 'Snapshots taken.', snapshot.created),
     counter('balsa_snapshots_received_total', 'Snapshots received from a peer.', received),
+  ];
+}
+
+function repairs({ log }: NodeStatus): MetricFamily[] {
+  if (log.storage === undefined) return [];
+  const { damages, repairs, lastDamage, scrubPasses } = log.storage;
+  const state = states('state', ['ok', 'repairing', 'stalled'], log.storage.state);
+  const foundAt = seconds(lastDamage?.at ?? 0);
+  return [
+    gauge('balsa_storage_state', 'Whether log and snapshot are sound.', state),
+    counter('balsa_storage_damages_total', 'Times that damaged files were found.', damages),
+    counter('balsa_storage_repairs_total', 'Times that they were repaired.', repairs),
+    gauge('balsa_storage_damage_timestamp_seconds', 'When that last was; 0: never.', foundAt),
+    counter('balsa_scrub_passes_total', 'Times that all files were verified.', scrubPasses),
   ];
 }

@@ -70,6 +70,10 @@ export function raftLog(source: InfoSource): Fields {
     ['raft_checksum_status', log.checksum],
     ['raft_checksum_verified_index', log.verifiedIndex],
     ['raft_divergences', log.divergences],
+    ['raft_storage_status', log.storage?.state ?? 'ok'],
+    ['raft_storage_damages', log.storage?.damages ?? 0],
+    ['raft_storage_repairs', log.storage?.repairs ?? 0],
+    ['raft_scrub_passes', log.storage?.scrubPasses ?? 0],
     [
       'raft_skipped_entries',
       replica?.snapshots.isLoading === false ? skippedEntries(replica.keyspace) : '',

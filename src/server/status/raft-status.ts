@@ -100,6 +100,13 @@ export function logStatus(source: StatusSource): LogStatus {
     checksum: replica?.divergence.status ?? 'unchecked',
     verifiedIndex: replica?.divergence.verifiedIndex ?? 0,
     divergences: replica?.repair.count ?? 0,
+    storage: {
+      state: replica?.storage.state ?? 'ok',
+      damages: replica?.storage.damages ?? 0,
+      repairs: replica?.storage.repairs ?? 0,
+      lastDamage: replica?.storage.last ?? null,
+      scrubPasses: replica?.storage.scrubber.passes ?? 0,
+    },
   };
 }
 
@@ -107,6 +114,7 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
   const snapshots = node.member?.snapshots;
   const checkpoints = snapshots?.checkpoints;
   const stored = snapshots?.disk.stored?.meta;
+  const isLost = snapshots?.disk.isLost || snapshots?.disk.damage;
   return {
     index: stored?.index ?? 0,
     term: stored?.term ?? 0,
@@ -119,6 +127,7 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
     created: checkpoints?.history.created ?? 0,
     received: snapshots?.received ?? 0,
     isRunning: saving.isRunning,
-    failure: checkpoints?.history.lastFailure ?? null,
+    failure:
+      checkpoints?.history.lastFailure ?? (isLost ? 'it is damaged, and is being rewritten' : null),
   };
 }

@@ -35,6 +35,7 @@ export class Readiness {
     const { node, isStopping } = this.#source;
     const { state, member: replica } = node;
     if (isStopping) return 'shutting down';
+    if (replica?.raft.floor) return 'repairing a damaged log';
     if (state !== 'up' || replica === null) return STATES[state === 'up' ? 'loading' : state];
     if (this.#source.groups.quarantine.refusal !== null)
       return 'created in the place of a lost group';

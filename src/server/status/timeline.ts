@@ -30,7 +30,15 @@ export class Timeline {
   #replayEnd = 0;
   readonly #isLinked: Map<NodeId, boolean> = new Map();
   readonly #endedMoves: WeakSet<object> = new WeakSet();
-  readonly #seen = { disk: 'ok', divergences: 0, created: 0, received: 0, failure: '' };
+  readonly #seen = {
+    disk: 'ok',
+    divergences: 0,
+    damages: 0,
+    repairs: 0,
+    created: 0,
+    received: 0,
+    failure: '',
+  };
 
   constructor(server: StatusSource) {
     this.#server = server;
@@ -141,7 +149,7 @@ export class Timeline {
     }
   }
 
-  #watchStorage({ space, repair, snapshots }: Replica): void {
+  #watchStorage({ space, repair, snapshots, storage }: Replica): void {
     const seen = this.#seen;
     const { created, lastFailure } = snapshots.checkpoints.history;
     if (space.status !== seen.disk) {
@@ -152,6 +160,11 @@ export class Timeline {
       const cause = "its checksum differs from the majority's";
       this.add('node', `The dataset of ${this.#self} diverged`, { isWarning: true, cause });
     }
+    if (storage.damages > seen.damages) {
+      const cause = storage.last?.what ?? '';
+      this.add('node', `Node ${this.#self} found damaged files`, { isWarning: true, cause });
+    }
+    if (storage.repairs > seen.repairs) this.add('node', `Node ${this.#self} repaired its files`);
     if (created > seen.created) this.add('snapshot', `Node ${this.#self} took a snapshot`);
     if (snapshots.received > seen.received) {
       this.add('snapshot', `Node ${this.#self} received a snapshot`);
@@ -164,6 +177,8 @@ export class Timeline {
     }
     seen.disk = space.status;
     seen.divergences = repair.count;
+    seen.damages = storage.damages;
+    seen.repairs = storage.repairs;
     seen.created = created;
     seen.received = snapshots.received;
     seen.failure = lastFailure ?? '';
