@@ -34,7 +34,7 @@ FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformanc
 SIMULATIONS := raft/random raft/witness slots/hand-over $(addprefix sim/,runs/queue failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%
-CRASHES := raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
+CRASHES := sim/disks/repair/crashes raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)
@@ -52,7 +52,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-matrix
-.PHONY: programs typecheck test-long coverage test-deploy previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: damage programs typecheck test-long coverage test-deploy previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -130,6 +130,9 @@ sim: build  ## the random simulations of single parts, by seed (SEED=1 ROUNDS=10
 crashes: build  ## a crash in every disk operation of many scenarios (SEED=1 ROUNDS=2 TEARS=2)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),2) TEARS=$(or $(TEARS),2) STRIDE=1 \
 	  $(SUITE) -t 0 $(CRASHES:%=dist/test/%.test.js)
+
+damage: build  ## damages the files of three real nodes at random places (SEED= ROUNDS=200)
+	@SEED=$(or $(SEED),$(DRAWN)) ROUNDS=$(or $(ROUNDS),200) $(SUITE) -t 0 dist/test/system/failover/damage.test.js
 
 fuzz: build  ## malformed and random input, some of it against redis-server (SEED= INPUTS= COMMANDS=)
 	@SEED=$(or $(SEED),$(DRAWN)) INPUTS=$(or $(INPUTS),3000000) COMMANDS=$(or $(COMMANDS),300000) CASES=$(or $(CASES),50000) \

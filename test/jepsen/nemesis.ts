@@ -56,14 +56,17 @@ export class Nemesis {
     while (!isOver()) {
       const began = this.#now();
       const first = this.#next();
-      const others = this.#faults.filter(({ name }) => kindOf(name) !== kindOf(first.name));
+      const others = this.#faults.filter(
+        ({ name }) =>
+          kindOf(name) !== kindOf(first.name) && !(losesData(name) && losesData(first.name)),
+      );
       const isMixed = others.length > 0 && this.#random.float() < MIXED;
       const chosen = isMixed ? [first, pick(this.#random, others)] : [first];
       const running: (Running | null)[] = [];
       for (const fault of chosen) running.push(await this.#begin(fault));
       await this.#wait(this.#between(SHORTEST_FAULT, Math.min(part, LONGEST_FAULT)), isOver);
       for (const one of running.reverse()) if (one !== null) await this.#end(one);
-      if (chosen.some(({ name }) => kindOf(name) === 'members'))
+      if (chosen.some(({ name }) => losesData(name)))
         await this.#ground.readmit().catch((error) => this.#note('members', error));
       for (const { name } of chosen)
         this.disturbances.push({ name, start: began, end: this.#now() });
@@ -115,6 +118,11 @@ export class Nemesis {
   #note(name: string, error: unknown): void {
     this.problems.add(`${name}: ${error instanceof Error ? error.message : error}`);
   }
+}
+
+/** Two of these at once could destroy all copies of a write. */
+function losesData(name: string): boolean {
+  return kindOf(name) === 'members' || kindOf(name) === 'damage';
 }
 
 function kindOf(name: string): string {

@@ -1,9 +1,15 @@
+import { damageFaults } from './damage.ts';
 import type { Fault, SystemName } from './fault.ts';
 import { machineFaults } from './machines.ts';
 import { partitions } from './partitions.ts';
 import { processFaults } from './processes.ts';
 
-export const FAULTS: readonly Fault[] = [...partitions, ...processFaults, ...machineFaults];
+export const FAULTS: readonly Fault[] = [
+  ...partitions,
+  ...processFaults,
+  ...damageFaults,
+  ...machineFaults,
+];
 
 /**
  * By name, or all of one kind by its first word; `all` that `system` has, `none`. Throws an error that says

@@ -108,7 +108,9 @@ export class Balsa implements System {
       const infos = await Promise.all(this.nodes.map((node) => infoOf(node, 'raft')));
       const needsWitness = hasHosts && this.nodes.length === 2;
       const isWhole = (info: Fields): boolean =>
-        info['raft_is_voting'] === 'yes' && (!needsWitness || info['raft_witness_status'] === 'ok');
+        info['raft_is_voting'] === 'yes' &&
+        info['raft_storage_status'] === 'ok' &&
+        (!needsWitness || info['raft_witness_status'] === 'ok');
       const late = this.nodes.filter((_, i) => !isWhole(infos[i]));
       return late.map(({ name }) => `${name} lacks its vote or its witness`).join(', ');
     });

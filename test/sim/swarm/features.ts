@@ -14,6 +14,7 @@ import { modelled } from './clients/modelled.ts';
 import { queues } from './clients/queues.ts';
 import { scripts } from './clients/scripts.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
+import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
 import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
@@ -39,6 +40,7 @@ export const FAULTS: readonly Feature[] = [
   ...[crash, absence, powerCut, relay, pause, busy],
   ...[partition, cut, lag, reset, awayAndBack],
   ...[slowDisk, fullDisk, failingSnapshots],
+  ...[damage, damageAll],
   ...[clockStep, clockDrift, suspend],
   ...[lostDisk, reusedAddress, lostGroup, poisonedEntry],
 ];
@@ -46,6 +48,7 @@ export const FAULTS: readonly Feature[] = [
 /** Features that work on the same state. Most seeds favour one of these sets. */
 export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   storage: [flood, snapshot, backup, crash, absence, relay, fullDisk, failingSnapshots],
+  repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll],
   sharding: [
     ...[transactions, readers, sweep, locks, families, modelled],
     ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition, lostGroup],

@@ -67,6 +67,8 @@ export class Run {
   isEnding = false;
   /** A member has been told to leave, so it may exit. */
   hasRemovals = false;
+  /** Some files are damaged, perhaps unnoticed, so that no further copy may be lost. */
+  isDamaged = false;
   readonly #options: RunOptions;
   readonly #random: Prng;
   readonly #states: Map<() => unknown, unknown> = new Map();

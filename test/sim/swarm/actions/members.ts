@@ -19,7 +19,7 @@ const newRemovals = (): { running: number; endedAt: number } => ({
 /** An operator's removal and a lost disk may each be harmless, and together cost a majority. */
 export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): boolean {
   const { running, endedAt } = run.state(newRemovals);
-  if (running > 0 || run.now < endedAt + REMOVAL) return false;
+  if (run.isDamaged || running > 0 || run.now < endedAt + REMOVAL) return false;
   if (!nodes.every(({ isVoter, isWitness }) => isVoter || isWitness)) return false;
   return run.fleet.groups.every((group) => {
     const lost = nodes
