@@ -11,7 +11,7 @@ export type { Log } from './log.ts';
 export { type LogFiles, logExists, logFiles, moveLog, removeLog } from './log-files.ts';
 export type { AppendBatch, LogEnd, LogOptions, Recovered } from './log-types.ts';
 export { nodeFiles, readOnlyNodeFiles } from './nodejs-files.ts';
-export { type CreateOptions, createLog, openLog } from './open.ts';
+export { type CreateOptions, createLog, endOfLog, openLog } from './open.ts';
 export type { Records } from './read-records.ts';
 export {
   checkRecord,

@@ -12,7 +12,7 @@ import {
 } from './layout.ts';
 import { Log } from './log.ts';
 import { logExists, removeLog } from './log-files.ts';
-import type { LogOptions, Recovered } from './log-types.ts';
+import type { LogEnd, LogOptions, Recovered } from './log-types.ts';
 import { dropNewFile, newPath, replaceLog, writeFileHeader } from './new-file.ts';
 import type { Scan } from './scan.ts';
 import { readHead, readHeader, storeHead } from './segments/head.ts';
@@ -101,7 +101,8 @@ export function openLog(options: LogOptions): Log {
     if (index === null || scan === null || header === null) {
       throw new RaftLogError('RAFTLOG_ABSENT', 'no such log', { file: path });
     }
-    requireEnd(options, header, scan);
+    const loss = options.lacks?.(endOfLog(header, scan)) ?? null;
+    if (loss !== null) throw new RaftLogError('RAFTLOG_CORRUPT', loss, { file: path });
     const { file, start, end } = segments.last;
     const attested = (index.facts?.durableBytes ?? 0) - start;
     const size = settle(file, { found, scan, attested }, notes);
@@ -153,17 +154,12 @@ function settleNames({ files, path }: LogOptions, header: FileHeader, notes: str
   }
 }
 
-function requireEnd(
-  { lacks, path }: LogOptions,
-  header: FileHeader,
-  { table, hardState }: Pick<Scan, 'table' | 'hardState'>,
-): void {
+/** What {@link LogOptions.lacks} is told. */
+export function endOfLog(header: FileHeader, { table, hardState }: Scan): LogEnd & FileHeader {
   const { last: lastIndex, lastTerm, base } = table;
   const has = (index: number, term: number): boolean =>
     index <= base.index || (index <= lastIndex && table.term(index) === term);
-  const loss = lacks?.({ ...header, hardState, lastIndex, lastTerm, has }) ?? null;
-  if (loss !== null)
-    throw new RaftLogError('RAFTLOG_CORRUPT', loss, { file: path, index: lastIndex + 1 });
+  return { ...header, hardState, lastIndex, lastTerm, has };
 }
 
 /** Cuts off a torn tail and makes the rest durable; returns the size of the file. */

@@ -28,6 +28,7 @@ import {
   refuseIfInUse,
   sayHowToStart,
 } from './restore.ts';
+import { salvagedLog } from './salvaged-log.ts';
 import { countText, plainText, sizeText, timeText } from './sizes.ts';
 import { copySnapshot } from './snapshot-copy.ts';
 import { readStoredState } from './source/stored-state.ts';
@@ -51,7 +52,7 @@ import { finished, given } from './waiting.ts';
 const HELP = `balsa-admin recover --from DIR --dir NEWDIR [options]
 
 Creates a new one-node cluster from a stopped node, after the permanent loss of the majority.
-Copies the snapshot and the whole log, or only the snapshot if the log is unreadable.
+Copies the snapshot and the log, up to the first entry that is damaged.
 DIR is not changed. If the cluster followed another server (REPLICAOF), the new one does not.
 
   --from DIR            data directory of the surviving node
@@ -173,10 +174,14 @@ class Recovery {
       return this.#openCopy(path);
     } catch (error) {
       const why = messageOf(error).replaceAll(path, log);
-      if (stored === null) throw new AdminError(why);
+      removeLog(this.#tools.world.files, path);
+      const options = { ...this.#logOptions, path };
+      const salvaged = salvagedLog(this.#tools, log, stored?.meta ?? null, options);
+      if (salvaged === null && stored === null) throw new AdminError(why);
       out(`The log cannot be read: ${why}`);
-      out('Only the snapshot can be recovered.');
-      return null;
+      const rest = salvaged === null ? 'the snapshot' : `entries up to ${salvaged.lastIndex}`;
+      out(`Only ${rest} can be recovered.`);
+      return salvaged;
     }
   }
 

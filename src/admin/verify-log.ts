@@ -1,4 +1,5 @@
 import {
+  endOfLog,
   type Inspection,
   inspectLog,
   logExists,
@@ -6,6 +7,8 @@ import {
   tornTail,
 } from '../../raftlog/index.ts';
 import { messageOf } from '../base/message-of.ts';
+import { DamagedFiles } from '../replica/repair/damaged-files.ts';
+import { lossOf, readMarks } from '../replica/repair/mark.ts';
 import type { LogFound } from '../replica/snapshot/start-table.ts';
 import type { Damage, LogReport } from './report.ts';
 import type { AdminTools } from './tools.ts';
@@ -24,7 +27,9 @@ export interface VerifiedLog {
 export function verifyLog(tools: AdminTools, path: string): VerifiedLog | null {
   if (!logExists(tools.look, path)) return null;
   try {
-    return inspectLog(tools.look, path, verified);
+    return inspectLog(tools.look, path, (inspection) =>
+      verified(inspection, lossIn(tools, path, inspection)),
+    );
   } catch (error) {
     return { report: null, found: null, notes: [], damages: [damageOf(path, error)] };
   }
@@ -40,16 +45,33 @@ function damageOf(file: string, error: unknown): Damage {
   };
 }
 
-function verified(inspection: Inspection): VerifiedLog {
+/** What the files beside the log say that it lacks; null: nothing. */
+function lossIn(
+  { look, world }: AdminTools,
+  path: string,
+  { log, error }: Inspection,
+): string | null {
+  if (log === null || error !== null) return null;
+  if (new DamagedFiles(look, path).floor !== null) return 'its repair is not finished';
+  return lossOf(
+    endOfLog(log.header, log.scan),
+    readMarks(look, path)[0] ?? null,
+    world.process.bootId,
+  );
+}
+
+function verified(inspection: Inspection, loss: string | null): VerifiedLog {
   const { path: file, found, error, log } = inspection;
   const damages = error === null ? [] : [damageOf(file, error)];
+  if (loss !== null) damages.push({ file, what: loss });
   if (log === null) return { report: null, found: null, notes: [], damages };
   const { header, scan } = log;
   const { table, hardState } = scan;
   const { clusterId, nodeId } = header;
   const torn = tornTail(inspection);
-  const notes = torn === null ? [] : [`${torn}. It was never acknowledged`];
-  const isUnborn = table.last === 0 && hardState.term === 1 && hardState.vote === nodeId;
+  const notes = torn === null || loss !== null ? [] : [`${torn}. It was never acknowledged`];
+  const isUnborn =
+    loss === null && table.last === 0 && hardState.term === 1 && hardState.vote === nodeId;
   if (isUnborn) notes.push('RAFT.CLUSTER INIT was interrupted: the next start discards this log');
   return {
     report: {

@@ -9,7 +9,7 @@ import { ENTRY_CONFIGURATION } from '../entry.ts';
 import { readConfiguration } from '../received.ts';
 import type { SnapshotMeta } from '../snapshot/store/meta.ts';
 import { isBehind, isExact, isSameNode, type Mark, type MarkIdentity } from './mark.ts';
-import { planRefill } from './plan.ts';
+import { furthest } from './plan.ts';
 
 export interface Remains {
   readonly salvage: Salvage;
@@ -82,8 +82,7 @@ function loneFloorOf({ salvage, mark, bootId }: Remains, base: Base): Position |
   if (isOpenEnded) return null;
   const termAt = (at: number): number | undefined => (at === base.index ? base.term : undefined);
   const own = { base: base.index, last: base.index, termAt };
-  const ends = runs.map(({ last, term }) => position(last, term));
-  const reached = ends.findLast((one) => planRefill(own, runs, one).kind !== 'gap') ?? base;
+  const reached = furthest(own, runs) ?? base;
   return reached.index < index ? null : position(reached.index, reached.term);
 }
 

@@ -1,4 +1,6 @@
 import type { EntryRun } from '../../../raftlog/index.ts';
+import { asLogIndex, asTerm } from '../../base/ids.ts';
+import type { Position } from '../../raft/setup.ts';
 
 /** Entries of one term. */
 export type Span = Omit<EntryRun, 'previousTerm'>;
@@ -56,16 +58,10 @@ function termBefore(own: OwnLog, runs: readonly EntryRun[], index: number, term:
   return known?.previousTerm ?? Math.max(0, ...guesses.filter((guess) => guess <= term));
 }
 
-/** Entries that are known to follow the end of the log; the newest, if several do. */
-export function continuation(own: OwnLog, runs: readonly EntryRun[]): Span | null {
-  const first = own.last + 1;
-  const lastTerm = own.termAt(own.last);
-  const run = runs.findLast(
-    (one) =>
-      holds(one, first, one.term) &&
-      (one.term === lastTerm || (one.first === first && one.previousTerm === lastTerm)),
-  );
-  return run === undefined ? null : { first, last: run.last, term: run.term };
+/** The end of the newest run that a log can get to; null: there is none. */
+export function furthest(own: OwnLog, runs: readonly EntryRun[]): Position | null {
+  const ends = runs.map(({ last, term }) => ({ index: asLogIndex(last), term: asTerm(term) }));
+  return ends.findLast((end) => planRefill(own, runs, end).kind !== 'gap') ?? null;
 }
 
 /** The entries of a log, by term. */

@@ -16,7 +16,7 @@ import type { Peers } from '../links/peers.ts';
 import type { LogStore } from '../log-store.ts';
 import { receiveEntries } from '../received.ts';
 import { type Holdings, holdingsFrame, readHoldings } from './holdings.ts';
-import { continuation, holds, type OwnLog, planRefill, runsOf, type Span } from './plan.ts';
+import { furthest, holds, type OwnLog, planRefill, runsOf, type Span } from './plan.ts';
 
 /** Milliseconds between two reports of a damaged node, and for which a report counts. */
 const REPORT_INTERVAL = 250;
@@ -44,8 +44,8 @@ export class Refill {
   #attempts = 0;
   /** What is left of this node's damaged logs. */
   salvage: Salvage | null;
-  /** The entry that this node needs next, or that nobody offers. */
-  wanted = 0;
+  /** The first entry of the last request. */
+  #wanted = 0;
 
   constructor(setup: RefillSetup, salvage: Salvage | null) {
     this.#setup = setup;
@@ -127,7 +127,7 @@ export class Refill {
     const holders = copies.filter(([, { runs }]) => runs.some((run) => holds(run, first, term)));
     const from = holders[this.#attempts++ % holders.length]?.[0] ?? raft.self;
     const chain = store.chainAt(first - 1);
-    this.wanted = first;
+    this.#wanted = first;
     if (from === raft.self) this.#take(first, this.#read(span, chain));
     else this.#send(from, [numbersFrame(FRAME_FETCH, [first, last, term, chain])]);
   }
@@ -138,18 +138,21 @@ export class Refill {
       const plan = planRefill(own, runs, target);
       if (plan.kind === 'fetch') return plan.span;
     }
-    this.wanted = own.last + 1;
-    // If the floor is out of reach for good, `balsa-admin recover` should find all up to the gap.
-    return this.#setup.raft.floor === null ? null : continuation(own, this.salvage?.runs ?? []);
+    return null;
   }
 
-  /** Its own floor; or those of others, which keep them from voting for this node. */
+  /**
+   * A sound node goes for the floors of others, which keep them from voting for it. A damaged one goes
+   * for its own, or else as far as its files allow, which is what `balsa-admin recover` then finds.
+   */
   #targets(): Position[] {
-    const { floor, last: index, term } = this.#setup.raft;
-    if (floor !== null) return [floor];
-    const end = { index, term: this.#setup.raft.termAt(index) ?? term };
-    const floors = [...this.#heard.values()].flatMap((holdings) => holdings.floor ?? []);
-    return floors.filter((other) => !reaches(end, other));
+    const { raft } = this.#setup;
+    const end = { index: raft.last, term: raft.termAt(raft.last) ?? raft.term };
+    const wanted =
+      raft.floor === null
+        ? [...this.#heard.values()].map(({ floor }) => floor)
+        : [raft.floor, furthest(this.#own, this.salvage?.runs ?? [])];
+    return wanted.flatMap((target) => (target === null || reaches(end, target) ? [] : target));
   }
 
   #read(span: Span, chain: number): Records | null {
@@ -171,7 +174,7 @@ export class Refill {
 
   #take(first: number, records: Records | null): void {
     const { raft, store, touch } = this.#setup;
-    const fits = first === this.wanted && first >= raft.firstIndex && first <= raft.last + 1;
+    const fits = first === this.#wanted && first >= raft.firstIndex && first <= raft.last + 1;
     if (records === null || !fits || !this.#isSettled) return;
     const batch = receiveEntries(records.buffer, first, records.last, store.chainAt(first - 1));
     if (batch === null || !raft.refill(batch)) return;

@@ -65,12 +65,16 @@ export class RepairingStart {
     return createLog({ ...this.#options, ...restart, replace: true });
   }
 
-  /** Once the log is settled. The mark may have a later term or vote, since both are synced at once. */
+  /** Once the log is settled. */
   finish(log: Log): Findings {
     const { damaged } = this;
     const { floor, logs, snapshots, prefix } = damaged;
     const mark = this.#mark !== null && isSameNode(this.#mark, log) ? this.#mark : null;
-    const hardState = laterHardState(log.hardState, mark?.hardState ?? log.hardState);
+    const salvage = floor === null ? null : new Salvage(this.#options.files, logs);
+    // The mark is synced alongside the log, and a crash may have left only the older segments in place.
+    const hardState = [log, mark, salvage]
+      .flatMap((one) => one?.hardState ?? [])
+      .reduce(laterHardState);
     if (hardState.term !== log.hardState.term || hardState.vote !== log.hardState.vote)
       log.append(
         { hardState, truncateFrom: 0, first: 0, count: 0, pieces: [], bytes: 0 },
@@ -78,7 +82,6 @@ export class RepairingStart {
       );
     const isUnfinished = floor !== null || logs.length + snapshots.length > 0;
     const damage = this.damage ?? (isUnfinished ? `${prefix}* shows an unfinished repair` : null);
-    const salvage = floor === null ? null : new Salvage(this.#options.files, logs);
     return { damaged, mark, floor, salvage, damage };
   }
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { continuation, planRefill, runsOf } from '../../../src/replica/repair/plan.ts';
+import { furthest, planRefill, runsOf } from '../../../src/replica/repair/plan.ts';
 
 const log = (...terms) => ({ base: 0, last: terms.length, termAt: (i) => [0, ...terms][i] });
 const run = (first, last, term, previousTerm = null) => ({ first, last, term, previousTerm });
@@ -21,6 +21,6 @@ t.test('a term may begin right after a damaged entry', async (t) => {
 t.test('an entry without a copy ends the log', async (t) => {
   const runs = [run(1, 3, 4, 0), run(5, 6, 4, 4)];
   t.same(planRefill(log(), runs, TARGET), { kind: 'gap', index: 4 });
-  t.same(continuation(log(4), runs), { first: 2, last: 3, term: 4 });
-  t.equal(continuation(log(4, 4, 4), runs), null);
+  t.same(furthest(log(4), runs), { index: 3, term: 4 });
+  t.same(furthest(log(), [run(1, 9, 1, 0), run(3, 4, 2), run(6, 7, 2)]), { index: 4, term: 2 });
 });

@@ -1,8 +1,10 @@
 /** Three real nodes, one of which has its files damaged again and again. `make damage` runs it long. */
 import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { harmFolder } from '../../sim/disks/repair/damage.ts';
+import { admin } from '../../support/admin-fixture.ts';
 import { eventually, RealCluster, type RealNode } from '../../support/real-cluster.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -74,4 +76,25 @@ t.test(`seed ${SEED}: no write is lost, and no operator is needed`, async (t) =>
     const found = await write(cluster, 'MGET', ...values.keys());
     t.ok(String(found) === String([...values.values()]), `${title}, ${seconds} s`);
   }
+});
+
+t.test('a single node refuses to forget, and recover saves all before the damage', async (t) => {
+  const cluster = await RealCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const [node] = cluster.nodes;
+  for (const item of ['first', 'second', 'third', 'fourth']) await node.call('RPUSH', 'l', item);
+  await node.stop('SIGKILL');
+  const segment = `${node.dir}/redisraft.db.0000000000.seg`;
+  const bytes = readFileSync(segment);
+  writeFileSync(segment, bytes.subarray(0, bytes.indexOf('fourth')));
+  t.match(await admin(['verify', '--dir', node.dir]), { status: 1, out: /DAMAGED .* was durable/ });
+  bytes[bytes.indexOf('third')] ^= 1;
+  writeFileSync(segment, bytes);
+  node.spawn();
+  t.equal(await node.exited(MINUTE), 1);
+  const next = await cluster.newcomer();
+  const where = ['--from', node.dir, '--dir', next.dir, '--addr', `127.0.0.1:${next.port}`];
+  t.match(await admin(['recover', ...where, '--yes']), { status: 0, out: /Only entries up to/ });
+  await next.start();
+  t.same(await write(cluster, 'LRANGE', 'l', '0', '-1'), ['first', 'second']);
 });
