@@ -8,7 +8,7 @@ import { BlobStores } from './blobs/stores.ts';
 import { LevelBatches, type NativeBatch } from './level-batches.ts';
 import { settle } from './level-errors.ts';
 import { Inventory } from './level-files/inventory.ts';
-import { FileScrub } from './level-files/scrub.ts';
+import { checkTables, FileScrub } from './level-files/scrub.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
@@ -84,6 +84,10 @@ const BLOB_SIZES = { minBytes: 16 * 1024, fileBytes: 4 * 1024 * 1024 } as const;
 export class RealSnapshotStores extends BlobStores {
   constructor() {
     super({ indexes: new LevelStores(), io: realBlobIo, later: setImmediate, ...BLOB_SIZES });
+  }
+
+  check(path: string, done: (error: Error | null) => void): void {
+    settle(path, checkTables(path), done);
   }
 }
 

@@ -11,6 +11,8 @@ export interface SnapshotStores {
    * store cannot be read: damage is never repaired silently.
    */
   open(path: string, done: (error: Error | null, store: SnapshotStore | null) => void): void;
+  /** Verifies the files of a closed store, also where they hold only garbage. */
+  check?(path: string, done: (error: Error | null) => void): void;
   /** Whether anything was ever stored in this folder. */
   exists(path: string): boolean;
   /** Deletes the store in the folder, which must not be open. */

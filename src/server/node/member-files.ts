@@ -13,7 +13,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
 import { needsNewerRelease, segmentOptions } from '../../replica/log-version.ts';
 import { DamagedFiles, folderOf } from '../../replica/repair/damaged-files.ts';
-import { markPath } from '../../replica/repair/mark.ts';
+import { markPath, readMarks } from '../../replica/repair/mark.ts';
 import { RepairingStart } from '../../replica/repair/start.ts';
 import type { Findings } from '../../replica/repair/storage-repair.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
@@ -138,8 +138,10 @@ export class NodeFiles {
       else disk.close((error) => done(error, null));
     };
     let hasSnapshot: boolean;
+    let hasPeers: boolean;
     try {
       hasSnapshot = disk.exists;
+      hasPeers = hasSnapshot && readMarks(this.#world.files, this.path)[0]?.hasPeers === true;
     } catch (cause) {
       done(new Error(`${disk.path} cannot be read: ${String(cause)}`), null);
       return;
@@ -148,12 +150,21 @@ export class NodeFiles {
       take();
       return;
     }
-    this.#openDisk(disk, (error) => {
+    this.#checkDisk(disk, hasPeers, (error) => {
       const text = `the snapshot in ${disk.path} cannot be used: ${error?.message}`;
       if (error === null) take();
       else if (isDamage(error)) disk.close(() => take(text));
       else done(new Error(text), null);
     });
+  }
+
+  /** A node without peers tries even damaged files: what it needs of them may be sound. */
+  #checkDisk(disk: SnapshotDisk, hasPeers: boolean, done: (error: Error | null) => void): void {
+    const { snapshots } = this.#world;
+    const open = (error: Error | null): void =>
+      isDamage(error) ? done(error) : this.#openDisk(disk, done);
+    if (snapshots.check === undefined || !hasPeers) open(null);
+    else snapshots.check(disk.path, open);
   }
 
   /** Opening a store needs some space; on a full disk, waits for it. */

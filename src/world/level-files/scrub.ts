@@ -1,10 +1,11 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { FileReader, readOnlyNodeFiles } from '../../../raftlog/index.ts';
 import { SnapshotStoreError } from '../level-errors.ts';
 import { LogCheck } from '../level-log.ts';
 import { checkTable } from '../level-table.ts';
-import type { Inventory } from './inventory.ts';
+import { Inventory } from './inventory.ts';
 
 /** Bytes of small tables that are checked in one step. */
 const STEP_BYTES: number = 256 * 1024;
@@ -29,7 +30,7 @@ export class FileScrub {
     let bytes = 0;
     if (this.#tables === null) bytes = this.#checkManifest() + (isWriting ? 0 : this.#checkLog());
     const tables = this.#tables ?? [...this.#inventory.tables().keys()];
-    while (bytes < STEP_BYTES && tables.length > 0) bytes += this.#checkTable(tables.pop() ?? '');
+    while (bytes < STEP_BYTES && tables.length > 0) bytes += this.checkTable(tables.pop() ?? '');
     this.#tables = bytes === 0 ? null : tables;
     return bytes;
   }
@@ -60,7 +61,8 @@ export class FileScrub {
     return bytes.length;
   }
 
-  #checkTable(name: string): number {
+  /** Returns its size. */
+  checkTable(name: string): number {
     const at = path.join(this.#folder, name);
     const file = unlessMissing(() => readOnlyNodeFiles.open(at, { create: false }));
     if (file === null) {
@@ -86,6 +88,22 @@ export class FileScrub {
       'CORRUPT',
       `the snapshot store in ${this.#folder} is damaged: ${what}`,
     );
+  }
+}
+
+/** LevelDB trusts the blocks of its tables, and ends the process on some that are damaged. */
+export async function checkTables(folder: string): Promise<void> {
+  let inventory: Inventory;
+  try {
+    inventory = new Inventory(folder);
+  } catch {
+    // Opening the store says what is wrong with its manifest.
+    return;
+  }
+  const scrub = new FileScrub(folder, inventory);
+  for (const name of [...inventory.tables().keys()]) {
+    if (fs.existsSync(path.join(folder, name))) scrub.checkTable(name);
+    await setImmediate();
   }
 }
 
