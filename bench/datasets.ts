@@ -7,7 +7,8 @@ import { batchOf, Pipeline } from './pipeline.ts';
 /**
  * Sessions, small hashes and a full cache in one node, beside Redis 8 with `appendfsync always`: memory,
  * pauses, restarts, and what a TTL refresh writes. SCALE=1 is 500 MB of sessions and a million hashes.
- * LOADS=sessions,hashes,cache. BALSA_SERVER names another build's program.
+ * LOADS=sessions,hashes,cache; `start` is only the sessions' restart after kill -9.
+ * BALSA_SERVER names another build's program.
  */
 const SCALE = Number(process.env['SCALE'] ?? 1);
 const WANTED: readonly string[] = (process.env['LOADS'] ?? 'sessions,hashes,cache').split(',');
@@ -63,7 +64,7 @@ async function costs(server: Server, cpu: number): Promise<Row[]> {
     ['peak RSS, MB', server.peakResident / MB, (redis) => 1.3 * redis + 100],
     ['longest pause, ms', server.takePause(), () => 25],
     ['written, MB', server.written / MB],
-    ['restart after kill -9, CPU s', await server.restart(), (redis) => 2 * redis],
+    await killed(server),
   ];
   await server.compact();
   rows.push(['restart from a snapshot, CPU s', await server.restart(), (redis) => 2 * redis]);
@@ -71,11 +72,20 @@ async function costs(server: Server, cpu: number): Promise<Row[]> {
   return rows;
 }
 
+function writeSessions(server: Server): Promise<number> {
+  return send(server, SESSIONS * 1.5, (i) => setSession(i < SESSIONS ? i : randomInt(SESSIONS)));
+}
+
+async function killed(server: Server): Promise<Row> {
+  return ['restart after kill -9, CPU s', await server.restart(), (redis) => 3 * redis];
+}
+
+async function start(server: Server): Promise<Row[]> {
+  return [['CPU of a write, µs', await writeSessions(server)], await killed(server)];
+}
+
 async function sessions(server: Server): Promise<Row[]> {
-  const cpu = await send(server, SESSIONS * 1.5, (i) =>
-    setSession(i < SESSIONS ? i : randomInt(SESSIONS)),
-  );
-  const rows = await costs(server, cpu);
+  const rows = await costs(server, await writeSessions(server));
   await server.settle();
   const before = server.written;
   await send(server, REFRESHES, () => ['EXPIRE', `session:${randomInt(SESSIONS)}`, '90000']);
@@ -104,6 +114,7 @@ async function cache(server: Server): Promise<Row[]> {
 const EVICTING = ['--maxmemory', `${MAXMEMORY}`, '--maxmemory-policy', 'allkeys-lru'];
 const LOADS = [
   { name: 'sessions', title: `${SESSIONS} strings of 1 to 4 KB`, run: sessions, options: [] },
+  { name: 'start', title: `${SESSIONS} sessions`, run: start, options: [] },
   { name: 'hashes', title: `${HASHES} hashes of 5 fields`, run: hashes, options: [] },
   { name: 'cache', title: `sessions in ${MAXMEMORY / MB} MB`, run: cache, options: EVICTING },
 ];

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster } from '../test/support/real-cluster.ts';
 import { redis8 } from '../test/support/redis-8.ts';
@@ -29,6 +30,15 @@ const SETTLE_MS = 60_000;
 const JOIN_MS = 120_000 * SIZE;
 
 type Measured = Pick<Peer, 'name' | 'client' | 'port' | 'pid' | 'stop'> & { readonly dir: string };
+
+interface Cost {
+  /** CPU time of a SET in µs. */
+  readonly each: number;
+  /** Bytes written to the disk for each byte of the values. */
+  readonly amplification: number;
+  /** Wait of a writer in ms. */
+  readonly longest: number;
+}
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / MB)} MB`;
 
@@ -65,7 +75,17 @@ async function cpuOf({ name, pid, client }: Measured): Promise<number> {
   return [...lines].reduce((sum, [, seconds]) => sum + Number(seconds), cpuSeconds(pid));
 }
 
-async function writes(peer: Measured, valueBytes: number): Promise<string> {
+/** Bytes that it, and its children that have ended, have sent to the disk. */
+function writtenBy({ pid }: Measured): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]);
+}
+
+/** `costs` gets the peer's. */
+async function writes(
+  peer: Measured,
+  valueBytes: number,
+  costs: Map<string, Cost>,
+): Promise<string> {
   const peaks = new DiskPeaks([peer.dir]);
   const [cpu, started] = [await cpuOf(peer), performance.now()];
   const isDone = (sent: number): boolean => sent * valueBytes >= WRITTEN;
@@ -74,8 +94,22 @@ async function writes(peer: Measured, valueBytes: number): Promise<string> {
   const seconds = (performance.now() - started) / 1000;
   const each = Math.round((((await cpuOf(peer)) - cpu) / sent) * 1e6);
   peaks.stop();
+  const amplification = writtenBy(peer) / (sent * valueBytes);
+  costs.set(peer.name, { each, amplification, longest });
+  const cost = `${each} µs of CPU a SET, ${amplification.toFixed(2)} bytes written per byte`;
   const pace = `${megabytes(WRITTEN / seconds)}/s, longest wait ${Math.round(longest)} ms`;
-  return `${peaksOf(peer.name, peaks)}, ${each} µs of CPU a SET, ${pace}`;
+  return `${peaksOf(peer.name, peaks)}, ${cost}, ${pace}`;
+}
+
+/** The goals for SETs of 1 MB. They depend on the machine, so a miss is no failure. */
+function bars(ours: Cost, redis: Cost): string {
+  const bar = (what: string, value: number, most: number): string =>
+    `${value.toFixed(2)} ${what} (${value > most ? 'MISSED' : 'at most'} ${most})`;
+  return [
+    bar("times Redis's CPU", ours.each / redis.each, 3),
+    bar('bytes per byte', ours.amplification, 2.5),
+    bar('s of waiting', ours.longest / 1000, 1),
+  ].join(', ');
 }
 
 async function join(): Promise<string> {
@@ -144,7 +178,10 @@ async function onEach(title: string, measure: (peer: Measured) => Promise<string
 
 for (const bytes of PARTS.includes('writes') ? list('VALUES', '100000 1000000') : []) {
   const title = `${megabytes(WRITTEN)} in SETs of ${bytes} bytes, over ${megabytes(DATA)}`;
-  await onEach(title, (peer) => writes(peer, Number(bytes)));
+  const costs = new Map<string, Cost>();
+  await onEach(title, (peer) => writes(peer, Number(bytes), costs));
+  const [ours, redis] = [costs.get('balsa'), costs.get('redis')];
+  if (Number(bytes) === MB && ours && redis) console.log(`  bars: ${bars(ours, redis)}`);
 }
 if (PARTS.includes('join')) {
   console.log(`A third node joins ${megabytes(DATA)} under such writes\n  balsa: ${await join()}`);
