@@ -98,7 +98,7 @@ export class StoreKeeper {
     this.#reclaimer.followCompaction();
     if (now < this.#lookAt || this.isDeleting || !this.#isGood || this.#setup.isWriting()) return;
     this.#lookAt = now + LOOK_MS;
-    this.#reclaimer.run();
+    this.#reclaimer.look();
   }
 
   #reclaimed(error: Error | null): void {

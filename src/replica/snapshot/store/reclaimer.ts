@@ -8,6 +8,8 @@ import { recordRange } from './record.ts';
 const RECORD_OVERHEAD = 40;
 /** Bytes that a store of any size may waste: half the log's limit, but at most this. */
 const MAX_SLACK = 64_000_000;
+/** The same once no snapshot has followed for a while: about what LevelDB's own bookkeeping takes. */
+const RESTING_SLACK = 3_000_000;
 /** Size of the store, as a multiple of its snapshot, at which it is compacted. */
 const WASTEFUL = 1.5;
 /** The size at which the next checkpoint waits for that. */
@@ -41,6 +43,8 @@ export class StoreReclaimer {
   readonly #setup: ReclaimerSetup;
   /** The store that is being compacted: a closed store never answers. */
   #runningIn: SnapshotStore | null = null;
+  /** The snapshot at the last call of {@link look}. */
+  #resting: SnapshotDisk['stored'] = null;
   /** As last measured: the store's bytes, those of its snapshot, and what it may waste besides. */
   #size = { all: 0, live: 0, slack: 0 };
   #setback: Setback | null = null;
@@ -80,7 +84,10 @@ export class StoreReclaimer {
     this.#size = {
       all: stored === null ? 0 : (store?.size({ isFresh: true }) ?? 0),
       live: bytes + records * RECORD_OVERHEAD,
-      slack: Math.min(MAX_SLACK, logLimit(this.#setup.settings) / 2),
+      slack: Math.min(
+        stored === this.#resting ? RESTING_SLACK : MAX_SLACK,
+        logLimit(this.#setup.settings) / 2,
+      ),
     };
     if (!this.isWasteful) this.#setback = null;
   }
@@ -91,6 +98,12 @@ export class StoreReclaimer {
    */
   followCompaction(): void {
     if (this.isRunning && this.isOverfull) this.#size.all = this.#runningIn?.size() ?? 0;
+  }
+
+  /** Called every few seconds while nothing is written or deleted. */
+  look(): void {
+    this.run();
+    this.#resting = this.#setup.disk.stored;
   }
 
   /** Compacts the store if that is worth it. All records that nobody needs must be deleted by now. */

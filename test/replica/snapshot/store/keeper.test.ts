@@ -1,5 +1,6 @@
 import t from 'tap';
 import { StoreKeeper } from '../../../../src/replica/snapshot/store/keeper.ts';
+import { oneNode } from '../../../support/node-console.ts';
 
 const MB = 1_000_000;
 
@@ -30,3 +31,22 @@ t.test(
     t.equal(compactions, 1);
   },
 );
+
+t.test('garbage that a busy store may keep is freed once no snapshot follows', async (t) => {
+  const { simulation, leader, node } = oneNode(1);
+  node.fill();
+  t.equal(node.ask('SAVE'), 'OK');
+  const { store } = leader.server.node.replica.snapshots.disk;
+  let size = 20 * MB;
+  store.size = () => size;
+  store.reclaim = (_range, done) => {
+    size = 0;
+    done(null);
+  };
+  node.ask('FLUSHALL');
+  t.equal(node.ask('SAVE'), 'OK');
+  simulation.run(simulation.now + 1000);
+  t.equal(size, 20 * MB);
+  simulation.run(simulation.now + 11_000);
+  t.equal(size, 0);
+});
