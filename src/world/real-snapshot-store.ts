@@ -19,6 +19,7 @@ import type {
   SnapshotStores,
   StoreView,
 } from './snapshot-store.ts';
+import { BLOB_BYTES } from './snapshot-store.ts';
 
 type Database = ClassicLevel<Buffer, Buffer>;
 
@@ -40,6 +41,8 @@ const OPTIONS = {
   writeBufferSize: 4 * 1024 * 1024,
   cacheSize: 4 * 1024 * 1024,
   compression: true,
+  // Each block costs a system call when it is written, and records are only ever scanned.
+  blockSize: 64 * 1024,
   maxOpenFiles: 74,
   maxFileSize: 1024 * 1024,
 } as const;
@@ -75,10 +78,10 @@ class LevelStores implements SnapshotStores {
 }
 
 /**
- * Smaller values gain nothing from blob files. Small files often lose all their values, and so need no
- * compaction; and compacting one needs little free space.
+ * Small blob files often lose all their values, and so need no compaction; and compacting one needs
+ * little free space.
  */
-const BLOB_SIZES = { minBytes: 16 * 1024, fileBytes: 4 * 1024 * 1024 } as const;
+const BLOB_SIZES = { minBytes: BLOB_BYTES, fileBytes: 4 * 1024 * 1024 } as const;
 
 /** The snapshots of this machine: LevelDB, and blob files in its folder. */
 export class RealSnapshotStores extends BlobStores {

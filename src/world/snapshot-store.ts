@@ -1,5 +1,10 @@
 import type { FeatureLevel } from '../base/feature-level.ts';
 
+/** The first feature level whose snapshots have blob files. */
+export const BLOB_LEVEL: FeatureLevel = 3;
+/** Smaller values gain nothing from them. */
+export const BLOB_BYTES: number = 16 * 1024;
+
 /**
  * Ordered keys and values on disk, for snapshots of the dataset: LevelDB on a real machine, a file
  * in the simulator, memory where nothing must be kept. Keys are compared byte by byte.

@@ -135,15 +135,16 @@ t.test('damage in a table is named with its file and offset', async (t) => {
   const name = readdirSync(snapshot).find((each) => each.endsWith('.ldb')) ?? '';
   const table = path.join(snapshot, name);
   const bytes = readFileSync(table);
-  bytes[9000] = (bytes[9000] ?? 0) ^ 1;
+  const at = bytes.length >> 1;
+  bytes[at] = (bytes[at] ?? 0) ^ 1;
   writeFileSync(table, bytes);
   const { status, out } = await admin(['verify', '--dir', dir]);
   t.equal(status, 1);
   t.match(out, new RegExp(`^DAMAGED ${table}, offset \\d+: a block fails its checksum$`, 'm'));
-  t.match(out, /start: does not start on damaged files \(damaged\)\n/);
+  t.match(out, /start: repairs itself .* \(damaged\)\n/);
   t.match(out, /\d+ errors? found\n$/);
   const { damages } = JSON.parse((await admin(['verify', '--json', '--dir', dir])).out);
-  t.ok(damages[0].offset <= 9000 && damages[0].offset > 0);
+  t.ok(damages[0].offset <= at && damages[0].offset > 0);
 });
 
 t.test('a flipped, cut or missing blob file is named, and an orphan is left alone', async (t) => {

@@ -4,6 +4,9 @@ import type { ByteWriter } from './byte-writer.ts';
 const FIRST_PARTS = 8;
 /** Room for so many parts is never returned; room for more, once it is `SPARSE` times what is needed. */
 export const KEPT_PARTS = 1024;
+/** Changed parts that are sorted at a time, which takes a few milliseconds; and too few to be worth it. */
+const SORTED_PARTS = 65_536;
+const FEW_PARTS = 64;
 const SPARSE = 4;
 /** If at least one part in this many has changed, all are gone through to find them in order. */
 const SWEPT_ONE_IN = 256;
@@ -154,11 +157,21 @@ export abstract class Parts {
       if (this.isPending(part)) return part;
     }
     while (this.#next < this.#pending.length) {
+      if (this.#next % SORTED_PARTS === 0) this.#sortNext();
       const part = this.#pending[this.#next++] as number;
       if (this.isPending(part)) return part;
     }
     this.forgetPending();
     return -1;
+  }
+
+  /** Records in the order of their keys make tables that overlap little, so the store compacts less. */
+  #sortNext(): void {
+    if (this.#pending.length < FEW_PARTS) return;
+    const sorted = new Uint32Array(
+      this.#pending.slice(this.#next, this.#next + SORTED_PARTS),
+    ).sort();
+    for (let i = 0; i < sorted.length; i++) this.#pending[this.#next + i] = sorted[i] as number;
   }
 
   forgetPending(): void {

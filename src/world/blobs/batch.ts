@@ -7,7 +7,7 @@ import { isPointer, sumOf } from './pointer.ts';
 /** Values are copied into buffers of this size, which later batches reuse: new memory costs page faults. */
 const CHUNK_BYTES: number = 600 * 1024;
 /** Enough for the batches that a snapshot has under way. */
-const MAX_SPARE_CHUNKS = 8;
+const MAX_SPARE_CHUNKS = 16;
 
 /** A batch that is ready to be written. */
 export interface Changes {

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
 import { isDiskFull } from '../level-errors.ts';
 import type { ReclaimRange, SnapshotBatch, SnapshotStore, StoreView } from '../snapshot-store.ts';
+import { BLOB_LEVEL } from '../snapshot-store.ts';
 import { BlobBatch, type Changes } from './batch.ts';
 import { CATALOG, deleteFromCatalog, type Pointers, putCount, putPointer } from './catalog.ts';
 import type { BlobFiles } from './files.ts';
@@ -9,9 +10,6 @@ import type { Done } from './io.ts';
 import type { Pointer } from './pointer.ts';
 import type { BlobFile, BlobUsage } from './usage.ts';
 import { BlobView, resolve } from './view.ts';
-
-/** The first feature level whose snapshots have blob files. */
-const BLOB_LEVEL: FeatureLevel = 3;
 
 /** Garbage that a compaction leaves, as a share of the live bytes: the fullest files cost most to copy. */
 const GARBAGE_LEFT = 0.4;
@@ -175,6 +173,7 @@ export class BlobStore implements SnapshotStore {
     batch.write((error) => {
       // After an error either the old or the new pointers may count, so the files of both stay.
       if (error === null) usage.apply(added, dropped);
+      if (count === 0) this.#spare.length = 0;
       end(error);
     });
   }

@@ -4,7 +4,7 @@ import type {
   RecordSink,
   SnapshotWriting,
 } from '../../../keyspace/snapshot/writing.ts';
-import type { SnapshotBatch } from '../../../world/snapshot-store.ts';
+import { BLOB_BYTES, BLOB_LEVEL, type SnapshotBatch } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
 import type { Urgency } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
@@ -37,6 +37,8 @@ const SLICE_RECORDS = 8;
  * meanwhile.
  */
 const BATCH_BYTES: number = 1024 * 1024;
+/** What a byte counts there if it goes into a blob file: such batches are cheap but for their syncs. */
+const BLOB_WEIGHT: number = 1 / 4;
 /** Batches that the store may have unfinished; beyond that, writing pauses. */
 const MAX_BATCHES = 2;
 
@@ -100,13 +102,17 @@ export class CheckpointWriter implements RecordSink {
     let pieces = 0;
     const put = (key: Buffer, value: Buffer): void => {
       batch?.put(key, value);
-      this.#batchBytes += key.length + value.length;
+      this.#batchBytes += key.length + value.length * this.#weightOf(value);
       this.bytes += value.length;
       pieces++;
     };
     const sum = cutRecord({ generation, place, payload }, put, this.#scratch);
     this.#disk.notePieces(place, pieces);
     return sum;
+  }
+
+  #weightOf({ length }: Buffer): number {
+    return length >= BLOB_BYTES && (this.#level ?? 0) >= BLOB_LEVEL ? BLOB_WEIGHT : 1;
   }
 
   tombstone(place: RecordPlace): void {
