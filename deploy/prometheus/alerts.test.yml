@@ -420,6 +420,16 @@ tests:
             exp_annotations: { summary: "a no longer follows its Redis. See source_problem in INFO replication." }
   - interval: 1m
     input_series:
+      - { series: 'balsa_storage_state{job="balsa",instance="a",state="low"}', values: 0x29 1x30 }
+    alert_rule_test:
+      - { alertname: BalsaStorageShort, eval_time: 29m }
+      - alertname: BalsaStorageShort
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa, instance: a, state: low }
+            exp_annotations: { summary: "a takes no more data: storage is low. See its log." }
+  - interval: 1m
+    input_series:
       - { series: 'balsa_disk_free_bytes{job="balsa",instance="a"}', values: 500x29 90x30 }
       - { series: 'balsa_disk_size_bytes{job="balsa",instance="a"}', values: 1000x60 }
       - { series: 'balsa_disk_free_bytes{job="balsa",instance="b"}', values: 500x29 300x30 }

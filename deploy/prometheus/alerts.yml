@@ -98,6 +98,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} takes no writes: {{ $labels.state }}."
+      - alert: BalsaStorageShort
+        expr: balsa_storage_state{state!="ok"} == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} takes no more data: storage is {{ $labels.state }}. See its log."
       - alert: BalsaDiskFilling
         expr: |
           balsa_disk_free_bytes < 0.1 * balsa_disk_size_bytes

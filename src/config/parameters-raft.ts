@@ -276,6 +276,15 @@ export const RAFT_PARAMETERS: {
     legacy: ['raft-log-max-file-size', 'log-max-file-size'],
     text: 'Size of the log at which a snapshot is taken and the log compacted; 0 is never. Writes wait before the log takes twice as much.',
   },
+  raftDiskReserve: {
+    name: 'raft.disk-reserve',
+    type: 'memory',
+    default: 64 * 1024 * 1024,
+    min: 0,
+    max: INT64_MAX,
+    change: 'any-time',
+    text: 'Disk space kept for deletions and snapshots, at most a quarter of the volume. Commands that add data are refused when no more is free; 0 ignores the free space.',
+  },
   raftSnapshotMaxDirty: {
     name: 'raft.snapshot-max-dirty',
     type: 'memory',

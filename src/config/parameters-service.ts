@@ -105,6 +105,13 @@ export const SERVICE_PARAMETERS: {
     change: 'any-time',
     text: 'A leader with fewer connected followers refuses writes with NOREPLICAS. A write always needs a majority as well.',
   },
+  stopWritesOnBgsaveError: {
+    name: 'stop-writes-on-bgsave-error',
+    type: 'bool',
+    default: true,
+    change: 'any-time',
+    text: 'Whether a node stops taking writes while its log is full and snapshots fail. With no, the log grows until only raft.disk-reserve is free.',
+  },
   minReplicasMaxLag: {
     name: 'min-replicas-max-lag',
     type: 'int',

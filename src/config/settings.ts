@@ -44,6 +44,7 @@ export interface ServiceSettings {
   readonly save: string;
   readonly minReplicasToWrite: number;
   readonly minReplicasMaxLag: number;
+  readonly stopWritesOnBgsaveError: boolean;
   readonly replicaAnnounceIp: string;
   readonly replicaAnnouncePort: number;
 }
@@ -100,6 +101,7 @@ export interface Settings
   readonly raftScrubRate: number;
   readonly raftLogMaxFileSize: number;
   readonly raftSnapshotMaxDirty: number;
+  readonly raftDiskReserve: number;
   readonly raftMaxUncommittedSize: number;
   readonly raftScanSize: number;
   readonly raftLogFsync: boolean;

@@ -1,9 +1,8 @@
 import { NO_NODE, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
-import type { Raft } from '../raft/raft.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { LogStore } from './log-store.ts';
-import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
+import { Shortage, type ShortageSetup } from './space/shortage.ts';
 
 export const LOG_FULL: ErrorReply = new ErrorReply(
   'MISCONF The Raft log cannot be written: No space left on device. ' +
@@ -12,6 +11,17 @@ export const LOG_FULL: ErrorReply = new ErrorReply(
 export const LOG_HANGS: ErrorReply = new ErrorReply(
   'MISCONF The Raft log cannot be written: the disk does not answer. ' +
     'Writes are refused until it does.',
+);
+export const SNAPSHOTS_FAIL: ErrorReply = new ErrorReply(
+  'MISCONF The Raft log is full, and snapshots fail. Writes are refused until one succeeds ' +
+    '(stop-writes-on-bgsave-error). See the server log.',
+);
+export const DISK_LOW: ErrorReply = new ErrorReply(
+  'MISCONF Disk space is down to raft.disk-reserve. Commands that add data are refused until keys ' +
+    'are deleted or space is freed.',
+);
+export const NO_SPACE_FOR_ENTRY: ErrorReply = new ErrorReply(
+  'MISCONF The command is too large for the free disk space. Split it, or free some space.',
 );
 
 /** Milliseconds between attempts to write what waits for space. */
@@ -25,10 +35,11 @@ const HANGING_ELECTIONS = 3;
  * What a node does while the disk of its log accepts nothing, because it is full or does not
  * answer. Pending entries wait. A leader hands over to a node that has all entries, if there is
  * one; otherwise it accepts no new entries, and still serves reads. Nothing is lost, and nothing is
- * acknowledged that is not stored.
+ * acknowledged that is not stored. {@link Shortage} acts earlier, so that a disk rarely gets full.
  */
 export class LogSpace {
   readonly #setup: LogSpaceSetup;
+  readonly shortage: Shortage;
   /** When the lack of space was noticed; null: there is space. */
   #fullSince: number | null = null;
   /** When the hanging disk was noticed; null: it answers. */
@@ -38,6 +49,7 @@ export class LogSpace {
 
   constructor(setup: LogSpaceSetup) {
     this.#setup = setup;
+    this.shortage = new Shortage(setup);
   }
 
   /** As INFO shows it. */
@@ -63,7 +75,14 @@ export class LogSpace {
     const { raft } = this.#setup;
     if (raft.role !== 'leader' || raft.transferTarget !== NO_NODE) return null;
     if (this.isFull) return LOG_FULL;
-    return this.hasGivenUp ? LOG_HANGS : null;
+    if (this.hasGivenUp) return LOG_HANGS;
+    return this.shortage.verdict === 'failing' ? SNAPSHOTS_FAIL : null;
+  }
+
+  /** The same for commands that add data. */
+  get growthRefusal(): ErrorReply | null {
+    if (this.shortage.verdict !== 'low') return null;
+    return this.#setup.raft.acceptsProposals ? DISK_LOW : null;
   }
 
   /** The disk has hung for so long that clients should no longer wait for it. */
@@ -81,6 +100,11 @@ export class LogSpace {
   /** Called every turn: notices when the disk becomes full or hangs, and when it recovers. */
   look(now: number): void {
     this.#lookForAnswer(now);
+    this.#setup.snapshots.reserve.look(now);
+    this.shortage.look(now, this.isStuck);
+    const { successor, state } = this.shortage;
+    if (successor !== NO_NODE && !this.isStuck)
+      this.#handOver(now, successor, state === 'low' ? 'disk space is low' : 'snapshots fail');
     const { log } = this.#setup.store;
     if (log.full !== null && this.#fullSince === null) this.#begin(now);
     if (this.#fullSince === null) return;
@@ -149,10 +173,7 @@ export class LogSpace {
   }
 }
 
-interface LogSpaceSetup {
-  readonly raft: Raft;
+interface LogSpaceSetup extends ShortageSetup {
   readonly store: LogStore;
-  readonly settings: Pick<ReplicaSettings, 'raftElectionTimeout' | 'raftElectionHold'>;
-  readonly events: Pick<ReplicaEvents, 'notice'>;
   readonly warning: (text: string) => void;
 }

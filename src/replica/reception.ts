@@ -22,6 +22,7 @@ import {
   FRAME_READ_INDEX_REQUEST,
   FRAME_REMOVED,
   FRAME_REPAIR,
+  FRAME_STORAGE,
   FRAME_SUBSCRIBERS,
   type Frame,
 } from './links/frame.ts';
@@ -126,6 +127,9 @@ export class Reception {
       case FRAME_FETCH:
       case FRAME_FETCHED:
         return this.#setup.refill.receive(from, frame);
+      case FRAME_STORAGE:
+        this.#setup.turns.requestChores();
+        return this.#setup.space.shortage.reports.heard(from, frame.header, this.#setup.raft.now);
       default:
         return false;
     }

@@ -19,10 +19,12 @@ import { LITTLE, logLimit } from './snapshot/bound/log-bound.ts';
 import type { CheckpointSettings } from './snapshot/checkpoint/setup.ts';
 import type { SnapshotDisk } from './snapshot/store/disk.ts';
 import type { SenderSettings } from './snapshot/transfer/sender-setup.ts';
+import type { ReserveSettings } from './space/disk-reserve.ts';
 
 export interface ReplicaSettings
   extends LinkSettings,
     CheckpointSettings,
+    ReserveSettings,
     SenderSettings,
     ScrubSettings,
     JournalSettings,
@@ -36,6 +38,7 @@ export interface ReplicaSettings
   readonly raftAppendReqMaxSize: number;
   readonly raftLogMaxCacheSize: number;
   readonly raftLogFsync: boolean;
+  readonly stopWritesOnBgsaveError: boolean;
   readonly raftQuorumReads: 'yes' | 'no' | 'lease';
   readonly raftLogDisableApply: boolean;
   /** Test hook: microseconds before each entry is applied. */

@@ -148,12 +148,13 @@ export class Replica {
     const again = (): void => this.turns.request();
     this.#applyLoop = new ApplyLoop({ ...setup, applier: this.#applier, again });
     this.appender = new Appender({ ...parts, settings: setup.settings });
-    this.space = new LogSpace({ raft, store, ...setup });
     this.blocked = new BlockedCommands({ ...parts, appender: this.appender, appended });
     this.roster = new Roster(this.raft, this.peers);
     if (snapshot !== null) this.roster.restore(snapshot.configuration, usedIdsOf(snapshot));
     this.snapshots = this.#makeSnapshots(setup);
-    const { appender, roster, peers, snapshots, space } = this;
+    const { appender, roster, peers, snapshots } = this;
+    this.space = new LogSpace({ raft, store, peers, snapshots, ...setup });
+    const { space } = this;
     const all = { ...setup, ...parts, roster, peers, snapshots, space, waits: this.#waits };
     this.#leadership = new Leadership({ ...all, clockTalk: this.#clockTalk });
     this.levels = new FeatureLevels(all);

@@ -106,6 +106,16 @@ export interface LogStatus {
   readonly disk: 'ok' | 'full' | 'hangs';
   /** Of the log's file system; null: unknown. */
   readonly space: { readonly free: number; readonly total: number } | null;
+  /** Absent from older nodes. */
+  readonly storage?: {
+    /** `low`: at the disk reserve. `failing`: the log is full, and snapshots fail. */
+    readonly state: 'ok' | 'low' | 'failing';
+    /** The writes that this node, as leader, refuses because members are in such a state. */
+    readonly refuses: 'none' | 'adding' | 'all';
+    readonly reserveBytes: number;
+    /** The part of the reserve that the node occupies, so that other programs cannot. */
+    readonly ballastBytes: number;
+  };
   readonly clockSkewMs: number;
   readonly checksum: 'ok' | 'unchecked' | 'disputed' | 'diverged';
   readonly verifiedIndex: number;

@@ -1,7 +1,9 @@
 import { statfs } from 'node:fs';
 
-/** Milliseconds for which a reading is current. */
-const MAX_AGE = 5000;
+/** Milliseconds for which a reading is current, unless the free space could be gone much sooner. */
+const MAX_AGE = 1000;
+/** Bytes per ms; many times what a node writes. */
+const FILL_RATE = 10_000_000;
 
 type Space = { readonly free: number; readonly total: number } | null;
 
@@ -15,11 +17,12 @@ export class DiskSpace {
     if (performance.now() < this.#dueAt) return this.#last;
     this.#dueAt = Number.POSITIVE_INFINITY;
     statfs(path, (error, found) => {
-      this.#dueAt = performance.now() + MAX_AGE;
       this.#last =
         error === null
           ? { free: found.bavail * found.bsize, total: found.blocks * found.bsize }
           : null;
+      const lasts = (this.#last?.free ?? Number.POSITIVE_INFINITY) / FILL_RATE;
+      this.#dueAt = performance.now() + Math.min(MAX_AGE, lasts);
     });
     return this.#last;
   }

@@ -13,8 +13,8 @@ import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-fo
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
 import type {
+  ReclaimRange,
   SnapshotBatch,
-  SnapshotRange,
   SnapshotStore,
   SnapshotStores,
   StoreView,
@@ -49,6 +49,9 @@ const OPTIONS = {
 
 /** Maximum age of a size in ms, unless computing it takes longer than 10 ms. */
 const SIZE_AGE = 1000;
+
+/** A slice exists twice while it is compacted, so it is small when disk space is short. */
+const SMALL_SLICE_BYTES: number = 6 * 1024 * 1024;
 
 /** No key ends in these bytes. */
 const NO_KEY: Buffer = Buffer.from('\0the end of a slice to compact', 'latin1');
@@ -225,16 +228,17 @@ class RealSnapshotStore implements SnapshotStore {
     return this.#views === 0 && this.#inventory.hasLongHistory();
   }
 
-  reclaim(range: SnapshotRange, done: (error: Error | null) => void): void {
+  reclaim(range: ReclaimRange, done: (error: Error | null) => void): void {
     this.#use();
     this.#answer(this.#reclaim(range), done);
   }
 
   /** Slice by slice, since closing the store has to wait for a compaction. */
-  async #reclaim(range: SnapshotRange): Promise<void> {
+  async #reclaim(range: ReclaimRange): Promise<void> {
     let { from } = range;
+    const most = range.isThorough === true ? SMALL_SLICE_BYTES : undefined;
     while (!this.#closed && from !== range.to) {
-      const to = await endOfSlice(this.#database, { from, to: range.to });
+      const to = await endOfSlice(this.#database, { from, to: range.to }, most);
       if (this.#closed) return;
       // LevelDB rewrites a table of its last level only if something above overlaps it. Deletions that got
       // there while a view was open would stay for ever, with what they have deleted.

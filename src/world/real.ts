@@ -86,7 +86,7 @@ class RealProcess implements ProcessFacts {
   readonly limits: MemoryLimits;
   readonly #output: LogOutput;
   readonly #pulse: Int32Array | null;
-  readonly #diskSpace = new DiskSpace();
+  readonly #diskSpaces: Map<string, DiskSpace> = new Map();
   readonly #garbage = new Garbage();
   readonly maxOpenFiles: number = openFilesLimit();
 
@@ -110,7 +110,9 @@ class RealProcess implements ProcessFacts {
   }
 
   diskSpace(path: string): ReturnType<DiskSpace['of']> {
-    return this.#diskSpace.of(path);
+    const space = this.#diskSpaces.get(path) ?? new DiskSpace();
+    this.#diskSpaces.set(path, space);
+    return space.of(path);
   }
 
   collectGarbage(): void {

@@ -41,7 +41,7 @@ class FakeSaving implements LocalSaving {
       takeOver: (_place, done) => done(OK),
     },
     replicas: { attach: () => null, list: () => [], offsetOf: (index) => index, members: () => [] },
-    outOfMemory: null,
+    growthRefusal: null,
     beginExport: (_session, form) => this.calls.push(`export ${form}`),
     nextOfExport: (_session, done) => done(0),
     keepExport: () => OK,

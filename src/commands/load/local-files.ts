@@ -25,7 +25,7 @@ export interface LocalFiles {
   whyTooLarge(size: LoadSize): string | null;
   readonly following: LocalFollowing;
   readonly replicas: LocalReplicas;
-  readonly outOfMemory: ErrorReply | null;
+  readonly growthRefusal: ErrorReply | null;
   /** Fixes the data of an export. `done` gets its facts, or an error. */
   beginExport(session: Client, form: FieldDeadlineForm, done: (reply: Reply) => void): void;
   /** `done` gets some records, or after the last the number of keys. */

@@ -61,7 +61,7 @@ function fits({ node }: LocalContext, args: Args): Reply {
 
 /** Only a piece needs memory: the other steps must work on a node that is full. */
 function step(context: LocalContext, args: Args, word: string): Reply | Deferred {
-  const refusal = word === 'PIECE' ? context.node.saving.files.outOfMemory : null;
+  const refusal = word === 'PIECE' ? context.node.saving.files.growthRefusal : null;
   if (refusal !== null) return refusal;
   const words: (string | Buffer)[] = [LOAD_STEP, word];
   for (let i = 2; i < args.count; i++) words.push(args.buffer.subarray(args.start(i), args.end(i)));

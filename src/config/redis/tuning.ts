@@ -29,7 +29,6 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     no('rdb-del-sync-files'),
     oneOf('rdb-version-check', 'strict relaxed'),
     oneOf('sanitize-dump-payload', 'no yes clients'),
-    yes('stop-writes-on-bgsave-error'),
     hidden(int('key-load-delay', 0, INT32_MIN)),
     hidden(int('rdb-key-save-delay', 0, INT32_MIN)),
     hidden(size('loading-process-events-interval-bytes', 2097152, 1024)),

@@ -47,6 +47,8 @@ export class SnapshotWriting {
   readonly #totals: SnapshotTotals;
   written = 0;
   writtenBytes = 0;
+  /** Of the records that it makes superfluous. */
+  replacedBytes = 0;
   #isWriting = false;
 
   constructor(changes: Changes, sink: RecordSink) {
@@ -140,6 +142,7 @@ export class SnapshotWriting {
       bytes: parts.bytesOf(part),
     };
     this.#replaced.add({ parts, part, before, tombstone });
+    this.replacedBytes += before.bytes;
     const { totals } = this.#changes;
     this.#changes.totals = {
       records: totals.records + Math.sign(by.snapshot) - Math.sign(before.snapshot),

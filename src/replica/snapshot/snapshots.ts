@@ -12,6 +12,7 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { witnessesOf } from '../../raft/configuration.ts';
 import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
+import { DiskReserve, type ReserveSettings } from '../space/disk-reserve.ts';
 import { AwaitedSnapshot } from './bound/awaited-snapshot.ts';
 import { Laggards } from './bound/laggards.ts';
 import { LogBound } from './bound/log-bound.ts';
@@ -30,13 +31,14 @@ import { type OfferVerdict, SnapshotReceiver } from './transfer/receiver.ts';
 import type { SenderSettings } from './transfer/sender-setup.ts';
 import { type SendersSetup, SnapshotSenders } from './transfer/senders.ts';
 
-type OwnParts = 'settings' | 'lowestSent' | 'bound' | 'isReceiving' | 'shrunk';
+type OwnParts = 'settings' | 'lowestSent' | 'bound' | 'reserve' | 'isReceiving' | 'shrunk';
 
 export interface SnapshotsSetup extends Omit<CheckpointSetup, OwnParts> {
   readonly table: CommandTable;
   /** This node stores snapshots, and neither makes nor loads any. */
   readonly isWitness: boolean;
   readonly settings: CheckpointSettings &
+    ReserveSettings &
     SenderSettings & { readonly raftSnapshotDisableLoad: boolean };
   /** Opens a link to another node for snapshots. */
   readonly links: SendersSetup['links'];
@@ -75,6 +77,7 @@ export class Snapshots {
   readonly senders: SnapshotSenders;
   readonly receiver: SnapshotReceiver;
   readonly bound: LogBound;
+  readonly reserve: DiskReserve;
   readonly awaited: AwaitedSnapshot = new AwaitedSnapshot();
   readonly appends: WaitingAppends;
   readonly writers: WaitingWriters;
@@ -124,11 +127,17 @@ export class Snapshots {
       },
     });
     const laggards: Laggards = new Laggards(raft, this.senders);
+    const demand = {
+      progress: () => this.checkpoints.progress ?? this.receiver.progress,
+      unsaved: () => (this.checkpoints.isBlocked ? 0 : this.checkpoints.unsaved.bytes),
+    };
+    this.reserve = new DiskReserve({ ...setup, ...demand });
     this.bound = new LogBound({
       ...setup,
+      ...demand,
+      reserve: this.reserve,
       laggards,
       cutting: () => this.checkpoints.cutting,
-      progress: () => this.checkpoints.progress ?? this.receiver.progress,
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
     });
     this.appends = new WaitingAppends(raft, this.bound);
@@ -136,6 +145,7 @@ export class Snapshots {
     this.checkpoints = new Checkpoints({
       ...setup,
       bound: this.bound,
+      reserve: this.reserve,
       lowestSent: () => this.#lowestNeeded(),
       isReceiving: () => this.receiver.progress !== null,
       shrunk: () => this.#offerToWitnesses(),
@@ -209,7 +219,8 @@ export class Snapshots {
     if (!isWitness || raftSnapshotDisable || raftLogMaxFileSize === 0) return false;
     const meta = this.disk.stored?.meta;
     const limit = Math.max(raftLogMaxFileSize, meta?.facts.totals.bytes ?? 0);
-    return store.log.bytesAfter(meta?.index ?? 0) > limit || this.bound.needsSnapshot;
+    const logged = store.log.bytesAfter(meta?.index ?? 0);
+    return logged > limit || this.bound.needsSnapshot || this.reserve.wantsOffer(logged);
   }
 
   /** Whether a witness would free much of its disk with this snapshot. */
@@ -311,7 +322,11 @@ export class Snapshots {
     if (this.donor !== null && from !== this.donor) return 'outdated';
     // If this were found out later, the snapshot would already have replaced the state.
     const stranger = meta.waiters.find((waiter) => !isBlocking(table.get(waiter.command)));
-    if (stranger === undefined) return this.offer(meta, term);
+    if (stranger === undefined) {
+      const verdict = this.offer(meta, term);
+      const isNew = verdict === 'needed' && this.receiver.progress?.index !== meta.index;
+      return isNew && !this.reserve.provideForOffer(meta.facts.totals.bytes) ? 'busy' : verdict;
+    }
     log(`Snapshot rejected: unknown blocking command '${stranger.command}'. Upgrade this node`);
     return 'outdated';
   }
@@ -424,6 +439,7 @@ export class Snapshots {
     this.senders.close();
     this.receiver.close();
     this.checkpoints.stop();
+    this.reserve.ballast.close();
     this.disk.close(done);
   }
 }

@@ -75,8 +75,8 @@ export class NodeFacts implements GateFacts {
     else logger.warning(`Commands that need memory are refused: ${refusal.text}`);
   }
 
-  get outOfMemory(): ErrorReply | null {
-    return this.memory.refusal;
+  get growthRefusal(): ErrorReply | null {
+    return this.memory.refusal ?? this.#server.node.replica?.space.growthRefusal ?? null;
   }
 
   /** New entries are refused: see {@link LogSpace}. */

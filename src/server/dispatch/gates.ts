@@ -9,8 +9,8 @@ import type { Session } from '../session/session.ts';
 export interface GateFacts {
   /** A leader is known, or was until a moment ago. */
   readonly clusterIsHealthy: boolean;
-  /** Why commands that may need memory are refused; null: they are not. */
-  readonly outOfMemory: ErrorReply | null;
+  /** Why commands that may add data are refused, for lack of memory or disk space; null: they are not. */
+  readonly growthRefusal: ErrorReply | null;
   /** Why this node, as leader, accepts no new entries; null: it does. */
   readonly logRefusal: ErrorReply | null;
   /** This node leads with fewer followers than `min-replicas-to-write`. */
@@ -52,7 +52,7 @@ function enoughRoom(command: Command, session: Session): ErrorReply | null {
 }
 
 function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
-  return command.flags.includes('denyoom') ? facts.outOfMemory : null;
+  return command.flags.includes('denyoom') ? facts.growthRefusal : null;
 }
 
 /** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */

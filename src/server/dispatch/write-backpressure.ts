@@ -64,7 +64,8 @@ export class WriteBackpressure {
     const { replica } = node;
     if (replica === null) return false;
     const { bound } = replica.snapshots;
-    const most = Math.min(settings.raftMaxUncommittedSize, bound.limit * UNAPPLIED);
+    const limit = Math.min(bound.limit, replica.space.shortage.limit);
+    const most = Math.min(settings.raftMaxUncommittedSize, limit * UNAPPLIED);
     return replica.unappliedBytes > most * share || bound.holdsWrites;
   }
 }

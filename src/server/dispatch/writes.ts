@@ -4,6 +4,7 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
+import { NO_SPACE_FOR_ENTRY } from '../../replica/log-space.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
@@ -42,6 +43,8 @@ export class Writes {
     const { facts, statistics } = this.#host;
     const { logRefusal } = facts;
     if (logRefusal !== null) return logRefusal;
+    const bytes = given.end(given.count - 1) - given.start(0);
+    if (bytes > replica.space.shortage.largestEntry) return NO_SPACE_FOR_ENTRY;
     pending.header =
       session.remote === null ? this.#ownHeader(replica, pending) : session.remote.header;
     let args = given;
@@ -87,7 +90,7 @@ export class Writes {
   #restrict({ keyspace }: Replica, pending: PendingReply, entry: Entry): Entry {
     const { access, facts, table } = this.#host;
     const user = access.restricts(pending) ? pending.user : '';
-    const isShort = facts.outOfMemory !== null;
+    const isShort = facts.growthRefusal !== null;
     if (user === '' && !isShort) return entry;
     if (keyspace.level === FIRST_LEVEL) {
       const asUser = user === '' ? entry : wrapped(table, entry, AS_USER, user);

@@ -17,7 +17,7 @@ export type Done = (reply: Reply) => void;
 export interface GroupsHost extends Shared, OwnSessionHost {
   readonly table: CommandTable;
   address(): Place;
-  readonly facts: { readonly outOfMemory: ErrorReply | null };
+  readonly facts: { readonly growthRefusal: ErrorReply | null };
   readonly admin: Pick<RaftAdmin, 'removeNode'> & {
     readonly bootstrap: { readonly guard: FoundingGuard };
     init(clusterId: string, done: Done, nodeId: number): void;

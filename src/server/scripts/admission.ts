@@ -3,6 +3,7 @@ import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { deniesOom, type Invocation, onlyReads, partsOf } from '../../commands/scripting/calls.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { DISK_LOW } from '../../replica/log-space.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
@@ -10,13 +11,14 @@ import { MEMORY_FULL } from '../errors.ts';
 import type { Node } from '../node/node.ts';
 import { needsReplicas } from '../policy/min-replicas.ts';
 
-/** Once the node itself is full, scripts may add this part of its heap to the dataset. */
+/** Once the node itself is full, scripts may add this part of its heap, or of its disk reserve, to the dataset. */
 const GRACE_PART = 1 / 64;
 
 interface AdmissionHost {
   readonly world: World;
   readonly node: Node;
-  readonly facts: { readonly outOfMemory: ErrorReply | null; readonly lacksReplicas: boolean };
+  readonly settings: { readonly raftDiskReserve: number };
+  readonly facts: { readonly growthRefusal: ErrorReply | null; readonly lacksReplicas: boolean };
 }
 
 /** Decides which scripts and transactions are refused as a whole while memory or replicas are short. */
@@ -33,15 +35,16 @@ export class ScriptAdmission {
     if (this.#host.facts.lacksReplicas && needsReplicas(keyspace, whole)) {
       return whole.command.refused?.(NO_REPLICAS) ?? NO_REPLICAS;
     }
-    const error = this.#host.facts.outOfMemory;
-    this.#fullAt = error === MEMORY_FULL ? (this.#fullAt ?? keyspace.bytes) : null;
+    const error = this.#host.facts.growthRefusal;
+    this.#fullAt =
+      error === MEMORY_FULL || error === DISK_LOW ? (this.#fullAt ?? keyspace.bytes) : null;
     if (error === null) return null;
     const { command, request } = whole;
     if (command.flags.includes('denyoom')) return error;
     const isRefused =
       keyspace.level === FIRST_LEVEL
         ? command.deniesOom?.(request) === true
-        : deniesOom(keyspace, whole) || this.#endangersNode(keyspace, whole);
+        : deniesOom(keyspace, whole) || this.#endangersNode(keyspace, whole, error);
     return isRefused ? (command.refused?.(error) ?? error) : null;
   }
 
@@ -49,14 +52,16 @@ export class ScriptAdmission {
   cannotQueue(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
     if (command.kind !== 'write' || command.runsOthers !== true) return null;
     const { node, facts } = this.#host;
-    if (node.replica?.isLeader !== true || facts.outOfMemory === null) return null;
+    if (node.replica?.isLeader !== true || facts.growthRefusal === null) return null;
     const request = command.parse(args);
     return isError(request) ? null : this.refusal(node.replica.keyspace, { command, request });
   }
 
-  /** A script that deletes first may add without limit, which must not exhaust the heap. */
-  #endangersNode(keyspace: Keyspace, whole: Invocation): boolean {
-    const grace = this.#host.world.process.limits.heap * GRACE_PART;
+  /** A script that deletes first may add without limit, which must not exhaust the heap or the disk. */
+  #endangersNode(keyspace: Keyspace, whole: Invocation, error: ErrorReply): boolean {
+    const { world, settings } = this.#host;
+    const room = error === DISK_LOW ? settings.raftDiskReserve : world.process.limits.heap;
+    const grace = room * GRACE_PART;
     if (this.#fullAt === null || keyspace.bytes <= this.#fullAt + grace) return false;
     return partsOf(whole).some(
       ({ command, request }) =>

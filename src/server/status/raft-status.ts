@@ -1,6 +1,7 @@
 import { NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { isShort } from '../../replica/space/verdict.ts';
 import type {
   LinkStatus,
   LogStatus,
@@ -80,6 +81,19 @@ export function diskSpace({ settings, world }: StatusSource): LogStatus['space']
   return world.process.diskSpace?.(file.startsWith('/') ? file : settings.dir) ?? null;
 }
 
+const REFUSED = { none: 'none', low: 'adding', failing: 'all' } as const;
+
+function storageStatus({ node }: StatusSource): NonNullable<LogStatus['storage']> {
+  const { state = 'ample', verdict = 'none' } = node.member?.space.shortage ?? {};
+  const reserve = node.member?.snapshots.reserve;
+  return {
+    state: isShort(state) ? state : 'ok',
+    refuses: REFUSED[verdict],
+    reserveBytes: reserve?.budget.reserve ?? 0,
+    ballastBytes: reserve?.ballast.bytes ?? 0,
+  };
+}
+
 export function logStatus(source: StatusSource): LogStatus {
   const { settings } = source;
   const replica = source.node.member;
@@ -96,6 +110,7 @@ export function logStatus(source: StatusSource): LogStatus {
     durability: settings.raftLogFilename === '' ? 'memory' : onDisk,
     disk: replica?.space.status ?? 'ok',
     space: diskSpace(source),
+    storage: storageStatus(source),
     clockSkewMs: replica?.clock.skew ?? 0,
     checksum: replica?.divergence.status ?? 'unchecked',
     verifiedIndex: replica?.divergence.verifiedIndex ?? 0,

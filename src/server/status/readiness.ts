@@ -46,6 +46,7 @@ export class Readiness {
     // A leader that cannot hand over still serves reads. A follower must hold up a rolling restart.
     if (replica.space.isStuck && !replica.isLeader)
       return `the disk ${replica.space.isFull ? 'is full' : 'does not answer'}`;
+    if (replica.snapshots.bound.excused.includes(replica.self)) return 'no room for more entries';
     if (replica.keyspace.isImporting) return IMPORTING;
     if (!isVoter(raft.configuration, replica.self)) return 'catching up: not a voter yet';
     if (this.#source.groups.store.view?.state.ranges.length === 0) {

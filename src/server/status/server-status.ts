@@ -48,7 +48,7 @@ export function memoryStatus({ world, settings, node, facts }: StatusSource): Me
     heapLimit: limits.heap,
     heapAndBuffers: total,
     machine: limits.machine,
-    refusesWrites: facts.outOfMemory !== null,
+    refusesWrites: facts.memory.refusal !== null,
   };
 }
 

@@ -38,6 +38,7 @@ function codesOf(fault: string, { system, isProxied }: Mode): readonly string[] 
     case 'members':
     case 'members-wipe':
       return [...OF_OUTAGES, ...redirects, 'NOCLUSTER'];
+    case 'disk-reserve':
     case 'disk-full':
       return [...OF_OUTAGES, ...redirects, 'MISCONF'];
     default:

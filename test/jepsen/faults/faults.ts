@@ -3,12 +3,14 @@ import type { Fault, SystemName } from './fault.ts';
 import { machineFaults } from './machines.ts';
 import { partitions } from './partitions.ts';
 import { processFaults } from './processes.ts';
+import { volumeFaults } from './volumes.ts';
 
 export const FAULTS: readonly Fault[] = [
   ...partitions,
   ...processFaults,
   ...damageFaults,
   ...machineFaults,
+  ...volumeFaults,
 ];
 
 /**

@@ -12,7 +12,7 @@ import { FAKE_PORT } from '../session/fake-port.ts';
 const TABLE = wholeTable();
 const FINE: GateFacts = {
   clusterIsHealthy: true,
-  outOfMemory: null,
+  growthRefusal: null,
   logRefusal: null,
   lacksReplicas: false,
   isInternal: () => false,
@@ -71,7 +71,7 @@ t.test('without space for the log, commands that write are refused, and no other
 t.test(
   'who has not logged in is told that, and want of memory goes before want of space',
   async (t) => {
-    const facts = { ...FINE, outOfMemory: OOM, logRefusal: LOG_FULL };
+    const facts = { ...FINE, growthRefusal: OOM, logRefusal: LOG_FULL };
     t.match(refusal(named('set'), facts, false)?.text, /^NOAUTH/);
     t.match(refusal(named('set'), facts)?.text, /^OOM/);
     t.equal(refusal(named('del'), facts), LOG_FULL, 'needs no memory');

@@ -2,6 +2,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { SECTOR, SimInode, type Way } from './sim-inode.ts';
 import { NameTree, parent } from './sim-names.ts';
 import { type DiskOptions, drawDelay, SimSystemError } from './sim-options.ts';
+import { SimVolume } from './sim-volume.ts';
 
 /** A fault for the next `count` calls of its kind whose path contains `path`, after `skip` such calls. */
 interface Fault {
@@ -61,6 +62,7 @@ export class SimDisk {
   /** One more than the power failures so far. */
   boots = 1;
   #slow = 0;
+  #volume: SimVolume | null = null;
   #limit: number | null = null;
   readonly #lies: { readonly kind: FaultKind; readonly path: string }[] = [];
   #operations = 0;
@@ -139,6 +141,11 @@ export class SimDisk {
   /** Every sync takes this many milliseconds longer; 0 ends that. */
   slowSyncs(milliseconds: number): void {
     this.#slow = milliseconds;
+  }
+
+  get volume(): SimVolume {
+    this.#volume ??= new SimVolume(this.names);
+    return this.#volume;
   }
 
   /** Most bytes that all files together may hold; further writes fail with ENOSPC. Null: no limit. */
@@ -260,10 +267,10 @@ export class SimDisk {
   }
 
   /** How many of `length` bytes at `position` fit. */
-  fits(inode: SimInode, position: number, length: number): number {
-    if (this.#limit === null) return length;
+  fits(inode: SimInode, position: number, length: number, path: string): number {
     const growth = Math.max(0, position + length - inode.size);
-    const free = Math.max(0, this.#limit - this.names.used());
+    const quota = this.#limit === null ? growth : Math.max(0, this.#limit - this.names.used());
+    const free = Math.min(quota, this.volume.roomFor(path));
     return length - Math.max(0, growth - free);
   }
 

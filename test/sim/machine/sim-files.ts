@@ -73,10 +73,11 @@ export class SimFiles implements Files {
 
   remove(path: string): void {
     this.#process.enter(0);
-    this.#disk.names.file(path, 'remove');
+    const inode = this.#disk.names.file(path, 'remove');
     this.#disk.strike('remove', path);
     const place = this.#disk.names.place(path, 'remove');
     this.change('remove', path, () => this.#disk.names.change([{ ...place, node: null }]));
+    this.#disk.volume.unlinked.add(inode);
   }
 
   syncDirectory(path: string): void {
@@ -128,10 +129,14 @@ class SimFile implements File {
   readonly #inode: SimInode;
   readonly #disk: SimDisk;
   readonly #process: SimProcess;
+  readonly #parts: SimFileParts;
   #syncing = false;
   #closed = false;
 
-  constructor(files: SimFiles, { path, inode, disk, process }: SimFileParts) {
+  constructor(files: SimFiles, parts: SimFileParts) {
+    const { path, inode, disk, process } = parts;
+    this.#parts = parts;
+    disk.volume.open.add(parts);
     this.#files = files;
     this.#path = path;
     this.#inode = inode;
@@ -154,7 +159,7 @@ class SimFile implements File {
     const data = Buffer.concat(pieces);
     this.#enter(data.length);
     this.#disk.strike('write', this.#path);
-    const fits = this.#disk.fits(this.#inode, position, data.length);
+    const fits = this.#disk.fits(this.#inode, position, data.length, this.#path);
     this.#files.change('write', this.#path, () => {
       if (this.#disk.dueFault('lost-write', this.#path) !== null) return;
       const landing = this.#disk.landing(this.#path, position);
@@ -208,6 +213,7 @@ class SimFile implements File {
   close(): void {
     this.#enter(0);
     this.#closed = true;
+    this.#disk.volume.open.delete(this.#parts);
   }
 
   #enter(bytes: number): void {

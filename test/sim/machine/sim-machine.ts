@@ -245,6 +245,7 @@ export class SimMachine implements NetworkHost {
       network: doors,
       bootId: this.disk.boots,
       files,
+      diskSpace: () => this.disk.volume.space,
       snapshots: new SimSnapshotStores({ disk: this.disk, files, process }),
       log: (line) => {
         process.trace('log', line);

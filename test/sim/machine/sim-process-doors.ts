@@ -33,6 +33,7 @@ export interface ProcessDoors {
   readonly random: Prng;
   readonly network: Network;
   readonly files: Files;
+  readonly diskSpace: NonNullable<ProcessFacts['diskSpace']>;
   readonly snapshots: SnapshotStores;
   readonly log: (line: string) => void;
 }
@@ -48,7 +49,7 @@ export function worldOf(process: SimProcess, doors: ProcessDoors): World {
     snapshots: doors.snapshots,
     directory: emptyDirectory(process),
     scripts: sharedScripts,
-    process: Object.assign(new SimProcessFacts(process, doors.log), { bootId: doors.bootId }),
+    process: Object.assign(new SimProcessFacts(process, doors), bootId: doors.bootId ),
   };
 }
 
@@ -140,12 +141,14 @@ class SimProcessFacts implements ProcessFacts {
   readonly os: string = 'linux';
   readonly architecture: string = 'x64';
   readonly maxOpenFiles: number = Number.POSITIVE_INFINITY;
+  readonly diskSpace: ProcessDoors['diskSpace'];
   readonly runtime: string = 'simulation';
   readonly limits: MemoryLimits = { machine: 256 * USED, usable: 200 * USED, heap: 128 * USED };
   readonly #process: SimProcess;
   readonly #log: (line: string) => void;
 
-  constructor(process: SimProcess, log: (line: string) => void) {
+  constructor(process: SimProcess, { log, diskSpace }: ProcessDoors) {
+    this.diskSpace = diskSpace;
     this.pid = process.pid;
     this.#process = process;
     this.#log = log;

@@ -5,7 +5,8 @@
  * - `lag`: messages take long.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `full-log`: writes wait for room in a node's log.
- * - `failing-snapshots`: a node's snapshots begin to fail.
+ * - `failing-snapshots`: a node's snapshots fail.
+ * - `shortage`: after such a fault, a node is at its disk reserve or cannot compact its full log.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
  * - `no-holder`: some slots have no living group, or a group does not know of another.
  * - `moving`: slots change their group.
@@ -20,6 +21,7 @@ export type Condition =
   | 'slow-disk'
   | 'full-log'
   | 'failing-snapshots'
+  | 'shortage'
   | 'memory'
   | 'load'
   | 'following'

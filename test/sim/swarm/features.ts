@@ -1,4 +1,5 @@
 /** All that a scenario is drawn from. A new feature of the server joins the search here. */
+
 import { backup } from './actions/backups.ts';
 import { follow } from './actions/following.ts';
 import { halfImport, importFile } from './actions/importing.ts';
@@ -20,6 +21,7 @@ import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
 import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
 import { poisonedEntry } from './faults/poison.ts';
 import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
+import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
 
 export { SETTINGS } from './settings.ts';
@@ -39,16 +41,26 @@ export const ACTIONS: readonly Feature[] = [
 export const FAULTS: readonly Feature[] = [
   ...[crash, absence, powerCut, relay, pause, busy],
   ...[partition, cut, lag, reset, awayAndBack],
-  ...[slowDisk, fullDisk, failingSnapshots],
   ...[damage, damageAll],
+  ...[slowDisk, fullDisk, smallVolumes, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
   ...[lostDisk, reusedAddress, lostGroup, poisonedEntry],
 ];
 
 /** Features that work on the same state. Most seeds favour one of these sets. */
 export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
-  storage: [flood, snapshot, backup, crash, absence, relay, fullDisk, failingSnapshots],
   repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll],
+  storage: [
+    flood,
+    snapshot,
+    backup,
+    crash,
+    absence,
+    relay,
+    fullDisk,
+    smallVolumes,
+    failingSnapshots,
+  ],
   sharding: [
     ...[transactions, readers, sweep, locks, families, modelled],
     ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition, lostGroup],

@@ -63,6 +63,7 @@ export const SETTINGS: readonly Setting[] = [
       'raft.snapshot-req-max-count': String(between(random, 1, 4)),
     }),
   },
+  { chance: 0.2, draw: () => ({ 'stop-writes-on-bgsave-error': 'no' }) },
   { chance: 0.1, draw: () => ({ 'raft.snapshot-delay': '1' }) },
   {
     chance: (draft) => (floods(draft) ? 0 : 0.3),

@@ -56,7 +56,7 @@ export class Laggards {
   }
 
   /** Notes who has advanced. Returns the one furthest behind that the log can still serve, if any. */
-  slowest(snapshot: number): Laggard | null {
+  slowest(snapshot: number, excused: readonly NodeId[]): Laggard | null {
     const raft = this.#raft;
     const { now } = raft;
     if (raft.role !== 'leader') return null;
@@ -73,7 +73,7 @@ export class Laggards {
       watched.bytes = bytes;
       const isThere = (connected || transfer !== null) && now - lastContact < SILENCE_MS;
       const advances = now < Math.max(watched.advancedAt, watched.loadsUntil) + PATIENCE_MS;
-      if (!isThere || !advances || has + 1 < raft.firstIndex) continue;
+      if (!isThere || !advances || has + 1 < raft.firstIndex || excused.includes(id)) continue;
       if (slowest !== null && slowest.has <= has) continue;
       // Replaced records that were not yet deleted are sent too, so the true total is unknown.
       const received = transfer === null ? 1 : bytes / (bytes + transfer.total / 2 + 1);

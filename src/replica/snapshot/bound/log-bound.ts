@@ -1,6 +1,7 @@
-import type { LogIndex } from '../../../base/ids.ts';
+import type { LogIndex, NodeId } from '../../../base/ids.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import type { LogStore } from '../../log-store.ts';
+import type { DiskReserve } from '../../space/disk-reserve.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { Laggard, Laggards } from './laggards.ts';
 import { Pacing, type SnapshotProgress } from './pacing.ts';
@@ -46,6 +47,9 @@ interface LogBoundSetup {
   readonly disk: SnapshotDisk;
   readonly settings: BoundSettings;
   readonly laggards: Laggards;
+  readonly reserve: DiskReserve;
+  /** What the next snapshot of this node has to write. */
+  readonly unsaved: () => number;
   readonly isWitness: boolean;
   readonly applied: () => LogIndex;
   /** The last entry that a running cut drops; null: none is running. */
@@ -71,10 +75,26 @@ export class LogBound {
   /** The node that is furthest behind, of those for which the log is kept. */
   laggard: Laggard | null = null;
   /** The log was nearly full when a snapshot or a cut failed, and none has succeeded since. */
-  #hasGivenUp = false;
+  hasGivenUp = false;
+  /** Members short of storage that the leader commits without. They take no entries. */
+  excused: readonly NodeId[] = [];
+  /** With more changes the next snapshot might not fit on the disk, however short their entries are. */
+  #isOverdrawn = false;
 
   constructor(setup: LogBoundSetup) {
     this.#setup = setup;
+  }
+
+  /** The limit that the free disk space sets; infinite if snapshots are turned off. */
+  get diskLimit(): number {
+    const { settings, reserve } = this.#setup;
+    const isOff = logLimit(settings) === Number.POSITIVE_INFINITY;
+    return isOff ? Number.POSITIVE_INFINITY : reserve.budget.limit;
+  }
+
+  /** `raft.log-max-file-size`, or less if disk space is short. */
+  get maxFileSize(): number {
+    return Math.min(this.#setup.settings.raftLogMaxFileSize, this.diskLimit);
   }
 
   /** Called periodically, and when a cut begins. */
@@ -84,10 +104,12 @@ export class LogBound {
     const meta = disk.stored?.meta;
     // A witness gets each snapshot whole, which is worth it only for as many bytes of log.
     const least = isWitness ? (meta?.facts.totals.bytes ?? 0) : 0;
-    const usual = Math.max(logLimit(settings), least);
-    this.#hasGivenUp &&= isFailing() && store.bytes > usual / 2;
-    const limit = this.#hasGivenUp || log.full !== null ? Number.POSITIVE_INFINITY : usual;
-    const slowest = laggards.slowest(meta?.index ?? 0);
+    const { diskLimit } = this;
+    const usual = Math.min(Math.max(logLimit(settings), least), diskLimit);
+    this.#isOverdrawn = this.#setup.unsaved() > FULL * diskLimit && !isFailing();
+    this.hasGivenUp &&= isFailing() && store.bytes > usual / 2;
+    const limit = this.hasGivenUp || log.full !== null ? Number.POSITIVE_INFINITY : usual;
+    const slowest = laggards.slowest(meta?.index ?? 0, this.excused);
     // Every cut keeps half the limit for connected nodes.
     const laggard = log.bytes > limit / 2 ? slowest : null;
     let share = FULL;
@@ -106,17 +128,19 @@ export class LogBound {
   }
 
   /**
-   * A snapshot or a cut has failed. That lifts the bound only if writers depend on it: an earlier failure
-   * may have had a cause that is gone by then.
+   * A snapshot or a cut has failed. If writers depend on it they stop waiting, and `Shortage` decides
+   * whether they are refused. An earlier failure may have had a cause that is gone by then.
    */
   failed(): void {
-    this.#hasGivenUp ||= this.urgency === 'all';
+    this.hasGivenUp ||= this.urgency === 'all';
+    // Even reopening the store takes space.
+    this.#setup.reserve.provide(0);
   }
 
   /** Whether this node leads, and must not append what can wait. */
   get holdsWrites(): boolean {
     const { raft, store } = this.#setup;
-    return store.bytes > this.#allowed && raft.role === 'leader';
+    return (store.bytes > this.#allowed || this.#isOverdrawn) && raft.role === 'leader';
   }
 
   /**
@@ -125,14 +149,15 @@ export class LogBound {
    */
   holdsAppend(commit: LogIndex, coming: number): boolean {
     const { raft, store } = this.#setup;
+    if (this.#isOverdrawn || this.excused.includes(raft.self)) return true;
     if (store.log.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
     return this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
   }
 
   get urgency(): Urgency {
     const { bytes } = this.#setup.store;
-    if (bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
-    return bytes > BRISK * this.limit ? 'some' : 'none';
+    if (this.#isOverdrawn || bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
+    return bytes > BRISK * this.limit || this.#setup.reserve.isLow ? 'some' : 'none';
   }
 
   /** Whether the log is nearly full, and it is the snapshot's age that prevents a cut. */
@@ -159,7 +184,7 @@ export class LogBound {
     // Entries that are not in the file yet will go into both.
     const bytes = log.bytes + 2 * (store.bytes - log.bytes);
     if (bytes + log.bytesAfter(base) <= ROOMY_WITH_COPY * this.limit) return base;
-    const copy = log.bytesAfter(latest);
+    const copy = log.isSegmented ? 0 : log.bytesAfter(latest);
     if (bytes + copy <= FULL_WITH_COPY * this.limit || copy <= LITTLE * this.limit) return latest;
     const shrinks = latest < index || this.#isOld(index, raft.commit) || this.#awaitsCommit;
     return shrinks ? null : latest;

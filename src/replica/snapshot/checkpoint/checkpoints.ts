@@ -1,38 +1,23 @@
 import { type LogIndex, maxIndex, NO_INDEX, previousIndex, type Term } from '../../../base/ids.ts';
-import type { SnapshotWriting } from '../../../keyspace/snapshot/writing.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { SnapshotProgress } from '../bound/pacing.ts';
 import { RETRY_MS, StoreKeeper } from '../store/keeper.ts';
 import type { SnapshotMeta } from '../store/meta.ts';
+import { Backoff } from './backoff.ts';
 import { CheckpointHistory } from './history.ts';
 import { LogCut } from './log-cut.ts';
 import { type Answer, CheckpointRequests, type Wish } from './requests.ts';
-import { type CheckpointReason, type CheckpointSetup, dueReason, savedWaiter } from './setup.ts';
+import type { Running } from './running.ts';
+import { type CheckpointReason, type CheckpointSetup, dueReason, metaOf } from './setup.ts';
 import { Shrinkage } from './shrinkage.ts';
-import { type SavePoint, unsavedBytes } from './unsaved.ts';
+import { Unsaved } from './unsaved.ts';
 import { CheckpointWriter } from './writer.ts';
 
 /** Milliseconds between checks that the files are still there. */
 const LOOK_MS = 5000;
 const FOLDER_GONE = 'the snapshot directory is missing';
+const NO_ROOM = 'not enough disk space';
 const FAILED_ON_PURPOSE = 'debug rdbSave() failed';
-
-interface Running {
-  readonly writing: SnapshotWriting;
-  readonly writer: CheckpointWriter;
-  readonly meta: Omit<SnapshotMeta, 'facts'>;
-  readonly startedAt: number;
-  readonly point: SavePoint;
-  readonly expectedBytes: number;
-  readonly reason: CheckpointReason;
-  /** It is the first since most of the dataset was deleted. */
-  readonly isShrunk: boolean;
-  /** Number of changes to the dataset before it. */
-  readonly dirty: number;
-  /** All its records are durable. */
-  isWritten: boolean;
-  isCommitting: boolean;
-}
 
 /**
  * Checkpoints of this node: each writes a snapshot of the state after an entry, alongside all other
@@ -48,8 +33,8 @@ export class Checkpoints {
   readonly #shrinkage = new Shrinkage();
   /** The store could not be opened, and no snapshot was stored since. */
   #isUnusable = false;
-  #saved: SavePoint = { index: 0, bytes: 0 };
-  #retryAt = 0;
+  readonly unsaved: Unsaved;
+  readonly #backoff = new Backoff();
   #lookedAt = 0;
   /** The dataset has been told that its snapshot is lost. */
   #hasStartedOver = false;
@@ -67,13 +52,9 @@ export class Checkpoints {
     this.#setup = setup;
     this.#found = setup.store.last;
     this.#cut = new LogCut(setup);
-    const { world, disk, settings, warn, touch } = setup;
+    this.unsaved = new Unsaved(setup);
     this.#keeper = new StoreKeeper({
-      world,
-      disk,
-      settings,
-      warn,
-      touch,
+      ...setup,
       isWriting: () => this.#running !== null || setup.isReceiving(),
       unusable: (why) => this.#unusable(why),
     });
@@ -106,6 +87,11 @@ export class Checkpoints {
   /** Whether the last attempt to make a snapshot or to cut the log has failed. */
   get isFailing(): boolean {
     return this.history.lastFailure !== null || this.#cut.hasFailed || this.#isUnusable;
+  }
+
+  /** The log is at its bound, and this node's own attempts to make room fail. */
+  get isStalled(): boolean {
+    return this.#setup.bound.hasGivenUp && this.isFailing && !this.isBlocked;
   }
 
   /** Whether a caller waits for a checkpoint, running or still to come. */
@@ -166,7 +152,7 @@ export class Checkpoints {
     this.isBlocked = false;
     this.#hasStartedOver = false;
     this.#keeper.sweep(garbage);
-    this.#saved = { index: this.#snapshotIndex, bytes: this.#setup.keyspace.bytes };
+    this.unsaved.reset();
     this.history.loaded(this.#setup.keyspace.dirty);
   }
 
@@ -175,7 +161,7 @@ export class Checkpoints {
    * running.
    */
   turn(): void {
-    const { world, keyspace, raft, disk } = this.#setup;
+    const { keyspace, raft, disk, bound } = this.#setup;
     this.#lookForLoss(disk.damage === null || disk.isLost ? LOOK_MS : 0);
     this.#shrinkage.observe(keyspace.bytes, raft.now);
     const running = this.#running;
@@ -187,7 +173,7 @@ export class Checkpoints {
     this.#keeper.mend();
     // What they wanted may have come with another node's snapshot.
     if (this.#requests.any && this.#isSaved) this.#requests.answer(null);
-    const isWanted = this.#requests.any || world.clock.monotonic() >= this.#retryAt;
+    const isWanted = this.#requests.any || this.#backoff.isOver(raft.now, bound.urgency === 'all');
     if (!isWanted) return;
     const reason = this.#requests.any ? 'asked' : this.#due();
     if (disk.isLost) this.#begin('lost');
@@ -200,6 +186,8 @@ export class Checkpoints {
     // A snapshot during the replay would delay the start, and be outdated at its end.
     const isReplaying = this.#setup.applied() < Math.min(this.#found, this.#setup.raft.commit);
     if (isReplaying || this.#keeper.isOverfull) return null;
+    if (this.isStalled || this.history.lastFailure === NO_ROOM) return 'retry';
+    if (this.unsaved.pressesDisk) return 'disk space';
     // Entries that are not applied, perhaps for lack of a majority, cannot be in a snapshot yet.
     const applied = this.#setup.applied() - this.#snapshotIndex;
     const isShrunk = this.#shrinkage.isUnsaved && !this.#setup.settings.raftSnapshotDisable;
@@ -254,13 +242,17 @@ export class Checkpoints {
   }
 
   #begin(reason: CheckpointReason): boolean {
-    const { world, disk, raft, store, keyspace, settings, clusterId, bound } = this.#setup;
+    const { world, disk, raft, keyspace, settings, reserve, bound } = this.#setup;
     this.#keeper.renew();
     if (!this.#keeper.isReady) return false;
     const index = this.#setup.applied();
     this.#seen = index;
     const term = raft.termAt(index);
     if (term === undefined) return false;
+    const expectedBytes = disk.isLost ? keyspace.bytes : this.unsaved.bytes;
+    // If the only copy is in memory, it is worth trying whether compression makes it fit.
+    if (!reserve.provide(expectedBytes) && !disk.isLost) return this.#lacksRoom(expectedBytes);
+    this.unsaved.reset();
     const isShrunk = this.#shrinkage.isUnsaved;
     this.#shrinkage.isUnsaved = false;
     const writer = new CheckpointWriter({
@@ -272,28 +264,14 @@ export class Checkpoints {
       advanced: () => bound.urgency === 'all' && this.#setup.touch(),
       done: (error) => this.#written(error),
     });
-    const expectedBytes = disk.isLost ? keyspace.bytes : unsavedBytes(this.#setup, this.#saved);
     const { writing, state } = keyspace.beginSnapshot(writer);
-    const { at, usedIds } = this.#setup.membership();
-    const meta = {
-      clusterId,
-      index,
-      term,
-      usedIds,
-      configuration: at,
-      keyspace: state,
-      chain: store.chainAt(index),
-      waiters: [...this.#setup.waiters.all()].map(savedWaiter),
-      outcomes: this.#setup.outcomes.save(),
-      time: world.clock.wall(),
-    };
+    const meta = metaOf(this.#setup, { index, term, keyspace: state });
     const startedAt = world.clock.monotonic();
     this.#running = {
       writing,
       writer,
       meta,
       startedAt,
-      point: { index, bytes: keyspace.bytes },
       expectedBytes,
       reason,
       isShrunk,
@@ -304,6 +282,20 @@ export class Checkpoints {
     this.#setup.log(`Snapshot at entry ${index} started (${reason})`);
     writer.start(writing, settings.raftSnapshotDelay * 1000);
     return true;
+  }
+
+  /** A snapshot that filled the disk would leave no room to delete anything, not even itself. */
+  #lacksRoom(bytes: number): false {
+    const { warn, reserve, bound, raft } = this.#setup;
+    this.#keeper.look(raft.now);
+    if (this.#keeper.isShrinking) return false;
+    if (this.history.lastFailure !== NO_ROOM)
+      warn(`Snapshot postponed: it needs ${bytes} bytes, and the disk has ${reserve.available}`);
+    this.history.lastFailure = NO_ROOM;
+    bound.failed();
+    this.#backoff.postponed(raft.now);
+    this.#requests.answer(NO_ROOM);
+    return false;
   }
 
   /** Whether nothing was applied since the last call. */
@@ -351,7 +343,6 @@ export class Checkpoints {
   #committed(running: Running): void {
     const { world, log } = this.#setup;
     this.#running = null;
-    this.#saved = running.point;
     const superseded = running.writing.commit();
     const seconds = (world.clock.monotonic() - running.startedAt) / 1000;
     this.history.made(seconds, running.dirty);
@@ -370,12 +361,14 @@ export class Checkpoints {
     this.#setup.disk.isLost = false;
     this.#hasStartedOver = false;
     this.#isUnusable = false;
-    this.#keeper.discard(superseded);
+    this.#keeper.discard(superseded, running.writing.replacedBytes);
     if (running.isShrunk) this.whenTidy(this.#setup.shrunk);
     const usual = running.reason === 'new keys' ? 'if-long' : 'most';
     const how = this.#requests.wantCut ? 'all' : usual;
     const answer = this.#requests.stored();
     this.#cut.start(index, how, (failure) => {
+      if (failure === null) this.#backoff.succeeded();
+      else this.#backoff.failed(world.clock.monotonic());
       answer(failure);
       this.#setup.touch();
     });
@@ -407,16 +400,15 @@ export class Checkpoints {
     const { world, warn } = this.#setup;
     running.writer.stop();
     this.#running = null;
-    this.#keeper.leave(running.writing.abort());
+    this.#keeper.leave(running.writing.abort(), running.writer.bytes);
+    this.unsaved.restore();
     if (isStoreBroken) this.#keeper.failed();
     this.history.lastFailure = why;
     this.#setup.bound.failed();
     this.#shrinkage.isUnsaved ||= running.isShrunk;
-    this.#retryAt = world.clock.monotonic() + RETRY_MS;
+    this.#backoff.failed(world.clock.monotonic());
     warn(`Snapshot at entry ${running.meta.index} failed: ${why}`);
     this.#requests.answer(why);
-    this.#retry?.cancel();
-    this.#retry = world.timers.after(RETRY_MS, () => this.#setup.touch());
   }
 
   /** Compacts the log up to a snapshot that another node has made. Not while {@link isBusy}. */
@@ -467,7 +459,7 @@ export class Checkpoints {
   #unusable(why: string): void {
     this.#isUnusable = true;
     this.#setup.bound.failed();
-    this.#retryAt = this.#setup.world.clock.monotonic() + RETRY_MS;
+    this.#backoff.postponed(this.#setup.world.clock.monotonic());
     this.#requests.answer(`the snapshot store cannot be used: ${why}`);
   }
 

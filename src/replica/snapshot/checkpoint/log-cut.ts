@@ -62,10 +62,10 @@ export class LogCut {
    * {@link stop} comes first. Nothing is cut while there is no room for the copy.
    */
   start(index: LogIndex, how: 'all' | 'most' | 'if-long', done: Answer): void {
-    const { store, bound, settings } = this.#setup;
+    const { store, bound } = this.#setup;
     const { log } = store;
     if (how === 'if-long') {
-      if (log.bytes < settings.raftLogMaxFileSize / 2) done(null);
+      if (log.bytes < bound.maxFileSize / 2) done(null);
       else this.start(index, 'most', done);
       return;
     }
@@ -118,15 +118,15 @@ export class LogCut {
   }
 
   #base(index: LogIndex, how: 'all' | 'most'): LogIndex {
-    const { store, raft, settings, lowestSent } = this.#setup;
+    const { store, raft, bound, lowestSent } = this.#setup;
     const { log } = store;
     let base: number = Math.min(index, log.durableIndex);
-    if (how === 'most') base = this.#keep(base, settings.raftLogMaxFileSize / KEPT_FRACTION);
+    if (how === 'most') base = this.#keep(base, bound.maxFileSize / KEPT_FRACTION);
     let needed = base;
     for (const { connected, state, match } of raft.progress()) {
       if (connected && state !== 'snapshot') needed = Math.min(needed, match);
     }
-    const most = settings.raftLogMaxFileSize / KEPT_FOR_OTHERS;
+    const most = bound.maxFileSize / KEPT_FOR_OTHERS;
     if (most > 0) needed = Math.max(needed, this.#keep(base, most));
     // A snapshot in transit is useless on arrival without the entries after it, and so would be the
     // next one, forever: only a full disk is worse.

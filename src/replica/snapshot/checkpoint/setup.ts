@@ -6,10 +6,11 @@ import type { ConfigurationAt } from '../../../raft/setup.ts';
 import type { World } from '../../../world/world.ts';
 import type { LogStore } from '../../log-store.ts';
 import type { Outcomes } from '../../outcomes/outcomes.ts';
+import type { DiskReserve } from '../../space/disk-reserve.ts';
 import type { Waiter, Waiters } from '../../waiters.ts';
 import type { LogBound } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
-import type { SavedWaiter } from '../store/meta.ts';
+import type { SavedWaiter, SnapshotMeta } from '../store/meta.ts';
 
 export interface CheckpointSettings {
   readonly raftLogMaxFileSize: number;
@@ -39,6 +40,7 @@ export interface CheckpointSetup {
    */
   readonly lowestSent: () => LogIndex | null;
   readonly bound: LogBound;
+  readonly reserve: DiskReserve;
   /** Another node's snapshot is arriving in the store. */
   readonly isReceiving: () => boolean;
   /** A snapshot was saved that is much smaller than the one before. */
@@ -49,7 +51,15 @@ export interface CheckpointSetup {
   readonly touch: () => void;
 }
 
-export type CheckpointReason = 'asked' | 'log size' | 'changes' | 'new keys' | 'deletions' | 'lost';
+export type CheckpointReason =
+  | 'asked'
+  | 'log size'
+  | 'changes'
+  | 'new keys'
+  | 'deletions'
+  | 'disk space'
+  | 'retry'
+  | 'lost';
 
 /** Typical size of a part of the dataset, to estimate how much there is to write. */
 const USUAL_PART_BYTES = 1024;
@@ -99,8 +109,28 @@ function shareOfLimits({ configuration, self }: Raft): number {
   return 1 - (Math.max(0, position) % STAGGERED_NODES) * STAGGER;
 }
 
+/** What a snapshot that begins now holds besides its records. */
+export function metaOf(
+  setup: CheckpointSetup,
+  { index, term, keyspace }: Pick<SnapshotMeta, 'index' | 'term' | 'keyspace'>,
+): Omit<SnapshotMeta, 'facts'> {
+  const { at, usedIds } = setup.membership();
+  return {
+    clusterId: setup.clusterId,
+    index,
+    term,
+    usedIds,
+    configuration: at,
+    keyspace,
+    chain: setup.store.chainAt(index),
+    waiters: [...setup.waiters.all()].map(savedWaiter),
+    outcomes: setup.outcomes.save(),
+    time: setup.world.clock.wall(),
+  };
+}
+
 /** A blocked command, as stored in a snapshot. */
-export function savedWaiter(waiter: Waiter): SavedWaiter {
+function savedWaiter(waiter: Waiter): SavedWaiter {
   const { id, db, command, request, deadline, origin } = waiter;
   return { id, db, command: command.name, request, deadline, origin };
 }

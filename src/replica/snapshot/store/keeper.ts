@@ -3,13 +3,14 @@ import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
 import type { BoundSettings } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from './disk.ts';
-import { StoreReclaimer } from './reclaimer.ts';
+import { StoreReclaimer, type StoreReserve } from './reclaimer.ts';
 import { recordRange } from './record.ts';
 
 export interface StoreKeeperSetup {
   readonly world: World;
   readonly disk: SnapshotDisk;
   readonly settings: BoundSettings;
+  readonly reserve: StoreReserve;
   readonly warn: (text: string) => void;
   /** Requests a turn: the store can be used again, or must be repaired. */
   readonly touch: () => void;
@@ -90,7 +91,11 @@ export class StoreKeeper {
 
   /** The store is too large for another checkpoint, and is being made smaller. */
   get isOverfull(): boolean {
-    return this.#reclaimer.isOverfull && (this.isDeleting || this.#reclaimer.isRunning);
+    return this.#reclaimer.isOverfull && this.isShrinking;
+  }
+
+  get isShrinking(): boolean {
+    return this.isDeleting || this.#reclaimer.isRunning;
   }
 
   /** Called periodically: finds space that an earlier process, or a reader, has kept from being freed. */
@@ -163,7 +168,8 @@ export class StoreKeeper {
   }
 
   /** Records that a failed snapshot may have left. */
-  leave(places: readonly RecordPlace[]): void {
+  leave(places: readonly RecordPlace[], bytes = 0): void {
+    this.#reclaimer.deleted(bytes);
     const { generation } = this.#setup.disk;
     for (const place of places) this.#leftovers.push({ generation, place });
   }
@@ -175,7 +181,8 @@ export class StoreKeeper {
   }
 
   /** Records that no snapshot needs: they are deleted bit by bit. */
-  discard(places: Iterable<RecordPlace>): void {
+  discard(places: Iterable<RecordPlace>, bytes = 0): void {
+    this.#reclaimer.deleted(bytes);
     const { generation } = this.#setup.disk;
     this.#superseded.push({ generation, places: places[Symbol.iterator](), batch: [] });
     this.#reclaimer.measure();

@@ -1,5 +1,6 @@
 import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
+import type { DiskReserve } from '../../space/disk-reserve.ts';
 import { type BoundSettings, logLimit } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { recordRange } from './record.ts';
@@ -14,6 +15,8 @@ const RESTING_SLACK = 3_000_000;
 const WASTEFUL = 1.5;
 /** The size at which the next checkpoint waits for that. */
 const OVERFULL = 2;
+/** Share of the disk budget's limit that deleted records may take at the reserve. */
+const WASTE_WHEN_LOW = 1 / 8;
 /** Milliseconds until a compaction that did not help is repeated; twice as many each time. */
 const FIRST_REST_MS = 5000;
 const LONGEST_REST_MS = 3_600_000;
@@ -25,7 +28,10 @@ interface Setback {
   readonly until: number;
 }
 
+export type StoreReserve = Pick<DiskReserve, 'budget' | 'provide'>;
+
 interface ReclaimerSetup {
+  readonly reserve: StoreReserve;
   readonly world: World;
   readonly disk: SnapshotDisk;
   readonly settings: BoundSettings;
@@ -48,6 +54,8 @@ export class StoreReclaimer {
   /** As last measured: the store's bytes, those of its snapshot, and what it may waste besides. */
   #size = { all: 0, live: 0, slack: 0 };
   #setback: Setback | null = null;
+  /** Bytes of records deleted since the last compaction. Compression hides them in the store's size. */
+  #deleted = 0;
 
   constructor(setup: ReclaimerSetup) {
     this.#setup = setup;
@@ -57,13 +65,25 @@ export class StoreReclaimer {
     return this.#runningIn !== null && this.#runningIn === this.#setup.disk.store;
   }
 
+  deleted(bytes: number): void {
+    this.#deleted += bytes;
+    if (this.#deleted > this.#setup.reserve.budget.limit * WASTE_WHEN_LOW) this.#setback = null;
+  }
+
+  /** What a compaction may free, as a multiple of what the free disk space allows for that. */
+  get #pressure(): number {
+    const { all, live } = this.#size;
+    return Math.max(all - live, Math.min(all, this.#deleted)) / this.#setup.reserve.budget.limit;
+  }
+
   get isWasteful(): boolean {
-    return this.#isAbove(WASTEFUL);
+    const isLow = this.#setup.reserve.budget.level === 'low';
+    return this.#isAbove(WASTEFUL) || this.#pressure > (isLow ? WASTE_WHEN_LOW : 1 / 2);
   }
 
   /** Not while a reader, such as a backup, keeps the old records: waiting would not help. */
   get isOverfull(): boolean {
-    return this.#isAbove(OVERFULL) && this.#setback === null;
+    return (this.#isAbove(OVERFULL) || this.#pressure > 1) && this.#setback === null;
   }
 
   #isAbove(factor: number): boolean {
@@ -115,9 +135,14 @@ export class StoreReclaimer {
     if (!isWriting()) this.measure();
     if (!this.isWasteful || this.#rests) return;
     this.#runningIn = store;
-    store.reclaim({ from: recordRange(0).from, to: recordRange(generation).to }, (error) => {
+    this.#setup.reserve.provide(0);
+    const deleted = this.#deleted;
+    const isThorough = this.#pressure > 1 / 2 || this.#setup.reserve.budget.limit < MAX_SLACK;
+    const range = { from: recordRange(0).from, to: recordRange(generation).to, isThorough };
+    store.reclaim(range, (error) => {
       if (this.#runningIn !== store) return;
       this.#runningIn = null;
+      if (error === null) this.#deleted -= deleted;
       if (error === null && isWriting()) this.#size.all = 0;
       else this.measure();
       if (error !== null || (this.isWasteful && disk.stored === stored)) {

@@ -100,13 +100,15 @@ export class Intake {
       this.#store.change({ kind: 'drop', source, attempt: arrival.attempt }, () => {});
   }
 
-  #refusal({ keyspace }: Replica, piece: Piece, needs: Needs): ErrorReply | null {
+  #refusal({ keyspace, space }: Replica, piece: Piece, needs: Needs): ErrorReply | null {
     const { settings, facts, world } = this.#host;
     if (needs.databases > keyspace.count) {
       return new ErrorReply(
         `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
       );
     }
+    if (space.growthRefusal !== null)
+      return new ErrorReply('OOM it is too full: its disk space is low. Enlarge its volumes');
     // Whatever the policy: a move that evicts keys to make room has not moved a dataset.
     const isCapped = settings.maxmemory > 0;
     const limit = Math.min(
@@ -115,7 +117,7 @@ export class Intake {
     );
     const isFirst = piece.number === 0;
     const reserved = isFirst ? this.#reservations.besides(piece.source) : 0;
-    if (facts.outOfMemory === null && keyspace.bytes + reserved + needs.bytes <= limit) {
+    if (facts.growthRefusal === null && keyspace.bytes + reserved + needs.bytes <= limit) {
       if (isFirst) this.#reservations.make(piece.source, needs.bytes);
       return null;
     }

@@ -27,7 +27,7 @@ const TELL_MS = 5000;
 const MAX_WARNINGS = 20;
 
 export interface FoundingLoadHost extends Shared, OwnSessionHost {
-  readonly facts: { readonly outOfMemory: ErrorReply | null };
+  readonly facts: { readonly growthRefusal: ErrorReply | null };
   readonly isStopping: boolean;
   /** Stops the server with an error. */
   unfit(why: string): void;
@@ -169,8 +169,8 @@ export class FoundingLoad {
 
   *#awaitMemory(): Loading {
     const { facts } = this.#server;
-    for (let waited = 0; facts.outOfMemory !== null; waited += RETRY_MS) {
-      if (waited >= FULL_MS) throw new FileProblem(facts.outOfMemory.text.replace(/\.$/, ''));
+    for (let waited = 0; facts.growthRefusal !== null; waited += RETRY_MS) {
+      if (waited >= FULL_MS) throw new FileProblem(facts.growthRefusal.text.replace(/\.$/, ''));
       yield RETRY_MS;
     }
   }

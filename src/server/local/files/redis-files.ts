@@ -62,8 +62,8 @@ export class RedisFiles implements LocalFiles {
     return whyTooLarge(size, this.#server.settings, this.#server.world.process.limits);
   }
 
-  get outOfMemory(): ErrorReply | null {
-    return this.#server.facts.outOfMemory;
+  get growthRefusal(): ErrorReply | null {
+    return this.#server.facts.growthRefusal;
   }
 
   beginExport({ id }: LocalSession, form: FieldDeadlineForm, done: (reply: Reply) => void): void {

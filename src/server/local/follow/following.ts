@@ -61,8 +61,8 @@ export class Following implements LocalFollowing {
     return this.#link?.state ?? 'connect';
   }
 
-  get lacksMemory(): boolean {
-    return this.#link?.lacksMemory === true;
+  get shortage(): string {
+    return this.#link?.shortage ?? '';
   }
 
   /** When the source was last heard of; null without a link. */

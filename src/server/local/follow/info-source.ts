@@ -1,6 +1,5 @@
 import { type FollowState, followState, phaseOf } from '../../../commands/follow/state.ts';
 import { printable } from '../../../redis-files/problem.ts';
-import { MEMORY_FULL } from '../../errors.ts';
 import type { Fields, InfoSource } from '../info-sections.ts';
 
 /** INFO replication while the cluster follows a Redis: its leader is that one's replica. */
@@ -17,9 +16,7 @@ export function withSource(source: InfoSource, fields: Fields): Fields {
     ['source_offset', position?.offset ?? -1],
   ];
   const { following } = source.saving.files;
-  const problem =
-    halt ??
-    (replica.isLeader ? following.problem || (following.lacksMemory ? MEMORY_FULL.text : '') : '');
+  const problem = halt ?? (replica.isLeader ? following.problem || following.shortage : '');
   const why: Fields = problem === '' ? [] : [['source_problem', printable(problem)]];
   if (!replica.isLeader) return [...fields, ...replicated, ...why];
   // Monitors compare these with the source's. A cluster with replicas of its own shows what those compare.

@@ -16,6 +16,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket } from '../../../world/world.ts';
+import { MEMORY_FULL } from '../../errors.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
@@ -56,8 +57,8 @@ export class SourceLink implements SourceEvents {
   /** How the source has answered. */
   kind: 'none' | 'full' | 'partial' = 'none';
   heardAt: number;
-  /** What has arrived waits for memory. */
-  lacksMemory = false;
+  /** Why what has arrived waits for memory or disk space; empty: it does not. */
+  shortage = '';
   /** The source has turned out to be a node of this cluster. */
   isLoop = false;
   readonly #host: FollowHost;
@@ -308,8 +309,9 @@ export class SourceLink implements SourceEvents {
     // A load begins by freeing the memory of the old dataset.
     const needsMemory = this.#sync === null || this.#replica.keyspace.isImporting;
     // As on a replica of Redis, maxmemory does not count: what frees memory may be next in the stream.
-    this.lacksMemory = needsMemory && this.#host.facts.memory.isExhausted;
-    if (this.lacksMemory) return;
+    const refusal = this.#host.facts.memory.isExhausted ? MEMORY_FULL : space.growthRefusal;
+    this.shortage = needsMemory ? (refusal?.text ?? '') : '';
+    if (this.shortage !== '') return;
     if (this.#sync === null ? this.#forward(this.#cutter) : this.#load(this.#sync))
       this.#schedule();
   }

@@ -115,8 +115,13 @@ t.test('entries larger than the limit pass, one after the other', async (t) => {
   for (const node of cluster.nodes) t.ok(logBytes(node) < LIMIT);
 });
 
-t.test('while snapshots fail, writers do not wait for them', async (t) => {
-  const cluster = formed(1, () => ['--raft.snapshot-fail', 'yes']);
+t.test('without stop-writes-on-bgsave-error, failing snapshots stop no writer', async (t) => {
+  const cluster = formed(1, () => [
+    '--raft.snapshot-fail',
+    'yes',
+    '--stop-writes-on-bgsave-error',
+    'no',
+  ]);
   const node = cluster.node(0);
   const writes = flood(cluster);
   cluster.until('the log has grown', () => logBytes(node) > 2.5 * LIMIT);

@@ -1,4 +1,4 @@
-import { LOG_HANGS } from '../../../../src/replica/log-space.ts';
+import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
 import { isError, type Reply } from '../../../../src/resp/reply.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result } from '../connection.ts';
@@ -18,8 +18,9 @@ const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
   [/^LOADING balsa is importing/, ['load']],
   [/^LOADING /, ['outage']],
   [/^READONLY /, ['following']],
-  [/^OOM /, ['memory']],
+  [/^OOM /, ['memory', 'shortage']],
   [new RegExp(`^${LOG_HANGS.text.slice(0, 60)}`), ['outage']],
+  [new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`), ['shortage']],
   [/^MISCONF /, ['full-disk']],
 ];
 

@@ -21,6 +21,11 @@ export class Observer {
 
   constructor(run: Run) {
     this.#run = run;
+    // Like a transfer by an operator.
+    run.logReaders.push((line) => {
+      if (/Transferring leadership.*: (disk space is low|snapshots fail)/.test(line))
+        run.conditions.mark('outage');
+    });
     this.#poll();
   }
 
@@ -38,6 +43,7 @@ export class Observer {
     const { fleet, now } = this.#run;
     fleet.poll();
     this.#observeConditions();
+    this.#observeShortage();
     const found = [
       ...fleet.groups.filter((group) => isInCluster(fleet, group)).flatMap(ailmentsOf),
       ...(this.#hasGap ? ['slots lack a group'] : []),
@@ -79,6 +85,18 @@ export class Observer {
       return isStuck ? 0 : countSlots(heldBy(state, state.self));
     });
     return counts.reduce((sum, count) => sum + count, 0) < SLOTS;
+  }
+
+  #observeShortage(): void {
+    const { fleet, conditions } = this.#run;
+    const isFailing = ({ server }: Node): boolean => server?.settings.raftSnapshotFail === true;
+    conditions.observe('failing-snapshots', fleet.nodes.some(isFailing));
+    if (!conditions.held(['full-disk', 'failing-snapshots'], 0)) return;
+    const members = fleet.nodes.flatMap(({ members }) => members);
+    conditions.observe(
+      'shortage',
+      members.some(({ space }) => space.shortage.verdict !== 'none'),
+    );
   }
 
   #observeConditions(): void {

@@ -54,7 +54,7 @@ export const fullDisk: Feature = {
   },
 };
 
-/** Writes go on meanwhile, so this excuses no error. */
+/** Writes go on until a log is full. */
 export const failingSnapshots: Feature = {
   name: 'failing-snapshots',
   isBackground: true,

@@ -1,0 +1,64 @@
+import { Prng } from '../../base/prng.ts';
+import type { File, Files } from '../../world/world.ts';
+
+/** Bytes written at once. */
+export const BALLAST_STEP: number = 256 * 1024;
+
+/**
+ * Disk space that a node occupies only to give it up when another program has filled the volume. The
+ * file is unlinked while open, so the space also returns when the process ends, for its next start.
+ */
+export class Ballast {
+  readonly #files: Files;
+  readonly #path: string;
+  /** A file system may compress zeros, and store equal blocks once. */
+  readonly #noise = new Prng(1, 1);
+  #file: File | null = null;
+  bytes = 0;
+
+  constructor(files: Files, path: string) {
+    this.#files = files;
+    this.#path = path;
+  }
+
+  /** Takes one more step. False: the disk has refused, and all of the ballast is given up. */
+  grow(): boolean {
+    const words = new Uint32Array(BALLAST_STEP / Uint32Array.BYTES_PER_ELEMENT);
+    for (let i = 0; i < words.length; i++) words[i] = this.#noise.uint32();
+    const hasGrown = succeeds(() => {
+      if (this.#file === null) {
+        this.#file = this.#files.open(this.#path, { create: true });
+        this.#files.remove(this.#path);
+        // A power failure may have brought back the name of an earlier one.
+        this.#file.truncate(0);
+      }
+      this.#file.write([new Uint8Array(words.buffer)], this.bytes);
+    });
+    if (hasGrown) this.bytes += BALLAST_STEP;
+    else this.close();
+    return hasGrown;
+  }
+
+  shrinkTo(bytes: number): void {
+    if (bytes >= this.bytes) return;
+    this.bytes = Math.max(0, Math.floor(bytes));
+    if (!succeeds(() => this.#file?.truncate(this.bytes))) this.close();
+  }
+
+  close(): void {
+    succeeds(() => this.#file?.close());
+    this.#file = null;
+    this.bytes = 0;
+  }
+}
+
+/** The file holds no data, so no error of the disk matters beyond the operation. */
+function succeeds(operation: () => void): boolean {
+  try {
+    operation();
+    return true;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error) return false;
+    throw error;
+  }
+}

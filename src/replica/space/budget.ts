@@ -1,0 +1,56 @@
+/** The reserve takes at most this share of a volume. */
+const MOST_OF_VOLUME = 1 / 4;
+/** The log's share of the room. The rest is for its overshoot, a snapshot and what that replaces. */
+const LOG_SHARE = 1 / 4;
+const LEAST_LIMIT: number = 64 * 1024;
+
+// These are shares of the reserve.
+/** The log's limit once all room is used. Deletions and their snapshots then work inside the reserve. */
+const LEAST_LOG = 1 / 8;
+/** What a snapshot must leave free, for the log and for the store's own compactions. */
+export const MARGIN: number = 1 / 8;
+/** What must be free on top before a node at its reserve takes data again. */
+const HYSTERESIS = 1 / 16;
+
+/** A node's volume and its demands on it, in bytes. */
+export interface DiskUse {
+  readonly total: number;
+  /** Free, or held as ballast. */
+  readonly available: number;
+  readonly log: number;
+  /** What the snapshot under way has stored so far. */
+  readonly written: number;
+  /** What snapshots have yet to store before the log can be dropped. */
+  readonly unsaved: number;
+}
+
+/** `low`: at the reserve. `tight`: less than another reserve away from it. */
+export type SpaceLevel = 'ample' | 'tight' | 'low';
+
+export interface DiskBudget {
+  readonly reserve: number;
+  /** Bytes of log, of unsaved changes or of replaced records at which the node makes room. */
+  readonly limit: number;
+  readonly level: SpaceLevel;
+}
+
+/** Without a reserve, or while the volume's size is unknown. */
+export const NO_BUDGET: DiskBudget = {
+  reserve: 0,
+  limit: Number.POSITIVE_INFINITY,
+  level: 'ample',
+};
+
+/** Divides a volume. `setting` is `raft.disk-reserve`; `before` is the level so far. */
+export function diskBudget(use: DiskUse, setting: number, before: SpaceLevel): DiskBudget {
+  const reserve = Math.min(setting, Math.floor(use.total * MOST_OF_VOLUME));
+  if (reserve === 0) return NO_BUDGET;
+  // What a snapshot writes was planned for, so it must not shrink the budget while it runs.
+  const spare = use.available + use.written - reserve;
+  const room = spare + use.log;
+  const limit = Math.ceil(Math.max(room * LOG_SHARE, reserve * LEAST_LOG, LEAST_LIMIT));
+  const afterSaving = use.available - use.unsaved - reserve * MARGIN;
+  const isLow = Math.min(spare, afterSaving) < (before === 'low' ? reserve * HYSTERESIS : 0);
+  if (isLow) return { reserve, limit, level: 'low' };
+  return { reserve, limit, level: room < reserve ? 'tight' : 'ample' };
+}

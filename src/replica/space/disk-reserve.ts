@@ -1,0 +1,160 @@
+import type { World } from '../../world/world.ts';
+import type { LogStore } from '../log-store.ts';
+import type { SnapshotProgress } from '../snapshot/bound/pacing.ts';
+import type { SnapshotDisk } from '../snapshot/store/disk.ts';
+import { BALLAST_STEP, Ballast } from './ballast.ts';
+import { type DiskBudget, diskBudget, MARGIN, NO_BUDGET } from './budget.ts';
+
+// These are shares of the reserve.
+const MOST_BALLAST = 1 / 2;
+/** What the store should find free besides a snapshot: it compacts by copying. */
+const WORKING_ROOM = 3 / 4;
+/** Entries up to this size are covered by the reserve. */
+const SMALL_ENTRY = 1 / 16;
+
+/** The ballast that only the log gets, so that deletions can be stored after a snapshot has failed. */
+const BALLAST_FOR_LOG = BALLAST_STEP;
+/** Milliseconds after the ballast was needed until it grows again. */
+const REST_MS = 5000;
+/** Milliseconds for which a refused snapshot counts as needed. Its sender repeats the offer sooner. */
+const OFFER_MS = 15_000;
+/** Age in ms at which a witness at its reserve replaces its snapshot. */
+const REFRESH_MS = 5000;
+
+export interface ReserveSettings {
+  readonly raftDiskReserve: number;
+  readonly raftLogFilename: string;
+}
+
+interface DiskReserveSetup {
+  readonly world: World;
+  readonly store: LogStore;
+  readonly disk: SnapshotDisk;
+  readonly settings: ReserveSettings;
+  /** Of the snapshot that is being written or received; null: none is. */
+  readonly progress: () => SnapshotProgress | null;
+  /** What the next snapshot of this node has to write. */
+  readonly unsaved: () => number;
+  readonly warn: (text: string) => void;
+}
+
+/** Watches the free space of a node's volume, and keeps enough of it to delete data. */
+export class DiskReserve {
+  readonly #setup: DiskReserveSetup;
+  readonly #folder: string;
+  readonly ballast: Ballast;
+  #reading: object | null = null;
+  #growAt = 0;
+  /** Another node's snapshot for which there was no room. */
+  #refused = { bytes: 0, until: 0 };
+  /** Bytes that are free or ballast. */
+  available: number = Number.POSITIVE_INFINITY;
+  budget: DiskBudget = NO_BUDGET;
+
+  constructor(setup: DiskReserveSetup) {
+    const { path } = setup.store.log;
+    this.#setup = setup;
+    this.#folder = path.slice(0, path.lastIndexOf('/') + 1) || '.';
+    this.ballast = new Ballast(setup.world.files, `${path}.ballast`);
+  }
+
+  get isLow(): boolean {
+    return this.budget.level === 'low';
+  }
+
+  /** Called periodically. */
+  look(now: number): void {
+    const { world, settings, store, progress, unsaved } = this.#setup;
+    const isOn = settings.raftDiskReserve > 0 && settings.raftLogFilename !== '';
+    const reading = isOn ? (world.process.diskSpace?.(this.#folder) ?? null) : null;
+    if (reading === null) {
+      if (this.#reading !== null) this.#turnOff();
+      return;
+    }
+    // An old reading does not show what the ballast has taken or returned since.
+    if (reading !== this.#reading) this.available = reading.free + this.ballast.bytes;
+    this.#reading = reading;
+    const running = progress();
+    const written = running?.bytes ?? 0;
+    const refused = now < this.#refused.until ? this.#refused.bytes : 0;
+    const use = {
+      total: reading.total,
+      available: this.available,
+      log: store.log.bytes,
+      written,
+      unsaved: Math.max(refused, unsaved() + Math.max(0, (running?.total ?? 0) - written)),
+    };
+    this.budget = diskBudget(use, settings.raftDiskReserve, this.budget.level);
+    if (store.log.full !== null) this.#release(store.log.waitingBytes + BALLAST_STEP, 0);
+    else if (now >= this.#growAt && (running === null || this.budget.level === 'ample'))
+      this.#keepBallast(now);
+  }
+
+  #turnOff(): void {
+    this.#reading = null;
+    this.available = Number.POSITIVE_INFINITY;
+    this.budget = NO_BUDGET;
+    this.ballast.close();
+  }
+
+  /** A node with small files needs little room to rewrite them. */
+  #keepBallast(now: number): void {
+    const { store, disk } = this.#setup;
+    const { ballast, available } = this;
+    const { reserve } = this.budget;
+    const files = store.log.bytes + (disk.stored?.meta.facts.totals.bytes ?? 0);
+    const most = reserve * MOST_BALLAST;
+    ballast.shrinkTo(most);
+    const wanted = Math.min(most, 2 * (files + BALLAST_STEP), available - 2 * MARGIN * reserve);
+    if (ballast.bytes + BALLAST_STEP <= wanted && !ballast.grow()) this.#growAt = now + REST_MS;
+  }
+
+  /** Gives up ballast until `bytes` are free, or only `kept` is left. */
+  #release(bytes: number, kept: number): void {
+    if (this.available - this.ballast.bytes >= bytes) return;
+    this.ballast.shrinkTo(Math.max(kept, this.available - bytes));
+    this.#growAt = this.#setup.world.clock.monotonic() + REST_MS;
+  }
+
+  /** Frees room for the store to write `bytes`. False: there is not enough, and it should not try. */
+  provide(bytes: number): boolean {
+    const { reserve } = this.budget;
+    if (bytes + Math.min(bytes, reserve * MARGIN) > this.available) return false;
+    this.#release(bytes + reserve * WORKING_ROOM, BALLAST_FOR_LOG);
+    return true;
+  }
+
+  /** The same for another node's snapshot, which is stored beside this node's own. */
+  provideForOffer(total: number): boolean {
+    const { disk, world, warn } = this.#setup;
+    if (this.#reading === null) return true;
+    const now = world.clock.monotonic();
+    // An interrupted transfer is resumed or deleted.
+    const other = (disk.store?.size() ?? 0) - (disk.stored?.meta.facts.totals.bytes ?? 0);
+    const bytes = Math.max(0, total - Math.max(0, other));
+    const fits = this.provide(bytes);
+    if (!fits && now >= this.#refused.until) {
+      warn(
+        `No disk space to receive a snapshot: it needs ${bytes} bytes, and ${this.available} are ` +
+          'available. Enlarge the volume, or delete keys',
+      );
+    }
+    this.#refused = { bytes, until: fits ? 0 : now + OFFER_MS };
+    return fits;
+  }
+
+  /** Whether a witness with so many bytes of log after its snapshot should fetch another early. */
+  wantsOffer(logged: number): boolean {
+    const { world, disk } = this.#setup;
+    if (logged > this.budget.limit) return true;
+    // It cannot tell which entries have deleted something.
+    const age = Math.abs(world.clock.wall() - (disk.stored?.meta.time ?? 0));
+    return this.isLow && logged > 0 && age > REFRESH_MS;
+  }
+
+  /** The largest entry that leaves room for the entry that deletes it. */
+  get largestEntry(): number {
+    const { reserve } = this.budget;
+    return Math.floor(Math.max(reserve * SMALL_ENTRY, this.available - reserve * MOST_BALLAST));
+  }
+}

@@ -1,0 +1,68 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import type { NodeId } from '../../base/ids.ts';
+import { FRAME_STORAGE, numbersFrame, readNumbers } from '../links/frame.ts';
+import type { Peers } from '../links/peers.ts';
+import type { StorageState } from './verdict.ts';
+
+/** In the order of their numbers in a frame. */
+const STATES: readonly StorageState[] = ['ample', 'tight', 'low', 'failing'];
+/** Milliseconds between two reports, and for which one counts. */
+const REPORT_INTERVAL = 100;
+const REPORT_LIFETIME = 3000;
+
+export interface StorageReport {
+  readonly state: StorageState;
+  /** What the free space allows for the sender's log, and for one entry. */
+  readonly limit: number;
+  readonly largestEntry: number;
+  /** From a leader: the short nodes that it commits without. */
+  readonly excused: readonly number[];
+}
+
+/** What members tell each other about their storage. One with plenty of room says nothing. */
+export class StorageReports {
+  readonly #peers: Pick<Peers, 'all'>;
+  readonly #heard: Map<NodeId, { readonly report: StorageReport; readonly at: number }> = new Map();
+  #told = { news: '', at: 0 };
+
+  constructor(peers: Pick<Peers, 'all'>) {
+    this.#peers = peers;
+  }
+
+  get isEmpty(): boolean {
+    return this.#heard.size === 0;
+  }
+
+  of(id: NodeId): StorageReport | undefined {
+    return this.#heard.get(id)?.report;
+  }
+
+  /** False if the frame is malformed. An empty one withdraws the last report. */
+  heard(from: NodeId, header: Buffer, at: number): boolean {
+    const [code = -1, limit, largestEntry, ...excused] = readNumbers(header);
+    const state = STATES[code];
+    this.#heard.delete(from);
+    if (state === undefined || limit === undefined || largestEntry === undefined)
+      return header.length === 0;
+    this.#heard.set(from, { report: { state, limit, largestEntry, excused }, at });
+    return true;
+  }
+
+  /** Called periodically with this node's report, if it has one. */
+  exchange(own: StorageReport | null, now: number): void {
+    for (const [id, { at }] of this.#heard) if (now > at + REPORT_LIFETIME) this.#heard.delete(id);
+    const news = own === null ? '' : `${own.state} ${own.excused}`;
+    if (news === this.#told.news && (own === null || now < this.#told.at + REPORT_INTERVAL)) return;
+    this.#told = { news, at: now };
+    const numbers =
+      own === null ? [] : [STATES.indexOf(own.state), own.limit, own.largestEntry, ...own.excused];
+    const finite = numbers.map((number) => Math.min(number, Number.MAX_SAFE_INTEGER));
+    const frame = numbersFrame(FRAME_STORAGE, finite);
+    for (const link of this.#peers.all()) {
+      // Older builds close the link on a frame that they do not know.
+      if (link.level <= SECOND_LEVEL) continue;
+      link.send([frame]);
+      link.flush();
+    }
+  }
+}

@@ -1,0 +1,137 @@
+import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import { isVoter } from '../../raft/configuration.ts';
+import type { Progress } from '../../raft/progress.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { Peers } from '../links/peers.ts';
+import type { ReplicaEvents, ReplicaSettings } from '../replica-setup.ts';
+import { logLimit } from '../snapshot/bound/log-bound.ts';
+import type { Snapshots } from '../snapshot/snapshots.ts';
+import { StorageReports } from './reports.ts';
+import { isShort, ofMajority, type StorageState, type Verdict, verdictOf } from './verdict.ts';
+
+/** Milliseconds between two lines in the log: a node at the edge of its reserve crosses it often. */
+const TELL_INTERVAL = 5000;
+const NOBODY: readonly NodeId[] = [];
+
+export interface ShortageSetup {
+  readonly raft: Raft;
+  readonly peers: Peers;
+  readonly snapshots: Snapshots;
+  readonly settings: ReplicaSettings;
+  readonly events: Pick<ReplicaEvents, 'notice' | 'warning'>;
+}
+
+/**
+ * What a group does when members are at their disk reserve, or cannot compact a full log. If the others
+ * can go on, the leader excuses these members, which then let appends wait. Otherwise it refuses writes,
+ * and all members store what it still appends, so that deletions and elections commit.
+ */
+export class Shortage {
+  readonly #setup: ShortageSetup;
+  readonly reports: StorageReports;
+  #told = { news: '', at: Number.NEGATIVE_INFINITY };
+  state: StorageState = 'ample';
+  /** Always `none` on a follower. */
+  verdict: Verdict = 'none';
+  /** A node that could take the writes which this leader refuses; 0: none. */
+  successor: NodeId = NO_NODE;
+  /** What the free space of a majority allows for the log, and for one entry. */
+  limit: number = Number.POSITIVE_INFINITY;
+  largestEntry: number = Number.POSITIVE_INFINITY;
+
+  constructor(setup: ShortageSetup) {
+    this.#setup = setup;
+    this.reports = new StorageReports(setup.peers);
+  }
+
+  /** Called periodically. `isStuck`: this node's log takes nothing at the moment. */
+  look(now: number, isStuck: boolean): void {
+    const { raft, snapshots, settings } = this.#setup;
+    const { reserve, bound } = snapshots;
+    const { budget, largestEntry } = reserve;
+    const { limit } = budget;
+    const state = this.#ownState(isStuck);
+    this.state = state;
+    this.verdict = 'none';
+    this.successor = NO_NODE;
+    this.limit = limit;
+    this.largestEntry = largestEntry;
+    const judges = raft.role === 'leader' && (isShort(state) || !this.reports.isEmpty);
+    const excused = judges ? this.#judge() : NOBODY;
+    const isExcused = isShort(state) && this.reports.of(raft.leader)?.excused.includes(raft.self);
+    bound.excused = isExcused === true ? [raft.self] : excused;
+    const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
+    const hasNews = state !== 'ample' || isLimited || excused.length > 0;
+    this.reports.exchange(hasNews ? { state, limit, largestEntry, excused } : null, now);
+    this.#tell(now);
+  }
+
+  #ownState(isStuck: boolean): StorageState {
+    const { snapshots, settings } = this.#setup;
+    const { level } = snapshots.reserve.budget;
+    // Deletions must pass even if snapshots fail: they may be what lets the next one fit.
+    if (level === 'low') return level;
+    if (snapshots.checkpoints.isStalled && settings.stopWritesOnBgsaveError) return 'failing';
+    return isStuck ? 'tight' : level;
+  }
+
+  /** Returns the nodes to excuse. */
+  #judge(): readonly NodeId[] {
+    const { raft } = this.#setup;
+    const others = [...raft.progress()].filter(({ id }) => id !== raft.self);
+    const voters = others.filter(({ id }) => isVoter(raft.configuration, id));
+    for (const key of ['limit', 'largestEntry'] as const) {
+      const values = voters.map(({ id }) => this.reports.of(id)?.[key] ?? this[key]);
+      this[key] = Math.min(this[key], ofMajority([this[key], ...values]));
+    }
+    const verdict = verdictOf([this.state, ...voters.map((voter) => this.#stateOf(voter))]);
+    this.verdict = isShort(this.state) && verdict !== 'failing' ? this.state : verdict;
+    if (this.verdict === 'none')
+      return others.map(({ id }) => id).filter((id) => isShort(this.reports.of(id)?.state ?? null));
+    if (this.verdict === verdict) return NOBODY;
+    const able = voters.filter((voter) => {
+      const state = this.#stateOf(voter);
+      return state !== null && !isShort(state) && !raft.isWitness(voter.id);
+    });
+    this.successor = able.sort((a, b) => b.match - a.match)[0]?.id ?? NO_NODE;
+    return NOBODY;
+  }
+
+  #stateOf({ id, connected, lastContact }: Progress): StorageState | null {
+    const { raft, settings } = this.#setup;
+    if (!connected || raft.now - lastContact > settings.raftElectionTimeout) return null;
+    return this.reports.of(id)?.state ?? 'ample';
+  }
+
+  #tell(now: number): void {
+    const { events } = this.#setup;
+    const ofOthers = this.verdict === 'none' ? '' : `others ${this.verdict}`;
+    const news = isShort(this.state) ? this.state : ofOthers;
+    if (news === this.#told.news || now < this.#told.at + TELL_INTERVAL) return;
+    this.#told = { news, at: now };
+    if (news === '') events.notice('Storage has room again');
+    else events.warning(this.#problem());
+  }
+
+  #problem(): string {
+    const { raft, snapshots } = this.#setup;
+    const { available, budget } = snapshots.reserve;
+    if (this.state === 'low') {
+      return (
+        `Disk space is low: ${available} bytes are available, and ${budget.reserve} are reserved. This ` +
+        'node takes no more data. Delete keys, or free space on the volume'
+      );
+    }
+    if (this.state === 'failing') {
+      return (
+        'The Raft log is full and snapshots fail: this node takes no more writes. Remove the cause, ' +
+        'or set stop-writes-on-bgsave-error to no'
+      );
+    }
+    const members = raft.configuration.members.map(({ id }) => id);
+    const ids = members.filter((id) => this.reports.of(id)?.state === this.verdict).join(', ');
+    return this.verdict === 'low'
+      ? `Commands that add data are refused: disk space is low on node ${ids}. Delete keys, or free space there`
+      : `Writes are refused: snapshots fail on node ${ids}. See the log there`;
+  }
+}

@@ -1,0 +1,86 @@
+import type { Prng } from '../../../../src/base/prng.ts';
+import type { Condition } from '../conditions.ts';
+import type { Feature } from '../feature.ts';
+import type { Group, Node } from '../fleet.ts';
+import { slotOf, TAGS } from '../keys.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { anyGroup } from './targets.ts';
+
+/** What a volume has besides the node's files when it gets its capacity. */
+const ROOM = 6_000_000;
+const VALUE = 'v'.repeat(60_000);
+/** Keys before another program fills the volume: deleting them must free more than the reserve. */
+const SOME_KEYS = 55;
+const FREED_WITHIN = 20_000;
+/** Other faults, which may keep a deletion from freeing space. */
+const OBSTACLES: readonly Condition[] = [
+  ...(['outage', 'lag', 'degraded', 'failing-snapshots', 'memory'] as const),
+  ...(['load', 'following', 'moving', 'no-holder'] as const),
+];
+
+const inUse = (): { isBusy: boolean } => ({ isBusy: false });
+
+/** Volumes fill up with live data, or by another program. Deleting that data must free them. */
+export const smallVolumes: Feature = {
+  name: 'small-volumes',
+  chance: 0.12,
+  weight: 0.5,
+  async run(run, random) {
+    const group = anyGroup(run, random);
+    const state = run.state(inUse);
+    if (group === undefined || state.isBusy) return;
+    state.isBusy = true;
+    const all = group.nodes;
+    const followers = all.filter(({ leads }) => !leads);
+    const nodes = pick(random, [all, all, followers, all.filter(() => random.chance(0.5))]);
+    const volumes = nodes.map(({ machine }) => machine.disk.volume);
+    for (const volume of volumes) volume.capacity = 2 * volume.used + ROOM;
+    run.say(`small volumes on ${nodes.map(({ name }) => name)}`);
+    await run.conditions.during('full-disk', async () => {
+      await fillAndFree(run, random, { group, nodes });
+      for (const volume of volumes) Object.assign(volume, { capacity: null, foreign: 0 });
+    });
+    state.isBusy = false;
+  },
+};
+
+async function fillAndFree(
+  run: Run,
+  random: Prng,
+  { group, nodes }: { group: Group; nodes: readonly Node[] },
+): Promise<void> {
+  const tag = TAGS.find((one) => group.serves(slotOf(one)));
+  if (tag === undefined) return;
+  const started = run.now;
+  const ask = async (...words: string[]): Promise<string> =>
+    group.leader === undefined ? 'no leader' : (await run.ask(group.leader, ...words)).error;
+  const isForeign = random.chance(0.4);
+  const keys: string[] = [];
+  let error = '';
+  while (error === '' && keys.length < (isForeign ? SOME_KEYS : ROOM / VALUE.length)) {
+    if (run.isCalming) break;
+    const key = `${run.keys.prefix(tag)}filler${keys.length}`;
+    keys.push(key);
+    error = await ask('SET', key, VALUE, 'PX', String(3 * FREED_WITHIN));
+  }
+  await run.hold(1000);
+  if (isForeign && error === '' && !run.isCalming) {
+    run.say('another program fills the volumes');
+    for (const { machine } of nodes) machine.disk.volume.fill();
+    await run.hold(500);
+  }
+  if (keys.length === 0) return;
+  const isFreed = (): boolean =>
+    nodes.every(({ members }) => members.every(({ snapshots }) => !snapshots.reserve.isLow));
+  const isObstructed = (): boolean =>
+    run.conditions.held(OBSTACLES, started) ||
+    (group.leader?.replica?.keyspace.bytes ?? 0) > ROOM / 12;
+  const wasLow = !isFreed();
+  const refusal = await ask('DEL', ...keys);
+  await run.tasks.until(() => isFreed() || isObstructed(), FREED_WITHIN, 100);
+  if (refusal.startsWith('MISCONF') && !run.conditions.held(OBSTACLES, started))
+    run.fail('recovery', `DEL on a full volume: ${refusal}`);
+  else if (!isFreed() && !isObstructed()) run.fail('recovery', 'DEL did not free a full volume');
+  else if (wasLow && isFreed()) run.count('volumes freed');
+}
