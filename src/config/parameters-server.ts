@@ -235,7 +235,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
       'noeviction',
     ],
     change: 'any-time',
-    text: "Which keys are evicted at `maxmemory`. The leader's value applies.",
+    text: "Which keys are evicted at `maxmemory`, or before if the node's memory is full. The leader's value applies.",
   },
   maxmemorySamples: {
     name: 'maxmemory-samples',
@@ -383,7 +383,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Maximum number of keys tracked for client-side caching; beyond it the oldest are invalidated. 0 is no limit.',
+    text: 'Maximum number of keys tracked for client-side caching; beyond it the oldest are invalidated. 0 is no limit. They also take at most a sixteenth of the heap.',
   },
   acllogMaxLen: {
     name: 'acllog-max-len',

@@ -3,6 +3,7 @@ import { OOM } from '../commands/errors.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { MemoryUse, ProcessFacts } from '../world/world.ts';
 import { MEMORY_FULL } from './errors.ts';
+import { Ceiling, type Fill } from './eviction/ceiling.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Bytes of the heap that V8 keeps for new objects. */
@@ -35,7 +36,12 @@ export interface MemoryGuardSetup {
   readonly memory: Pick<ProcessFacts, 'limits' | 'memory' | 'collectGarbage'>;
   readonly settings: { readonly maxmemory: number; readonly maxmemoryClients: number };
   /** Knows about `maxmemory`. */
-  readonly evictor: { readonly isFull: boolean; readonly used: number };
+  readonly evictor: {
+    readonly isFull: boolean;
+    readonly canEvict: boolean;
+    readonly followsCeiling: boolean;
+    readonly used: number;
+  };
   /** Counted where clients are served. */
   readonly statistics: { readonly commands: number; readonly netInput: number };
   readonly now: () => number;
@@ -66,6 +72,7 @@ export class MemoryGuard {
   /** The heap or the machine is nearly full. */
   #isFull = false;
   peak = 0;
+  readonly ceiling: Ceiling = new Ceiling();
   #commands = 0;
   #netInput = 0;
   /** As of the last full garbage collection. */
@@ -91,8 +98,14 @@ export class MemoryGuard {
     const { evictor, statistics } = this.#setup;
     const passed = Math.abs(statistics.commands - this.#commands) >= LOOK_COMMANDS;
     if (passed || Math.abs(statistics.netInput - this.#netInput) >= LOOK_BYTES) this.look();
-    if (this.#isFull) return MEMORY_FULL;
+    if (this.#isFull && !this.awaitsEviction) return MEMORY_FULL;
     return evictor.isFull ? OOM : null;
+  }
+
+  /** The memory is full, but writes can wait for keys to be evicted. */
+  get awaitsEviction(): boolean {
+    const { evictor } = this.#setup;
+    return this.#isFull && !this.ceiling.isFutile && evictor.followsCeiling && evictor.canEvict;
   }
 
   /** Whether the heap or the machine is nearly full, whatever `maxmemory` says. */
@@ -119,13 +132,17 @@ export class MemoryGuard {
     this.#commands = statistics.commands;
     this.#netInput = statistics.netInput;
     this.#use = memory.memory();
-    if (this.#use.collections !== this.#collections) this.#collected(now());
+    const isFresh = this.#use.collections !== this.#collections;
+    if (isFresh) this.#collected(now());
     const { total, live } = this.#use;
     const cells = this.#setup.cellBytes();
     const heap = this.#use.heap + cells;
     const liveHeap = this.#use.liveHeap + cells;
     const { usable } = memory.limits;
     this.peak = Math.max(this.peak, total);
+    if (isFresh) this.ceiling.measured(this.#fill(liveHeap, live), this.#setup.evictor.used);
+    else if (this.ceiling.bytes < Number.POSITIVE_INFINITY)
+      this.ceiling.relax(this.#fill(liveHeap, Math.min(live, total)), now());
     const coming = GROWTH * unappliedBytes();
     this.#isFull =
       isAbove(this.#heapLimit, heap + coming, liveHeap, this.#heapDoubt) ||
@@ -133,9 +150,16 @@ export class MemoryGuard {
     const wanted =
       this.#mayHelp(this.#heapLimit, heap, liveHeap) || this.#mayHelp(usable, total, live);
     if (!wanted || this.#askedAt !== null || now() < this.#nextCollection) return;
-    if (this.refusal !== null) save();
+    if (this.#isFull || this.refusal !== null) save();
     this.#askedAt = now();
     memory.collectGarbage();
+  }
+
+  #fill(heap: number, total: number): Fill {
+    const { usable } = this.#setup.memory.limits;
+    return heap / this.#heapLimit > total / usable
+      ? { used: heap, limit: this.#heapLimit }
+      : { used: total, limit: usable };
   }
 
   /** Near or above the limit, where a collection could change that. */

@@ -40,7 +40,7 @@ interface Fixture {
   readonly process: FakeProcess;
   readonly guard: MemoryGuard;
   readonly settings: { maxmemoryClients: number };
-  readonly evictor: { isFull: boolean; used: number };
+  readonly evictor: { isFull: boolean; canEvict: boolean; used: number };
   readonly statistics: { commands: number; netInput: number };
   readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
   /** Some time later. */
@@ -50,7 +50,7 @@ interface Fixture {
 function fixture(usable = 7000 * MB): Fixture {
   const process = new FakeProcess(usable);
   const settings = { maxmemory: 0, maxmemoryClients: 0 };
-  const evictor = { isFull: false, used: 0 };
+  const evictor = { isFull: false, used: 0, canEvict: false, followsCeiling: true };
   const statistics = { commands: 0, netInput: 0 };
   const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0 };
   const guard = new MemoryGuard({
@@ -214,3 +214,24 @@ t.test('keys outside the heap count against its limit, until they are deleted', 
   later();
   t.equal(guard.refusal, null);
 });
+
+t.test(
+  'with an evicting policy a full node lowers its ceiling, and refuses only if that is futile',
+  async (t) => {
+    const { process, guard, evictor, later } = fixture(400 * MB);
+    const collect = (live: number, dataset: number): void => {
+      process.live = live * MB;
+      evictor.used = dataset * MB;
+      process.collect();
+      later();
+    };
+    evictor.canEvict = true;
+    collect(410, 300);
+    t.same([guard.refusal, guard.awaitsEviction, guard.ceiling.bytes], [null, true, 275 * MB]);
+    collect(410, 20);
+    t.match(guard.refusal?.text, /^OOM/);
+    collect(100, 20);
+    later();
+    t.ok(guard.ceiling.bytes > 25 * MB, 'it rises again');
+  },
+);

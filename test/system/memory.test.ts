@@ -71,6 +71,20 @@ t.test('a node whose memory is full', async (t) => {
   });
 });
 
+t.test('a cache that fills its node below maxmemory evicts', async (t) => {
+  const node = await nodeWithHeap(112, '--maxmemory', '1gb', '--maxmemory-policy', 'allkeys-lru');
+  await node.start();
+  await node.call('RAFT.CLUSTER', 'INIT');
+  const fill = "for i = 1, 500 do redis.call('SET', ARGV[1] .. i, ARGV[2]) end return 0";
+  const replies = new Set<unknown>();
+  for (let i = 0; i < 120; i++)
+    replies.add(plain(await node.say('EVAL', fill, '0', `${i}:`, 'v'.repeat(2000))));
+  t.same([...replies], [0]);
+  const keys = Number(await node.say('DBSIZE'));
+  t.ok(keys > 5000 && keys < 50_000, `${keys} keys`);
+  t.match(node.log, /effective memory limit is about \d+ bytes.* keys are evicted/);
+});
+
 t.test('a node that dies for want of memory says so last, and ends with 1', async (t) => {
   const node = await nodeWithHeap(8);
   node.spawn();

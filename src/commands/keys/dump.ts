@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import { buildValue } from '../../keyspace/rdb/build.ts';
@@ -35,12 +36,14 @@ function runDump(context: RunContext, key: string): Reply {
   if (value === undefined) return null;
   const { budget } = context;
   budget.put(sizeOf(value), ELEMENT_BYTES);
-  const payload = dumpValue(value);
-  if (payload === undefined) return TOO_LARGE;
-  budget.spendSteps(payload.length * STEPS_OF_A_BYTE);
-  // The buffer may be twice as long as the payload.
-  budget.raw(2 * payload.length);
-  return payload;
+  const payload = dumpValue(value, 'oldest', (length) => {
+    budget.spendSteps(length * STEPS_OF_A_BYTE);
+    // Unlike a large string in a reply, the payload is a copy, and counts in full.
+    if (context.keyspace.level > SECOND_LEVEL) budget.spendBytes(length);
+    else budget.raw(2 * length);
+    return true;
+  });
+  return payload ?? TOO_LARGE;
 }
 
 interface RestoreOptions {

@@ -2,7 +2,7 @@ import { NO_INDEX, type UnixMs } from '../../base/ids.ts';
 import { digest } from '../../keyspace/digest.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { buildValue } from '../../keyspace/rdb/build.ts';
-import { dumpValue, hasGoodFooter, readDump } from '../../keyspace/rdb/dump.ts';
+import { dumpLength, dumpValue, hasGoodFooter, readDump } from '../../keyspace/rdb/dump.ts';
 import { encodingOf, typeName, type Value } from '../../keyspace/value.ts';
 
 /** Bytes of a payload besides the value: its type, the version, the checksum. */
@@ -29,8 +29,7 @@ export class ValueDigest {
 
 /** One line about a key, with the words that Redis's tools look for. Values have no address here. */
 export function describe(value: Value, idleSeconds: number): string {
-  const payload = dumpValue(value);
-  const length = payload === undefined ? 0 : payload.length - PAYLOAD_BYTES;
+  const length = dumpLength(value) - PAYLOAD_BYTES;
   return (
     `Value at:0x000000000000 refcount:1 encoding:${encodingOf(value)} ` +
     `serializedlength:${length} lru:0 lru_seconds_idle:${idleSeconds}`

@@ -1,3 +1,4 @@
+import { MAX_STRING_BYTES } from '../string/value.ts';
 import type { Value } from '../value.ts';
 import { crc64 } from './crc64.ts';
 import { decodeValue } from './decode.ts';
@@ -12,29 +13,36 @@ import {
 } from './rdb-type.ts';
 import type { RdbValue } from './rdb-value.ts';
 import { Reader } from './reader.ts';
-import { TooLarge, Writer } from './writer.ts';
+import { Measurer, Writer } from './writer.ts';
 
 /** Two bytes of version and eight of checksum, little-endian. */
 const FOOTER_BYTES = 10;
 const CHECKSUM_BYTES = 8;
 
+/** The length of {@link dumpValue}, found without taking its memory. */
+export function dumpLength(value: Value, form: RdbForm = 'oldest'): number {
+  const measurer = new Measurer();
+  encodeValue(value, form, measurer);
+  return measurer.size + FOOTER_BYTES;
+}
+
 /**
  * `value` as DUMP returns it; undefined if it would be too long for any command that could restore
- * it.
+ * it, or if `admits` refuses its length. Memory is taken only after that.
  */
-export function dumpValue(value: Value, form: RdbForm = 'oldest'): Buffer | undefined {
-  const writer = new Writer();
-  try {
-    writer.uint16(encodeValue(value, form, writer));
-    const { length } = writer.written();
-    const { low, high } = crc64(writer.written(), 0, length);
-    writer.uint32(low);
-    writer.uint32(high);
-    return writer.written();
-  } catch (error) {
-    if (error instanceof TooLarge) return undefined;
-    throw error;
-  }
+export function dumpValue(
+  value: Value,
+  form: RdbForm = 'oldest',
+  admits: (length: number) => boolean = () => true,
+): Buffer | undefined {
+  const length = dumpLength(value, form);
+  if (length > MAX_STRING_BYTES || !admits(length)) return undefined;
+  const writer = new Writer(length, length);
+  writer.uint16(encodeValue(value, form, writer));
+  const { low, high } = crc64(writer.written(), 0, writer.size);
+  writer.uint32(low);
+  writer.uint32(high);
+  return writer.written();
 }
 
 /** The RDB version in the footer; undefined if the payload is too short to have one. */

@@ -5,6 +5,7 @@ import { MAX_STRING_BYTES, type StringValue } from '../string/value.ts';
 const FIRST_BYTES = 256;
 /** A larger buffer is not reused. */
 const MAX_KEPT_BYTES: number = 4 * 1024 * 1024;
+const MAX_NUMBER_BYTES = 9;
 const MAX_UINT32 = 0xffffffff;
 /** Most chars of a 32-bit integer. */
 const MAX_INT32_CHARS = 11;
@@ -20,12 +21,13 @@ export class TooLarge extends Error {
 
 /** Writes the building blocks of an RDB value. */
 export class Writer {
-  #bytes: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  #bytes: Buffer;
   #at = 0;
   readonly #most: number;
 
   /** Throws {@link TooLarge} if it is to hold more than `most` bytes. */
-  constructor(most: number = MAX_STRING_BYTES) {
+  constructor(most: number = MAX_STRING_BYTES, capacity: number = FIRST_BYTES) {
+    this.#bytes = Buffer.allocUnsafeSlow(capacity);
     this.#most = most;
   }
 
@@ -47,47 +49,47 @@ export class Writer {
   }
 
   byte(value: number): void {
-    const start = this.#room(1);
+    const start = this.room(1);
     this.#bytes[start] = value;
   }
 
   uint16(value: number): void {
-    const start = this.#room(2);
+    const start = this.room(2);
     this.#bytes.writeUInt16LE(value, start);
   }
 
   uint32(value: number): void {
-    const start = this.#room(4);
+    const start = this.room(4);
     this.#bytes.writeUInt32LE(value >>> 0, start);
   }
 
   int64(value: number | bigint): void {
-    const start = this.#room(8);
+    const start = this.room(8);
     this.#bytes.writeBigInt64LE(BigInt(value), start);
   }
 
   double(value: number): void {
-    const start = this.#room(8);
+    const start = this.room(8);
     this.#bytes.writeDoubleLE(value, start);
   }
 
   /** Writes each char as one byte. */
   raw(text: string): void {
     const { length } = text;
-    const start = this.#room(length);
+    const start = this.room(length);
     const bytes = this.#bytes;
     if (length > LOOP_CHARS) bytes.latin1Write(text, start, length);
     else for (let i = 0; i < length; i++) bytes[start + i] = text.charCodeAt(i);
   }
 
   rawBytes(bytes: Uint8Array): void {
-    const start = this.#room(bytes.length);
+    const start = this.room(bytes.length);
     this.#bytes.set(bytes, start);
   }
 
   /** Writes bytes `start` to `end` of `from`. */
   copy(from: Buffer, start: number, end: number): void {
-    const at = this.#room(end - start);
+    const at = this.room(end - start);
     from.copy(this.#bytes, at, start, end);
   }
 
@@ -99,11 +101,11 @@ export class Writer {
       this.byte(0x40 | (Number(value) >>> 8));
       this.byte(Number(value) & 0xff);
     } else if (value <= MAX_UINT32) {
-      const start = this.#room(5);
+      const start = this.room(5);
       this.#bytes[start] = 0x80;
       this.#bytes.writeUInt32BE(Number(value), start + 1);
     } else {
-      const start = this.#room(9);
+      const start = this.room(9);
       this.#bytes[start] = 0x81;
       this.#bytes.writeBigUInt64BE(BigInt(value), start + 1);
     }
@@ -152,7 +154,7 @@ export class Writer {
   }
 
   /** Reserves `count` bytes, maybe in a new buffer, and returns where they start. */
-  #room(count: number): number {
+  protected room(count: number): number {
     const start = this.#at;
     const end = start + count;
     if (end > this.#bytes.length) this.#grow(end);
@@ -166,5 +168,36 @@ export class Writer {
     const bytes = Buffer.allocUnsafeSlow(capacity);
     this.#bytes.copy(bytes, 0, 0, this.#at);
     this.#bytes = bytes;
+  }
+}
+
+/** Counts what would be written, and keeps none of it. */
+export class Measurer extends Writer {
+  #size = 0;
+
+  constructor() {
+    // Numbers are still written, each over the one before.
+    super(MAX_NUMBER_BYTES, MAX_NUMBER_BYTES);
+  }
+
+  override get size(): number {
+    return this.#size;
+  }
+
+  override raw(text: string): void {
+    this.room(text.length);
+  }
+
+  override rawBytes(bytes: Uint8Array): void {
+    this.room(bytes.length);
+  }
+
+  override copy(_from: Buffer, start: number, end: number): void {
+    this.room(end - start);
+  }
+
+  protected override room(count: number): number {
+    this.#size += count;
+    return 0;
   }
 }

@@ -3,13 +3,16 @@ import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { Evictor } from '../eviction/evictor.ts';
-import { MemoryGuard } from '../memory-guard.ts';
+import { evictionOrder } from '../eviction/victims.ts';
+import { heapForData, MemoryGuard } from '../memory-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import { lacksReplicas } from '../policy/min-replicas.ts';
 import { ScriptPolicy } from '../policy/script-policy.ts';
 import type { GateFacts } from './gates.ts';
 
 const TELL_INTERVAL = 10_000;
+/** The effective limit is logged again when it has changed by this part. */
+const TELL_CHANGE = 1 / 8;
 
 interface FactsHost extends Shared {
   readonly table: CommandTable;
@@ -26,11 +29,12 @@ export class NodeFacts implements GateFacts {
   /** What was logged last, and when. */
   #isFull = false;
   #toldAt = Number.NEGATIVE_INFINITY;
+  #toldLimit = 0;
 
   constructor(server: FactsHost) {
     this.#server = server;
     this.#leaderSeenAt = server.now();
-    this.evictor = new Evictor(server);
+    this.evictor = new Evictor(server, () => this.memory.ceiling.bytes);
     this.scriptPolicy = new ScriptPolicy(server);
     server.events.leadershipChanged.add(() => this.#noteLeader());
     server.events.tick.add(() => this.#tick());
@@ -59,6 +63,7 @@ export class NodeFacts implements GateFacts {
     this.memory.look();
     this.#server.clients.closeLargest(this.memory.clientBytes);
     this.#tellOfMemory();
+    this.#tellOfLimit();
     this.evictor.configure();
     this.#noteLeader();
   }
@@ -73,6 +78,31 @@ export class NodeFacts implements GateFacts {
     const { logger } = this.#server;
     if (refusal === null) logger.notice('Memory is available again: accepting all commands');
     else logger.warning(`Commands that need memory are refused: ${refusal.text}`);
+  }
+
+  /** Before it is measured, only an upper bound is known of what the node can hold. */
+  #tellOfLimit(): void {
+    const { settings, world, logger } = this.#server;
+    const { maxmemory } = settings;
+    const { heap, usable } = world.process.limits;
+    const measured = this.memory.ceiling.bytes;
+    const isMeasured = measured < Number.POSITIVE_INFINITY;
+    const limit = isMeasured ? measured : Math.floor(Math.min(heapForData(heap), usable));
+    const evicts = evictionOrder(settings) !== null;
+    if (maxmemory === 0 ? !(evicts && isMeasured) : maxmemory <= limit) return;
+    if (Math.abs(limit - this.#toldLimit) < TELL_CHANGE * this.#toldLimit) return;
+    this.#toldLimit = limit;
+    logger.warning(
+      `The effective memory limit is ${isMeasured ? 'about' : 'at most'} ${limit} bytes, and maxmemory is ` +
+        `${maxmemory}. Above it ${evicts ? 'keys are evicted' : 'writes are refused'}. To hold more, ` +
+        'give the node more memory',
+    );
+  }
+
+  /** Writes must wait until keys are evicted. */
+  get awaitsEviction(): boolean {
+    const { replica } = this.#server.node;
+    return this.evictor.isBehind || (this.memory.awaitsEviction && replica?.isLeader === true);
   }
 
   get growthRefusal(): ErrorReply | null {

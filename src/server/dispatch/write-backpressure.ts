@@ -32,7 +32,7 @@ export class WriteBackpressure {
 
   /** Whether writes must wait. */
   get isOn(): boolean {
-    return this.#isFull || this.#isAbove(1) || this.#server.facts.evictor.isBehind;
+    return this.#isFull || this.#isAbove(1) || this.#server.facts.awaitsEviction;
   }
 
   hold(holder: Holder, args: Args): void {
@@ -43,12 +43,11 @@ export class WriteBackpressure {
 
   /** Entries were applied or given up: with enough room, writes go on in order. */
   #relax(): void {
-    const { evictor } = this.#server.facts;
-    evictor.advance();
+    const { facts } = this.#server;
+    facts.evictor.advance();
     if (!this.#isFull) return;
     // Without disk space they would wait for long; a retry refuses them.
-    if (this.#server.facts.logRefusal === null && (this.#isAbove(1 / 2) || evictor.isBehind))
-      return;
+    if (facts.logRefusal === null && (this.#isAbove(1 / 2) || facts.awaitsEviction)) return;
     this.#isFull = false;
     // A holder that is held again goes to the end, but then it is full and this loop ends.
     for (const holder of this.#holders) {

@@ -18,13 +18,15 @@ export interface EvictorHost {
 }
 
 /**
- * Keeps the dataset below `maxmemory`. Only the leader chooses keys, by what it knows of their use,
+ * Keeps the dataset below `maxmemory`, or below what the node can hold if that is less.
+ * Only the leader chooses keys, by what it knows of their use,
  * and all nodes delete them when they apply its entries. More are chosen when those are applied, so
  * that it is known what they have freed.
  */
 export class Evictor {
   readonly #host: EvictorHost;
   readonly #victims: Victims;
+  readonly #ceiling: () => number;
   /** The last entry, and its term. */
   #index: LogIndex = NO_INDEX;
   #term: Term = NO_TERM;
@@ -32,7 +34,8 @@ export class Evictor {
   #exceededSince: number | null = null;
   #exceeded = 0;
 
-  constructor(host: EvictorHost) {
+  constructor(host: EvictorHost, ceiling: () => number) {
+    this.#ceiling = ceiling;
     this.#host = host;
     this.#victims = new Victims(host.settings);
   }
@@ -46,31 +49,43 @@ export class Evictor {
     return Math.max(this.#peak, this.used);
   }
 
-  #excess(): number {
-    const { maxmemory } = this.#host.settings;
-    return maxmemory === 0 ? 0 : this.used - maxmemory;
+  /** The size above which an evicting policy evicts; infinite: there is none so far. */
+  get limit(): number {
+    const setting = this.#host.settings.maxmemory || Number.POSITIVE_INFINITY;
+    const ceiling = this.#ceiling();
+    return ceiling < setting && this.followsCeiling ? ceiling : setting;
   }
 
-  /** The dataset is above the limit, and evicting cannot help. */
-  get isFull(): boolean {
-    if (this.#excess() <= 0) return false;
+  get canEvict(): boolean {
     const { settings, node } = this.#host;
     const { replica } = node;
-    if (replica === null || evictionOrder(settings) === null) return true;
+    if (replica === null || evictionOrder(settings) === null) return false;
     // What other nodes send or receive is for the leader to decide.
-    return replica.isLeader && evictable(replica.keyspace, settings) === 0;
+    return !replica.isLeader || evictable(replica.keyspace, settings) > 0;
+  }
+
+  /** A load or a source must not lose keys only because this node is too small for them. */
+  get followsCeiling(): boolean {
+    const keyspace = this.#host.node.replica?.keyspace;
+    return keyspace?.isImporting === false && !keyspace.isFollowing;
+  }
+
+  /** The dataset is above `maxmemory`, and evicting cannot help. */
+  get isFull(): boolean {
+    const { maxmemory } = this.#host.settings;
+    return maxmemory > 0 && this.used > maxmemory && !this.canEvict;
   }
 
   /** Writes come faster than memory is freed, so they must wait. */
   get isBehind(): boolean {
     const { settings, node } = this.#host;
-    const { maxmemory } = settings;
-    if (maxmemory === 0 || evictionOrder(settings) === null) return false;
+    const { limit } = this;
+    if (limit === Number.POSITIVE_INFINITY || evictionOrder(settings) === null) return false;
     const { replica } = node;
     if (replica?.servesReads !== true || !replica.raft.acceptsProposals) return false;
     if (replica.keyspace.isFollowing) return false;
     const coming = replica.keyspace.bytes + replica.unappliedBytes;
-    return coming > maxmemory * (1 + TOLERATED_PART) && !this.isFull;
+    return coming > limit * (1 + TOLERATED_PART) && (this.used <= limit || this.canEvict);
   }
 
   /** Milliseconds for which the dataset has been above the limit while keys are evicted; 0: it is not. */
@@ -93,7 +108,7 @@ export class Evictor {
     if (replica === null) return;
     const { settings } = this.#host;
     this.#peak = this.peak;
-    const excess = evictionOrder(settings) === null ? 0 : this.#excess();
+    const excess = evictionOrder(settings) === null ? 0 : this.used - this.limit;
     this.#watch(excess > 0);
     if (excess <= 0 || !replica.servesReads || !replica.raft.acceptsProposals) return;
     if (replica.space.refusal !== null || replica.keyspace.isFollowing) return;

@@ -17,7 +17,10 @@ export type Done = (reply: Reply) => void;
 export interface GroupsHost extends Shared, OwnSessionHost {
   readonly table: CommandTable;
   address(): Place;
-  readonly facts: { readonly growthRefusal: ErrorReply | null };
+  readonly facts: {
+    readonly growthRefusal: ErrorReply | null;
+    readonly evictor: { readonly limit: number };
+  };
   readonly admin: Pick<RaftAdmin, 'removeNode'> & {
     readonly bootstrap: { readonly guard: FoundingGuard };
     init(clusterId: string, done: Done, nodeId: number): void;

@@ -16,6 +16,7 @@ import { Notifications } from './notifications.ts';
 import { KeyObservers } from './observers.ts';
 import { type SubscriberCount, Subscriptions } from './subscriptions.ts';
 import { Tracking } from './tracking.ts';
+import { trackingBytesFor } from './tracking-table.ts';
 
 const MAX_INDEX: LogIndex = asLogIndex(Number.MAX_SAFE_INTEGER);
 /** With more, order matters less than memory. */
@@ -56,6 +57,7 @@ export class Exchange implements PubSubEvents {
       client: (id) => server.clients.get(id)?.session,
       mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
       maxKeys: () => server.config.settings.trackingTableMaxKeys,
+      maxBytes: () => trackingBytesFor(server.world.process.limits.heap),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),

@@ -8,6 +8,7 @@ import type { Execution } from '../observe/execution.ts';
 import { ClientTracking } from '../session/client-tracking.ts';
 import { NO_LOOP } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
+import { TrackingTable } from './tracking-table.ts';
 
 /** Where RESP2 clients hear of invalid keys. */
 const CHANNEL = '__redis__:invalidate';
@@ -49,6 +50,8 @@ interface TrackingHost {
   mayRead(session: Session, key: string): boolean;
   /** Most keys that are remembered for clients; 0: no limit. */
   maxKeys(): number;
+  /** The memory that they may take, whatever their number. */
+  maxBytes(): number;
   execution(): Execution;
   termAt(index: number): number | undefined;
   /** The first client begins, or the last one ends. */
@@ -62,9 +65,8 @@ interface TrackingHost {
  */
 export class Tracking implements LocalTracking, KeyObserver {
   readonly #host: TrackingHost;
-  readonly #readers: Map<string, Set<Session>> = new Map();
-  /** The same by client, proxied ones included. */
-  readonly #keys: Map<Session, Set<string>> = new Map();
+  /** Proxied clients included. */
+  readonly #table: TrackingTable<Session> = new TrackingTable();
   /** By the index of their entries. */
   #proxiedWrites: Map<number, { readonly client: number; readonly term: number }> = new Map();
   #deferred: Invalidation[] = [];
@@ -114,18 +116,12 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   end(session: Session): void {
-    const keys = this.#keys.get(session);
-    if (!this.#clients.delete(session) && keys === undefined) return;
-    this.#keys.delete(session);
+    const hadKeys = this.#table.remove(session);
+    if (!this.#clients.delete(session) && !hadKeys) return;
     this.#broadcast.delete(session);
-    for (const key of keys ?? []) {
-      const readers = this.#readers.get(key);
-      readers?.delete(session);
-      if (readers?.size === 0) this.#readers.delete(key);
-    }
     session.tracking = null;
     this.#news.delete(session);
-    if (this.#clients.size + this.#keys.size === 0) this.#host.observe(false);
+    if (this.#clients.size + this.#table.clients.size === 0) this.#host.observe(false);
   }
 
   /** The command has run here for a client that may cache its reply. */
@@ -139,27 +135,24 @@ export class Tracking implements LocalTracking, KeyObserver {
   remember(session: Session, command: DataCommand, args: Args): void {
     if (session.gone) return;
     if (this.#isReplaced) this.#flushed();
-    let keys = this.#keys.get(session);
-    if (keys === undefined) {
-      keys = new Set();
-      this.#keys.set(session, keys);
-      this.#host.observe(true);
-    }
     for (const i of getKeys(command, args)) {
-      const key = args.string(i);
-      keys.add(key);
-      this.#readers.set(key, (this.#readers.get(key) ?? new Set<Session>()).add(session));
+      if (!this.#table.clients.has(session)) this.#host.observe(true);
+      this.#table.add(session, args.string(i));
     }
   }
 
-  /** Invalidates the oldest keys beyond `tracking-table-max-keys`. */
+  /** Invalidates the oldest keys beyond `tracking-table-max-keys`, or beyond the table's memory. */
   trim(): void {
-    const limit = this.#host.maxKeys();
-    if (limit === 0 || this.#readers.size <= limit) return;
-    for (const key of this.#readers.keys()) {
+    if (this.#fits) return;
+    for (const key of this.#table.keys()) {
       this.#invalidate(key, undefined);
-      if (this.#readers.size <= limit) return;
+      if (this.#fits) return;
     }
+  }
+
+  get #fits(): boolean {
+    const { size, bytes } = this.#table;
+    return size <= (this.#host.maxKeys() || size) && bytes <= this.#host.maxBytes();
   }
 
   changed(_db: number, key: string, how: KeyChange): void {
@@ -192,11 +185,9 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   #invalidate(key: string, except: Session | undefined): void {
-    const readers = this.#readers.get(key);
+    const readers = this.#table.take(key);
     if (readers === undefined) return;
-    this.#readers.delete(key);
     for (const session of readers) {
-      this.#keys.get(session)?.delete(key);
       if (session !== except && !this.#broadcast.has(session)) this.#tell(session, [key]);
     }
   }
@@ -214,15 +205,14 @@ export class Tracking implements LocalTracking, KeyObserver {
   /** Proxied clients hear of a flush from their own node, which applies it too. */
   #flushed(): void {
     this.#isReplaced = false;
-    this.#readers.clear();
+    this.#table.clearKeys();
     this.#news.clear();
-    for (const keys of this.#keys.values()) keys.clear();
     for (const session of this.#clients) this.#tell(session, null);
   }
 
   /** All that clients keep may be out of date. */
   forgetAll(): void {
-    for (const [session, keys] of this.#keys) {
+    for (const [session, keys] of this.#table.clients) {
       if (session.remote !== null && keys.size > 0) this.#tell(session, null);
     }
     this.#flushed();
@@ -231,7 +221,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   /** Sends what has gathered: to clients that want to know of all keys, one message for each prefix. */
   turnEnded(): void {
     if (this.#isReplaced) this.#flushed();
-    if (this.#readers.size > 0) this.trim();
+    if (this.#table.size > 0) this.trim();
     this.sendDeferred();
     if (this.#news.size === 0) return;
     for (const [session, keys] of this.#news) {
@@ -282,11 +272,10 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   counts(): TrackingCounts {
-    let items = 0;
-    for (const keys of this.#keys.values()) items += keys.size;
+    const { size, items } = this.#table;
     const all = [...this.#broadcast].flatMap(({ tracking }) => tracking?.options.prefixes ?? []);
     const prefixes = new Set(all).size;
-    return { clients: this.#clients.size, keys: this.#readers.size, items, prefixes };
+    return { clients: this.#clients.size, keys: size, items, prefixes };
   }
 }
 

@@ -101,7 +101,7 @@ export class Intake {
   }
 
   #refusal({ keyspace, space }: Replica, piece: Piece, needs: Needs): ErrorReply | null {
-    const { settings, facts, world } = this.#host;
+    const { facts, world } = this.#host;
     if (needs.databases > keyspace.count) {
       return new ErrorReply(
         `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
@@ -110,11 +110,7 @@ export class Intake {
     if (space.growthRefusal !== null)
       return new ErrorReply('OOM it is too full: its disk space is low. Enlarge its volumes');
     // Whatever the policy: a move that evicts keys to make room has not moved a dataset.
-    const isCapped = settings.maxmemory > 0;
-    const limit = Math.min(
-      isCapped ? settings.maxmemory : Number.POSITIVE_INFINITY,
-      world.process.limits.usable,
-    );
+    const limit = Math.min(facts.evictor.limit, world.process.limits.usable);
     const isFirst = piece.number === 0;
     const reserved = isFirst ? this.#reservations.besides(piece.source) : 0;
     if (facts.growthRefusal === null && keyspace.bytes + reserved + needs.bytes <= limit) {

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { StoreKeeper } from '../../../../src/replica/snapshot/store/keeper.ts';
+import { NO_BUDGET } from '../../../../src/replica/space/budget.ts';
 import { oneNode } from '../../../support/node-console.ts';
 
 const MB = 1_000_000;
@@ -12,6 +13,7 @@ t.test(
     const store = { size: () => size, reclaim: () => compactions++ };
     const stored = { meta: { facts: { totals: { bytes: 1000 * MB, records: 0 } } } };
     const keeper = new StoreKeeper({
+      reserve: { budget: NO_BUDGET, provide: () => true },
       world: {},
       disk: { store, stored, generation: 1 },
       settings: { raftLogMaxFileSize: 128 * MB, raftSnapshotDisable: false },
