@@ -125,10 +125,9 @@ export class Replica {
     const snapshot = setup.disk.stored?.meta ?? null;
     this.keyspace.level = snapshot?.keyspace.level ?? FIRST_LEVEL;
     this.raft = this.#makeRaft(snapshot, setup.findings?.floor ?? null);
-    const { proxy } = setup.events;
     const incarnation = setup.world.random.uint32();
-    this.proposals = new Proposals((own) => proxy.takeOver(own));
-    this.outcomes = new Outcomes(this.self, incarnation, proxy.fates);
+    this.proposals = new Proposals((own) => setup.events.proxy.takeOver(own));
+    this.outcomes = new Outcomes(this.self, incarnation, setup.events.proxy.fates);
     if (!this.isWitness) this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
     else if (snapshot !== null) this.#takeClock(snapshot);
     this.waiters = new Waiters(setup.keyspace.interests);
@@ -153,9 +152,9 @@ export class Replica {
     if (snapshot !== null) this.roster.restore(snapshot.configuration, usedIdsOf(snapshot));
     this.snapshots = this.#makeSnapshots(setup);
     const { appender, roster, peers, snapshots } = this;
+    const waits = this.#waits;
     this.space = new LogSpace({ raft, store, peers, snapshots, ...setup });
-    const { space } = this;
-    const all = { ...setup, ...parts, roster, peers, snapshots, space, waits: this.#waits };
+    const all = { ...setup, ...parts, roster, peers, snapshots, space: this.space, waits };
     this.#leadership = new Leadership({ ...all, clockTalk: this.#clockTalk });
     this.levels = new FeatureLevels(all);
     this.repair = new Repair({ ...all, touch: appended });

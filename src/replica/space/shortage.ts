@@ -1,11 +1,10 @@
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import { isVoter } from '../../raft/configuration.ts';
 import type { Progress } from '../../raft/progress.ts';
-import type { Raft } from '../../raft/raft.ts';
 import type { Peers } from '../links/peers.ts';
 import type { ReplicaEvents, ReplicaSettings } from '../replica-setup.ts';
 import { logLimit } from '../snapshot/bound/log-bound.ts';
-import type { Snapshots } from '../snapshot/snapshots.ts';
+import { Relief, type ReliefSetup } from './relief.ts';
 import { StorageReports } from './reports.ts';
 import { isShort, ofMajority, type StorageState, type Verdict, verdictOf } from './verdict.ts';
 
@@ -13,10 +12,8 @@ import { isShort, ofMajority, type StorageState, type Verdict, verdictOf } from 
 const TELL_INTERVAL = 5000;
 const NOBODY: readonly NodeId[] = [];
 
-export interface ShortageSetup {
-  readonly raft: Raft;
+export interface ShortageSetup extends ReliefSetup {
   readonly peers: Peers;
-  readonly snapshots: Snapshots;
   readonly settings: ReplicaSettings;
   readonly events: Pick<ReplicaEvents, 'notice' | 'warning'>;
 }
@@ -29,6 +26,7 @@ export interface ShortageSetup {
 export class Shortage {
   readonly #setup: ShortageSetup;
   readonly reports: StorageReports;
+  readonly #relief: Relief;
   #told = { news: '', at: Number.NEGATIVE_INFINITY };
   state: StorageState = 'ample';
   /** Always `none` on a follower. */
@@ -41,6 +39,7 @@ export class Shortage {
 
   constructor(setup: ShortageSetup) {
     this.#setup = setup;
+    this.#relief = new Relief(setup);
     this.reports = new StorageReports(setup.peers);
   }
 
@@ -63,7 +62,13 @@ export class Shortage {
     const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
     const hasNews = state !== 'ample' || isLimited || excused.length > 0;
     this.reports.exchange(hasNews ? { state, limit, largestEntry, excused } : null, now);
+    this.#relief.look(judges ? this.#othersIn('low') : NOBODY);
     this.#tell(now);
+  }
+
+  #othersIn(state: Verdict): NodeId[] {
+    const ids = this.#setup.raft.configuration.members.map(({ id }) => id);
+    return ids.filter((id) => this.reports.of(id)?.state === state);
   }
 
   #ownState(isStuck: boolean): StorageState {
@@ -86,8 +91,7 @@ export class Shortage {
     }
     const verdict = verdictOf([this.state, ...voters.map((voter) => this.#stateOf(voter))]);
     this.verdict = isShort(this.state) && verdict !== 'failing' ? this.state : verdict;
-    if (this.verdict === 'none')
-      return others.map(({ id }) => id).filter((id) => isShort(this.reports.of(id)?.state ?? null));
+    if (this.verdict === 'none') return [...this.#othersIn('low'), ...this.#othersIn('failing')];
     if (this.verdict === verdict) return NOBODY;
     const able = voters.filter((voter) => {
       const state = this.#stateOf(voter);
@@ -114,8 +118,7 @@ export class Shortage {
   }
 
   #problem(): string {
-    const { raft, snapshots } = this.#setup;
-    const { available, budget } = snapshots.reserve;
+    const { available, budget } = this.#setup.snapshots.reserve;
     if (this.state === 'low') {
       return (
         `Disk space is low: ${available} bytes are available, and ${budget.reserve} are reserved. This ` +
@@ -128,8 +131,7 @@ export class Shortage {
         'or set stop-writes-on-bgsave-error to no'
       );
     }
-    const members = raft.configuration.members.map(({ id }) => id);
-    const ids = members.filter((id) => this.reports.of(id)?.state === this.verdict).join(', ');
+    const ids = this.#othersIn(this.verdict).join(', ');
     return this.verdict === 'low'
       ? `Commands that add data are refused: disk space is low on node ${ids}. Delete keys, or free space there`
       : `Writes are refused: snapshots fail on node ${ids}. See the log there`;

@@ -1,3 +1,4 @@
+import type { World } from '../../world/world.ts';
 import { asLogIndex, type LogIndex, NO_INDEX, type NodeId, previousIndex } from '../../base/ids.ts';
 import type { Config } from '../../config/config.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -23,6 +24,7 @@ const MAX_INDEX: LogIndex = asLogIndex(Number.MAX_SAFE_INTEGER);
 const MAX_EARLY_MESSAGES = 10_000;
 
 interface ExchangeHost {
+  readonly world: World;
   readonly config: Config;
   readonly node: Node;
   readonly statistics: { readonly observer: { readonly execution: Execution } };

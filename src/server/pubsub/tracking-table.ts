@@ -4,7 +4,7 @@ const HEAP_PART = 1 / 16;
 /** Keeps the table below the 2^24 entries that a `Map` can hold. */
 const MOST_BYTES: number = 1024 ** 3;
 
-/** Memory that the table may take on a node with this heap limit. Reads fill it, and they are never refused. */
+/** Memory that the table may take with this heap limit. Reads fill it, and they are never refused. */
 export function trackingBytesFor(heap: number): number {
   return Math.min(heap * HEAP_PART, MOST_BYTES);
 }

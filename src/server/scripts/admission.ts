@@ -11,7 +11,7 @@ import { MEMORY_FULL } from '../errors.ts';
 import type { Node } from '../node/node.ts';
 import { needsReplicas } from '../policy/min-replicas.ts';
 
-/** Once the node itself is full, scripts may add this part of its heap, or of its disk reserve, to the dataset. */
+/** Once the node itself is full, scripts may add this part of its heap or disk reserve. */
 const GRACE_PART = 1 / 64;
 
 interface AdmissionHost {

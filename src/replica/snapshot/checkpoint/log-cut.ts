@@ -123,7 +123,8 @@ export class LogCut {
     let base: number = Math.min(index, log.durableIndex);
     if (how === 'most') base = this.#keep(base, bound.maxFileSize / KEPT_FRACTION);
     let needed = base;
-    for (const { connected, state, match } of raft.progress()) {
+    for (const { id, connected, state, match } of raft.progress()) {
+      if (how === 'all' && bound.excused.includes(id)) continue;
       if (connected && state !== 'snapshot') needed = Math.min(needed, match);
     }
     const most = bound.maxFileSize / KEPT_FOR_OTHERS;

@@ -56,6 +56,8 @@ export class StoreReclaimer {
   #setback: Setback | null = null;
   /** Bytes of records deleted since the last compaction. Compression hides them in the store's size. */
   #deleted = 0;
+  /** The store's size after that compaction, or when it last had little garbage. */
+  #compactedSize = 0;
 
   constructor(setup: ReclaimerSetup) {
     this.#setup = setup;
@@ -83,7 +85,9 @@ export class StoreReclaimer {
 
   /** Not while a reader, such as a backup, keeps the old records: waiting would not help. */
   get isOverfull(): boolean {
-    return (this.#isAbove(OVERFULL) || this.#pressure > 1) && this.#setback === null;
+    // Deletions make garbage, but take no space, and so need not wait.
+    const hasGrown = this.#size.all - this.#compactedSize > this.#setup.reserve.budget.limit;
+    return (this.#isAbove(OVERFULL) || (hasGrown && this.#pressure > 1)) && this.#setback === null;
   }
 
   #isAbove(factor: number): boolean {
@@ -109,7 +113,9 @@ export class StoreReclaimer {
         logLimit(this.#setup.settings) / 2,
       ),
     };
-    if (!this.isWasteful) this.#setback = null;
+    if (this.isWasteful) return;
+    this.#setback = null;
+    this.#compactedSize = this.#size.all;
   }
 
   /**
@@ -143,6 +149,7 @@ export class StoreReclaimer {
       if (this.#runningIn !== store) return;
       this.#runningIn = null;
       if (error === null) this.#deleted -= deleted;
+      this.#compactedSize = store.size({ isFresh: true });
       if (error === null && isWriting()) this.#size.all = 0;
       else this.measure();
       if (error !== null || (this.isWasteful && disk.stored === stored)) {

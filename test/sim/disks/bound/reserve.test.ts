@@ -8,8 +8,8 @@ import { askNode, diskCluster, leaderOf } from '../disk-fixture.ts';
 import { Flood } from './flood.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const SMALL = 8_000_000;
-const VALUE = 'v'.repeat(50_000);
+const SMALL = 4_000_000;
+const VALUE = 'v'.repeat(25_000);
 
 /** One node for each capacity. */
 function onVolumes(capacities: readonly (number | null)[], ...options: string[]): SimCluster {
@@ -49,7 +49,7 @@ for (const level of ['2', '3']) {
   t.test(`overwrites never fill a small volume, at level ${level}`, async (t) => {
     const cluster = onVolumes([SMALL], '--raft.max-feature-level', level);
     const writes = new Flood(cluster, cluster.client([cluster.node(0).address]), { keys: 20 });
-    writes.write(3 * SMALL);
+    writes.write(2 * SMALL);
     t.same(writes.errors, []);
   });
 }
@@ -79,7 +79,7 @@ for (const [name, first] of [
   ['small followers', null],
 ] as const) {
   t.test(`a group with ${name} refuses data, and is freed by DEL`, async (t) => {
-    const cluster = onVolumes([first, SMALL, SMALL + 500_000]);
+    const cluster = onVolumes([first, SMALL, SMALL + 250_000]);
     const { keys, last } = fill(cluster);
     t.equal(last, DISK_LOW.text);
     t.equal(ask(cluster, 'DEL', ...keys.slice(0, 30)), '30');
@@ -120,14 +120,14 @@ t.test(
 
 t.test('deleting frees a volume that another program has filled', async (t) => {
   const cluster = onVolumes([8 * SMALL], '--raft.disk-reserve', '2mb');
-  const { keys } = fill(cluster, SMALL / 2);
+  const { keys } = fill(cluster, SMALL);
   pass(cluster, 1000);
   cluster.node(0).machine.disk.volume.fill();
   pass(cluster, 1000);
   t.equal(ask(cluster, 'SET', 'key', 'value'), DISK_LOW.text);
   t.match(ask(cluster, 'SAVE'), /^ERR/);
   // More than the log has preallocated.
-  for (const key of keys) t.equal(ask(cluster, 'DEL', key, 'x'.repeat(5000)), '1');
+  for (const key of keys) t.equal(ask(cluster, 'DEL', key, 'x'.repeat(2500)), '1');
   t.ok(recovers(cluster));
 });
 

@@ -1,5 +1,5 @@
-import type { SimInode } from './sim-inode.ts';
-import type { SimNames } from './sim-names.ts';
+import type { SimInode } from '../../machine/sim-inode.ts';
+import type { SimNames } from '../../machine/sim-names.ts';
 
 /** The simulated store compacts by copying its only file. LevelDB copies a few tables at a time. */
 const STORE_COPY = '/batches.new';
