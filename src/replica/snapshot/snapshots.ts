@@ -128,6 +128,7 @@ export class Snapshots {
     });
     const laggards: Laggards = new Laggards(raft, this.senders);
     const demand = {
+      isCompacting: () => this.checkpoints.isCompacting,
       progress: () => this.checkpoints.progress ?? this.receiver.progress,
       unsaved: () => (this.checkpoints.isBlocked ? 0 : this.checkpoints.unsaved.bytes),
     };

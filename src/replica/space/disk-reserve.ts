@@ -35,6 +35,7 @@ interface DiskReserveSetup {
   readonly progress: () => SnapshotProgress | null;
   /** What the next snapshot of this node has to write. */
   readonly unsaved: () => number;
+  readonly isCompacting: () => boolean;
   readonly warn: (text: string) => void;
 }
 
@@ -85,8 +86,9 @@ export class DiskReserve {
       unsaved: Math.max(refused, unsaved() + Math.max(0, (running?.total ?? 0) - written)),
     };
     this.budget = diskBudget(use, settings.raftDiskReserve, this.budget.level);
+    const isAtWork = running !== null || this.#setup.isCompacting();
     if (store.log.full !== null) this.#release(store.log.waitingBytes + BALLAST_STEP, 0);
-    else if (now >= this.#growAt && (running === null || this.budget.level === 'ample'))
+    else if (now >= this.#growAt && (!isAtWork || this.budget.level === 'ample'))
       this.#keepBallast(now);
   }
 

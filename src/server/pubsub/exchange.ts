@@ -1,4 +1,3 @@
-import type { World } from '../../world/world.ts';
 import { asLogIndex, type LogIndex, NO_INDEX, type NodeId, previousIndex } from '../../base/ids.ts';
 import type { Config } from '../../config/config.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -6,6 +5,7 @@ import type { Message } from '../../keyspace/outbox.ts';
 import type { SubscriberReport } from '../../replica/links/published.ts';
 import type { PubSubEvents } from '../../replica/replica-setup.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
+import type { World } from '../../world/world.ts';
 import type { Access } from '../access/access.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';

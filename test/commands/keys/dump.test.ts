@@ -220,13 +220,19 @@ t.test('a stream whose first node has only deleted entries comes back', async (t
   t.equal(h.call('XADD', 'z', '5-0', 'a', 'v'), '5-0');
 });
 
-t.test('DUMP is refused before it takes the memory, and is charged less before level 3', async (t) => {
-  const h = new Harness();
-  h.call('RPUSH', 'list', ...Array.from({ length: 100 }, () => 'v'.repeat(1000)));
-  h.entryBytes = 80_000;
-  const allocations = t.capture(Buffer, 'allocUnsafeSlow', Buffer.allocUnsafeSlow);
-  t.match(h.reply('DUMP', 'list'), { text: /too much memory/ });
-  t.same(allocations.args().filter(([bytes]) => bytes > 1000), []);
-  h.keyspace.level = 2;
-  t.match(h.reply('DUMP', 'list'), { length: 100_213 });
-});
+t.test(
+  'DUMP is refused before it takes the memory, and is charged less before level 3',
+  async (t) => {
+    const h = new Harness();
+    h.call('RPUSH', 'list', ...Array.from({ length: 100 }, () => 'v'.repeat(1000)));
+    h.entryBytes = 80_000;
+    const allocations = t.capture(Buffer, 'allocUnsafeSlow', Buffer.allocUnsafeSlow);
+    t.match(h.reply('DUMP', 'list'), { text: /too much memory/ });
+    t.same(
+      allocations.args().filter(([bytes]) => bytes > 1000),
+      [],
+    );
+    h.keyspace.level = 2;
+    t.equal((h.reply('DUMP', 'list') as Buffer).length, 100_213);
+  },
+);

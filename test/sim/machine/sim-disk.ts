@@ -1,8 +1,8 @@
 import { Prng } from '../../../src/base/prng.ts';
+import { SimVolume } from '../disks/bound/sim-volume.ts';
 import { SECTOR, SimInode, type Way } from './sim-inode.ts';
 import { NameTree, parent } from './sim-names.ts';
 import { type DiskOptions, drawDelay, SimSystemError } from './sim-options.ts';
-import { SimVolume } from '../disks/bound/sim-volume.ts';
 
 /** A fault for the next `count` calls of its kind whose path contains `path`, after `skip` such calls. */
 interface Fault {

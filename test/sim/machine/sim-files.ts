@@ -136,7 +136,6 @@ class SimFile implements File {
   constructor(files: SimFiles, parts: SimFileParts) {
     const { path, inode, disk, process } = parts;
     this.#parts = parts;
-    disk.volume.open.add(parts);
     this.#files = files;
     this.#path = path;
     this.#inode = inode;
@@ -159,6 +158,7 @@ class SimFile implements File {
     const data = Buffer.concat(pieces);
     this.#enter(data.length);
     this.#disk.strike('write', this.#path);
+    this.#disk.volume.writes(this.#parts);
     const fits = this.#disk.fits(this.#inode, position, data.length, this.#path);
     this.#files.change('write', this.#path, () => {
       if (this.#disk.dueFault('lost-write', this.#path) !== null) return;

@@ -79,6 +79,10 @@ export class Checkpoints {
     return this.#running !== null || this.#keeper.isOpening || this.#cut.isRunning;
   }
 
+  get isCompacting(): boolean {
+    return this.#keeper.isShrinking;
+  }
+
   /** The last entry that a running cut drops. */
   get cutting(): number | null {
     return this.#cut.base;

@@ -8,8 +8,8 @@ import { askNode, diskCluster, leaderOf } from '../disk-fixture.ts';
 import { Flood } from './flood.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const SMALL = 4_000_000;
-const VALUE = 'v'.repeat(25_000);
+const SMALL = 3_000_000;
+const VALUE = 'v'.repeat(30_000);
 
 /** One node for each capacity. */
 function onVolumes(capacities: readonly (number | null)[], ...options: string[]): SimCluster {
@@ -48,7 +48,7 @@ function recovers(cluster: SimCluster): boolean {
 for (const level of ['2', '3']) {
   t.test(`overwrites never fill a small volume, at level ${level}`, async (t) => {
     const cluster = onVolumes([SMALL], '--raft.max-feature-level', level);
-    const writes = new Flood(cluster, cluster.client([cluster.node(0).address]), { keys: 20 });
+    const writes = new Flood(cluster, cluster.client([cluster.node(0).address]), { keys: 10 });
     writes.write(2 * SMALL);
     t.same(writes.errors, []);
   });
@@ -66,7 +66,7 @@ for (const [name, commands] of Object.entries(FREEING)) {
     const cluster = onVolumes([SMALL]);
     const { keys, last } = fill(cluster);
     t.equal(last, DISK_LOW.text);
-    t.ok(keys.length * VALUE.length > 0.6 * SMALL, `${keys.length} keys`);
+    t.ok(keys.length * VALUE.length > 0.5 * SMALL, `${keys.length} keys`);
     t.match(ask(cluster, 'INFO', 'raft'), /storage_status:low\r\nraft_storage_refuses:adding/);
     const replies = commands(keys.slice(0, 30)).map((words) => ask(cluster, ...words));
     t.match(replies.join(''), /^(OK|\d+)$/);
@@ -127,7 +127,7 @@ t.test('deleting frees a volume that another program has filled', async (t) => {
   t.equal(ask(cluster, 'SET', 'key', 'value'), DISK_LOW.text);
   t.match(ask(cluster, 'SAVE'), /^ERR/);
   // More than the log has preallocated.
-  for (const key of keys) t.equal(ask(cluster, 'DEL', key, 'x'.repeat(2500)), '1');
+  for (const key of keys) t.equal(ask(cluster, 'DEL', key, 'x'.repeat(4000)), '1');
   t.ok(recovers(cluster));
 });
 

@@ -14,8 +14,9 @@ interface OpenFile {
 /** A file system of a size that processes can see, unlike the quota of `SimDisk.limitSpace`. */
 export class SimVolume {
   readonly #names: SimNames;
+  /** Files whose space is not what their names say. */
   readonly open: Set<OpenFile> = new Set();
-  /** They take space for as long as they are open. */
+  /** Those that are still written take space for as long as they are open. */
   readonly unlinked: WeakSet<SimInode> = new WeakSet();
   /** Null: unknown and unlimited. */
   capacity: number | null = null;
@@ -26,6 +27,10 @@ export class SimVolume {
     this.#names = names;
   }
 
+  writes(file: OpenFile): void {
+    if (this.unlinked.has(file.inode) || file.path.endsWith(STORE_COPY)) this.open.add(file);
+  }
+
   get used(): number {
     let used = this.#names.used() + this.foreign;
     for (const file of this.open) {
@@ -33,7 +38,7 @@ export class SimVolume {
       const isCopy = path.endsWith(STORE_COPY);
       if (!process.alive) this.open.delete(file);
       else if (isCopy && this.#names.node(path) === inode) used -= inode.size;
-      else if (!isCopy && this.unlinked.has(inode)) used += inode.size;
+      else if (!isCopy) used += inode.size;
     }
     return used;
   }

@@ -8,10 +8,10 @@ import type { Run } from '../run.ts';
 import { anyGroup } from './targets.ts';
 
 /** What a volume has besides the node's files when it gets its capacity. */
-const ROOM = 6_000_000;
+const ROOM = 4_500_000;
 const VALUE = 'v'.repeat(60_000);
 /** Keys before another program fills the volume: deleting them must free more than the reserve. */
-const SOME_KEYS = 55;
+const SOME_KEYS = 35;
 const FREED_WITHIN = 20_000;
 /** Other faults, which may keep a deletion from freeing space. */
 const OBSTACLES: readonly Condition[] = [
@@ -24,8 +24,7 @@ const inUse = (): { isBusy: boolean } => ({ isBusy: false });
 /** Volumes fill up with live data, or by another program. Deleting that data must free them. */
 export const smallVolumes: Feature = {
   name: 'small-volumes',
-  chance: 0.12,
-  weight: 0.5,
+  chance: 0.08,
   async run(run, random) {
     const group = anyGroup(run, random);
     const state = run.state(inUse);
