@@ -420,10 +420,10 @@ tests:
             exp_annotations: { summary: "a no longer follows its Redis. See source_problem in INFO replication." }
   - interval: 1m
     input_series:
-      - { series: 'balsa_storage_state{job="balsa",instance="a",state="low"}', values: 0x29 1x30 }
+      - { series: 'balsa_space_state{job="balsa",instance="a",state="low"}', values: 0x29 1x30 }
     alert_rule_test:
-      - { alertname: BalsaStorageShort, eval_time: 29m }
-      - alertname: BalsaStorageShort
+      - { alertname: BalsaOutOfSpace, eval_time: 29m }
+      - alertname: BalsaOutOfSpace
         eval_time: 42m
         exp_alerts:
           - exp_labels: { severity: critical, job: balsa, instance: a, state: low }

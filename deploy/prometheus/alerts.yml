@@ -98,8 +98,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} takes no writes: {{ $labels.state }}."
-      - alert: BalsaStorageShort
-        expr: balsa_storage_state{state!="ok"} == 1
+      - alert: BalsaOutOfSpace
+        expr: balsa_space_state{state!="ok"} == 1
         for: 15s
         labels: { severity: critical }
         annotations:

@@ -22,7 +22,7 @@ import {
   FRAME_READ_INDEX_REQUEST,
   FRAME_REMOVED,
   FRAME_REPAIR,
-  FRAME_STORAGE,
+  FRAME_SPACE,
   FRAME_SUBSCRIBERS,
   type Frame,
 } from './links/frame.ts';
@@ -127,7 +127,7 @@ export class Reception {
       case FRAME_FETCH:
       case FRAME_FETCHED:
         return this.#setup.refill.receive(from, frame);
-      case FRAME_STORAGE:
+      case FRAME_SPACE:
         this.#setup.turns.requestChores();
         return this.#setup.space.shortage.reports.heard(from, frame.header, this.#setup.raft.now);
       default:

@@ -215,9 +215,9 @@ function nodeProblems({ time, server, log, memory, snapshot }: NodeStatus): Prob
   const found = [
     log.disk === 'full' && critical(`${node} has a full disk. Free some space`),
     log.disk === 'hangs' && critical(`${node} has a disk that does not answer`),
-    log.storage?.state === 'low' &&
+    log.room?.state === 'low' &&
       critical(`${node} is down to its disk reserve. Delete keys, or free some space`),
-    log.storage?.state === 'failing' &&
+    log.room?.state === 'failing' &&
       critical(`${node} takes no writes: its log is full, and snapshots fail`),
     isTight && warning(`${node} has less free disk space than its log and snapshot take`),
     log.isFull && warning(`${node} slows writes down until a snapshot makes room in its log`),

@@ -107,7 +107,7 @@ export interface LogStatus {
   /** Of the log's file system; null: unknown. */
   readonly space: { readonly free: number; readonly total: number } | null;
   /** Absent from older nodes. */
-  readonly storage?: {
+  readonly room?: {
     /** `low`: at the disk reserve. `failing`: the log is full, and snapshots fail. */
     readonly state: 'ok' | 'low' | 'failing';
     /** The writes that this node, as leader, refuses because members are in such a state. */

@@ -64,8 +64,8 @@ export const FRAME_HOLDINGS = 32;
 export const FRAME_FETCH = 33;
 /** First and last of the records in the body. */
 export const FRAME_FETCHED = 34;
-/** To builds above level 2: the sender's `StorageReport`. */
-export const FRAME_STORAGE = 35;
+/** To builds above level 2: the sender's `SpaceReport`. */
+export const FRAME_SPACE = 35;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

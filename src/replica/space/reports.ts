@@ -1,17 +1,17 @@
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { NodeId } from '../../base/ids.ts';
-import { FRAME_STORAGE, numbersFrame, readNumbers } from '../links/frame.ts';
+import { FRAME_SPACE, numbersFrame, readNumbers } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
-import type { StorageState } from './verdict.ts';
+import type { SpaceState } from './verdict.ts';
 
 /** In the order of their numbers in a frame. */
-const STATES: readonly StorageState[] = ['ample', 'tight', 'low', 'failing'];
+const STATES: readonly SpaceState[] = ['ample', 'tight', 'low', 'failing'];
 /** Milliseconds between two reports, and for which one counts. */
 const REPORT_INTERVAL = 100;
 const REPORT_LIFETIME = 3000;
 
-export interface StorageReport {
-  readonly state: StorageState;
+export interface SpaceReport {
+  readonly state: SpaceState;
   /** What the free space allows for the sender's log, and for one entry. */
   readonly limit: number;
   readonly largestEntry: number;
@@ -20,9 +20,9 @@ export interface StorageReport {
 }
 
 /** What members tell each other about their storage. One with plenty of room says nothing. */
-export class StorageReports {
+export class SpaceReports {
   readonly #peers: Pick<Peers, 'all'>;
-  readonly #heard: Map<NodeId, { readonly report: StorageReport; readonly at: number }> = new Map();
+  readonly #heard: Map<NodeId, { readonly report: SpaceReport; readonly at: number }> = new Map();
   #told = { news: '', at: 0 };
 
   constructor(peers: Pick<Peers, 'all'>) {
@@ -33,7 +33,7 @@ export class StorageReports {
     return this.#heard.size === 0;
   }
 
-  of(id: NodeId): StorageReport | undefined {
+  of(id: NodeId): SpaceReport | undefined {
     return this.#heard.get(id)?.report;
   }
 
@@ -49,7 +49,7 @@ export class StorageReports {
   }
 
   /** Called periodically with this node's report, if it has one. */
-  exchange(own: StorageReport | null, now: number): void {
+  exchange(own: SpaceReport | null, now: number): void {
     for (const [id, { at }] of this.#heard) if (now > at + REPORT_LIFETIME) this.#heard.delete(id);
     const news = own === null ? '' : `${own.state} ${own.excused}`;
     if (news === this.#told.news && (own === null || now < this.#told.at + REPORT_INTERVAL)) return;
@@ -57,7 +57,7 @@ export class StorageReports {
     const numbers =
       own === null ? [] : [STATES.indexOf(own.state), own.limit, own.largestEntry, ...own.excused];
     const finite = numbers.map((number) => Math.min(number, Number.MAX_SAFE_INTEGER));
-    const frame = numbersFrame(FRAME_STORAGE, finite);
+    const frame = numbersFrame(FRAME_SPACE, finite);
     for (const link of this.#peers.all()) {
       // Older builds close the link on a frame that they do not know.
       if (link.level <= SECOND_LEVEL) continue;

@@ -5,8 +5,8 @@ import type { Peers } from '../links/peers.ts';
 import type { ReplicaEvents, ReplicaSettings } from '../replica-setup.ts';
 import { logLimit } from '../snapshot/bound/log-bound.ts';
 import { Relief, type ReliefSetup } from './relief.ts';
-import { StorageReports } from './reports.ts';
-import { isShort, ofMajority, type StorageState, type Verdict, verdictOf } from './verdict.ts';
+import { SpaceReports } from './reports.ts';
+import { isShort, ofMajority, type SpaceState, type Verdict, verdictOf } from './verdict.ts';
 
 /** Milliseconds between two lines in the log: a node at the edge of its reserve crosses it often. */
 const TELL_INTERVAL = 5000;
@@ -25,10 +25,10 @@ export interface ShortageSetup extends ReliefSetup {
  */
 export class Shortage {
   readonly #setup: ShortageSetup;
-  readonly reports: StorageReports;
+  readonly reports: SpaceReports;
   readonly #relief: Relief;
   #told = { news: '', at: Number.NEGATIVE_INFINITY };
-  state: StorageState = 'ample';
+  state: SpaceState = 'ample';
   /** Always `none` on a follower. */
   verdict: Verdict = 'none';
   /** A node that could take the writes which this leader refuses; 0: none. */
@@ -40,7 +40,7 @@ export class Shortage {
   constructor(setup: ShortageSetup) {
     this.#setup = setup;
     this.#relief = new Relief(setup);
-    this.reports = new StorageReports(setup.peers);
+    this.reports = new SpaceReports(setup.peers);
   }
 
   /** Called periodically. `isStuck`: this node's log takes nothing at the moment. */
@@ -71,7 +71,7 @@ export class Shortage {
     return ids.filter((id) => this.reports.of(id)?.state === state);
   }
 
-  #ownState(isStuck: boolean): StorageState {
+  #ownState(isStuck: boolean): SpaceState {
     const { snapshots, settings } = this.#setup;
     const { level } = snapshots.reserve.budget;
     // Deletions must pass even if snapshots fail: they may be what lets the next one fit.
@@ -101,7 +101,7 @@ export class Shortage {
     return NOBODY;
   }
 
-  #stateOf({ id, connected, lastContact }: Progress): StorageState | null {
+  #stateOf({ id, connected, lastContact }: Progress): SpaceState | null {
     const { raft, settings } = this.#setup;
     if (!connected || raft.now - lastContact > settings.raftElectionTimeout) return null;
     return this.reports.of(id)?.state ?? 'ample';

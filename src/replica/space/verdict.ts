@@ -1,13 +1,13 @@
 import type { SpaceLevel } from './budget.ts';
 
 /** `failing`: its log is at the bound, and its snapshots fail although there is space. */
-export type StorageState = SpaceLevel | 'failing';
+export type SpaceState = SpaceLevel | 'failing';
 
 /** What a leader refuses. `low`: commands that add data. `failing`: all writes. */
 export type Verdict = 'none' | 'low' | 'failing';
 
 /** Whether a node in this state must not store more data. */
-export function isShort(state: StorageState | null): state is 'low' | 'failing' {
+export function isShort(state: SpaceState | null): state is 'low' | 'failing' {
   return state === 'low' || state === 'failing';
 }
 
@@ -16,8 +16,8 @@ export function isShort(state: StorageState | null): state is 'low' | 'failing' 
  * short nodes only if a majority has ample space. Equal volumes fill together, and a node that was left
  * behind just before would have no room for the snapshot that it then needs.
  */
-export function verdictOf(voters: readonly (StorageState | null)[]): Verdict {
-  const isMajority = (...states: (StorageState | null)[]): boolean =>
+export function verdictOf(voters: readonly (SpaceState | null)[]): Verdict {
+  const isMajority = (...states: (SpaceState | null)[]): boolean =>
     2 * voters.filter((state) => states.includes(state)).length > voters.length;
   if (voters.includes('failing') && !isMajority('ample', 'tight', 'low')) return 'failing';
   return voters.includes('low') && !isMajority('ample') ? 'low' : 'none';

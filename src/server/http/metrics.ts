@@ -110,7 +110,7 @@ function storage({ log, snapshot }: NodeStatus): MetricFamily[] {
   const disk = states('state', ['ok', 'full', 'hangs'], log.disk);
   const checksum = states('state', ['ok', 'unchecked', 'disputed', 'diverged'], log.checksum);
   const { durationSeconds, received } = snapshot;
-  const { state = 'ok', refuses = 'none', reserveBytes = 0 } = log.storage ?? {};
+  const { state = 'ok', refuses = 'none', reserveBytes = 0 } = log.room ?? {};
   const room = states('state', ['ok', 'low', 'failing'], state);
   const refused = states('writes', ['none', 'adding', 'all'], refuses);
   return [
@@ -118,8 +118,8 @@ function storage({ log, snapshot }: NodeStatus): MetricFamily[] {
     gauge('balsa_disk_free_bytes', "Free space on the log's disk.", log.space?.free ?? null),
     gauge('balsa_disk_size_bytes', "Size of the log's disk.", log.space?.total ?? null),
     gauge('balsa_disk_reserve_bytes', 'Space kept for deletions and snapshots.', reserveBytes),
-    gauge('balsa_storage_state', 'Whether the node can store more data.', room),
-    gauge('balsa_storage_refuses', 'On the leader: writes refused for lack of storage.', refused),
+    gauge('balsa_space_state', 'Whether the node can store more data.', room),
+    gauge('balsa_space_refuses', 'On the leader: writes refused for lack of storage.', refused),
     gauge('balsa_log_entries', 'Entries that are in no snapshot.', log.entries),
     gauge('balsa_log_size_bytes', 'Size of the log file.', log.bytes),
     gauge('balsa_log_max_size_bytes', 'The raft.log-max-file-size setting.', log.compactAtBytes),

@@ -83,7 +83,7 @@ export function diskSpace({ settings, world }: StatusSource): LogStatus['space']
 
 const REFUSED = { none: 'none', low: 'adding', failing: 'all' } as const;
 
-function storageStatus({ node }: StatusSource): NonNullable<LogStatus['storage']> {
+function roomStatus({ node }: StatusSource): NonNullable<LogStatus['room']> {
   const { state = 'ample', verdict = 'none' } = node.member?.space.shortage ?? {};
   const reserve = node.member?.snapshots.reserve;
   return {
@@ -110,7 +110,7 @@ export function logStatus(source: StatusSource): LogStatus {
     durability: settings.raftLogFilename === '' ? 'memory' : onDisk,
     disk: replica?.space.status ?? 'ok',
     space: diskSpace(source),
-    storage: storageStatus(source),
+    room: roomStatus(source),
     clockSkewMs: replica?.clock.skew ?? 0,
     checksum: replica?.divergence.status ?? 'unchecked',
     verifiedIndex: replica?.divergence.verifiedIndex ?? 0,

@@ -71,7 +71,7 @@ async function runsOut(node: Node, leader: Node): Promise<boolean> {
   const deadline = performance.now() + RUNS_OUT_WITHIN;
   while (performance.now() < deadline) {
     const info = await infoOf(node, 'raft_log').catch((): Fields => ({}));
-    if (info['raft_log_status'] === 'full' || info['raft_storage_status'] === 'low') return true;
+    if (info['raft_log_status'] === 'full' || info['raft_space_status'] === 'low') return true;
     await leader.call(...LARGE_WRITE).catch(() => null);
     await sleep(REFILL);
   }

@@ -42,7 +42,7 @@ export const volumeFaults: readonly Fault[] = [
       await Promise.allSettled(small.map(shrink));
       for (const until = performance.now() + LOW_WITHIN_MS; performance.now() < until; ) {
         const states = await Promise.all(small.map(storageOf));
-        if (states.some((info) => info['raft_storage_status'] === 'low'))
+        if (states.some((info) => info['raft_space_status'] === 'low'))
           return { detail: namesOf(small), end };
         await call('RPUSH', 'filler', randomBytes(VALUE_BYTES).toString('base64'));
         await sleep(POLL_MS);

@@ -2,15 +2,15 @@ import t from 'tap';
 import { asNodeId } from '../../../src/base/ids.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { FRAME_HEAD_BYTES } from '../../../src/replica/links/frame.ts';
-import { type StorageReport, StorageReports } from '../../../src/replica/space/reports.ts';
+import { type SpaceReport, SpaceReports } from '../../../src/replica/space/reports.ts';
 
 const PEER = asNodeId(2);
-const LOW: StorageReport = { state: 'low', limit: 5, largestEntry: 7, excused: [3] };
+const LOW: SpaceReport = { state: 'low', limit: 5, largestEntry: 7, excused: [3] };
 
-function linked(level: number): { reports: StorageReports; sent: Buffer[] } {
+function linked(level: number): { reports: SpaceReports; sent: Buffer[] } {
   const sent: Buffer[] = [];
   const send = ([frame]: Buffer[]) => sent.push(frame.subarray(FRAME_HEAD_BYTES));
-  return { reports: new StorageReports({ all: () => [{ level, send, flush() {} }] }), sent };
+  return { reports: new SpaceReports({ all: () => [{ level, send, flush() {} }] }), sent };
 }
 
 t.test('a report counts until it is withdrawn or old', async (t) => {

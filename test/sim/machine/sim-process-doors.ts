@@ -49,7 +49,7 @@ export function worldOf(process: SimProcess, doors: ProcessDoors): World {
     snapshots: doors.snapshots,
     directory: emptyDirectory(process),
     scripts: sharedScripts,
-    process: Object.assign(new SimProcessFacts(process, doors), bootId: doors.bootId ),
+    process: Object.assign(new SimProcessFacts(process, doors), { bootId: doors.bootId }),
   };
 }
 

@@ -67,7 +67,7 @@ for (const [name, commands] of Object.entries(FREEING)) {
     const { keys, last } = fill(cluster);
     t.equal(last, DISK_LOW.text);
     t.ok(keys.length * VALUE.length > 0.5 * SMALL, `${keys.length} keys`);
-    t.match(ask(cluster, 'INFO', 'raft'), /storage_status:low\r\nraft_storage_refuses:adding/);
+    t.match(ask(cluster, 'INFO', 'raft'), /space_status:low\r\nraft_space_refuses:adding/);
     const replies = commands(keys.slice(0, 30)).map((words) => ask(cluster, ...words));
     t.match(replies.join(''), /^(OK|\d+)$/);
     t.ok(recovers(cluster));
