@@ -82,7 +82,7 @@ export class Repair {
     const { snapshots } = this.#setup;
     const { checkpoints } = snapshots;
     if (this.#preparing.has(by) && !checkpoints.isFailing) this.#promise(by);
-    if (this.#preparing.has(by) || snapshots.senders.has(by)) return;
+    if (this.#preparing.has(by) || snapshots.senders.has(by) || checkpoints.isBackingOff) return;
     const send = (): void => {
       this.#preparing.delete(by);
       this.#send(by);

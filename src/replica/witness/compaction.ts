@@ -22,6 +22,8 @@ interface CompactionSetup {
 export class WitnessCompaction {
   readonly #setup: CompactionSetup;
   #lookAt = 0;
+  /** The snapshot at the last look. Appends may be waiting for a new one, so it is used at once. */
+  #seen: LogIndex = NO_INDEX;
   /** The snapshot up to which the log was last compacted. */
   #compacted: LogIndex = NO_INDEX;
 
@@ -35,12 +37,13 @@ export class WitnessCompaction {
     const { checkpoints, disk } = snapshots;
     if (snapshots.isInstalling || checkpoints.isBusy) return;
     checkpoints.mendStore();
-    if (now < this.#lookAt || checkpoints.isBusy) return;
+    const index = disk.stored?.meta.index ?? NO_INDEX;
+    if ((now < this.#lookAt && index === this.#seen) || checkpoints.isBusy) return;
+    this.#seen = index;
     this.#lookAt = now + LOOK_INTERVAL;
     if (!store.log.isInPlace) store.reportDamage(`${store.log.path} was deleted or replaced`);
     if (disk.isLost || !disk.isInPlace) disk.reportDamage(`${disk.path} was deleted or replaced`);
     if (store.isDamaged || disk.damage !== null) return;
-    const index = disk.stored?.meta.index ?? NO_INDEX;
     if (index > this.#compacted) {
       checkpoints.cut(index, (failure) => {
         if (failure === null) this.#compacted = index;

@@ -53,8 +53,9 @@ export class NodeFacts implements GateFacts {
       cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
       applied: () => server.node.replica?.applied ?? 0,
       save: () => {
-        if (!server.settings.raftSnapshotDisable)
-          server.node.replica?.snapshots.checkpoints.ask('snapshot', () => {});
+        const checkpoints = server.node.replica?.snapshots.checkpoints;
+        if (!server.settings.raftSnapshotDisable && checkpoints?.isBackingOff === false)
+          checkpoints.ask('snapshot');
       },
     });
   }

@@ -245,10 +245,11 @@ t.test('a witness without a login of its own does not join a cluster that has on
 });
 
 t.test(
-  "writes go on while the leader's snapshots fail, and the log shrinks afterwards",
+  "writes may go on while the leader's snapshots fail, and the log shrinks afterwards",
   async (t) => {
     const { cluster, a, b, w } = group(30, ['--raft.log-max-file-size', '1000000']);
     b.crash('kill');
+    said(cluster, a, 'CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'no');
     said(cluster, a, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
     const client = cluster.client([a.address]);
     const write = (count: number): void => {

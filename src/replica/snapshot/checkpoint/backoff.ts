@@ -18,6 +18,7 @@ export class Backoff {
   }
 
   succeeded(): void {
+    this.#failedAt = Number.NEGATIVE_INFINITY;
     this.#delay = 0;
   }
 

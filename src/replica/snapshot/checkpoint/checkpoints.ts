@@ -98,6 +98,11 @@ export class Checkpoints {
     return this.#setup.bound.hasGivenUp && this.isFailing && !this.isBlocked;
   }
 
+  /** After a failure, only an operator should ask for the next attempt this early. */
+  get isBackingOff(): boolean {
+    return !this.#backoff.isOver(this.#setup.raft.now, this.#setup.bound.urgency === 'all');
+  }
+
   /** Whether a caller waits for a checkpoint, running or still to come. */
   get isAwaited(): boolean {
     return this.#requests.any;
@@ -165,7 +170,7 @@ export class Checkpoints {
    * running.
    */
   turn(): void {
-    const { keyspace, raft, disk, bound } = this.#setup;
+    const { keyspace, raft, disk } = this.#setup;
     this.#lookForLoss(disk.damage === null || disk.isLost ? LOOK_MS : 0);
     this.#shrinkage.observe(keyspace.bytes, raft.now);
     const running = this.#running;
@@ -177,7 +182,7 @@ export class Checkpoints {
     this.#keeper.mend();
     // What they wanted may have come with another node's snapshot.
     if (this.#requests.any && this.#isSaved) this.#requests.answer(null);
-    const isWanted = this.#requests.any || this.#backoff.isOver(raft.now, bound.urgency === 'all');
+    const isWanted = this.#requests.any || !this.isBackingOff;
     if (!isWanted) return;
     const reason = this.#requests.any ? 'asked' : this.#due();
     if (disk.isLost) this.#begin('lost');

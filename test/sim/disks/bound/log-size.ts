@@ -19,6 +19,9 @@ export function logBytes(node: SimNode): number {
   return bytes;
 }
 
+/** A witness's smaller snapshot lowers its limit once the log is compacted up to it. */
+const snapshotSizes: WeakMap<object, number> = new WeakMap();
+
 /** How a node's log breaks the bound of docs/persistence.md; null: it does not. */
 export function logExcess(node: SimNode, largestEntry = 0): string | null {
   const member = node.machine.running ? (node.server?.node.member ?? null) : null;
@@ -26,7 +29,10 @@ export function logExcess(node: SimNode, largestEntry = 0): string | null {
   const { raftLogMaxFileSize, raftSnapshotDisable } = member.settings;
   if (raftLogMaxFileSize === 0 || raftSnapshotDisable) return null;
   const snapshot = member.isWitness ? member.snapshots.disk.stored?.meta.facts.totals.bytes : 0;
-  const limit = Math.max(raftLogMaxFileSize, LEAST_LIMIT, snapshot ?? 0);
+  const earlier = member.snapshots.checkpoints.isBusy ? snapshotSizes.get(member) : 0;
+  const size = Math.max(snapshot ?? 0, earlier ?? 0);
+  snapshotSizes.set(member, size);
+  const limit = Math.max(raftLogMaxFileSize, LEAST_LIMIT, size);
   const bytes = logBytes(node);
   if (bytes <= 2 * limit + (largestEntry > limit / 16 ? 2 * largestEntry : 0)) return null;
   return `${node.machine.name}: the log has ${bytes} bytes, with a limit of ${limit}`;
