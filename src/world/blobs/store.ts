@@ -104,17 +104,18 @@ export class BlobStore implements SnapshotStore {
     this.#use();
     const { usage } = this.#setup;
     const left = range.isThorough === true ? GARBAGE_LEFT_IF_THOROUGH : GARBAGE_LEFT;
-    const candidates = [...usage.files.values()]
-      .filter(({ live, size }) => live < size)
-      .sort((a, b) => b.live / b.size - a.live / a.size);
+    const tried = new Set<BlobFile>();
+    // Writes may make garbage for ever.
+    let steps = usage.files.size;
     const compact = (file: BlobFile, end: Done): void =>
       this.#compact(file, end, () => {
         // The other files need even more room. The store stays usable, so that deletions can make some.
-        candidates.length = 0;
+        steps = 0;
         end(null);
       });
     const step: Done = (error) => {
-      const file = candidates.pop();
+      const file = steps-- > 0 ? usage.emptiest(tried) : undefined;
+      if (file !== undefined) tried.add(file);
       this.#copied = this.#copied.filter((copied) => usage.awaitsRemoval(copied));
       const helps =
         usage.garbage > left * usage.liveBytes && this.#copied.length < MAX_PINNED_COPIES;

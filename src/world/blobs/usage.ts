@@ -49,6 +49,18 @@ export class BlobUsage {
     return this.bytes - this.#deadBytes - this.liveBytes;
   }
 
+  /** The file with the largest share of garbage, if any has some. */
+  emptiest(except: ReadonlySet<BlobFile>): BlobFile | undefined {
+    let found: BlobFile | undefined;
+    let least = 1;
+    for (const file of this.#files.values()) {
+      if (file.live >= least * file.size || except.has(file)) continue;
+      found = file;
+      least = file.live / file.size;
+    }
+    return found;
+  }
+
   create(): BlobFile {
     return this.#add(this.#nextFile, false);
   }

@@ -259,3 +259,15 @@ t.test('a store is not in place once a blob file is deleted', async (t) => {
   at.disk.remove(FIRST_FILE);
   t.notOk(store.isInPlace());
 });
+
+t.test('a compaction also takes files that are emptied while it runs', async (t) => {
+  const at = scene();
+  const store = await open(at);
+  await write(at, store, large('abcdefgh'));
+  await write(at, store, without('a'));
+  let isOver = false;
+  store.reclaim({ ...EVERYTHING, isThorough: true }, () => (isOver = true));
+  await write(at, store, without('efg'));
+  await at.wait(() => isOver);
+  t.equal(blobBytes(at), 4 * VALUE);
+});
