@@ -6,7 +6,11 @@ import { BALLAST_STEP, Ballast } from './ballast.ts';
 import { type DiskBudget, diskBudget, MARGIN, NO_BUDGET } from './budget.ts';
 
 // These are shares of the reserve.
-const MOST_BALLAST = 1 / 2;
+const MOST_BALLAST = 2 / 3;
+/** Kept for a store that has filled the disk: it must write its log out before it deletes anything. */
+const BALLAST_FOR_REOPENING = 1 / 7;
+/** A loss of so much within `CALM_MS`, other than to this node, shows that the volume is being filled. */
+const DRAIN = 1 / 8;
 /** What the store should find free besides a snapshot: it compacts by copying. */
 const WORKING_ROOM = 3 / 4;
 /** Entries up to this size are covered by the reserve. */
@@ -14,6 +18,7 @@ const SMALL_ENTRY = 1 / 16;
 
 /** The ballast that only the log gets, so that deletions can be stored after a snapshot has failed. */
 const BALLAST_FOR_LOG = BALLAST_STEP;
+const CALM_MS = 1000;
 /** Milliseconds after the ballast was needed until it grows again. */
 const REST_MS = 5000;
 /** Milliseconds for which a refused snapshot counts as needed. Its sender repeats the offer sooner. */
@@ -46,6 +51,9 @@ export class DiskReserve {
   readonly ballast: Ballast;
   #reading: object | null = null;
   #growAt = 0;
+  /** What was available or in the log a moment ago. */
+  #earlier = { bytes: 0, at: 0 };
+  #drainsUntil = 0;
   /** Another node's snapshot for which there was no room. */
   #refused = { bytes: 0, until: 0 };
   /** Bytes that are free or ballast. */
@@ -87,9 +95,22 @@ export class DiskReserve {
     };
     this.budget = diskBudget(use, settings.raftDiskReserve, this.budget.level);
     const isAtWork = running !== null || this.#setup.isCompacting();
+    this.#watchDrain(now, isAtWork);
     if (store.log.full !== null) this.#release(store.log.waitingBytes + BALLAST_STEP, 0);
     else if (now >= this.#growAt && (!isAtWork || this.budget.level === 'ample'))
       this.#keepBallast(now);
+  }
+
+  #watchDrain(now: number, isAtWork: boolean): void {
+    const bytes = this.available + this.#setup.store.log.bytes;
+    const drains = !isAtWork && this.#earlier.bytes - bytes > this.budget.reserve * DRAIN;
+    if (drains) this.#drainsUntil = now + CALM_MS;
+    if (drains || isAtWork || now > this.#earlier.at + CALM_MS) this.#earlier = { bytes, at: now };
+  }
+
+  /** Another program is filling the volume, and would take the ballast too. Snapshots wait for its end. */
+  get isDraining(): boolean {
+    return this.budget.level !== 'ample' && this.#setup.world.clock.monotonic() < this.#drainsUntil;
   }
 
   #turnOff(): void {
@@ -107,7 +128,8 @@ export class DiskReserve {
     const files = store.log.bytes + (disk.stored?.meta.facts.totals.bytes ?? 0);
     const most = reserve * MOST_BALLAST;
     ballast.shrinkTo(most);
-    const wanted = Math.min(most, 2 * (files + BALLAST_STEP), available - 2 * MARGIN * reserve);
+    const spare = Math.max(available / 2, available - 2 * MARGIN * reserve);
+    const wanted = Math.min(most, 2 * (files + BALLAST_STEP), spare);
     if (ballast.bytes + BALLAST_STEP <= wanted && !ballast.grow()) this.#growAt = now + REST_MS;
   }
 
@@ -122,8 +144,16 @@ export class DiskReserve {
   provide(bytes: number): boolean {
     const { reserve } = this.budget;
     if (bytes + Math.min(bytes, reserve * MARGIN) > this.available) return false;
-    this.#release(bytes + reserve * WORKING_ROOM, BALLAST_FOR_LOG);
+    const kept = Math.min(reserve * BALLAST_FOR_REOPENING, (this.available - bytes) / 2);
+    if (bytes > 0 || !this.isDraining)
+      this.#release(bytes + reserve * WORKING_ROOM, Math.max(kept, BALLAST_FOR_LOG));
     return true;
+  }
+
+  /** The store cannot be opened, perhaps for lack of space. */
+  provideForReopening(): void {
+    if (!this.isDraining)
+      this.#release(2 * this.budget.reserve * BALLAST_FOR_REOPENING, BALLAST_FOR_LOG);
   }
 
   /** The same for another node's snapshot, which is stored beside this node's own. */

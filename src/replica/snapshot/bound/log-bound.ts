@@ -133,8 +133,6 @@ export class LogBound {
    */
   failed(): void {
     this.hasGivenUp ||= this.urgency === 'all';
-    // Even reopening the store takes space.
-    this.#setup.reserve.provide(0);
   }
 
   /** Whether this node leads, and must not append what can wait. */

@@ -253,7 +253,7 @@ export class Checkpoints {
   #begin(reason: CheckpointReason): boolean {
     const { world, disk, raft, keyspace, settings, reserve, bound } = this.#setup;
     this.#keeper.renew();
-    if (!this.#keeper.isReady) return false;
+    if (!this.#keeper.isReady || reserve.isDraining) return false;
     const index = this.#setup.applied();
     this.#seen = index;
     const term = raft.termAt(index);
@@ -392,6 +392,7 @@ export class Checkpoints {
         this.#failed(running, this.#setup.disk.damage, true);
       } else if (failed !== null) {
         this.#isUnusable = true;
+        this.#setup.reserve.provideForReopening();
         this.#setup.bound.failed();
         this.#retry?.cancel();
         this.#retry = this.#setup.world.timers.after(RETRY_MS, () =>
@@ -467,6 +468,7 @@ export class Checkpoints {
    */
   #unusable(why: string): void {
     this.#isUnusable = true;
+    this.#setup.reserve.provideForReopening();
     this.#setup.bound.failed();
     this.#backoff.postponed(this.#setup.world.clock.monotonic());
     this.#requests.answer(`the snapshot store cannot be used: ${why}`);
