@@ -283,7 +283,7 @@ export const RAFT_PARAMETERS: {
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
-    text: 'Disk space kept for deletions and snapshots, at most a third of the volume. Commands that add data are refused when no more is free; 0 ignores the free space.',
+    text: 'Disk space kept for deletions and snapshots, at most 40 % of the volume. Commands that add data are refused when no more is free; 0 ignores the free space.',
   },
   raftSnapshotMaxDirty: {
     name: 'raft.snapshot-max-dirty',

@@ -1,5 +1,5 @@
 /** The reserve takes at most this share of a volume. */
-const MOST_OF_VOLUME = 1 / 3;
+const MOST_OF_VOLUME = 0.4;
 /** The log's share of the room. The rest is for its overshoot, a snapshot and what that replaces. */
 const LOG_SHARE = 1 / 4;
 const LEAST_LIMIT: number = 64 * 1024;

@@ -80,4 +80,9 @@ export const SETTINGS: readonly Setting[] = [
       return { 'raft.max-feature-level': isPlain && random.chance(0.6) ? '1' : '2' };
     },
   },
+  {
+    // These volumes are a twentieth of the least size in the manual, and an append must fit their reserve.
+    chance: ({ features }) => (features.includes('small-volumes') ? 1 : 0),
+    draw: () => ({ 'raft.append-req-max-size': '100000' }),
+  },
 ];

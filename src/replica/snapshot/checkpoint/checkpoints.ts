@@ -370,7 +370,7 @@ export class Checkpoints {
     this.#setup.disk.isLost = false;
     this.#hasStartedOver = false;
     this.#isUnusable = false;
-    this.#keeper.discard(superseded, running.writing.replacedBytes);
+    this.#keeper.discard(superseded, running.writing.replacedBytes, running.writer.bytes);
     if (running.isShrunk) this.whenTidy(this.#setup.shrunk);
     const usual = running.reason === 'new keys' ? 'if-long' : 'most';
     const how = this.#requests.wantCut ? 'all' : usual;

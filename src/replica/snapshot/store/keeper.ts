@@ -169,7 +169,7 @@ export class StoreKeeper {
 
   /** Records that a failed snapshot may have left. */
   leave(places: readonly RecordPlace[], bytes = 0): void {
-    this.#reclaimer.deleted(bytes);
+    this.#reclaimer.deleted(bytes, bytes);
     const { generation } = this.#setup.disk;
     for (const place of places) this.#leftovers.push({ generation, place });
   }
@@ -181,8 +181,8 @@ export class StoreKeeper {
   }
 
   /** Records that no snapshot needs: they are deleted bit by bit. */
-  discard(places: Iterable<RecordPlace>, bytes = 0): void {
-    this.#reclaimer.deleted(bytes);
+  discard(places: Iterable<RecordPlace>, bytes = 0, written = 0): void {
+    this.#reclaimer.deleted(bytes, written);
     const { generation } = this.#setup.disk;
     this.#superseded.push({ generation, places: places[Symbol.iterator](), batch: [] });
     this.#reclaimer.measure();

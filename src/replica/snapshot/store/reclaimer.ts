@@ -56,8 +56,8 @@ export class StoreReclaimer {
   #setback: Setback | null = null;
   /** Bytes of records deleted since the last compaction. Compression hides them in the store's size. */
   #deleted = 0;
-  /** The store's size after that compaction, or when it last had little garbage. */
-  #compactedSize = 0;
+  /** Bytes of the records written in their place. */
+  #written = 0;
 
   constructor(setup: ReclaimerSetup) {
     this.#setup = setup;
@@ -67,7 +67,8 @@ export class StoreReclaimer {
     return this.#runningIn !== null && this.#runningIn === this.#setup.disk.store;
   }
 
-  deleted(bytes: number): void {
+  deleted(bytes: number, written: number): void {
+    this.#written += Math.min(bytes, written);
     this.#deleted += bytes;
     if (this.#deleted > this.#setup.reserve.budget.limit * WASTE_WHEN_LOW) this.#setback = null;
   }
@@ -85,9 +86,10 @@ export class StoreReclaimer {
 
   /** Not while a reader, such as a backup, keeps the old records: waiting would not help. */
   get isOverfull(): boolean {
-    // Deletions make garbage, but take no space, and so need not wait.
-    const hasGrown = this.#size.all - this.#compactedSize > this.#setup.reserve.budget.limit;
-    return (this.#isAbove(OVERFULL) || (hasGrown && this.#pressure > 1)) && this.#setback === null;
+    const { limit } = this.#setup.reserve.budget;
+    // Deleting large values makes garbage but takes no space, and so need not wait.
+    const isPressed = this.#written > limit / 2 && this.#pressure > 1 / 2;
+    return (this.#isAbove(OVERFULL) || isPressed) && this.#setback === null;
   }
 
   #isAbove(factor: number): boolean {
@@ -113,9 +115,7 @@ export class StoreReclaimer {
         logLimit(this.#setup.settings) / 2,
       ),
     };
-    if (this.isWasteful) return;
-    this.#setback = null;
-    this.#compactedSize = this.#size.all;
+    if (!this.isWasteful) this.#setback = null;
   }
 
   /**
@@ -143,13 +143,16 @@ export class StoreReclaimer {
     this.#runningIn = store;
     this.#setup.reserve.provide(0);
     const deleted = this.#deleted;
+    const written = this.#written;
     const isThorough = this.#pressure > 1 / 2 || this.#setup.reserve.budget.limit < MAX_SLACK;
     const range = { from: recordRange(0).from, to: recordRange(generation).to, isThorough };
     store.reclaim(range, (error) => {
       if (this.#runningIn !== store) return;
       this.#runningIn = null;
-      if (error === null) this.#deleted -= deleted;
-      this.#compactedSize = store.size({ isFresh: true });
+      if (error === null) {
+        this.#deleted -= deleted;
+        this.#written -= written;
+      }
       if (error === null && isWriting()) this.#size.all = 0;
       else this.measure();
       if (error !== null || (this.isWasteful && disk.stored === stored)) {

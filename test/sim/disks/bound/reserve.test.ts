@@ -8,7 +8,7 @@ import { askNode, diskCluster, leaderOf } from '../disk-fixture.ts';
 import { Flood } from './flood.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const SMALL = 3_000_000;
+const SMALL = 3_400_000;
 const VALUE = 'v'.repeat(30_000);
 
 /** One node for each capacity. */
@@ -66,7 +66,7 @@ for (const [name, commands] of Object.entries(FREEING)) {
     const cluster = onVolumes([SMALL]);
     const { keys, last } = fill(cluster);
     t.equal(last, DISK_LOW.text);
-    t.ok(keys.length * VALUE.length > 0.5 * SMALL, `${keys.length} keys`);
+    t.ok(keys.length * VALUE.length > 0.45 * SMALL, `${keys.length} keys`);
     t.match(ask(cluster, 'INFO', 'raft'), /space_status:low\r\nraft_space_refuses:adding/);
     const replies = commands(keys.slice(0, 30)).map((words) => ask(cluster, ...words));
     t.match(replies.join(''), /^(OK|\d+)$/);
