@@ -12,6 +12,8 @@ const ROOM = 4_500_000;
 const VALUE = 'v'.repeat(60_000);
 /** Keys before another program fills the volume: deleting them must free more than the reserve. */
 const SOME_KEYS = 35;
+/** The manual promises nothing against another program until the ballast has grown back. */
+const BALLAST_WITHIN = 7000;
 const FREED_WITHIN = 20_000;
 /** Other faults, which may keep a deletion from freeing space. */
 const OBSTACLES: readonly Condition[] = [
@@ -63,7 +65,7 @@ async function fillAndFree(
     keys.push(key);
     error = await ask('SET', key, VALUE, 'PX', String(3 * FREED_WITHIN));
   }
-  await run.hold(1000);
+  await run.hold(isForeign ? BALLAST_WITHIN : 1000);
   if (isForeign && error === '' && !run.isCalming) {
     run.say('another program fills the volumes');
     for (const { machine } of nodes) machine.disk.volume.fill();
