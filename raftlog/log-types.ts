@@ -30,7 +30,7 @@ export interface LogOptions {
    * For users who know from elsewhere what was durable. Asked before a tail is cut off; an answer other
    * than null makes `openLog` fail with `RAFTLOG_CORRUPT`.
    */
-  readonly lacks?: (end: LogEnd & Pick<Recovered, 'clusterId' | 'nodeId'>) => string | null;
+  readonly lacks?: (end: LogEnd & FileHeader, isTorn: boolean) => string | null;
 }
 
 /** Where the readable part of a log ends. */

@@ -101,7 +101,7 @@ export function openLog(options: LogOptions): Log {
     if (index === null || scan === null || header === null) {
       throw new RaftLogError('RAFTLOG_ABSENT', 'no such log', { file: path });
     }
-    const loss = options.lacks?.(endOfLog(header, scan)) ?? null;
+    const loss = options.lacks?.(endOfLog(header, scan), found.row.verdict === 'cut') ?? null;
     if (loss !== null) throw new RaftLogError('RAFTLOG_CORRUPT', loss, { file: path });
     const { file, start, end } = segments.last;
     const attested = (index.facts?.durableBytes ?? 0) - start;

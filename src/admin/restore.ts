@@ -8,6 +8,8 @@ import { quoteWord, toByteString } from '../config/words.ts';
 import { nodeIdFromRandom } from '../raft/raft.ts';
 import { newSecret } from '../replica/links/handshake.ts';
 import { SEGMENTS_LEVEL } from '../replica/log-version.ts';
+import { DamagedFiles } from '../replica/repair/damaged-files.ts';
+import { markPath } from '../replica/repair/mark.ts';
 import type { StoredMeta } from '../replica/snapshot/store/meta.ts';
 import { randomDigits } from '../world/random-digits.ts';
 import type { Address, Files, Random } from '../world/world.ts';
@@ -311,9 +313,11 @@ class Restoring {
 
 /** Gives a finished log its name, which makes its folder that of a node. */
 export function publishLog(files: Files, building: string, path: string): void {
-  // It was about the folder's former node, and would keep the new one from serving.
+  // These were about the folder's former node, and would keep the new one from serving.
   const quarantine = `${path}.quarantined`;
   if (files.exists(quarantine)) files.remove(quarantine);
+  new DamagedFiles(files, path).archive('bak');
+  if (files.exists(markPath(path))) files.remove(markPath(path));
   moveLog(files, building, path);
 }
 

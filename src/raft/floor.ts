@@ -22,6 +22,10 @@ export function reaches(end: Position, other: Position): boolean {
   return end.term > other.term || (end.term === other.term && end.index >= other.index);
 }
 
+export function highest(positions: readonly (Position | null)[]): Position | null {
+  return positions.reduce((a, b) => (a === null || (b !== null && reaches(b, a)) ? b : a), null);
+}
+
 /** Whether a candidate's log has all that this node has, or had (D2). */
 export function isElectable(raft: RaftState, index: LogIndex, term: Term): boolean {
   const { log, floor } = raft;

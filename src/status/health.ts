@@ -197,6 +197,8 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
   return [warning(`Writes are refused while the cluster follows ${source}${link}`)];
 }
 
+export const STALLED_REPAIR = 'has lost entries, and reaches no copy of them. Start all members';
+
 function stateProblems({ address, state, role }: NodeView): Problem[] {
   if (state === 'down') return [warning(`Node ${address} is down or unreachable`)];
   if (state === 'loading') return [warning(`Node ${address} is loading its dataset`)];
@@ -225,8 +227,7 @@ function nodeProblems({ time, server, log, memory, snapshot }: NodeStatus): Prob
       critical(`${node} has a checksum that no majority confirms. Start any stopped voter`),
     log.checksum === 'diverged' && warning(`${node} has diverged, and is replacing its dataset`),
     log.storage?.state === 'repairing' && warning(`${node} is repairing damaged files`),
-    log.storage?.state === 'stalled' &&
-      critical(`${node} has lost entries, and reaches no copy of them. Start all members`),
+    log.storage?.state === 'stalled' && critical(`${node} ${STALLED_REPAIR}`),
     log.durability === 'no-fsync' &&
       warning(`${node} runs with raft.log-fsync no: a power failure can lose writes`),
     log.durability === 'memory' && warning(`${node} keeps its log in memory: a restart loses it`),

@@ -3,6 +3,7 @@ import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/state.ts';
+import { STALLED_REPAIR } from '../../status/health.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { AdminError } from '../tools.ts';
 import { addressOf, type Nodes, Starting, Unreachable } from './nodes.ts';
@@ -85,9 +86,11 @@ export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFact
 
 export async function askServer(nodes: Nodes, address: string): Promise<Server> {
   const facts = await slotFacts(nodes, address);
-  const { raft, server, databases } = facts.status;
+  const { raft, server, databases, log } = facts.status;
   if (raft.state !== 'up' && raft.state !== 'uninitialized')
-    throw new Starting(`${address} is ${raft.state}`);
+    throw new Starting(
+      `${address} ${log.storage?.state === 'stalled' ? STALLED_REPAIR : `is ${raft.state}`}`,
+    );
   return {
     ...facts,
     address,

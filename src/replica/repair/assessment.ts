@@ -8,7 +8,7 @@ import type { Position } from '../../raft/setup.ts';
 import { ENTRY_CONFIGURATION } from '../entry.ts';
 import { readConfiguration } from '../received.ts';
 import type { SnapshotMeta } from '../snapshot/store/meta.ts';
-import { isBehind, isExact, isSameNode, type Mark, type MarkIdentity } from './mark.ts';
+import { isBehind, isExact, isSameNode, MARK_LEVEL, type Mark, type MarkIdentity } from './mark.ts';
 import { furthest } from './plan.ts';
 
 export interface Remains {
@@ -47,7 +47,7 @@ export function assess(remains: Remains): Restart | string {
   const hasPeers = isResumed || mark?.hasPeers === true || members.length > 1;
   const hasEnd =
     isLogSound || salvage.damage === 'inside' || (isResumed && salvage.damage === 'none');
-  if (identity === null || (mark === null && !hasEnd))
+  if (identity === null || !(hasEnd || (mark !== null && isCurrent(mark, salvage))))
     return `This node cannot tell what it has acknowledged. ${hasPeers ? REJOIN : RESTORE}`;
   const { clusterId, nodeId, secret } = identity;
   if (snapshot !== null && snapshot.clusterId !== clusterId)
@@ -62,6 +62,11 @@ export function assess(remains: Remains): Restart | string {
   const levels = [mark?.contentVersion, header?.contentVersion, snapshot?.keyspace.level];
   const contentVersion = Math.max(...levels.map((level) => level ?? FIRST_LEVEL));
   return { clusterId, nodeId, secret, base, hardState, contentVersion, floor };
+}
+
+/** After a downgrade, an older release may have voted and stored entries that are now lost. */
+function isCurrent(mark: Mark, { traced }: Salvage): boolean {
+  return mark.contentVersion >= MARK_LEVEL || !mark.isClosed || traced.lastIndex === mark.index;
 }
 
 /** Where the log ended, or later. */

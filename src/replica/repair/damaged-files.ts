@@ -1,6 +1,6 @@
 import { logFiles } from '../../../raftlog/index.ts';
 import { asLogIndex, asTerm } from '../../base/ids.ts';
-import { reaches } from '../../raft/floor.ts';
+import { highest } from '../../raft/floor.ts';
 import type { Position } from '../../raft/setup.ts';
 import type { SnapshotStores } from '../../world/snapshot-store.ts';
 import type { Files } from '../../world/world.ts';
@@ -40,13 +40,10 @@ export class DamagedFiles {
 
   /** It is the name of an empty file, which no torn write and no flipped byte can change. */
   get floor(): Position | null {
-    let highest: Position | null = null;
-    for (const suffix of this.#suffixes(FLOOR)) {
-      const [, term, index] = suffix.split('-');
-      const floor = { index: asLogIndex(Number(index)), term: asTerm(Number(term)) };
-      if (highest === null || reaches(floor, highest)) highest = floor;
-    }
-    return highest;
+    const numbers = this.#suffixes(FLOOR).map((suffix) => suffix.split('-').map(Number));
+    return highest(
+      numbers.map(([, term = 0, index = 0]) => ({ index: asLogIndex(index), term: asTerm(term) })),
+    );
   }
 
   /** Leaves no log. The floor is durable first (SPEC, D1). */

@@ -4,6 +4,7 @@ import type { File, Files } from '../../world/world.ts';
 import { folderOf } from './damaged-files.ts';
 import {
   COPY_OFFSETS,
+  disabledMarkPath,
   encodeIdentity,
   encodeState,
   type Mark,
@@ -23,6 +24,7 @@ interface MarkFileSetup {
   readonly bootId: number;
   readonly settings: { readonly raftLogFsync: boolean };
   readonly hasPeers: () => boolean;
+  readonly floor: () => Mark['floor'];
   readonly warn: (text: string) => void;
 }
 
@@ -55,9 +57,20 @@ export class MarkFile {
     this.#base = log.base;
     const isSame = found?.index === index && found.term === term;
     const writtenInTerm = isSame ? found.writtenInTerm : hardState.term;
-    const flags = { isClosed: false, hasPeers: false, waitsForDisk: true };
+    const needsLogin = found?.needsLogin === true;
+    const flags = { isClosed: false, hasPeers: false, waitsForDisk: true, needsLogin, floor: null };
     this.#state = { contentVersion, hardState, index, term, writtenInTerm, bootId, ...flags };
     this.#open();
+  }
+
+  /** Whether clients had to log in when the users were last known. */
+  get needsLogin(): boolean {
+    return this.#state.needsLogin;
+  }
+  set needsLogin(on: boolean) {
+    if (on === this.#state.needsLogin) return;
+    this.#state.needsLogin = on;
+    this.#write(0);
   }
 
   /** The log is about to be given this term and vote. */
@@ -65,7 +78,7 @@ export class MarkFile {
     const { term, vote } = this.#state.hardState;
     if (hardState.term === term && hardState.vote === vote) return;
     this.#state.hardState = hardState;
-    this.#syncNow();
+    this.syncNow();
   }
 
   /** The log has made entries durable that it was given in `term`. */
@@ -113,7 +126,7 @@ export class MarkFile {
   /** After the log is closed. */
   close(done: () => void): void {
     this.#state.isClosed = true;
-    this.#syncNow();
+    this.syncNow();
     this.whenDurable(() => {
       this.#closeFile();
       done();
@@ -121,21 +134,28 @@ export class MarkFile {
   }
 
   #open(): void {
-    const { files } = this.#setup;
+    const { files, log } = this.#setup;
     try {
-      const isNew = !files.exists(this.#path);
+      const isNew = readMarks(files, log.path).length === 0;
       this.#file = files.open(this.#path, { create: true });
       for (const offset of COPY_OFFSETS) this.#write(offset);
-      if (isNew && this.#file !== null) files.syncDirectory(folderOf(this.#path));
+      if (isNew && this.#file !== null) {
+        // A start refuses a torn log without a mark, so no write may overtake this.
+        this.#file.sync();
+        files.syncDirectory(folderOf(this.#path));
+        if (files.exists(disabledMarkPath(log.path))) files.remove(disabledMarkPath(log.path));
+        return;
+      }
     } catch (error) {
       this.#failed(error);
     }
-    this.#syncNow();
+    this.syncNow();
   }
 
   #write(offset: number): void {
     const state = this.#state;
     state.hasPeers = this.#setup.hasPeers();
+    state.floor = this.#setup.floor();
     state.waitsForDisk = this.#setup.settings.raftLogFsync;
     state.bootId = offset === 0 ? this.#setup.bootId : 0;
     this.#isDirty = true;
@@ -146,7 +166,7 @@ export class MarkFile {
     }
   }
 
-  #syncNow(): void {
+  syncNow(): void {
     if (this.#file === null) return;
     if (this.#setup.settings.raftLogFsync || this.#state.isClosed)
       this.#owed = this.#isSyncing ? 2 : 1;
@@ -180,9 +200,12 @@ export class MarkFile {
 
   /** A mark that is no longer kept would vouch for too little, so it must go. */
   #failed(error: unknown): void {
-    const { files, warn } = this.#setup;
+    const { files, log, warn } = this.#setup;
     this.#closeFile();
-    if (files.exists(this.#path)) files.remove(this.#path);
+    if (files.exists(this.#path)) {
+      files.rename(this.#path, disabledMarkPath(log.path));
+      files.syncDirectory(folderOf(this.#path));
+    }
     if (!this.#hasWarned) {
       warn(
         `Cannot write ${this.#path}: ${messageOf(error)}. Until that works again, a log that is cut ` +

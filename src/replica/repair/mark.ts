@@ -1,7 +1,9 @@
 import { crc32c, type HardState, type LogEnd } from '../../../raftlog/index.ts';
+import { asLogIndex, asTerm } from '../../base/ids.ts';
+import type { Position } from '../../raft/setup.ts';
 import type { Files } from '../../world/world.ts';
 
-const MARK_BYTES = 136;
+const MARK_BYTES = 144;
 /** Where the file has its two copies: the first follows every batch, the second every sync. */
 export const COPY_OFFSETS: readonly number[] = [0, 4096];
 const MAGIC = 'raftmrk1';
@@ -10,6 +12,7 @@ const CHECKED_FROM = 12;
 const IS_CLOSED = 1;
 const HAS_PEERS = 2;
 const WAITS_FOR_DISK = 4;
+const NEEDS_LOGIN = 8;
 
 export interface MarkIdentity {
   readonly clusterId: string;
@@ -32,6 +35,9 @@ export interface MarkState {
   readonly hasPeers: boolean;
   /** `raft.log-fsync` */
   readonly waitsForDisk: boolean;
+  /** These two repeat what other files say, which may get lost as well. */
+  readonly needsLogin: boolean;
+  readonly floor: Position | null;
 }
 
 export interface Mark extends MarkIdentity, MarkState {}
@@ -39,6 +45,14 @@ export interface Mark extends MarkIdentity, MarkState {}
 export function markPath(logPath: string): string {
   return `${logPath}.mark`;
 }
+
+/** What the mark is renamed to when it cannot be written. */
+export function disabledMarkPath(logPath: string): string {
+  return `${logPath}.mark.off`;
+}
+
+/** From this feature level on, only releases that keep the mark can have written to a log. */
+export const MARK_LEVEL = 3;
 
 /** The fields that never change. {@link encodeState} completes it. */
 export function encodeIdentity({ clusterId, nodeId, secret }: MarkIdentity): Buffer {
@@ -60,7 +74,12 @@ export function encodeState(bytes: Buffer, state: MarkState): Buffer {
   bytes.writeUInt32LE(state.contentVersion, 116);
   bytes.writeUInt32LE(state.bootId, 120);
   bytes[124] =
-    (isClosed ? IS_CLOSED : 0) | (hasPeers ? HAS_PEERS : 0) | (waitsForDisk ? WAITS_FOR_DISK : 0);
+    (isClosed ? IS_CLOSED : 0) |
+    (hasPeers ? HAS_PEERS : 0) |
+    (waitsForDisk ? WAITS_FOR_DISK : 0) |
+    (state.needsLogin ? NEEDS_LOGIN : 0);
+  bytes.writeDoubleLE(state.floor?.index ?? 0, 128);
+  bytes.writeDoubleLE(state.floor?.term ?? 0, 136);
   bytes.writeUInt32LE(crc32c(bytes, CHECKED_FROM, MARK_BYTES, 0) >>> 0, 8);
   return bytes;
 }
@@ -70,6 +89,10 @@ export function decodeMark(bytes: Buffer): Mark | null {
   if (bytes.length < MARK_BYTES || bytes.toString('latin1', 0, 8) !== MAGIC) return null;
   if (bytes.readUInt32LE(8) !== crc32c(bytes, CHECKED_FROM, MARK_BYTES, 0) >>> 0) return null;
   const flags = bytes.readUInt8(124);
+  const floor = {
+    index: asLogIndex(bytes.readDoubleLE(128)),
+    term: asTerm(bytes.readDoubleLE(136)),
+  };
   return {
     nodeId: bytes.readUInt32LE(12),
     clusterId: bytes.toString('latin1', 16, 48).replaceAll('\0', ''),
@@ -83,6 +106,8 @@ export function decodeMark(bytes: Buffer): Mark | null {
     isClosed: (flags & IS_CLOSED) !== 0,
     hasPeers: (flags & HAS_PEERS) !== 0,
     waitsForDisk: (flags & WAITS_FOR_DISK) !== 0,
+    needsLogin: (flags & NEEDS_LOGIN) !== 0,
+    floor: floor.term === 0 ? null : floor,
   };
 }
 

@@ -134,7 +134,7 @@ export class Refill {
 
   #next(runs: readonly EntryRun[]): Span | null {
     const own = this.#own;
-    for (const target of this.#targets()) {
+    for (const target of this.#targets(runs)) {
       const plan = planRefill(own, runs, target);
       if (plan.kind === 'fetch') return plan.span;
     }
@@ -143,15 +143,15 @@ export class Refill {
 
   /**
    * A sound node goes for the floors of others, which keep them from voting for it. A damaged one goes
-   * for its own, or else as far as its files allow, which is what `balsa-admin recover` then finds.
+   * for its own, or else as far as any copy allows, which is what `balsa-admin recover` then finds.
    */
-  #targets(): Position[] {
+  #targets(runs: readonly EntryRun[]): Position[] {
     const { raft } = this.#setup;
     const end = { index: raft.last, term: raft.termAt(raft.last) ?? raft.term };
     const wanted =
       raft.floor === null
         ? [...this.#heard.values()].map(({ floor }) => floor)
-        : [raft.floor, furthest(this.#own, this.salvage?.runs ?? [])];
+        : [raft.floor, furthest(this.#own, upTo(raft.floor, runs))];
     return wanted.flatMap((target) => (target === null || reaches(end, target) ? [] : target));
   }
 
@@ -182,4 +182,11 @@ export class Refill {
     this.#attempts = 0;
     touch();
   }
+}
+
+/** The runs of the floor's term and before, the most up to date last. */
+function upTo(floor: Position, runs: readonly EntryRun[]): EntryRun[] {
+  return runs
+    .filter(({ term }) => term <= floor.term)
+    .sort((a, b) => a.term - b.term || a.last - b.last);
 }

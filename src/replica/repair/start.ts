@@ -9,11 +9,13 @@ import {
   RaftLogError,
   Salvage,
 } from '../../../raftlog/index.ts';
+import { highest } from '../../raft/floor.ts';
+import type { Position } from '../../raft/setup.ts';
 import type { Files } from '../../world/world.ts';
 import type { SnapshotMeta } from '../snapshot/store/meta.ts';
 import { assess } from './assessment.ts';
 import { DamagedFiles } from './damaged-files.ts';
-import { isSameNode, lossOf, type Mark, readMarks } from './mark.ts';
+import { disabledMarkPath, isSameNode, lossOf, MARK_LEVEL, type Mark, readMarks } from './mark.ts';
 import type { Findings } from './storage-repair.ts';
 
 type Options = LogOptions & { readonly files: Files };
@@ -23,7 +25,7 @@ export class RepairingStart {
   readonly #options: Options;
   readonly #bootId: number;
   readonly damaged: DamagedFiles;
-  #mark: Mark | null;
+  readonly #mark: Mark | null;
   /** The first thing that was found wrong. */
   damage: string | null = null;
 
@@ -34,14 +36,29 @@ export class RepairingStart {
     this.#mark = readMarks(options.files, options.path)[0] ?? null;
   }
 
+  get floor(): Position | null {
+    return highest([this.damaged.floor, this.#mark?.floor ?? null]);
+  }
+
   /** The log, null if this node has none, or what is wrong with it. */
   open(): Log | null | string {
     const { files, path } = this.#options;
     const mark = this.#mark;
     if (!logExists(files, path))
-      return mark?.hasPeers === true || this.damaged.floor !== null ? `${path} is missing` : null;
+      return mark?.hasPeers === true || this.floor !== null ? `${path} is missing` : null;
     try {
-      return openLog({ ...this.#options, lacks: (end) => lossOf(end, mark, this.#bootId) });
+      return openLog({
+        ...this.#options,
+        lacks: (end, isTorn) => {
+          const isUnmarked =
+            mark === null &&
+            (end.contentVersion ?? 0) >= MARK_LEVEL &&
+            !files.exists(disabledMarkPath(path));
+          if (isTorn && isUnmarked && end.lastIndex > 0)
+            return 'its end is damaged, and so is its mark';
+          return lossOf(end, mark, this.#bootId);
+        },
+      });
     } catch (error) {
       if (error instanceof RaftLogError && isDamage(error)) return error.message;
       throw error;
@@ -56,20 +73,20 @@ export class RepairingStart {
     const { files, path } = this.#options;
     const { damaged } = this;
     const salvage = new Salvage(files, [...damaged.logs, ...logFiles(files, path).data]);
-    const facts = { mark: this.#mark, bootId: this.#bootId, isResumed: damaged.floor !== null };
+    const facts = { mark: this.#mark, bootId: this.#bootId, isResumed: this.floor !== null };
     const restart = assess({ ...facts, salvage, snapshot, isLogSound });
     if (typeof restart === 'string') throw new Error(`${why}. ${restart}`);
     this.damage ??= why;
     damaged.moveLog(restart.floor);
-    this.#mark = null;
     return createLog({ ...this.#options, ...restart, replace: true });
   }
 
   /** Once the log is settled. */
   finish(log: Log): Findings {
     const { damaged } = this;
-    const { floor, logs, snapshots, prefix } = damaged;
+    const { logs, snapshots, prefix } = damaged;
     const mark = this.#mark !== null && isSameNode(this.#mark, log) ? this.#mark : null;
+    const floor = mark === null ? damaged.floor : this.floor;
     const salvage = floor === null ? null : new Salvage(this.#options.files, logs);
     // The mark is synced alongside the log, and a crash may have left only the older segments in place.
     const hardState = [log, mark, salvage]

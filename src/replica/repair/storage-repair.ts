@@ -16,6 +16,7 @@ import { Scrubber, type ScrubSettings } from './scrubber.ts';
 const STALL_TIMEOUT = 5000;
 /** Milliseconds between two attempts to get rid of damaged files. */
 const PURGE_INTERVAL = 250;
+const NO_SPACE = /ENOSPC|EDQUOT|space|quota/i;
 
 /** What a start has found beside log and snapshot. */
 export interface Findings {
@@ -39,7 +40,7 @@ interface StorageRepairSetup extends RefillSetup {
   readonly world: World;
   readonly snapshots: Snapshots;
   readonly roster: Roster;
-  readonly space: { readonly status: string };
+  readonly space: { readonly isFull: boolean };
   readonly settings: ScrubSettings & { readonly raftLogFsync: boolean };
   readonly events: RepairEvents;
   readonly isWitness: boolean;
@@ -89,6 +90,7 @@ export class StorageRepair {
       bootId: world.process.bootId,
       settings,
       hasPeers: () => this.#hasPeers,
+      floor: () => setup.raft.floor,
       warn: (text) => events.warning(text),
     });
     store.onDamage = disk.onDamage = (what) => {
@@ -111,7 +113,12 @@ export class StorageRepair {
   }
 
   get #hasPeers(): boolean {
-    return this.#setup.raft.configuration.members.length > 1;
+    const { raft, findings } = this.#setup;
+    const { members } = raft.configuration;
+    if (members.length > 1 || members[0]?.id !== raft.self)
+      return members.length > 0 || raft.floor !== null;
+    // A shortened log may end before the others joined.
+    return raft.floor !== null && findings?.mark?.hasPeers !== false;
   }
 
   /** Periodic work. May stop the node. */
@@ -165,13 +172,13 @@ export class StorageRepair {
     this.#removeAt = now + PURGE_INTERVAL;
     const isDone = isSound && !snapshots.isLoading && store.log.isInPlace;
     // The new files may need the space of the damaged ones, and a leader has all that those have.
+    const isShort = space.isFull || NO_SPACE.test(checkpoints.history.lastFailure ?? '');
     const isLed = raft.trustsLeader && this.#hasPeers;
-    if (isDone || (isLed && space.status !== 'ok')) {
+    if (isDone || (isLed && isShort)) {
       this.refill.salvage = null;
       damaged.removeLogs();
     }
-    if (isDone || isLed || (checkpoints.isFailing && space.status !== 'ok'))
-      this.#removeSnapshots(damaged);
+    if (isDone || isLed || isShort) this.#removeSnapshots(damaged);
     if (isDone) this.#repaired();
   }
 
@@ -214,10 +221,11 @@ export class StorageRepair {
   }
 
   #watchFloor(now: number, damaged: DamagedFiles): void {
-    const { raft, events } = this.#setup;
+    const { raft, store, events } = this.#setup;
     const { floor, last } = raft;
     if (floor === null && this.restoredIndex === Number.POSITIVE_INFINITY) {
       this.restoredIndex = last;
+      store.mark?.syncNow();
       damaged.removeFloor();
     }
     if (floor === null || raft.trustsLeader || last !== this.#progress.last)

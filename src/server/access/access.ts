@@ -253,7 +253,11 @@ export class Access implements LocalUsers {
   get isOpen(): boolean {
     const isKnown = this.#effective.learn() === 'known';
     this.refresh();
-    if (this.knowsUsers) this.#door.set(this.isForAll);
+    if (this.knowsUsers) {
+      this.#door.set(this.isForAll);
+      const mark = this.#host.node.replica?.store.mark;
+      if (mark) mark.needsLogin = !this.#door.isOpen;
+    }
     const user = this.#users.get(DEFAULT_USER) ?? NOBODY;
     const isOpen = isKnown ? user.isOn && user.needsNoPassword : this.#wasOpen;
     return isOpen && this.requirepass === '';
@@ -261,7 +265,7 @@ export class Access implements LocalUsers {
 
   /** Until a starting node has read its log, it holds to what it knew before. */
   get #wasOpen(): boolean {
-    return this.#door.isOpen && this.isForAll;
+    return this.#door.isOpen && !this.#host.node.replica?.store.mark?.needsLogin && this.isForAll;
   }
 
   get requirepass(): string {

@@ -22,7 +22,7 @@ export interface InfoSource extends StatusSource {
   readonly admin: Admin;
   readonly reads: Reads;
   readonly saving: Saving;
-  readonly witnesses: { readonly fields: Fields };
+  readonly witnesses: StatusSource['witnesses'] & { readonly fields: Fields };
   readonly status: Status;
 }
 

@@ -73,7 +73,7 @@ export class Shutdown {
     }
     logger.warning('User requested shutdown...');
     this.#state = 'handing-over';
-    this.#deadline = world.timers.after(settings.shutdownTimeout * 1000, () => this.finish(false));
+    this.#deadline = world.timers.after(settings.shutdownTimeout * 1000, () => this.#timedOut());
     if (!replica.isLeader) {
       this.#drain();
       return;
@@ -89,6 +89,19 @@ export class Shutdown {
       logger.notice(`Leadership transfer failed: ${refusal}`);
       this.#drain();
     }
+  }
+
+  #timedOut(): void {
+    const { node, logger } = this.#server;
+    if (node.replica?.storage.isOnlyCopy !== true) {
+      this.finish(false);
+      return;
+    }
+    logger.warning(
+      'Shutdown cancelled: the files are damaged, and memory has the only copy. Wait for the repair, ' +
+        'or accept the loss with SHUTDOWN NOW',
+    );
+    this.abort();
   }
 
   #leadershipChanged(replica: Replica): void {

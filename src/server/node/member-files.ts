@@ -249,7 +249,7 @@ export class NodeFiles {
   /** Null: it is the remnant of a cluster that never began. */
   #checked(log: Log, start: RepairingStart): Log | null {
     const { files } = this.#doors;
-    const isBlank = log.lastIndex === 0 && start.damaged.floor === null;
+    const isBlank = log.lastIndex === 0 && start.floor === null;
     for (const note of log.recovered.notes) this.#logger.warning(note);
     if (isBlank && log.hardState.term === 1 && log.hardState.vote === log.nodeId) {
       this.#logger.warning(

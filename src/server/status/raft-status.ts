@@ -8,6 +8,7 @@ import type {
   MemberStatus,
   RaftStatus,
   SnapshotStatus,
+  StorageStatus,
 } from '../../status/types.ts';
 import type { StatusSource } from './source.ts';
 
@@ -115,13 +116,7 @@ export function logStatus(source: StatusSource): LogStatus {
     checksum: replica?.divergence.status ?? 'unchecked',
     verifiedIndex: replica?.divergence.verifiedIndex ?? 0,
     divergences: replica?.repair.count ?? 0,
-    storage: {
-      state: replica?.storage.state ?? 'ok',
-      damages: replica?.storage.damages ?? 0,
-      repairs: replica?.storage.repairs ?? 0,
-      lastDamage: replica?.storage.last ?? null,
-      scrubPasses: replica?.storage.scrubber.passes ?? 0,
-    },
+    storage: storageStatus(source),
   };
 }
 
@@ -144,5 +139,18 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
     isRunning: saving.isRunning,
     failure:
       checkpoints?.history.lastFailure ?? (isLost ? 'it is damaged, and is being rewritten' : null),
+  };
+}
+
+/** Hosted witnesses count too: they are on this node's disk. */
+function storageStatus({ node, witnesses }: StatusSource): StorageStatus {
+  const nodes = [node, ...witnesses.hosted.all().map((witness) => witness.node)];
+  const all = nodes.flatMap((one) => one?.member?.storage ?? []);
+  return {
+    state: all.find(({ state }) => state !== 'ok')?.state ?? 'ok',
+    damages: all.reduce((sum, { damages }) => sum + damages, 0),
+    repairs: all.reduce((sum, { repairs }) => sum + repairs, 0),
+    lastDamage: all.flatMap(({ last }) => last ?? []).sort((a, b) => b.at - a.at)[0] ?? null,
+    scrubPasses: node.member?.storage.scrubber.passes ?? 0,
   };
 }

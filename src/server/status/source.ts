@@ -20,6 +20,9 @@ export interface StatusSource extends Shared {
     isInactive(id: NodeId): boolean;
   };
   readonly groups: Groups;
+  readonly witnesses: {
+    readonly hosted: { all(): readonly { node: Shared['node'] | undefined }[] };
+  };
   readonly backpressure: { readonly count: number };
   readonly held: ElectionHold;
   readonly facts: NodeFacts;

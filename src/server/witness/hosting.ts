@@ -7,7 +7,7 @@ import { HostedWitness, type WitnessHost } from './hosted-witness.ts';
 const MAX_HOSTED = 64;
 const CLUSTER_ID_BYTES = 32;
 /** A witness's log or snapshot, by {@link nameOf}. */
-const FILE = /^((?:[0-9a-z]|%[0-9a-f]{2}){32})\.db(\.image)?$/;
+const FILE = /^((?:[0-9a-z]|%[0-9a-f]{2}){32})\.db(\.image|\.mark)?$/;
 
 const BAD_CLUSTER_ID = new ErrorReply('ERR cluster id must be 32 characters');
 const OWN_CLUSTER = new ErrorReply(

@@ -7,9 +7,20 @@ import {
 } from '../../../src/replica/repair/mark.ts';
 
 const MARK = {
-  ...{ clusterId: 'c'.repeat(32), nodeId: 7, secret: '0a'.repeat(32), contentVersion: 3 },
-  ...{ hardState: { term: 6, vote: 2 }, index: 2 ** 40, term: 3, writtenInTerm: 5, bootId: 9 },
-  ...{ isClosed: false, hasPeers: true, waitsForDisk: true },
+  clusterId: 'c'.repeat(32),
+  nodeId: 7,
+  secret: '0a'.repeat(32),
+  contentVersion: 3,
+  hardState: { term: 6, vote: 2 },
+  index: 2 ** 40,
+  term: 3,
+  writtenInTerm: 5,
+  bootId: 9,
+  isClosed: false,
+  hasPeers: true,
+  waitsForDisk: true,
+  needsLogin: true,
+  floor: { index: 8, term: 4 },
 };
 
 t.test('a mark is read as it was written, or not at all', async (t) => {

@@ -79,6 +79,7 @@ t.test('actions reach any member, and enter the timeline with their author', asy
     `200 {"leaderId":${idOf(third)}}`,
   );
   t.equal(cluster.leader(), third);
+  cluster.converge();
   t.equal(atFollower.post('snapshot', { node: idOf(leader) }), '200 {"state":"started"}');
   pass(cluster, 1000);
   t.equal(atFollower.api<NodeStatus>(`node?node=${idOf(leader)}`).snapshot.created, 1);

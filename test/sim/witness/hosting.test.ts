@@ -96,7 +96,7 @@ t.test('a removed witness deletes its files, also if its host was down', async (
   }
 });
 
-t.test('damaged files stop the witness, not its host, and a new one takes its place', async (t) => {
+t.test('files beyond repair stop the witness, not its host, and it is replaced', async (t) => {
   const made = scene(4);
   const { cluster, host } = made;
   const before = witnessIds(made);
@@ -108,6 +108,7 @@ t.test('damaged files stop the witness, not its host, and a new one takes its pl
   );
   file.write([Buffer.alloc(64, 'x')], 0);
   file.close();
+  host.machine.disk.remove(`${FOLDER}/${ID}.db.mark`);
   host.boot();
   pass(cluster, 3000);
   t.match(said(cluster, host, 'INFO', 'raft'), `dbid=${ID},state=failed`);
@@ -149,4 +150,16 @@ t.test('one that was never called, and has nobody to ask after a restart, goes',
   host.restart();
   pass(cluster, 15_000);
   t.same(filesOf(made), []);
+});
+
+t.test('a hosted witness repairs its log, and its host tells', async (t) => {
+  const made = scene(4);
+  const { cluster, host } = made;
+  const before = witnessIds(made);
+  const [path] = logFiles(host.machine.world.files, `${FOLDER}/${ID}.db`).data;
+  host.machine.disk.cut(path, 300);
+  pass(cluster, 13_000);
+  const info = said(cluster, host, 'INFO', 'raft');
+  t.match(info, /raft_storage_status:ok\s+raft_storage_damages:1\s+raft_storage_repairs:1/);
+  t.same([witnessIds(made), host.machine.lives], [before, 1]);
 });

@@ -77,3 +77,24 @@ t.test('raft.scrub-rate 0 reads nothing', async (t) => {
   scene.pass(2000);
   t.equal(scene.info(node, 'raft_scrub_passes'), '1');
 });
+
+t.test('on a nearly full disk the damaged snapshot makes way for the new one', async (t) => {
+  const { scene, node, disk } = lone();
+  scene.ask(node, `SET large ${'x'.repeat(2_000_000)}`);
+  scene.compact();
+  disk.limitSpace(disk.names.used() + 1_000_000);
+  disk.damage(BATCHES, 5, 1);
+  scene.pass(13_000);
+  t.same([scene.heal(), scene.info(node, 'raft_storage_repairs')], [[], '1']);
+});
+
+t.test('it does not shut down while its memory is the only copy', async (t) => {
+  const { scene, node, disk } = lone('RAFT.DEBUG COMPACT');
+  scene.ask(node, 'CONFIG SET raft.snapshot-fail yes');
+  disk.damage(BATCHES, 5, 1);
+  scene.pass(13_000);
+  t.equal(scene.info(node, 'rdb_last_bgsave_status'), 'err');
+  t.match([scene.ask(node, 'SAVE'), scene.ask(node, 'SHUTDOWN')], [/^ERR/, /^ERR/]);
+  scene.ask(node, 'CONFIG SET raft.snapshot-fail no');
+  t.same(scene.heal(), []);
+});
