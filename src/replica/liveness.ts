@@ -41,7 +41,7 @@ export class Liveness {
     // Otherwise the leader, which hears nothing else meanwhile, takes this node for dead and steps
     // down.
     const kind = 'heartbeat-response';
-    const mayForget = !settings.raftLogFsync;
+    const mayForget = !settings.raftLogFsync || raft.floor !== null;
     const nothing = { readSequence: 0, leaseEnd: 0 };
     peers.send({ kind, from: self, to: from, term, ...nothing, lastIndex, mayForget });
     peers.flush();

@@ -174,3 +174,20 @@ t.test('any damage to any file of a member or a witness, running or stopped', as
     }
   }
 });
+
+t.test('a node below its floor says so also when it answers a part of a frame', async (t) => {
+  const scene = new Scene(6, 3);
+  const [a, b] = scene.nodes;
+  scene.push(10);
+  scene.heal();
+  b.crash('kill');
+  harmEntry(b.machine.disk, item(1), 'lose');
+  b.restart();
+  scene.cluster.until('it follows', () => b.server?.node.member?.raft.leader > 0);
+  const { member } = b.server.node;
+  const sent = t.capture(member.peers, 'send', member.peers.send);
+  b.machine.call(() => member.receivingFrom(a.server.node.member.self));
+  t.same(scene.heal(), []);
+  const early = sent.args().filter(([{ lastIndex }]) => lastIndex === 0);
+  t.same(new Set(early.map(([{ mayForget }]) => mayForget)), new Set([true]));
+});
