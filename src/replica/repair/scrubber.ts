@@ -62,10 +62,10 @@ export class Scrubber {
     }
     if (this.#phase === 'log') {
       if (store.scrub(STEP_BYTES)) this.#phase = 'files';
-    } else if (disk.store === null || disk.stored === null) this.#endPass();
+    } else if (disk.store === null) this.#endPass();
     else if (this.#phase === 'files' && disk.store.scrub !== undefined)
       this.#checkFiles(disk.store);
-    else if (!disk.store.isInPlace()) this.#endPass();
+    else if (disk.stored === null || !disk.store.isInPlace()) this.#endPass();
     else this.#checkRecords(disk.store);
   }
 
