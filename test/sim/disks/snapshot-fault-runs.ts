@@ -137,6 +137,7 @@ export const RECEIVING: FaultRun = {
     steps(trial, CHANGE);
     trial.converge();
   },
+  ends: NOT_USED,
 };
 
 export const REPLACING: FaultRun = {
