@@ -75,7 +75,7 @@ export class Scrubber {
       this.#asked = null;
       if (error !== null) this.#setup.disk.failed(error);
       if (error !== null || bytes === 0) this.#phase = 'records';
-      this.#bytes = Math.max(STEP_BYTES, bytes ?? 0);
+      this.#bytes = bytes ?? 0;
     });
   }
 
@@ -97,6 +97,7 @@ export class Scrubber {
         : entries.map(readPiece).find((piece) => typeof piece === 'string');
       if (error !== null) disk.failed(error);
       else if (problem !== undefined) disk.failed(new SnapshotError('SNAPSHOT_DAMAGED', problem));
+      if (isMeta) this.#bytes = 0;
       const last = entries.at(-1);
       if (last === undefined || problem !== undefined) this.#endPass();
       else this.#from = behind(last.key);
