@@ -148,7 +148,8 @@ t.test('a start on an old RDB file names the append-only file beside it', { skip
 
 t.test('an append-only file may use the names of rename-command', { skip }, async (t) => {
   const options = ['--appendonly', 'yes', '--rename-command', 'FLUSHDB', 'wipe'];
-  const redis = await started(t, ...options);
+  // With everysec, Redis delays writes while its disk is busy.
+  const redis = await started(t, ...options, '--appendfsync', 'always');
   await redis.run([['SET', 'gone', '1'], ['wipe'], ['SET', 'kept', '1']]);
   const folder = path.join(redis.dir, 'appendonlydir');
   t.match(await importing('--renamed', 'FLUSHDB', folder), { status: 2 });
