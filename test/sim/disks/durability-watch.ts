@@ -16,6 +16,7 @@ export class DurabilityWatch {
   readonly #known: Map<SimNode, Known> = new Map();
   /** The leader of each term: a node, and which of its lives. */
   readonly #leaders: Map<string, string> = new Map();
+  #isTampered = false;
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
@@ -23,6 +24,7 @@ export class DurabilityWatch {
 
   /** A disk was changed from outside: earlier promises do not apply any more. */
   forget(): void {
+    this.#isTampered = true;
     this.#known.clear();
     this.#leaders.clear();
   }
@@ -45,6 +47,10 @@ export class DurabilityWatch {
       known.replica = replica;
     }
     const snapshot = snapshots.disk.stored?.meta.index ?? 0;
+    // A repair must not hide that a crash has spoiled the files.
+    this.#isTampered ||= node.machine.disk.struck > 0;
+    if (replica.storage.last !== null && !this.#isTampered)
+      throw problem(node, replica.storage.last.what);
     const base = store.log.base.index;
     // A damaged snapshot is gone until it has been rewritten.
     if (base > snapshot && !snapshots.disk.isLost)

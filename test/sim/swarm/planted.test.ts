@@ -88,7 +88,7 @@ t.test('found: a witness compacts what is committed, without a snapshot', { skip
     shape: { groups: [2], witness: true },
     settings: { 'raft.log-max-file-size': '1500' },
   };
-  await search(t, focus, /^exit: .*Log (refers to|starts behind)/, (node) => {
+  await search(t, focus, /^files: .*Log (refers to|starts behind)/, (node) => {
     witness = node;
   });
 });

@@ -17,6 +17,7 @@ export type Check =
   | 'holder'
   | 'ttl'
   | 'exit'
+  | 'files'
   | 'recovery'
   | 'status'
   | 'error'
@@ -69,6 +70,8 @@ export class Run {
   hasRemovals = false;
   /** Some files are damaged, perhaps unnoticed, so that no further copy may be lost. */
   isDamaged = false;
+  /** The nodes whose files a fault has ever damaged. */
+  readonly harmed: Set<Node> = new Set();
   readonly #options: RunOptions;
   readonly #random: Prng;
   readonly #states: Map<() => unknown, unknown> = new Map();

@@ -34,6 +34,7 @@ export class Observer {
     checkUnsharded(this.#run);
     for (const node of this.#run.fleet.all) {
       this.#checkLog(node);
+      this.#checkFiles(node);
       this.#supervise(node);
     }
     this.#run.simulation.after(POLL, () => this.#poll());
@@ -65,6 +66,13 @@ export class Observer {
     if (this.#unbounded.has(node) || logExcess(node) === null) return;
     const excess = logExcess(node, largestEntry(member.store.log));
     if (excess !== null) this.#run.fail('log', excess);
+  }
+
+  /** A repair must not hide that a node has spoiled its own files, or mistaken a torn write. */
+  #checkFiles(node: Node): void {
+    const found = node.members.find(({ storage }) => storage.last !== null)?.storage.last;
+    if (found && !this.#run.harmed.has(node))
+      this.#run.fail('files', `${node.name}: ${found.what}`);
   }
 
   /** A removed node exits with 0, and is started again as a service manager would. */

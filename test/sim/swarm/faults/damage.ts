@@ -23,6 +23,7 @@ async function repaired(run: Run, nodes: readonly Node[]): Promise<void> {
     return !isBusy && all().every((member) => isRead(member, passes.get(member)));
   };
   run.isDamaged = true;
+  for (const node of nodes) run.harmed.add(node);
   await run.tasks.until(isOver, REPAIR_LIMIT, 10);
   run.isDamaged = false;
 }
