@@ -236,8 +236,8 @@ const PLANTED: readonly Planted[] = [
 ];
 
 /** Runs an enumeration until it finds something. */
-function hunt({ plant }: Planted, scenario: Scenario): string | null {
-  const options = { seed: 1, tears: 2, kills: false, isOneEnough: true };
+function hunt({ plant }: Planted, scenario: Scenario, stride: number): string | null {
+  const options = { seed: 1, tears: 2, kills: false, isOneEnough: true, stride };
   try {
     const { problems } = enumerateCrashes({ ...scenario, ...(plant && { plant }) }, options);
     return problems[0] ?? null;
@@ -253,7 +253,8 @@ for (const planted of PLANTED) {
     if (scenario === undefined) throw new Error(planted.in);
     const undo = planted.patch?.();
     try {
-      const found = hunt(planted, scenario);
+      // Most bugs show at many points in a row.
+      const found = hunt(planted, scenario, 7) ?? hunt(planted, scenario, 1);
       t.ok(found, found?.split('\n', 1)[0] ?? 'it is not found');
     } finally {
       undo?.();
