@@ -89,7 +89,12 @@ export class LogSpace {
   get hasGivenUp(): boolean {
     const { raft, settings } = this.#setup;
     const since = this.#hangsSince;
-    return since !== null && raft.now - since > settings.raftElectionHold;
+    return since !== null && raft.now - since > settings.raftElectionHold && this.#hangs;
+  }
+
+  get #hangs(): boolean {
+    const { store, settings } = this.#setup;
+    return store.log.syncingFor / 1000 > HANGING_ELECTIONS * settings.raftElectionTimeout;
   }
 
   /** When {@link look} must be called next, at the latest. */
@@ -117,9 +122,9 @@ export class LogSpace {
   }
 
   #lookForAnswer(now: number): void {
-    const { store, settings, events, warning, raft } = this.#setup;
-    const { syncingFor, path } = store.log;
-    const hangs = syncingFor / 1000 > HANGING_ELECTIONS * settings.raftElectionTimeout;
+    const { store, events, warning, raft } = this.#setup;
+    const { path } = store.log;
+    const hangs = this.#hangs;
     if (hangs && this.#hangsSince === null) {
       this.#hangsSince = now;
       warning(

@@ -132,6 +132,8 @@ t.test('waits outlast disks that hang under a leader which stays', async (t) => 
   pass(s.cluster, 100);
   const { term } = s.leader.server.node.replica.raft;
   for (const { machine } of s.cluster.nodes) machine.disk.slowSyncs(4800);
+  // A leader whose own disk still hangs would rightly refuse the waits.
+  s.leader.machine.disk.slowSyncs(4799);
   const producer = s.cluster.client([s.leader.address]);
   t.same(repliesOf(s, new Pending(producer, 'INCR', 'n')), ['TIMEOUT']);
   s.other.close();
