@@ -86,6 +86,8 @@ t.test('a command that arrives together with word of the next leader gets no MOV
   cluster.ask(program, ['INCR', 'n']);
   cluster.converge();
   const admin = cluster.client(followers.map(({ address }) => address));
+  // Nodes elect nobody just after their start (SPEC, R11).
+  simulation.run(simulation.now + 500);
   leader.machine.pause(700);
   cluster.ask(admin, ['RAFT.TIMEOUT_NOW']);
   simulation.run(simulation.now + 600);
