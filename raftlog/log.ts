@@ -1,11 +1,11 @@
 import { whyRefused } from './batch-rules.ts';
-import { type Compaction, Copying, startCopying } from './compaction.ts';
+import type { Compaction } from './compaction.ts';
 import type { EntryTable } from './entry-table.ts';
 import { ioError, RaftLogError } from './errors.ts';
 import { closeQuietly } from './file-system.ts';
 import { closedError, type FsyncStats, GroupCommit } from './group/commit.ts';
 import type { AppendCallback } from './group/encoder.ts';
-import { IndexFile, indexPath } from './index-file.ts';
+import { IndexKeeper } from './index-keeper.ts';
 import {
   BATCH_HEADER_BYTES,
   type Base,
@@ -14,20 +14,13 @@ import {
   type HardState,
 } from './layout.ts';
 import type { AppendBatch, LogOptions, LogParts, Recovered } from './log-types.ts';
-import type { Installed } from './new-file.ts';
 import { indexPieces } from './pieces.ts';
 import { type RecordSource, type Records, readRecords, replayRecords } from './read-records.ts';
 import { isInPlace, Scrubber } from './scrub.ts';
+import { Compactor } from './segments/compactor.ts';
 import { repairHead } from './segments/head.ts';
-import { removeSegmentsBefore } from './segments/names.ts';
 import { Roller, segmentBytes } from './segments/roller.ts';
-import type { Segment, Segments } from './segments/segments.ts';
-import { Unlinking } from './segments/unlinking.ts';
-
-/** Update the index file when it lags this many entries behind. */
-const INDEX_LAG = 4096;
-/** An index that lags further, as after a compaction, catches up by this many entries at a time. */
-const INDEX_STEP = 16_384;
+import type { Segments } from './segments/segments.ts';
 
 /** An open log. Only one may be open per file; entries are numbered without gaps. */
 export class Log {
@@ -43,37 +36,30 @@ export class Log {
   readonly #scrubber: Scrubber = new Scrubber();
   readonly #segments: Segments;
   readonly #roller: Roller;
-  /** Position up to which the first segment holds compacted entries. */
-  #baseEnd: number;
+  readonly #index: IndexKeeper;
+  readonly #compactor: Compactor;
   /** The head, or the header of the single file. */
   #header: FileHeader;
   #table: EntryTable;
-  #index: IndexFile;
-  /** First entry whose offset is not yet in the index file. */
-  #indexFrom: number;
   #hardState: HardState;
   #writtenHardState: HardState;
   #writtenLast: number;
   #durableLast: number;
   #closing = false;
-  #compaction: Compaction | null = null;
 
   constructor(parts: LogParts) {
     const { options, segments } = parts;
     this.#segments = segments;
-    this.#baseEnd = parts.baseEnd;
     this.path = options.path;
     this.recovered = parts.recovered;
     this.#options = options;
     this.#header = parts.header;
     this.contentVersion = this.#header.contentVersion ?? 1;
     this.#table = parts.table;
-    this.#index = parts.index;
     this.#hardState = parts.hardState;
     this.#writtenHardState = parts.hardState;
     this.#writtenLast = parts.table.last;
     this.#durableLast = parts.table.last;
-    this.#indexFrom = parts.table.last + 1;
     this.#commit = new GroupCommit({
       path: options.path,
       file: segments.last.file,
@@ -104,7 +90,24 @@ export class Log {
       }),
       mayRoll: () => this.isSegmented && !this.#closing && !this.isCopying,
     });
+    this.#index = new IndexKeeper(parts, this.#commit);
+    this.#compactor = this.#makeCompactor(parts);
     this.#roller.reserve();
+  }
+
+  #makeCompactor(parts: LogParts): Compactor {
+    return new Compactor(parts, {
+      log: this,
+      commit: this.#commit,
+      roller: this.#roller,
+      index: this.#index,
+      table: () => this.#table,
+      hardState: () => this.#writtenHardState,
+      compacted: (head, table) => {
+        this.#header = head;
+        this.#table = table;
+      },
+    });
   }
 
   /** Whether compaction unlinks segments, and so needs no free space. */
@@ -119,7 +122,7 @@ export class Log {
 
   /** Whether a compaction is running that copies entries. */
   get isCopying(): boolean {
-    return this.#compaction instanceof Copying;
+    return this.#compactor.isCopying;
   }
 
   get clusterId(): string {
@@ -180,9 +183,8 @@ export class Log {
 
   /** Length of the log from its base on, including all that is queued. */
   get bytes(): number {
-    return (
-      this.#queuedEnd - Math.max(this.#segments.first.start, this.#baseEnd - FILE_HEADER_BYTES)
-    );
+    const { baseEnd } = this.#compactor;
+    return this.#queuedEnd - Math.max(this.#segments.first.start, baseEnd - FILE_HEADER_BYTES);
   }
 
   /** Position of the next batch. */
@@ -242,7 +244,7 @@ export class Log {
     const refusal = whyRefused(batch, truncates, {
       hardState: this.#hardState,
       last: this.lastIndex,
-      kept: Math.max(this.#table.base.index, this.#compaction?.base.index ?? 0),
+      kept: Math.max(this.#table.base.index, this.#compactor.running?.base.index ?? 0),
     });
     if (refusal !== null) throw this.#misuse(refusal);
     if (truncates) this.#truncate(batch.truncateFrom);
@@ -321,7 +323,7 @@ export class Log {
     if (this.#closing) throw closedError(this.path);
     const { files, path } = this.#options;
     if (!this.#scrubber.step(files, this.#segments.all, maxBytes)) return false;
-    if (this.isSegmented && this.#compaction === null) repairHead(files, path, this.#header);
+    if (this.isSegmented && this.#compactor.running === null) repairHead(files, path, this.#header);
     return true;
   }
 
@@ -341,44 +343,9 @@ export class Log {
    */
   compact(index: number): Compaction {
     this.#checkRange(index, this.#table.base.index, this.#durableLast);
-    if (this.#compaction !== null) throw this.#misuse('a compaction is running');
+    if (this.#compactor.running !== null) throw this.#misuse('a compaction is running');
     if (this.#closing) throw closedError(this.path);
-    const { files, path } = this.#options;
-    const { contentVersion } = this;
-    const segments = this.#segments;
-    const host = {
-      files,
-      path,
-      commit: this.#commit,
-      base: this.#table.baseAt(index),
-      lastIndex: () => this.#writtenLast,
-      ended: () => {
-        this.#compaction = null;
-        this.#roller.reserve();
-      },
-    };
-    const mayStay = (one: Segment): boolean => index < one.retiredAt && isInPlace(files, one);
-    if (this.isSegmented && segments.neededAfter(index).every(mayStay)) {
-      const dropped = (head: FileHeader): void => this.#dropFront(head);
-      this.#compaction = new Unlinking({
-        ...host,
-        segments,
-        roller: this.#roller,
-        contentVersion,
-        dropped,
-      });
-      return this.#compaction;
-    }
-    this.#compaction = startCopying({
-      ...host,
-      header: { ...segments.last.header, contentVersion },
-      toSegment: this.isSegmented || this.awaitsMigration,
-      whenIdle: (next) => this.#roller.whenIdle(next),
-      hardState: () => this.#writtenHardState,
-      read: (first, last, maxBytes) => this.read(first, last, maxBytes),
-      replaced: (installed, table, shift) => this.#adopt(installed, table, shift),
-    });
-    return this.#compaction;
+    return this.#compactor.start(index);
   }
 
   /**
@@ -392,7 +359,7 @@ export class Log {
       return;
     }
     this.#closing = true;
-    this.#compaction?.abort();
+    this.#compactor.running?.abort();
     this.#commit.retry();
     this.#commit.whenDrained(() => {
       const { failure, full } = this.#commit;
@@ -412,13 +379,13 @@ export class Log {
   abandon(): void {
     if (this.#closing) return;
     this.#closing = true;
-    this.#compaction?.abort();
+    this.#compactor.running?.abort();
     this.#commit.abandon(closedError(this.path));
     this.#commit.whenDrained(() => this.#closed(this.#commit.failure, () => {}));
   }
 
   #closed(error: RaftLogError | null, done: AppendCallback): void {
-    if (error === null) this.#writeIndex(this.#table.last);
+    if (error === null) this.#index.write(this.#table, this.#table.last);
     this.#index.close();
     for (const { file } of this.#segments.all.slice(0, -1)) closeQuietly(file);
     try {
@@ -431,58 +398,18 @@ export class Log {
   }
 
   #truncate(from: number): void {
-    if (this.#compaction instanceof Copying) this.#compaction.truncated(from);
+    this.#compactor.truncated(from);
     this.#segments.truncated(from);
     this.#table.truncate(from);
     this.#writtenLast = Math.min(this.#writtenLast, from - 1);
     this.#durableLast = Math.min(this.#durableLast, from - 1);
-    this.#indexFrom = Math.min(this.#indexFrom, from);
+    this.#index.truncated(from);
   }
 
   #noteDurable(): void {
     this.#durableLast = this.#writtenLast;
-    if (this.#durableLast - this.#indexFrom + 1 >= INDEX_LAG) this.#advanceIndex(this.#durableLast);
+    this.#index.durable(this.#table, this.#durableLast);
     this.#roller.poll();
-  }
-
-  #advanceIndex(towards: number): void {
-    this.#writeIndex(Math.min(towards, this.#indexFrom + INDEX_STEP));
-  }
-
-  #writeIndex(last: number): void {
-    const durable = this.#segments.last.start + this.#commit.durableEnd;
-    this.#index.write(this.#table, this.#indexFrom, last, durable);
-    this.#indexFrom = last + 1;
-  }
-
-  /** A copy has replaced all data files. */
-  #adopt({ path, file, header, head }: Installed, table: EntryTable, shift: number): void {
-    table.append(this.#table, shift - this.#segments.last.start);
-    this.#table = table;
-    this.#baseEnd = 0;
-    const old = this.#segments.all.splice(0);
-    this.#segments.add(path, file, header, this.#commit.end);
-    this.#compacted(head, old);
-  }
-
-  #dropFront(head: FileHeader): void {
-    const { all } = this.#segments;
-    const count = head.generation - this.#segments.first.header.generation;
-    this.#baseEnd = Math.max(this.#baseEnd, this.#table.dropThrough(head.base.index));
-    this.#compacted(head, all.splice(0, count));
-    this.#roller.reserve();
-  }
-
-  #compacted(head: FileHeader, old: readonly Segment[]): void {
-    const { files, path } = this.#options;
-    this.#header = head;
-    // Unlinking an open file is quick, and closing it frees its blocks in the background.
-    if (this.isSegmented) removeSegmentsBefore(files, path, head.generation);
-    for (const { file } of old) closeQuietly(file);
-    this.#index.close();
-    this.#index = new IndexFile(files, indexPath(path), head, this.#segments.first.start);
-    this.#indexFrom = this.firstIndex;
-    this.#advanceIndex(this.#writtenLast);
   }
 
   #source(): RecordSource {
