@@ -25,11 +25,10 @@ import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
 import { Groups } from './groups/groups.ts';
-import { mayRestartEmpty } from './groups/leaving.ts';
 import { Housekeeper } from './housekeeper.ts';
+import { Lifecycle, type ServerExits } from './lifecycle.ts';
 import { Listeners } from './listeners.ts';
 import { Admin } from './local/admin.ts';
-import { closeFiles } from './local/close-files.ts';
 import { LocalServices } from './local/context.ts';
 import { Saving } from './local/saving.ts';
 import { type Asker, Shutdown } from './local/shutdown.ts';
@@ -50,8 +49,8 @@ import { Complaints } from './session/complaints.ts';
 import type { Connection, ConnectionHost } from './session/connection.ts';
 import { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
-import { REPLY_OF_WRITE } from './session/reply-state.ts';
-import { type PendingReply, Session, type SessionHost, type Transport } from './session/session.ts';
+import type { PendingReply, Session, SessionHost, Transport } from './session/session.ts';
+import { Sessions } from './sessions.ts';
 import { Statistics } from './statistics.ts';
 import { Status } from './status/status.ts';
 import { Voucher } from './voucher.ts';
@@ -59,14 +58,10 @@ import { Witnesses } from './witness/witnesses.ts';
 
 const RAFT_LEVELS: readonly string[] = ['debug', 'verbose', 'notice', 'warning'];
 
-export interface ServerSetup {
+export interface ServerSetup extends ServerExits {
   readonly world: World;
   readonly config: Config;
   readonly logger: Logger;
-  /** The server has stopped; the process may exit with this code. */
-  readonly exited: (code: number) => void;
-  /** In place of `exited`: another server is to start on the directory, which is empty or needs repair. */
-  readonly restart?: (why: 'removed' | 'repair') => void;
   /** Gives the second thread what it needs to tell other nodes that this one is alive while it is busy. */
   readonly vouch: (orders: LifeOrders) => void;
 }
@@ -112,11 +107,9 @@ export class Server
   readonly #shutdown: Shutdown;
   readonly #returns: Returns;
   readonly #output: Output;
-  readonly #setup: Pick<ServerSetup, 'exited' | 'restart'>;
+  readonly #lifecycle: Lifecycle;
   readonly #complaints: Complaints;
-  #isUnfit = false;
-  #restarts = false;
-  #nextSessionId = 1;
+  readonly #sessions: Sessions = new Sessions(this);
 
   /** Features hear of an event in the order in which they are constructed here. */
   constructor(setup: ServerSetup) {
@@ -124,7 +117,6 @@ export class Server
     this.config = setup.config;
     this.settings = setup.config.settings;
     this.logger = setup.logger;
-    this.#setup = setup;
     const { world, logger } = this;
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
@@ -167,6 +159,7 @@ export class Server
     new Announcer(this);
     new Voucher(this, setup.vouch);
     this.#shutdown = new Shutdown(this);
+    this.#lifecycle = new Lifecycle(this, this.#shutdown, this.#output, setup);
     this.config.onChange((name) => this.#configured(name));
   }
 
@@ -188,29 +181,7 @@ export class Server
 
   /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
   start(ready: (error: Error | null) => void): void {
-    const unusable = this.access.load();
-    if (unusable !== null) {
-      ready(unusable);
-      return;
-    }
-    this.table.hidden = new Set(this.config.renames.list().map(([canonical]) => canonical));
-    this.listeners.open((error) => {
-      if (error !== null) {
-        ready(error);
-        return;
-      }
-      const { host, port } = this.address();
-      if (port > 0) this.config.supply('raft.addr', `${host}:${port}`);
-      this.node.open((failed) => {
-        if (failed !== null) {
-          ready(failed);
-          return;
-        }
-        this.events.started.emit();
-        this.logger.notice(`Ready to accept connections on port ${this.listeners.ports}`);
-        ready(null);
-      });
-    });
+    this.#lifecycle.start(ready);
   }
 
   loading(): void {
@@ -242,15 +213,7 @@ export class Server
   }
 
   newSession(transport: Transport, port: PortHandler = this.dataPort): Session {
-    const session = new Session({
-      id: this.#nextSessionId++,
-      host: this,
-      transport,
-      port,
-      authenticated: this.isOpen,
-    });
-    if (transport.kind === 'proxy') this.relayed.add(session);
-    return session;
+    return this.#sessions.open(transport, port);
   }
 
   identify(session: Session, name: string): void {
@@ -278,18 +241,11 @@ export class Server
   }
 
   sessionClosed(session: Session): void {
-    this.relayed.delete(session);
-    if (session.blockedOn?.state === REPLY_OF_WRITE)
-      this.unblock(session.blockedOn.index, 'interrupted');
-    if (session.unsent !== null) this.putBack(session.unsent.pending, session.unsent.reply);
-    session.unsent = null;
-    this.events.sessionClosed.emit(session);
+    this.#sessions.closed(session);
   }
 
   endBlocked(session: Session): void {
-    const { blockedOn: blocked } = session;
-    if (blocked?.state === REPLY_OF_WRITE) this.unblock(blocked.index, 'interrupted');
-    else this.proxy.unblock(session, 'hung-up');
+    this.#sessions.endBlocked(session);
   }
 
   leads(term: Term): boolean {
@@ -423,15 +379,11 @@ export class Server
 
   /** This node is no longer a member: sends finished replies, archives its files, stops or restarts. */
   removed(): void {
-    this.#restarts ||= this.restartsEmpty;
-    const next = this.#restarts ? 'restarting empty' : 'stopping';
-    this.logger.warning(`This node was removed from the cluster: ${next}`);
-    this.groups.admin.left();
-    this.#shutdown.finish(true);
+    this.#lifecycle.removed();
   }
 
   get restartsEmpty(): boolean {
-    return !this.isStopping && mayRestartEmpty(this.config, this.access);
+    return this.#lifecycle.restartsEmpty;
   }
 
   /** Clients' commands, here and relayed from other nodes, that may still get a reply. */
@@ -455,29 +407,15 @@ export class Server
 
   /** This node must not go on: it stops, with an exit code that says so. */
   unfit(why: string): void {
-    this.logger.warning(why);
-    this.#isUnfit = true;
-    this.#shutdown.finish(false);
+    this.#lifecycle.unfit(why);
   }
 
   reopen(why: string): void {
-    this.logger.warning(why);
-    this.#restarts = !this.isStopping;
-    this.#shutdown.finish(false);
+    this.#lifecycle.reopen(why);
   }
 
   /** Called by the shutdown once everything that comes first is done. */
   close(archive: boolean): void {
-    this.#output.flush();
-    this.events.closing.emit();
-    // Clients whose commands were being relayed have just been answered.
-    this.#output.flush();
-    for (const connection of [...this.clients.all()]) connection.socket.end();
-    const { exited, restart } = this.#setup;
-    closeFiles(this, archive, (isClean) => {
-      if (isClean && this.#restarts && restart !== undefined)
-        restart(archive ? 'removed' : 'repair');
-      else exited(isClean && !this.#isUnfit ? 0 : 1);
-    });
+    this.#lifecycle.close(archive);
   }
 }

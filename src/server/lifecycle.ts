@@ -1,0 +1,118 @@
+import type { CommandTable } from '../commands/command-table.ts';
+import type { Access } from './access/access.ts';
+import type { Groups } from './groups/groups.ts';
+import { mayRestartEmpty } from './groups/leaving.ts';
+import type { Listeners } from './listeners.ts';
+import { closeFiles } from './local/close-files.ts';
+import type { Shutdown } from './local/shutdown.ts';
+import type { Shared } from './node/shared.ts';
+import type { Output } from './session/output.ts';
+import type { Witnesses } from './witness/witnesses.ts';
+
+/** How whoever has started a server hears of its end. */
+export interface ServerExits {
+  /** The server has stopped; the process may exit with this code. */
+  readonly exited: (code: number) => void;
+  /** In place of `exited`: another server is to start on the directory, which is empty or needs repair. */
+  readonly restart?: (why: 'removed' | 'repair') => void;
+}
+
+interface LifecycleHost extends Shared {
+  readonly table: CommandTable;
+  readonly access: Access;
+  readonly listeners: Listeners;
+  readonly groups: Groups;
+  readonly witnesses: Witnesses;
+}
+
+/**
+ * Starts a server and ends it. {@link Shutdown} decides when it stops. This remembers why, and so what
+ * follows once the files are closed: an exit, with which code, or another server in its place.
+ */
+export class Lifecycle {
+  readonly #host: LifecycleHost;
+  readonly #shutdown: Shutdown;
+  readonly #output: Output;
+  readonly #exits: ServerExits;
+  #isUnfit = false;
+  #restarts = false;
+
+  constructor(host: LifecycleHost, shutdown: Shutdown, output: Output, exits: ServerExits) {
+    this.#host = host;
+    this.#shutdown = shutdown;
+    this.#output = output;
+    this.#exits = exits;
+  }
+
+  /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
+  start(ready: (error: Error | null) => void): void {
+    const { access, table, config, listeners, node, events, logger } = this.#host;
+    const unusable = access.load();
+    if (unusable !== null) {
+      ready(unusable);
+      return;
+    }
+    table.hidden = new Set(config.renames.list().map(([canonical]) => canonical));
+    listeners.open((error) => {
+      if (error !== null) {
+        ready(error);
+        return;
+      }
+      const { host, port } = this.#host.address();
+      if (port > 0) config.supply('raft.addr', `${host}:${port}`);
+      node.open((failed) => {
+        if (failed !== null) {
+          ready(failed);
+          return;
+        }
+        events.started.emit();
+        logger.notice(`Ready to accept connections on port ${listeners.ports}`);
+        ready(null);
+      });
+    });
+  }
+
+  /** Whether this node would go on as an empty server if it were removed now. */
+  get restartsEmpty(): boolean {
+    return !this.#shutdown.isUnderWay && mayRestartEmpty(this.#host.config, this.#host.access);
+  }
+
+  /** This node is no longer a member: archives its files, and stops or restarts empty. */
+  removed(): void {
+    this.#restarts ||= this.restartsEmpty;
+    const next = this.#restarts ? 'restarting empty' : 'stopping';
+    this.#host.logger.warning(`This node was removed from the cluster: ${next}`);
+    this.#host.groups.admin.left();
+    this.#shutdown.finish(true);
+  }
+
+  /** Stops at once, with exit code 1. */
+  unfit(why: string): void {
+    this.#host.logger.warning(why);
+    this.#isUnfit = true;
+    this.#shutdown.finish(false);
+  }
+
+  /** Stops at once. Unless a shutdown was under way, another server follows, whose start repairs files. */
+  reopen(why: string): void {
+    this.#host.logger.warning(why);
+    this.#restarts = !this.#shutdown.isUnderWay;
+    this.#shutdown.finish(false);
+  }
+
+  /** The last step of every stop: sends finished replies, then closes connections and files. */
+  close(archive: boolean): void {
+    const { events, clients } = this.#host;
+    this.#output.flush();
+    events.closing.emit();
+    // Clients whose commands were being relayed have just been answered.
+    this.#output.flush();
+    for (const connection of [...clients.all()]) connection.socket.end();
+    const { exited, restart } = this.#exits;
+    closeFiles(this.#host, archive, (isClean) => {
+      if (isClean && this.#restarts && restart !== undefined)
+        restart(archive ? 'removed' : 'repair');
+      else exited(isClean && !this.#isUnfit ? 0 : 1);
+    });
+  }
+}
