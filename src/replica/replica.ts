@@ -30,9 +30,7 @@ import { Feed } from './feed/feed.ts';
 import { Leadership } from './leadership.ts';
 import type { Frame } from './links/frame.ts';
 import type { PeerHello, PeerKeys } from './links/handshake.ts';
-import type { LinkEvents } from './links/peer-link.ts';
-import { Peers } from './links/peers.ts';
-import { sendSubscribers } from './links/published.ts';
+import type { Peers } from './links/peers.ts';
 import { Liveness } from './liveness.ts';
 import { LogClock } from './log-clock.ts';
 import { LogSpace } from './log-space.ts';
@@ -58,6 +56,8 @@ import { pointOf, Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
 import type { SnapshotMeta } from './snapshot/store/meta.ts';
 import { Turns } from './turns.ts';
 import { Waiters } from './waiters.ts';
+import { adoptSnapshot, applyConfiguration, takeClock } from './wiring/applied-state.ts';
+import { helloOf, makePeers } from './wiring/links.ts';
 import { WitnessCompaction } from './witness/compaction.ts';
 import { LogWalker } from './witness/log-walker.ts';
 
@@ -129,7 +129,7 @@ export class Replica {
     this.proposals = new Proposals((own) => setup.events.proxy.takeOver(own));
     this.outcomes = new Outcomes(this.self, incarnation, setup.events.proxy.fates);
     if (!this.isWitness) this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
-    else if (snapshot !== null) this.#takeClock(snapshot);
+    else if (snapshot !== null) takeClock(this.keyspace, snapshot);
     this.waiters = new Waiters(setup.keyspace.interests);
     this.clock = new LogClock(setup.world.clock, setup.keyspace.clock);
     const { raft, store, proposals, waiters, keyspace, clock } = this;
@@ -138,7 +138,7 @@ export class Replica {
     const journal = new ApplyJournal(setup.settings, setup.events);
     this.#applier = this.#makeApplier(setup, journal);
     const { world, settings } = setup;
-    this.peers = this.#makePeers();
+    this.peers = this.#makePeers(setup);
     this.#clockTalk = new ClockTalk(clock, this.peers, (text) => this.#events.warning(text));
     this.liveness = new Liveness({ raft, peers: this.peers, clock: world.clock, settings });
     const { lease } = this.liveness;
@@ -184,16 +184,10 @@ export class Replica {
     });
   }
 
-  #makePeers(): Peers {
-    return new Peers({
-      world: this.#world,
-      settings: this.#settings,
-      store: this.store,
-      keys: this.keys,
-      hello: (to, purpose) => this.hello(to, purpose),
-      requiredLevel: () => this.levels.required,
-      isWitness: (id) => this.raft.isWitness(id),
-      events: this.#linkEvents(),
+  #makePeers(setup: ReplicaSetup): Peers {
+    return makePeers(this, setup, {
+      clockTalk: () => this.#clockTalk,
+      removed: () => this.#wasRemoved(),
     });
   }
 
@@ -266,54 +260,13 @@ export class Replica {
       warn: (text) => this.#events.warning(text),
       touch: () => this.touch(),
       perform: () => this.#performer.perform(),
-      adopted: (meta) => this.#adopted(meta),
+      adopted: (meta) => {
+        adoptSnapshot(this, this.#applier, meta);
+        this.#events.loading();
+      },
       loaded: () => this.#events.loaded(),
       broken: (error) => fail(error.message),
     });
-  }
-
-  /** The state is now that of a snapshot from another node. */
-  #adopted(meta: SnapshotMeta): void {
-    const { applied } = this;
-    this.#applier.continueAfter(meta.index);
-    this.divergence.reset();
-    this.skips.reset();
-    // Their entries are in the snapshot, if ever committed, but this node does not know the outcome.
-    this.proposals.abandon();
-    if (this.isWitness) this.#takeClock(meta);
-    else this.outcomes.restore(meta.outcomes ?? [], meta.waiters, applied);
-    this.roster.restore(meta.configuration, usedIdsOf(meta));
-    this.#events.loading();
-  }
-
-  /** All that a witness takes from a snapshot's dataset: the log's time and the feature level. */
-  #takeClock({ keyspace, index }: SnapshotMeta): void {
-    this.keyspace.advance(keyspace.clock, index);
-    this.keyspace.raiseLevel(keyspace.level ?? FIRST_LEVEL);
-  }
-
-  #linkEvents(): LinkEvents {
-    return {
-      up: (link) => {
-        this.#events.notice(`link to node ${link.id} is up`);
-        this.#clockTalk.tell(link);
-        this.roster.tellPlaces();
-        sendSubscribers(link, this.#events.pubsub.report());
-        this.raft.peerReachable(link.id);
-        this.touch();
-      },
-      down: (link) => {
-        this.levels.linkDown(link.id);
-        this.raft.peerUnreachable(link.id);
-        // An election may need the idle links to other followers. Only traffic shows whether they work.
-        if (!this.isLeader) this.#clockTalk.tellAll();
-        this.touch();
-      },
-      frame: () => {},
-      refusedAsRemoved: () => this.#wasRemoved(),
-      log: (text) => this.#events.notice(text),
-      refused: (text) => this.#events.notice(text),
-    };
   }
 
   get isLeader(): boolean {
@@ -354,14 +307,7 @@ export class Replica {
 
   /** This node's first message on a link to another. */
   hello(to: NodeId, purpose: PeerHello['purpose']): PeerHello {
-    const { clusterId, self: from } = this;
-    const hello: PeerHello = { version: 2, clusterId, from, to, purpose, ...this.#address() };
-    const isForHosted = this.roster.isHosted(to);
-    return {
-      ...hello,
-      ...(this.isWitness && { isWitness: true }),
-      ...(isForHosted && { isForHosted }),
-    };
+    return helloOf(this, this.#address(), to, purpose);
   }
 
   /** This node has joined, but no other node has ever contacted it. */
@@ -401,13 +347,7 @@ export class Replica {
   }
 
   #configurationApplied(configuration: Configuration, index: LogIndex): void {
-    this.roster.applied(configuration, index);
-    // The newest configuration decides who may receive snapshots: the one being applied may be
-    // older than a node that is just being sent one.
-    this.snapshots.senders.retain(this.raft.configuration.members);
-    this.clock.retain(configuration.members);
-    this.outcomes.retain(configuration.members);
-    if (configuration.databases !== undefined) this.keyspace.resize(configuration.databases);
+    applyConfiguration(this, configuration, index);
     const { change } = configuration;
     if (change !== null) this.#events.notice(`configuration: ${change.kind} node ${change.id}`);
     if (removedBy(change) === this.self) this.#removed = true;
