@@ -1,4 +1,5 @@
 import type { FileReader } from '../../raftlog/index.ts';
+import { unsnap } from './level-files/snappy.ts';
 import { masked } from './level-log.ts';
 
 /** Bytes at the end of a table: two handles, padded with zeros, then a magic number. */
@@ -9,13 +10,18 @@ const MAGIC = 0xdb4775248b80fb57n;
 const BLOCK_TRAILER = 5;
 /** Numbers have at most 64 bits. */
 const MOST: number = 2 ** 64;
-const PLAIN = 0;
-const SNAPPY = 1;
+export const PLAIN = 0;
+export const SNAPPY = 1;
 
 /** Where a block is. */
 interface Handle {
   readonly offset: number;
   readonly size: number;
+}
+
+export interface DataBlock extends Handle {
+  /** No key of the block is higher, and those of the next are. */
+  readonly limit: Buffer;
 }
 
 export interface TableDamage {
@@ -54,6 +60,22 @@ export function checkTable(reader: FileReader): readonly TableDamage[] {
   return damages;
 }
 
+/** The data blocks of a table in order, or what is wrong with its index. */
+export function dataBlocks(reader: FileReader): readonly DataBlock[] | string {
+  const index = footerHandles(reader)?.at(-1);
+  const block = index === undefined ? 'its footer is damaged' : readBlock(reader, index);
+  const blocks = typeof block === 'string' ? block : handlesIn(block);
+  if (typeof blocks === 'string' || blocks.every(({ size }) => size < reader.size)) return blocks;
+  return 'its index is invalid';
+}
+
+/** A block without the list at its end, which only speeds up searches; null if it has no such list. */
+export function entriesOf(block: Buffer): Buffer | null {
+  if (block.length < 4) return null;
+  const end = block.length - 4 * (block.readUInt32LE(block.length - 4) + 1);
+  return end < 0 ? null : block.subarray(0, end);
+}
+
 function footerHandles(reader: FileReader): readonly Handle[] | null {
   if (reader.size < FOOTER) return null;
   const at = reader.view(reader.size - FOOTER, FOOTER);
@@ -89,20 +111,21 @@ function readBlock(reader: FileReader, handle: Handle): Buffer | string {
 }
 
 /** The values of an index block: handles of other blocks. */
-function handlesIn(block: Buffer): readonly Handle[] | string {
+function handlesIn(block: Buffer): readonly DataBlock[] | string {
   if (block.length < 4) return 'its index is empty';
-  const restarts = block.readUInt32LE(block.length - 4);
-  const end = block.length - 4 * (restarts + 1);
-  if (end < 0) return 'its index is invalid';
-  const cursor = new Cursor(block.subarray(0, end));
-  const handles: Handle[] = [];
+  const entries = entriesOf(block);
+  if (entries === null) return 'its index is invalid';
+  const cursor = new Cursor(entries);
+  const handles: DataBlock[] = [];
   while (!cursor.isAtEnd) {
     cursor.varint();
     const keyBytes = cursor.varint();
     const valueBytes = cursor.varint();
-    cursor.skip(keyBytes);
+    // The keys of an index share no bytes with each other.
+    const limit = cursor.bytes(keyBytes);
     const behind = cursor.at + valueBytes;
-    handles.push(cursor.handle());
+    const { offset, size } = cursor.handle();
+    handles.push({ offset, size, limit });
     cursor.skip(behind - cursor.at);
     if (cursor.isBeyond) return 'its index is invalid';
   }
@@ -140,51 +163,13 @@ export class Cursor {
     return { offset: this.varint(), size: this.varint() };
   }
 
+  /** A view of the next bytes. */
+  bytes(count: number): Buffer {
+    this.at += count;
+    return this.#bytes.subarray(this.at - count, this.at);
+  }
+
   skip(count: number): void {
     this.at += count;
-  }
-}
-
-/** Decompresses Snappy data; null if it is malformed. */
-export function unsnap(packed: Buffer): Buffer | null {
-  const from = new Cursor(packed);
-  const length = from.varint();
-  // Snappy never does better than three bytes for 64.
-  if (length > packed.length * 64) return null;
-  const into = Buffer.alloc(length);
-  let to = 0;
-  while (!from.isAtEnd) {
-    const tag = packed[from.at++] as number;
-    const kind = tag & 3;
-    const more = kind === 0 ? Math.max(0, (tag >>> 2) - 59) : kind === 3 ? 4 : kind;
-    if (from.at + more > packed.length) return null;
-    const number = more === 0 ? 0 : packed.readUIntLE(from.at, more);
-    from.skip(more);
-    const count = countOf(tag, number);
-    if (to + count > length) return null;
-    if (kind === 0) {
-      if (from.at + count > packed.length) return null;
-      packed.copy(into, to, from.at, from.at + count);
-      from.skip(count);
-    } else {
-      const back = kind === 1 ? ((tag >>> 5) << 8) | number : number;
-      if (back === 0 || back > to) return null;
-      // The source may overlap with what this copy writes, so copy byte by byte.
-      for (let i = 0; i < count; i++) into[to + i] = into[to + i - back] as number;
-    }
-    to += count;
-  }
-  return to === length ? into : null;
-}
-
-/** Number of bytes an element expands to; `number` is what follows its tag. */
-function countOf(tag: number, number: number): number {
-  switch (tag & 3) {
-    case 0:
-      return (tag >>> 2 < 60 ? tag >>> 2 : number) + 1;
-    case 1:
-      return ((tag >>> 2) & 7) + 4;
-    default:
-      return (tag >>> 2) + 1;
   }
 }

@@ -9,6 +9,7 @@ import { LevelBatches, type NativeBatch } from './level-batches.ts';
 import { settle } from './level-errors.ts';
 import { Inventory } from './level-files/inventory.ts';
 import { checkTables, FileScrub } from './level-files/scrub.ts';
+import { TableScan } from './level-files/table-scan.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
@@ -71,6 +72,10 @@ class LevelStores implements SnapshotStores {
     settle(path, openStore(path), done);
   }
 
+  scan(path: string, done: (error: Error | null, view: StoreView | null) => void): void {
+    settle(path, scanStore(path), done);
+  }
+
   exists(path: string): boolean {
     return holdsLevel(path);
   }
@@ -109,6 +114,16 @@ async function openStore(path: string): Promise<SnapshotStore> {
     await database.close();
     throw error;
   }
+}
+
+async function scanStore(path: string): Promise<StoreView> {
+  const logs = fs.readdirSync(path).filter((name) => /^\d+\.log$/.test(name));
+  if (logs.some((name) => fs.statSync(`${path}/${name}`).size > 0)) {
+    // Opening makes a table of the batches in the log.
+    const store = await openStore(path);
+    await promisify(store.close.bind(store))();
+  }
+  return new TableScan(path);
 }
 
 /** Opens a folder and makes the names in it durable; returns its descriptor. */

@@ -16,6 +16,12 @@ export interface SnapshotStores {
    * store cannot be read: damage is never repaired silently.
    */
   open(path: string, done: (error: Error | null, store: SnapshotStore | null) => void): void;
+  /**
+   * Reads a store that was open a moment ago, and stays closed until the view is. That is cheaper than a
+   * view of the open store, but goes only forwards, and a read may overwrite the values of the one before
+   * the last.
+   */
+  scan?(path: string, done: (error: Error | null, view: StoreView | null) => void): void;
   /** Verifies the files of a closed store, also where they hold only garbage. */
   check?(path: string, done: (error: Error | null) => void): void;
   /** Whether anything was ever stored in this folder. */

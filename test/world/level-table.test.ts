@@ -3,7 +3,7 @@ import path from 'node:path';
 import { Level } from 'level';
 import t from 'tap';
 import { FileReader, readOnlyNodeFiles } from '../../raftlog/index.ts';
-import { checkTable, type TableDamage, unsnap } from '../../src/world/level-table.ts';
+import { checkTable, type TableDamage } from '../../src/world/level-table.ts';
 import { temporaryFolder } from '../support/real-cluster.ts';
 
 const folder = temporaryFolder('tables');
@@ -96,31 +96,5 @@ t.test('an index that leads nowhere ends the check of its table', async (t) => {
     // Footer handles that point anywhere.
     for (let i = 0; i < 10; i++) other[bytes.length - 48 + i] = (round * 37 + i * 11) % 256;
     t.ok(check(other).length >= 0);
-  }
-});
-
-t.test('Snappy is unpacked', async (t) => {
-  const literal = Buffer.from([5, 4 << 2, ...Buffer.from('hello')]);
-  t.equal(unsnap(literal)?.toString(), 'hello');
-  // abc, then nine bytes from three back: a copy that overlaps itself.
-  const copies = Buffer.from([12, 2 << 2, ...Buffer.from('abc'), ((9 - 4) << 2) | 1, 3]);
-  t.equal(unsnap(copies)?.toString(), 'abcabcabcabc');
-  const wide = Buffer.from([6, 2 << 2, ...Buffer.from('abc'), (2 << 2) | 2, 3, 0]);
-  t.equal(unsnap(wide)?.toString(), 'abcabc');
-  const long = Buffer.concat([Buffer.from([200, 1, 60 << 2, 199]), Buffer.alloc(200, 'x')]);
-  t.equal(unsnap(long)?.length, 200);
-});
-
-t.test('what Snappy has not packed is not unpacked', async (t) => {
-  for (const bytes of [
-    [5, 4 << 2, 1],
-    [1, 4 << 2, 1, 2, 3, 4, 5],
-    [9, 2 << 2, 1, 2, 3, (2 << 2) | 1, 9],
-    [9, (2 << 2) | 1, 0],
-    [255, 255, 255, 255, 15, 0],
-    [3, 63 << 2, 1],
-    [5],
-  ]) {
-    t.equal(unsnap(Buffer.from(bytes)), null, `${bytes}`);
   }
 });

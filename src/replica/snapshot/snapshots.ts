@@ -247,7 +247,7 @@ export class Snapshots {
       // The store is opened in the first turn.
       this.checkpoints.isBlocked = this.#lacksState;
     } else {
-      this.#load(stored);
+      this.#load(stored, true);
     }
   }
 
@@ -265,7 +265,8 @@ export class Snapshots {
     this.#setup.raft.loading = true;
   }
 
-  #load(stored: StoredMeta): void {
+  /** `isAtStart`: no transfer, backup or export can be using the store yet. */
+  #load(stored: StoredMeta, isAtStart: boolean): void {
     const { world, keyspace, log, settings, isWitness, raft } = this.#setup;
     if (isWitness) {
       this.disk.clear(olderRange(stored.generation), () => {});
@@ -285,20 +286,21 @@ export class Snapshots {
       stored,
       keyspace,
       log,
+      isSoleUser: isAtStart,
       done: (error, garbage) => {
         if (error === null) this.#loaded(stored, garbage);
-        else this.#loadFailed(stored, error);
+        else this.#loadFailed(error, () => this.#load(stored, isAtStart));
       },
     });
   }
 
-  #loadFailed(stored: StoredMeta, error: Error): void {
+  #loadFailed(error: Error, retry: () => void): void {
     const { world, warn, broken } = this.#setup;
     this.disk.failed(error);
     if (isDamage(error) || this.disk.damage !== null) return;
     if (!isIoError(error)) broken(error);
     warn(`${error.message}. Trying again`);
-    this.#wait = world.timers.after(RETRY_MS, () => this.#load(stored));
+    this.#wait = world.timers.after(RETRY_MS, retry);
   }
 
   #loaded(stored: StoredMeta, garbage: readonly string[]): void {
@@ -429,7 +431,7 @@ export class Snapshots {
     this.received++;
     this.#isInstalling = false;
     log(`Installed the snapshot of entry ${index} (log ${keepsLog ? 'kept' : 'reset'})`);
-    this.#load(stored);
+    this.#load(stored, false);
     this.#setup.touch();
   }
 

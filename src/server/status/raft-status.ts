@@ -129,7 +129,7 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
     index: stored?.index ?? 0,
     term: stored?.term ?? 0,
     // The store exists before its first snapshot.
-    bytes: stored === undefined ? 0 : (snapshots?.disk.store?.size() ?? 0),
+    bytes: stored === undefined ? 0 : (snapshots?.disk.store?.size() ?? stored.facts.totals.bytes),
     savedAt: checkpoints?.savedAt ?? null,
     lastSaveSeconds: saving.lastSave,
     durationSeconds: checkpoints?.history.lastSeconds ?? null,

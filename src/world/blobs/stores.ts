@@ -1,13 +1,14 @@
-import type { SnapshotStore, SnapshotStores } from '../snapshot-store.ts';
+import type { SnapshotStore, SnapshotStores, StoreView } from '../snapshot-store.ts';
 import { loadCatalog } from './catalog.ts';
 import { BlobFiles } from './files.ts';
 import type { BlobIo, Done } from './io.ts';
 import { BlobStore } from './store.ts';
 import { BlobUsage } from './usage.ts';
+import { BlobView } from './view.ts';
 
 export interface BlobStoresSetup {
   /** Hold small values and pointers. Destroying one deletes everything in its folder. */
-  readonly indexes: SnapshotStores;
+  readonly indexes: SnapshotStores & Required<Pick<SnapshotStores, 'scan'>>;
   readonly io: BlobIo;
   /** Calls back in a later turn. */
   readonly later: (callback: () => void) => void;
@@ -52,6 +53,14 @@ export class BlobStores implements SnapshotStores {
         else load(index, sizes);
       });
     });
+  }
+
+  scan(path: string, done: (error: Error | null, view: StoreView | null) => void): void {
+    const { indexes, io, later, fileBytes } = this.#setup;
+    // Reading needs no account of the files, and none is removed from a closed store.
+    const files = new BlobFiles(io, path, new BlobUsage(new Map(), new Map()), fileBytes);
+    const setup = { files, later, isStoreClosed: () => false, release: () => {} };
+    indexes.scan(path, (error, index) => done(error, index && new BlobView({ ...setup, index })));
   }
 
   exists(path: string): boolean {

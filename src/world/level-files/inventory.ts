@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { blobNumber } from '../blobs/io.ts';
-import { Manifest } from './manifest.ts';
+import { type KeyRange, Manifest } from './manifest.ts';
 
 /** Bytes that the manifest and LOG may take: so many, and so many more for each table. */
 const HISTORY_BYTES = 2_000_000;
@@ -58,6 +58,11 @@ export class Inventory {
   /** Bytes by file name. */
   tables(): ReadonlyMap<string, number> {
     return this.#update();
+  }
+
+  /** By file name, as of the last look at the manifest. */
+  keyRanges(): ReadonlyMap<string, KeyRange> {
+    return this.#manifest.keyRanges;
   }
 
   /** Whether the manifest and LOG, which grow with each table ever written, have become too long. */

@@ -7,10 +7,17 @@ const COMPACT_POINTER = 5;
 const DELETED_TABLE = 6;
 const NEW_TABLE = 7;
 
+/** The first and the last key of a table as it stores them, in latin1: a view would keep the whole edit. */
+export interface KeyRange {
+  readonly first: string;
+  readonly last: string;
+}
+
 /** The tables that a LevelDB consists of, by the edits in its manifest. That has the format of its log. */
 export class Manifest {
   /** Bytes by file name. */
   readonly tables: Map<string, number> = new Map();
+  readonly keyRanges: Map<string, KeyRange> = new Map();
   /** Where in the file the next record begins. */
   offset = 0;
   /** Of an edit that continues in the next block. */
@@ -35,19 +42,20 @@ export class Manifest {
 
   #apply(edit: Buffer): void {
     const cursor = new Cursor(edit);
-    const skipText = (): void => cursor.skip(cursor.varint());
+    const text = (): string => cursor.bytes(cursor.varint()).latin1Slice();
     while (!cursor.isAtEnd) {
       const field = cursor.varint();
       // All fields but the comparator begin with a number that does not matter here.
-      if (field === COMPARATOR) skipText();
+      if (field === COMPARATOR) text();
       else cursor.varint();
-      if (field === COMPACT_POINTER) skipText();
-      if (field === DELETED_TABLE) this.tables.delete(tableName(cursor.varint()));
-      if (field !== NEW_TABLE) continue;
-      this.tables.set(tableName(cursor.varint()), cursor.varint());
-      // Its first and its last key.
-      skipText();
-      skipText();
+      if (field === COMPACT_POINTER) text();
+      if (field !== DELETED_TABLE && field !== NEW_TABLE) continue;
+      const name = tableName(cursor.varint());
+      this.tables.delete(name);
+      this.keyRanges.delete(name);
+      if (field === DELETED_TABLE) continue;
+      this.tables.set(name, cursor.varint());
+      this.keyRanges.set(name, { first: text(), last: text() });
     }
   }
 }

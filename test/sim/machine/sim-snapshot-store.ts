@@ -3,6 +3,7 @@ import { BlobStores } from '../../../src/world/blobs/stores.ts';
 import { CollectedBatch, MemoryView } from '../../../src/world/memory-snapshot-store.ts';
 import type {
   SnapshotBatch,
+  SnapshotEntry,
   SnapshotRange,
   SnapshotStore,
   SnapshotStores,
@@ -89,6 +90,23 @@ class SimIndexes implements SnapshotStores {
       const store = new SimSnapshotStore(this.#parts, { path, file, records, onClose });
       later(this.#parts, `open ${path}`, () => done(null, store));
     });
+  }
+
+  /** Like the real one, it overwrites the values of the read before the last. */
+  scan(path: string, done: (error: Error | null, view: StoreView | null) => void): void {
+    assert(!this.#open.has(path), 'a snapshot store is closed while it is scanned');
+    const reads: SnapshotEntry[][] = [];
+    let view: StoreView | null = null;
+    const failed = failure(() => {
+      const records = new SimSnapshotFile(this.#parts.files, path).load();
+      view = new MemoryView(records.view(), (read, end) => {
+        reads.push(read().map(({ key, value }) => ({ key, value: Buffer.from(value) })));
+        if (reads.length > 2) for (const { value } of reads.shift() ?? []) value.fill(0xdd);
+        const entries = reads.at(-1) ?? [];
+        later(this.#parts, `scan ${path}`, () => end(null, entries));
+      });
+    });
+    later(this.#parts, `scan ${path}`, () => done(failed, view));
   }
 
   exists(path: string): boolean {

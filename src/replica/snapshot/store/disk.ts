@@ -1,9 +1,11 @@
+import { assert } from '../../../base/assert.ts';
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type {
   SnapshotBatch,
   SnapshotRange,
   SnapshotStore,
   SnapshotStores,
+  StoreView,
 } from '../../../world/snapshot-store.ts';
 import { isDamage, isIoError, SnapshotError } from './errors.ts';
 import { META_KEY, packMeta, type StoredMeta, unpackMeta } from './meta.ts';
@@ -122,6 +124,22 @@ export class SnapshotDisk {
       this.open((error) => {
         if (error !== null && isDamage(error)) this.failed(error);
         done(error);
+      });
+    });
+  }
+
+  get canScan(): boolean {
+    return this.#stores.scan !== undefined;
+  }
+
+  /** Closes the store, and reads its files as `SnapshotStores.scan` does. {@link reopen} ends that. */
+  scan(done: (error: Error | null, view: StoreView | null) => void): void {
+    assert(this.canScan, 'only stores with files are scanned');
+    this.#openings++;
+    this.#closeStore(() => {
+      this.#stores.scan?.(this.path, (error, view) => {
+        if (this.#endOpening()) view?.close();
+        else done(error, view);
       });
     });
   }

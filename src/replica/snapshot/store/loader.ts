@@ -24,6 +24,8 @@ interface Candidate {
   readonly payloads: Buffer[];
   readonly keys: Buffer[];
   sum: number;
+  /** So many of its payloads are copies, which no read overwrites. */
+  copies: number;
 }
 
 /**
@@ -42,7 +44,8 @@ export class SnapshotLoader {
   readonly #done: LoadDone;
   readonly #log: (text: string) => void;
   #told = 0;
-  #view: StoreView | null;
+  readonly #isSoleUser: boolean;
+  #view: StoreView | null = null;
   #candidate: Candidate | null = null;
   readonly #garbage: string[] = [];
   /** What the store has read while the previous entries were still being loaded. */
@@ -60,6 +63,8 @@ export class SnapshotLoader {
     readonly keyspace: Keyspace;
     readonly log: (text: string) => void;
     readonly done: LoadDone;
+    /** Nobody else needs the store, so it is closed and scanned, and opened again after a success. */
+    readonly isSoleUser?: boolean;
   }) {
     this.#world = setup.world;
     this.#disk = setup.disk;
@@ -70,8 +75,9 @@ export class SnapshotLoader {
     const { meta, generation } = setup.stored;
     this.#loading = new SnapshotLoading(setup.keyspace, meta.keyspace, meta.facts);
     this.#ranges = rangesOf(generation, this.#loading.keyIds);
-    this.#view = setup.disk.store?.view() ?? null;
-    this.#read();
+    this.#isSoleUser = setup.isSoleUser === true && setup.disk.canScan;
+    if (this.#isSoleUser) setup.disk.scan((error, view) => this.#begin(error, view));
+    else this.#begin(null, setup.disk.store?.view() ?? null);
   }
 
   get totalBytes(): number {
@@ -90,6 +96,13 @@ export class SnapshotLoader {
     this.#stopped = true;
     this.#view?.close();
     this.#view = null;
+  }
+
+  #begin(error: Error | null, view: StoreView | null): void {
+    this.#view = view;
+    if (this.#stopped) this.stop();
+    else if (error !== null) this.#fail(error);
+    else this.#read();
   }
 
   #read(): void {
@@ -121,6 +134,7 @@ export class SnapshotLoader {
     const entries = this.#ahead;
     this.#ahead = null;
     this.#isSlicing = false;
+    if (this.#candidate !== null) keep(this.#candidate);
     if (entries !== null) this.#load(entries);
   }
 
@@ -184,7 +198,7 @@ export class SnapshotLoader {
   }
 
   #take({ key }: SnapshotEntry, { place, piece, pieces, sum, bytes }: Piece): void {
-    this.#candidate ??= { place, pieces, payloads: [], keys: [], sum: 0 };
+    this.#candidate ??= { place, pieces, payloads: [], keys: [], sum: 0, copies: 0 };
     const candidate = this.#candidate;
     candidate.keys.push(key);
     if (pieces === 0 && candidate.pieces === 0) return;
@@ -225,8 +239,16 @@ export class SnapshotLoader {
 
   #finish(): void {
     this.#loading.finish();
-    this.stop();
-    this.#done(null, this.#garbage);
+    const done = (): void => {
+      if (this.#stopped) return;
+      this.stop();
+      this.#done(null, this.#garbage);
+    };
+    this.#view?.close();
+    this.#view = null;
+    // The dataset is whole even if the store does not open now. It is tried again before the next snapshot.
+    if (this.#isSoleUser) this.#disk.reopen(done);
+    else done();
   }
 
   #attempt(work: () => void): void {
@@ -243,6 +265,13 @@ export class SnapshotLoader {
     const code = isDamage(error) ? 'SNAPSHOT_DAMAGED' : 'SNAPSHOT_CLOSED';
     this.#done(new SnapshotError(code, text, error), []);
   }
+}
+
+/** Copies what a record has so far, since it outlasts the entries of its read. */
+function keep(candidate: Candidate): void {
+  const { payloads } = candidate;
+  for (; candidate.copies < payloads.length; candidate.copies++)
+    payloads[candidate.copies] = Buffer.from(payloads[candidate.copies] as Buffer);
 }
 
 function isSame(a: RecordPlace, b: RecordPlace): boolean {
