@@ -8,7 +8,8 @@ const HEAP_PART = 0.75;
 const DATA_PART = 0.9;
 const PROGRAM = 128 * MEGABYTE;
 const UNCOLLECTED_PART = 1 / 32;
-const MOST_UNCOLLECTED = 64 * MEGABYTE;
+/** V8 counts new buffers against it too. This leaves them 64 MB, after which it collects in any case. */
+const MOST_UNCOLLECTED = 96 * MEGABYTE;
 /** The memory guard counts on this young generation. V8's default depends on version and machine. */
 export const SEMI_SPACE_MEGABYTES = 8;
 /** With less, a node cannot see in time that its memory is nearly full. */
