@@ -3,6 +3,8 @@ import type { File, Files } from '../../world/world.ts';
 
 /** Bytes written at once. */
 export const BALLAST_STEP: number = 256 * 1024;
+/** Words of the smallest block that a file system stores by itself. */
+const BLOCK_WORDS = 128;
 
 /**
  * Disk space that a node occupies only to give it up when another program has filled the volume. The
@@ -13,6 +15,8 @@ export class Ballast {
   readonly #path: string;
   /** A file system may compress zeros, and store equal blocks once. */
   readonly #noise = new Prng(1, 1);
+  /** One step, while the ballast is in use. */
+  #words: Uint32Array | null = null;
   #file: File | null = null;
   bytes = 0;
 
@@ -23,8 +27,11 @@ export class Ballast {
 
   /** Takes one more step. False: the disk has refused, and all of the ballast is given up. */
   grow(): boolean {
-    const words = new Uint32Array(BALLAST_STEP / Uint32Array.BYTES_PER_ELEMENT);
-    for (let i = 0; i < words.length; i++) words[i] = this.#noise.uint32();
+    // After the first step, one new word in each block makes it differ from all others.
+    const stride = this.#words === null ? 1 : BLOCK_WORDS;
+    const words = this.#words ?? new Uint32Array(BALLAST_STEP / Uint32Array.BYTES_PER_ELEMENT);
+    for (let i = 0; i < words.length; i += stride) words[i] = this.#noise.uint32();
+    this.#words = words;
     const hasGrown = succeeds(() => {
       if (this.#file === null) {
         this.#file = this.#files.open(this.#path, { create: true });
@@ -48,6 +55,7 @@ export class Ballast {
   close(): void {
     succeeds(() => this.#file?.close());
     this.#file = null;
+    this.#words = null;
     this.bytes = 0;
   }
 }
