@@ -53,6 +53,8 @@ export class WriteBackpressure {
     for (const holder of this.#holders) {
       this.#holders.delete(holder);
       holder.release();
+      // Released without room, the next one would lose its place for nothing.
+      this.#isFull ||= this.#holders.size > 0 && facts.logRefusal === null && this.isOn;
       if (this.#isFull) return;
     }
   }

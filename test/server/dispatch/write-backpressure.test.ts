@@ -70,3 +70,23 @@ t.test('the writes that a follower relays wait as well', async (t) => {
   }
   t.ok(most > LIMIT && most < LIMIT * 1.5, `${most}`);
 });
+
+t.test('a waiting write keeps its place when the one before it takes all the room', async (t) => {
+  const { simulation, cluster, leader, followers } = formed(7, 3, [
+    '--raft.max-uncommitted-size',
+    String(VALUE.length / 2),
+  ]);
+  const names = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const writers = names.map(() => cluster.client([leader.address]));
+  for (const client of writers) cluster.ask(client, ['PING']);
+  for (const { machine } of followers) machine.disk.slowSyncs(300);
+  const writes = writers.map((client, i) => {
+    simulation.run(simulation.now + 10);
+    return send(client, 'RPUSH', 'order', names[i].repeat(VALUE.length));
+  });
+  cluster.until('all are written', () => writes.every(({ text }) => /^\d$/.test(text ?? '')));
+  t.same(
+    writes.map(({ text }) => text),
+    ['1', '2', '3', '4', '5', '6'],
+  );
+});
