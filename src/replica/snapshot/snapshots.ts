@@ -138,6 +138,7 @@ export class Snapshots {
       ...demand,
       reserve: this.reserve,
       laggards,
+      delay: () => this.checkpoints.delay,
       cutting: () => this.checkpoints.cutting,
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
     });

@@ -4,7 +4,7 @@ import type { LogStore } from '../../log-store.ts';
 import type { DiskReserve } from '../../space/disk-reserve.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { Laggard, Laggards } from './laggards.ts';
-import { Pacing, type SnapshotProgress } from './pacing.ts';
+import { Pacing, type SnapshotProgress, WaitingShare } from './pacing.ts';
 
 export interface BoundSettings {
   readonly raftLogMaxFileSize: number;
@@ -17,6 +17,11 @@ const LEAST_LIMIT = 1_000_000;
 // All of these are multiples of the limit.
 /** Above this, checkpoints and cuts take more of the node's time, and writers keep step with them. */
 const BRISK = 1.05;
+/**
+ * While writers outpace snapshots, the next one starts at this size, and `BRISK` is as much lower. They then
+ * get about as much room during a snapshot as it has to write, and so an even pace.
+ */
+export const EARLY_START = 0.7;
 /** Above this, they take what they can, and one follows the other. */
 const PRESSED = 1.2;
 /** Above this, the log takes no more. */
@@ -56,6 +61,8 @@ interface LogBoundSetup {
   readonly cutting: () => number | null;
   /** Of the snapshot that is being written or received; null: none is. */
   readonly progress: () => SnapshotProgress | null;
+  /** Of the compaction of the store that the next snapshot waits for; null: it waits for none. */
+  readonly delay: () => SnapshotProgress | null;
   /** The last snapshot or cut has failed. */
   readonly isFailing: () => boolean;
 }
@@ -68,6 +75,10 @@ interface LogBoundSetup {
 export class LogBound {
   readonly #setup: LogBoundSetup;
   readonly #pacing = new Pacing();
+  readonly #pacingOfDelay = new Pacing();
+  readonly #waiting = new WaitingShare();
+  /** Since the last look. */
+  #hasHeldAppend = false;
   /** Infinite while nothing would end the waiting: snapshots are off or keep failing, or the disk is full. */
   limit: number = Number.POSITIVE_INFINITY;
   /** Size of the log above which it takes no more. */
@@ -119,12 +130,36 @@ export class LogBound {
     }
     this.limit = limit;
     this.laggard = laggard;
-    const sizes = { bytes: store.bytes, least: limit * BRISK, most: limit * share };
-    this.#allowed = this.#pacing.allowed(this.#setup.progress(), sizes);
+    this.#pace(limit * share);
     const base = cutting();
     if (base === null) return;
     // Each new entry goes into both files.
     this.#allowed = Math.min(this.#allowed, (limit * FULL_WITH_COPY + this.#bytesUpTo(base)) / 2);
+  }
+
+  /** Grants the room up to `most` in step with the work that will free it. */
+  #pace(most: number): void {
+    const { raft, store, progress, delay } = this.#setup;
+    const snapshot = progress();
+    const compaction = snapshot === null ? delay() : null;
+    this.#waiting.look(raft.now, snapshot !== null, this.holdsWrites || this.#hasHeldAppend);
+    this.#hasHeldAppend = false;
+    const { bytes } = store;
+    const least = this.#brisk;
+    // Half of the room is kept for the snapshot that follows a compaction.
+    const half = { bytes, least, most: (least + most) / 2 };
+    const ofCompaction = this.#pacingOfDelay.allowed(compaction, half);
+    const ofSnapshot = this.#pacing.allowed(snapshot, { bytes, least, most });
+    this.#allowed = compaction === null ? ofSnapshot : ofCompaction;
+  }
+
+  /** Whether writers have spent much of the last snapshot waiting for it. */
+  get isOutpaced(): boolean {
+    return this.#waiting.isOutpaced;
+  }
+
+  get #brisk(): number {
+    return this.limit * (this.isOutpaced ? BRISK - 1 + EARLY_START : BRISK);
   }
 
   /**
@@ -149,13 +184,15 @@ export class LogBound {
     const { raft, store } = this.#setup;
     if (this.#isOverdrawn || this.excused.includes(raft.self)) return true;
     if (store.log.bytes + coming <= this.#allowed || this.#awaitsCommit) return false;
-    return this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
+    const holds = this.#bytesUpTo(Math.min(commit, raft.commit)) > 2 * LITTLE * this.limit;
+    this.#hasHeldAppend ||= holds;
+    return holds;
   }
 
   get urgency(): Urgency {
     const { bytes } = this.#setup.store;
     if (this.#isOverdrawn || bytes > Math.min(PRESSED * this.limit, this.#allowed)) return 'all';
-    return bytes > BRISK * this.limit || this.#setup.reserve.isLow ? 'some' : 'none';
+    return bytes > this.#brisk || this.#setup.reserve.isLow ? 'some' : 'none';
   }
 
   /** Whether the log is nearly full, and it is the snapshot's age that prevents a cut. */

@@ -29,3 +29,29 @@ export class Pacing {
     return from + (most - from) * (done <= 1 ? EVEN_SHARE * done : 1 - (1 - EVEN_SHARE) / done);
   }
 }
+
+/** Writers outpace snapshots if they wait for more than this share of one. */
+const OUTPACED_SHARE = 1 / 4;
+
+/** Tells whether writers have outpaced the last snapshot. */
+export class WaitingShare {
+  #lookedAt = 0;
+  /** Milliseconds of the snapshot under way, and those of them in which writers waited. */
+  #duration = 0;
+  #waited = 0;
+  isOutpaced = false;
+
+  /** Called periodically. `haveWaited`: writers did since the last call. */
+  look(now: number, isUnderWay: boolean, haveWaited: boolean): void {
+    const passed = now - this.#lookedAt;
+    this.#lookedAt = now;
+    if (isUnderWay) {
+      this.#duration += passed;
+      if (haveWaited) this.#waited += passed;
+    } else if (this.#duration > 0) {
+      this.isOutpaced = this.#waited > OUTPACED_SHARE * this.#duration;
+      this.#duration = 0;
+      this.#waited = 0;
+    }
+  }
+}

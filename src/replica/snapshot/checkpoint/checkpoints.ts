@@ -69,6 +69,11 @@ export class Checkpoints {
     return running && { bytes: running.writer.bytes, total: running.expectedBytes };
   }
 
+  /** Of the compaction of the store that the next checkpoint waits for; null: it waits for none. */
+  get delay(): SnapshotProgress | null {
+    return this.#keeper.isOverfull && !this.isBlocked ? this.#keeper.progress : null;
+  }
+
   /** In ms of this node's monotonic clock. */
   get startedAt(): number | null {
     return this.#running?.startedAt ?? null;

@@ -2,6 +2,7 @@ import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
 import type { BoundSettings } from '../bound/log-bound.ts';
+import type { SnapshotProgress } from '../bound/pacing.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { StoreReclaimer, type StoreReserve } from './reclaimer.ts';
 import { recordRange } from './record.ts';
@@ -92,6 +93,11 @@ export class StoreKeeper {
   /** The store is too large for another checkpoint, and is being made smaller. */
   get isOverfull(): boolean {
     return this.#reclaimer.isOverfull && this.isShrinking;
+  }
+
+  /** While it {@link isOverfull}: how much of the excess is freed. */
+  get progress(): SnapshotProgress {
+    return this.#reclaimer.progress;
   }
 
   get isShrinking(): boolean {

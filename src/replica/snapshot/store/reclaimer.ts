@@ -2,6 +2,7 @@ import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
 import type { DiskReserve } from '../../space/disk-reserve.ts';
 import { type BoundSettings, logLimit } from '../bound/log-bound.ts';
+import type { SnapshotProgress } from '../bound/pacing.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { recordRange } from './record.ts';
 
@@ -53,6 +54,8 @@ export class StoreReclaimer {
   #resting: SnapshotDisk['stored'] = null;
   /** As last measured: the store's bytes, those of its snapshot, and what it may waste besides. */
   #size = { all: 0, live: 0, slack: 0 };
+  /** The store's bytes before a running compaction has freed any. */
+  #measured = 0;
   #setback: Setback | null = null;
   /** Bytes of records deleted since the last compaction. Compression hides them in the store's size. */
   #deleted = 0;
@@ -92,6 +95,14 @@ export class StoreReclaimer {
     return (this.#isAbove(OVERFULL) || isPressed) && this.#setback === null;
   }
 
+  /** Bytes freed since the last measurement, of those that must go before the store is no longer overfull. */
+  get progress(): SnapshotProgress {
+    const { all, live, slack } = this.#size;
+    const excess = this.#measured - OVERFULL * live - slack;
+    const total = excess > 0 ? excess : this.#measured - live;
+    return { bytes: Math.max(0, this.#measured - all), total };
+  }
+
   #isAbove(factor: number): boolean {
     const { all, live, slack } = this.#size;
     return all > factor * live + slack;
@@ -115,6 +126,7 @@ export class StoreReclaimer {
         logLimit(this.#setup.settings) / 2,
       ),
     };
+    this.#measured = this.#size.all;
     if (!this.isWasteful) this.#setback = null;
   }
 

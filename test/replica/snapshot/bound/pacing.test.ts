@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Pacing } from '../../../../src/replica/snapshot/bound/pacing.ts';
+import { Pacing, WaitingShare } from '../../../../src/replica/snapshot/bound/pacing.ts';
 
 function allowances(startBytes: number, written: readonly number[]): number[] {
   const pacing = new Pacing();
@@ -21,4 +21,16 @@ t.test('a snapshot that begins late spreads the room that is left', async (t) =>
 
 t.test('without a snapshot all room is there', async (t) => {
   t.equal(new Pacing().allowed(null, { bytes: 0, least: 100, most: 200 }), 200);
+});
+
+t.test('writers outpace a snapshot if they wait for more than a quarter of it', async (t) => {
+  const share = new WaitingShare();
+  let now = 0;
+  const after = (waits) => {
+    for (const [i, waited] of [...waits].entries()) share.look(now + i + 1, true, waited === 'w');
+    now += 1000;
+    share.look(now, false, true);
+    return share.isOutpaced;
+  };
+  t.same(['..w.....', 'w.w.w...', '', '........'].map(after), [false, true, true, false]);
 });

@@ -20,3 +20,14 @@ t.test('many new keys are saved early, unless that would write much else', async
   t.equal(due({ keys: 200_000, dirtyParts: 25_000, entries: 500 }), null, 'few entries');
   t.equal(due({ keys: 200_000, dirtyParts: 25_000, maxDirty: 0 }), null, 'turned off');
 });
+
+t.test('after writers have outpaced a snapshot, the next starts earlier', async (t) => {
+  const dueAt = (bytes, isOutpaced) => {
+    const settings = { raftLogMaxFileSize: 100, raftSnapshotMaxDirty: 0 };
+    const store = { log: { bytes, bytesAfter: () => bytes } };
+    const raft = { self: 1, configuration: { members: [{ id: 1 }] } };
+    const keyspace = { changes: { dirtyParts: 0 } };
+    return dueReason({ settings, store, raft, keyspace, bound: { isOutpaced } }, 0, 10);
+  };
+  t.same([dueAt(75, false), dueAt(75, true), dueAt(65, true)], [null, 'log size', null]);
+});

@@ -56,6 +56,31 @@ t.test('writers wait for slow snapshots, and readers do not', async (t) => {
   t.ok(isEqualAfter(cluster, writes));
 });
 
+t.test('a compaction that delays a snapshot leaves it half of the room', async (t) => {
+  const cluster = formed(1);
+  const { bound, checkpoints, disk } = memberOf(cluster.node(0)).snapshots;
+  const writes = flood(cluster);
+  writes.write(2 * LIMIT);
+  // Far too large a store, whose compaction lasts until it is told to end.
+  const { store } = disk;
+  const size = store.size.bind(store);
+  let end = null;
+  store.needsReopening = () => false;
+  store.size = (options) => size(options) + 10 * LIMIT;
+  store.reclaim = (_range, done) => {
+    end = done;
+  };
+  bounded(cluster, 'writers wait for it', () => end !== null && bound.holdsWrites);
+  pass(cluster, 1000);
+  t.equal(checkpoints.inProgress, null);
+  t.ok(logBytes(cluster.node(0)) < 1.2 * LIMIT, `${logBytes(cluster.node(0))}`);
+  delete store.size;
+  delete store.reclaim;
+  end(null);
+  writes.write(2 * LIMIT);
+  t.ok(isEqualAfter(cluster, writes));
+});
+
 t.test('followers with slow snapshots keep the bound, and need none from the leader', async (t) => {
   const cluster = formed(3, (i) => (i === 0 ? [] : SLOW_SNAPSHOTS));
   const writes = flood(cluster);
