@@ -16,7 +16,6 @@ import { Scrubber, type ScrubSettings } from './scrubber.ts';
 const STALL_TIMEOUT = 5000;
 /** Milliseconds between two attempts to get rid of damaged files. */
 const PURGE_INTERVAL = 250;
-const NO_SPACE = /ENOSPC|EDQUOT|space|quota/i;
 
 /** What a start has found beside log and snapshot. */
 export interface Findings {
@@ -172,7 +171,7 @@ export class StorageRepair {
     this.#removeAt = now + PURGE_INTERVAL;
     const isDone = isSound && !snapshots.isLoading && store.log.isInPlace;
     // The new files may need the space of the damaged ones, and a leader has all that those have.
-    const isShort = space.isFull || NO_SPACE.test(checkpoints.history.lastFailure ?? '');
+    const isShort = space.isFull || checkpoints.history.lacksSpace;
     const isLed = raft.trustsLeader && this.#hasPeers;
     if (isDone || (isLed && isShort)) {
       this.refill.salvage = null;

@@ -1,11 +1,12 @@
 import { type LogIndex, maxIndex, NO_INDEX, previousIndex, type Term } from '../../../base/ids.ts';
-import type { Timer } from '../../../world/world.ts';
+import { isDiskFull } from '../../../world/level-errors.ts';
 import type { SnapshotProgress } from '../bound/pacing.ts';
-import { RETRY_MS, StoreKeeper } from '../store/keeper.ts';
-import type { SnapshotMeta } from '../store/meta.ts';
+import { StoreKeeper } from '../store/keeper.ts';
 import { Backoff } from './backoff.ts';
+import { CheckpointCommit } from './commit.ts';
 import { CheckpointHistory } from './history.ts';
 import { LogCut } from './log-cut.ts';
+import { LossWatch } from './loss-watch.ts';
 import { type Answer, CheckpointRequests, type Wish } from './requests.ts';
 import type { Running } from './running.ts';
 import { type CheckpointReason, type CheckpointSetup, dueReason, metaOf } from './setup.ts';
@@ -35,10 +36,8 @@ export class Checkpoints {
   #isUnusable = false;
   readonly unsaved: Unsaved;
   readonly #backoff = new Backoff();
-  #lookedAt = 0;
-  /** The dataset has been told that its snapshot is lost. */
-  #hasStartedOver = false;
-  #retry: Timer | null = null;
+  readonly #loss: LossWatch;
+  readonly #commit: CheckpointCommit;
   #stopped = false;
   /** A snapshot is being loaded or installed: no checkpoint may begin. */
   isBlocked = true;
@@ -57,6 +56,12 @@ export class Checkpoints {
       ...setup,
       isWriting: () => this.#running !== null || setup.isReceiving(),
       unusable: (why) => this.#unusable(why),
+    });
+    this.#loss = new LossWatch(setup, this.#cut, this.#keeper);
+    this.#commit = new CheckpointCommit(setup, {
+      committed: (running) => this.#committed(running),
+      failed: (running, cause, isStoreBroken) => this.#failed(running, cause, isStoreBroken),
+      unusable: () => this.#markUnusable(),
     });
   }
 
@@ -164,7 +169,7 @@ export class Checkpoints {
   /** The snapshot in the store has become the state; it does not need the records of `garbage`. */
   loaded(garbage: readonly string[]): void {
     this.isBlocked = false;
-    this.#hasStartedOver = false;
+    this.#loss.reset();
     this.#keeper.sweep(garbage);
     this.unsaved.reset();
     this.history.loaded(this.#setup.keyspace.dirty);
@@ -180,7 +185,7 @@ export class Checkpoints {
     this.#shrinkage.observe(keyspace.bytes, raft.now);
     const running = this.#running;
     if (running !== null) {
-      if (running.isWritten) this.#commitIfSafe(running);
+      if (running.isWritten) this.#commit.beginIfSafe(running);
       return;
     }
     if (this.isBlocked || this.isBusy || this.#stopped) return;
@@ -228,31 +233,9 @@ export class Checkpoints {
     return this.#cut.isRunning;
   }
 
-  /**
-   * Checks that the files are still there, at most every `interval` ms. If not, everything is
-   * rewritten from memory: the log must not be cut behind a lost snapshot.
-   */
+  /** At most every `interval` ms, and only while nothing else is changing the files. */
   #lookForLoss(interval: number): void {
-    const { world, disk, store, warn, keyspace } = this.#setup;
-    const now = world.clock.monotonic();
-    if (now < this.#lookedAt + interval || this.isBlocked || this.isBusy) return;
-    this.#lookedAt = now;
-    if (!store.log.isInPlace) {
-      store.onDamage(`${store.log.path} was deleted or replaced while in use: rewriting it`);
-      this.#cut.restore();
-    }
-    if (!disk.isInPlace) {
-      const text = `${disk.path} was deleted or replaced while in use: rewriting it`;
-      // Damaged files are deleted in the end, but somebody may want what was put there.
-      if (disk.store?.isReplaced?.() === true) warn(text);
-      else disk.reportDamage(text);
-      if (this.#running !== null) this.#failed(this.#running, FOLDER_GONE, true);
-      disk.isLost = disk.stored !== null;
-      this.#keeper.lost();
-    }
-    if (!disk.isLost || this.#hasStartedOver || this.#running !== null) return;
-    this.#hasStartedOver = true;
-    keyspace.snapshotIsLost();
+    if (!this.isBlocked && !this.isBusy) this.#loss.look(interval);
   }
 
   #begin(reason: CheckpointReason): boolean {
@@ -305,7 +288,7 @@ export class Checkpoints {
     if (this.#keeper.isShrinking) return false;
     if (this.history.lastFailure !== NO_ROOM)
       warn(`Snapshot postponed: it needs ${bytes} bytes, and the disk has ${reserve.available}`);
-    this.history.lastFailure = NO_ROOM;
+    this.history.failed(NO_ROOM, true);
     bound.failed();
     this.#backoff.postponed(raft.now);
     this.#requests.answer(NO_ROOM);
@@ -324,34 +307,13 @@ export class Checkpoints {
     const running = this.#running;
     if (running === null) return;
     if (error !== null) {
-      this.#failed(running, error.message, true);
+      this.#failed(running, error, true);
     } else if (this.#setup.settings.raftSnapshotFail) {
-      this.#failed(running, FAILED_ON_PURPOSE, false);
+      this.#failed(running, new Error(FAILED_ON_PURPOSE), false);
     } else {
       running.isWritten = true;
-      this.#commitIfSafe(running);
+      this.#commit.beginIfSafe(running);
     }
-  }
-
-  /** What is applied may be ahead of this node's disk; a snapshot must not be (SPEC, I3). */
-  #commitIfSafe(running: Running): void {
-    const { disk, raft, keyspace } = this.#setup;
-    const isSafe = raft.durable >= running.meta.index && raft.hardStateIsDurable;
-    if (running.isCommitting || !isSafe) return;
-    running.isCommitting = true;
-    const { changes } = keyspace;
-    const { snapshot } = running.writing;
-    const facts = { snapshot, nextId: changes.nextId, totals: changes.totals };
-    const meta: SnapshotMeta = { ...running.meta, facts };
-    disk.commit(
-      { generation: disk.generation, meta },
-      () => {},
-      (error) => {
-        if (this.#running !== running) return;
-        if (error === null) this.#committed(running);
-        else this.#commitFailed(running, error);
-      },
-    );
   }
 
   #committed(running: Running): void {
@@ -368,12 +330,12 @@ export class Checkpoints {
     );
     if (!this.#setup.disk.isInPlace) {
       this.#requests.answer(this.#setup.disk.damage ?? FOLDER_GONE);
-      this.#hasStartedOver = false;
+      this.#loss.reset();
       this.#lookForLoss(0);
       return;
     }
     this.#setup.disk.isLost = false;
-    this.#hasStartedOver = false;
+    this.#loss.reset();
     this.#isUnusable = false;
     this.#keeper.discard(superseded, running.writing.replacedBytes, running.writer.bytes);
     if (running.isShrunk) this.whenTidy(this.#setup.shrunk);
@@ -389,36 +351,15 @@ export class Checkpoints {
     this.#setup.touch();
   }
 
-  /** It is unknown whether the snapshot counts now: reopening the store tells. */
-  #commitFailed(running: Running, error: Error): void {
-    this.#setup.disk.reopen((failed) => {
-      if (this.#running !== running) return;
-      if (this.#setup.disk.damage !== null) {
-        this.#failed(running, this.#setup.disk.damage, true);
-      } else if (failed !== null) {
-        this.#isUnusable = true;
-        this.#setup.reserve.provideForReopening();
-        this.#setup.bound.failed();
-        this.#retry?.cancel();
-        this.#retry = this.#setup.world.timers.after(RETRY_MS, () =>
-          this.#commitFailed(running, error),
-        );
-      } else if (this.#setup.disk.stored?.meta.facts.snapshot === running.writing.snapshot) {
-        this.#committed(running);
-      } else {
-        this.#failed(running, error.message, false);
-      }
-    });
-  }
-
-  #failed(running: Running, why: string, isStoreBroken: boolean): void {
+  #failed(running: Running, cause: Error, isStoreBroken: boolean): void {
     const { world, warn } = this.#setup;
+    const why = cause.message;
     running.writer.stop();
     this.#running = null;
     this.#keeper.leave(running.writing.abort(), running.writer.bytes);
     this.unsaved.restore();
     if (isStoreBroken) this.#keeper.failed();
-    this.history.lastFailure = why;
+    this.history.failed(why, isDiskFull(cause));
     this.#setup.bound.failed();
     this.#shrinkage.isUnsaved ||= running.isShrunk;
     this.#backoff.failed(world.clock.monotonic());
@@ -472,11 +413,15 @@ export class Checkpoints {
    * while.
    */
   #unusable(why: string): void {
+    this.#markUnusable();
+    this.#backoff.postponed(this.#setup.world.clock.monotonic());
+    this.#requests.answer(`the snapshot store cannot be used: ${why}`);
+  }
+
+  #markUnusable(): void {
     this.#isUnusable = true;
     this.#setup.reserve.provideForReopening();
     this.#setup.bound.failed();
-    this.#backoff.postponed(this.#setup.world.clock.monotonic());
-    this.#requests.answer(`the snapshot store cannot be used: ${why}`);
   }
 
   /** Stops everything; waiting callers get no answer. */
@@ -484,7 +429,7 @@ export class Checkpoints {
     this.#stopped = true;
     this.#running?.writer.stop();
     this.#running = null;
-    this.#retry?.cancel();
+    this.#commit.stop();
     this.#keeper.stop();
     this.#cut.stop();
     this.#requests.drop();

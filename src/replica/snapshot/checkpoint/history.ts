@@ -6,6 +6,8 @@ export class CheckpointHistory {
   lastSeconds = -1;
   /** Why the last one failed; null: it did not. */
   lastFailure: string | null = null;
+  /** It failed for lack of disk space. */
+  lacksSpace = false;
   /** Number of changes to the dataset up to the newest snapshot. */
   #saved = 0;
   /** When a save was last requested although everything was saved already, in ms of the epoch. */
@@ -15,8 +17,14 @@ export class CheckpointHistory {
   made(seconds: number, dirty: number): void {
     this.lastSeconds = Math.floor(seconds);
     this.lastFailure = null;
+    this.lacksSpace = false;
     this.created++;
     this.#saved = dirty;
+  }
+
+  failed(why: string, lacksSpace: boolean): void {
+    this.lastFailure = why;
+    this.lacksSpace = lacksSpace;
   }
 
   /** The dataset was loaded from the snapshot on disk. */

@@ -98,3 +98,15 @@ t.test('it does not shut down while its memory is the only copy', async (t) => {
   scene.ask(node, 'CONFIG SET raft.snapshot-fail no');
   t.same(scene.heal(), []);
 });
+
+t.test('only the code of a failed snapshot tells that disk space is lacking', async (t) => {
+  for (const code of ['ENOSPC', 'EDQUOT', 'EACCES']) {
+    const { scene, node, disk } = lone('SAVE', ['--raft.log-filename', 'workspace.db']);
+    disk.failWrites(1, code, 'workspace.db.image');
+    t.match(scene.ask(node, 'SAVE'), /workspace/);
+    const { history } = node.server.node.member.snapshots.checkpoints;
+    t.equal(history.lacksSpace, code !== 'EACCES', code);
+    t.equal(scene.ask(node, 'SAVE'), 'OK');
+    t.notOk(history.lacksSpace);
+  }
+});
