@@ -85,8 +85,9 @@ export class BackupRun {
     }
   }
 
-  #open({ store, stored }: SnapshotSource): void {
-    this.#snapshot = new OutgoingSnapshot({ store, stored });
+  #open(source: SnapshotSource): void {
+    const { stored } = source;
+    this.#snapshot = new OutgoingSnapshot(source);
     this.#snapshot.seek(null, MAX_PORTION_BYTES);
     this.#lastUse = this.#clock.monotonic();
     const { meta } = stored;

@@ -1,6 +1,6 @@
 /** A node without peers has only its memory, and the overlap of log and snapshot. */
 import t from 'tap';
-import { BATCHES } from '../stored-snapshot.ts';
+import { BATCHES, SNAPSHOT } from '../stored-snapshot.ts';
 import { filesOf, harmEntry } from './harm.ts';
 import { item, Scene } from './scene.ts';
 
@@ -109,4 +109,21 @@ t.test('only the code of a failed snapshot tells that disk space is lacking', as
     t.equal(scene.ask(node, 'SAVE'), 'OK');
     t.notOk(history.lacksSpace);
   }
+});
+
+t.test('damage that a backup finds is repaired', async (t) => {
+  const { scene, node, disk } = lone('RAFT.DEBUG COMPACT', ['--raft.scrub-rate', '0']);
+  scene.ask(node, `SET large ${'v'.repeat(20_000)}`);
+  scene.ask(node, 'RAFT.DEBUG COMPACT');
+  disk.cut(`${SNAPSHOT}/000001.blob`, 100);
+  const client = scene.cluster.client([node.address]);
+  scene.cluster.ask(client, ['RAFT.BACKUP', 'BEGIN']);
+  client.send(['RAFT.BACKUP', 'NEXT', '1000000'], () => {});
+  scene.pass(100);
+  t.equal(scene.info(node, 'raft_storage_damages'), '1');
+  t.same(scene.heal(), []);
+  node.crash('kill');
+  node.restart();
+  t.same(scene.heal(), []);
+  t.equal(scene.ask(node, 'STRLEN large'), '20000');
 });
