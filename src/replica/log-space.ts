@@ -26,6 +26,8 @@ export const NO_SPACE_FOR_ENTRY: ErrorReply = new ErrorReply(
 
 /** Milliseconds between attempts to write what waits for space. */
 export const SPACE_RETRY_INTERVAL = 100;
+/** Writes to a nearly full disk fail and succeed in turn. The lack of space is over after so many good ms. */
+const SPACE_CONFIRM_INTERVAL = 300;
 /** A leader whose disk is stuck tries to hand over once in this many election timeouts. */
 const HANDOVER_ELECTIONS = 5;
 /** A disk that has not answered for this many election timeouts hangs. */
@@ -117,8 +119,8 @@ export class LogSpace {
       this.#retryAt = now + SPACE_RETRY_INTERVAL;
       log.retry();
     }
-    if (log.full === null) this.#end();
-    else this.#handOverFull(now, now - this.#fullSince);
+    if (log.full !== null) this.#handOverFull(now, now - this.#fullSince);
+    else if (now > this.#retryAt + SPACE_CONFIRM_INTERVAL) this.#end();
   }
 
   #lookForAnswer(now: number): void {

@@ -38,6 +38,7 @@ t.test('one node: writes are refused, reads go on, what waited is written', asyn
   t.equal(large, 'OK');
   t.match(askNode(cluster, node, ['INFO', 'raft_log']), /raft_log_status:ok\r\n/);
   t.equal(askNode(cluster, node, ['SET', 'd', '5']), 'OK');
+  simulation.run(simulation.now + 500);
   const said = lines.map(({ line }) => line).filter((line) => /The Raft log/.test(line));
   t.match(said, [
     new RegExp(`# The Raft log ${LOG_NAME} cannot be written, 300\\d\\d\\d bytes pending: ENOSPC`),
