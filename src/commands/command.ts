@@ -162,6 +162,8 @@ export interface CommandFacts {
   readonly standsAlone?: boolean;
   /** Runs at once after MULTI instead of being queued. */
   readonly immediate?: boolean;
+  /** It deletes all keys of one database or more, and names none. */
+  readonly emptiesDatabases?: boolean;
   /** Since when another command is preferred, and which. */
   readonly deprecated?: { readonly since: string; readonly instead: string };
 }
@@ -362,6 +364,7 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   refused: undefined,
   isForSubscribers: undefined,
   standsAlone: undefined,
+  emptiesDatabases: undefined,
   immediate: undefined,
   parse: undefined,
   run: undefined,

@@ -148,7 +148,8 @@ export class EventLoop {
       membership.promoteReady();
       membership.followMoves();
       // A disk that hangs is noticed only while something is written to it.
-      if (snapshots.writers.takePulse(now) && raft.acceptsProposals) appender.time();
+      const isWanted = snapshots.writers.takePulse(now) || space.shortage.relief.takeWishForEntry();
+      if (isWanted && raft.acceptsProposals) appender.time();
     }
     if (this.#hasDeadlines() && raft.acceptsProposals && appender.timeIsDue(now)) appender.time();
   }

@@ -406,9 +406,10 @@ export class Replica {
     this.#applyLoop.stop();
     this.peers.close();
     this.snapshots.stop((failed) => {
-      this.store.log.close((error) =>
-        this.storage.close(() => this.peers.removalNotices.close(() => done(error ?? failed))),
-      );
+      this.store.log.close((error) => {
+        const end = (): void => done(this.storage.isMakingWay ? null : (error ?? failed));
+        this.storage.close(() => this.peers.removalNotices.close(end));
+      });
     });
   }
 }

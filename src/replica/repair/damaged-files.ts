@@ -8,6 +8,7 @@ import type { Files } from '../../world/world.ts';
 const LOG = /^\d+$/;
 const SNAPSHOT = /^\d+\.image(\.deleted)?$/;
 const FLOOR = /^floor-(\d{1,16})-(\d{1,16})$/;
+const NO_SPACE = 'no-space';
 
 export function folderOf(path: string): string {
   const slash = path.lastIndexOf('/');
@@ -44,6 +45,20 @@ export class DamagedFiles {
     return highest(
       numbers.map(([, term = 0, index = 0]) => ({ index: asLogIndex(index), term: asTerm(term) })),
     );
+  }
+
+  /** Nothing was damaged: the node has given up its files to make room for another node's snapshot. */
+  get isForSpace(): boolean {
+    return this.#files.exists(this.prefix + NO_SPACE);
+  }
+
+  markAsForSpace(): void {
+    this.#files.open(this.prefix + NO_SPACE, { create: true }).close();
+    this.#files.syncDirectory(this.#folder);
+  }
+
+  removeSpaceMark(): void {
+    this.#remove(new RegExp(`^${NO_SPACE}$`));
   }
 
   /** Leaves no log. The floor is durable first (SPEC, D1). */
@@ -94,6 +109,7 @@ export class DamagedFiles {
     for (const suffix of [...this.#suffixes(LOG), ...this.#suffixes(SNAPSHOT)])
       this.#files.rename(this.prefix + suffix, `${this.prefix}${suffix}.${ending}`);
     this.removeFloor();
+    this.removeSpaceMark();
   }
 
   get #nextNumber(): number {

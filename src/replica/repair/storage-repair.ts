@@ -1,5 +1,6 @@
 import type { Log, Salvage } from '../../../raftlog/index.ts';
 import type { LogIndex } from '../../base/ids.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { UNKNOWN_INDEX } from '../../raft/floor.ts';
 import type { Position } from '../../raft/setup.ts';
 import type { World } from '../../world/world.ts';
@@ -16,6 +17,7 @@ import { Scrubber, type ScrubSettings } from './scrubber.ts';
 const STALL_TIMEOUT = 5000;
 /** Milliseconds between two attempts to get rid of damaged files. */
 const PURGE_INTERVAL = 250;
+const MAKING_WAY = "its files have made room for the leader's snapshot";
 
 /** What a start has found beside log and snapshot. */
 export interface Findings {
@@ -72,6 +74,8 @@ export class StorageRepair {
   #isRemoving = false;
   #removeAt = 0;
   #discardsSnapshot = false;
+  /** Where the log ends that is being given up for lack of space; null: it is not. */
+  #giveUpAt: Position | null = null;
   #isEnding = false;
 
   constructor(setup: StorageRepairSetup) {
@@ -97,7 +101,8 @@ export class StorageRepair {
       touch();
     };
     disk.moveDamaged = () => findings.damaged.moveSnapshot(disk.path);
-    if (findings.damage !== null) this.#found(findings.damage);
+    if (findings.damaged.isForSpace) this.problem = MAKING_WAY;
+    else if (findings.damage !== null) this.#found(findings.damage);
     if (findings.salvage !== null) roster.suggest(salvagedMembers(findings.salvage) ?? []);
   }
 
@@ -127,16 +132,31 @@ export class StorageRepair {
     this.refill.turn(now);
     if (findings === null) return;
     store.mark?.turn(now, store.log);
-    if (this.problem !== null) this.#repair(now, findings.damaged);
+    if (snapshots.mustMakeWay) this.#makeWay(findings.damaged);
+    else if (this.problem !== null) this.#repair(now, findings.damaged);
     else if (!snapshots.isLoading && !snapshots.isInstalling) this.scrubber.turn(now);
+  }
+
+  /** Whether log and snapshot are being given up, so that it does not matter how they close. */
+  get isMakingWay(): boolean {
+    return this.#giveUpAt !== null;
   }
 
   /** After log and snapshot are closed. */
   close(done: () => void): void {
-    const { snapshots, store } = this.#setup;
+    const { snapshots, store, findings } = this.#setup;
     if (this.#discardsSnapshot) snapshots.disk.moveDamaged();
-    if (store.mark === null) done();
-    else store.mark.close(done);
+    const closeMark = (): void => (store.mark === null ? done() : store.mark.close(done));
+    const floor = this.#giveUpAt;
+    if (floor === null) {
+      closeMark();
+      return;
+    }
+    // The snapshot goes first, since that frees space. Whatever is left after a failure is given up again.
+    snapshots.disk.destroy((error) => {
+      if (error === null) this.#attempt(() => findings?.damaged.moveLog(floor));
+      closeMark();
+    });
   }
 
   stop(): void {
@@ -159,7 +179,7 @@ export class StorageRepair {
 
   #repair(now: number, damaged: DamagedFiles): void {
     const { raft, store, snapshots, space, isWitness, applied } = this.#setup;
-    const { disk, checkpoints } = snapshots;
+    const { disk, checkpoints, reserve } = snapshots;
     const lacksState = isWitness || snapshots.isLoading || snapshots.isInstalling;
     if (disk.damage !== null && lacksState) this.#giveUpSnapshot(disk.damage);
     else if (store.isDamaged && (isWitness || store.unreadable > applied())) this.#reopen();
@@ -171,19 +191,46 @@ export class StorageRepair {
     this.#removeAt = now + PURGE_INTERVAL;
     const isDone = isSound && !snapshots.isLoading && store.log.isInPlace;
     // The new files may need the space of the damaged ones, and a leader has all that those have.
-    const isShort = space.isFull || checkpoints.history.lacksSpace;
+    const isShort = space.isFull || checkpoints.history.lacksSpace || reserve.hasRefusedOffer;
     const isLed = raft.trustsLeader && this.#hasPeers;
     if (isDone || (isLed && isShort)) {
       this.refill.salvage = null;
       damaged.removeLogs();
     }
     if (isDone || isLed || isShort) this.#removeSnapshots(damaged);
-    if (isDone) this.#repaired();
+    if (isDone) this.#repaired(damaged);
   }
 
   #reopen(): void {
     this.#isEnding = true;
     this.#setup.events.reopen('Reopening log and snapshot to repair them');
+  }
+
+  /** Gives up log and snapshot and starts again, as a node that has lost them would (SPEC, D6). */
+  #makeWay(damaged: DamagedFiles): void {
+    const { raft, snapshots, events } = this.#setup;
+    snapshots.mustMakeWay = false;
+    const isAtWork = snapshots.isLoading || snapshots.isInstalling;
+    if (isAtWork || snapshots.receiver.progress !== null) return;
+    if (!this.#attempt(() => damaged.markAsForSpace())) return;
+    this.#isEnding = true;
+    this.#giveUpAt = { index: raft.last, term: raft.termAt(raft.last) ?? raft.term };
+    events.reopen(
+      "Replacing log and snapshot: the leader's snapshot fits only in their place, and a majority of " +
+        'the nodes has all that they hold',
+    );
+  }
+
+  #attempt(change: () => void): boolean {
+    try {
+      change();
+      return true;
+    } catch (error) {
+      this.#setup.events.warning(
+        `Cannot make room for the leader's snapshot: ${messageOf(error)}. Free some space`,
+      );
+      return false;
+    }
   }
 
   #giveUpSnapshot(what: string): void {
@@ -250,7 +297,8 @@ export class StorageRepair {
     });
   }
 
-  #repaired(): void {
+  #repaired(damaged: DamagedFiles): void {
+    damaged.removeSpaceMark();
     this.problem = null;
     this.repairs++;
     this.#setup.events.warning('Storage repaired: log and snapshot are whole again');

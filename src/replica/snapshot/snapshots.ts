@@ -95,6 +95,8 @@ export class Snapshots {
   received = 0;
   /** While the state is discarded: the node that was asked for a snapshot, or 0. Otherwise null. */
   donor: NodeId | null = null;
+  /** This node should delete its log and snapshot, to make room for one that it is offered. */
+  mustMakeWay = false;
 
   constructor(setup: SnapshotsSetup) {
     this.#setup = setup;
@@ -329,10 +331,22 @@ export class Snapshots {
     if (stranger === undefined) {
       const verdict = this.offer(meta, term);
       const isNew = verdict === 'needed' && this.receiver.progress?.index !== meta.index;
-      return isNew && !this.reserve.provideForOffer(meta.facts.totals.bytes) ? 'busy' : verdict;
+      return isNew && !this.#hasRoomFor(meta) ? 'busy' : verdict;
     }
     log(`Snapshot rejected: unknown blocking command '${stranger.command}'. Upgrade this node`);
     return 'outdated';
+  }
+
+  #hasRoomFor({ index, term, facts }: SnapshotMeta): boolean {
+    const { raft } = this.#setup;
+    if (this.reserve.provideForOffer(facts.totals.bytes)) return true;
+    // If this node has never had that entry, a majority without it has all up to there (SPEC, D6).
+    const { floor } = raft;
+    const mayHaveHad = floor !== null && floor.term >= term && floor.index >= index;
+    if (raft.termAt(index) === term || mayHaveHad) return false;
+    const isExcused = this.bound.excused.includes(raft.self);
+    this.mustMakeWay ||= this.reserve.fitsInstead(facts.totals.bytes, isExcused);
+    return false;
   }
 
   /** Whether another node's snapshot would help here, and can be accepted now. */

@@ -12,6 +12,13 @@ export const MARGIN: number = 1 / 8;
 /** What must be free on top before a node at its reserve takes data again. */
 const HYSTERESIS = 1 / 16;
 
+/** With less than this available and no room for a snapshot, only deletions are logged; then only large ones. */
+const FOR_DELETIONS = 1 / 2;
+const FOR_LARGE_DELETIONS = 1 / 4;
+
+/** The {@link DiskBudget.leastGain} that every deleting command reaches. */
+export const ANY_DELETION = 1;
+
 /** A node's volume and its demands on it, in bytes. */
 export interface DiskUse {
   readonly total: number;
@@ -22,6 +29,8 @@ export interface DiskUse {
   readonly written: number;
   /** What snapshots have yet to store before the log can be dropped. */
   readonly unsaved: number;
+  /** The records of the stored snapshot. */
+  readonly saved: number;
 }
 
 /** `low`: at the reserve. `tight`: less than another reserve away from it. */
@@ -32,6 +41,8 @@ export interface DiskBudget {
   /** Bytes of log, of unsaved changes or of replaced records at which the node makes room. */
   readonly limit: number;
   readonly level: SpaceLevel;
+  /** Bytes of data that a write must delete for each byte of its entry; 0: it need not delete any. */
+  readonly leastGain: number;
 }
 
 /** Without a reserve, or while the volume's size is unknown. */
@@ -39,7 +50,13 @@ export const NO_BUDGET: DiskBudget = {
   reserve: 0,
   limit: Number.POSITIVE_INFINITY,
   level: 'ample',
+  leastGain: 0,
 };
+
+/** The space that a snapshot of `bytes` needs before it may begin. */
+export function neededFor(bytes: number, reserve: number): number {
+  return Math.ceil(bytes + Math.min(bytes, reserve * MARGIN));
+}
 
 /** Divides a volume. `setting` is `raft.disk-reserve`; `before` is the level so far. */
 export function diskBudget(use: DiskUse, setting: number, before: SpaceLevel): DiskBudget {
@@ -51,6 +68,13 @@ export function diskBudget(use: DiskUse, setting: number, before: SpaceLevel): D
   const limit = Math.ceil(Math.max(room * LOG_SHARE, reserve * LEAST_LOG, LEAST_LIMIT));
   const afterSaving = use.available - use.unsaved - reserve * MARGIN;
   const isLow = Math.min(spare, afterSaving) < (before === 'low' ? reserve * HYSTERESIS : 0);
-  if (isLow) return { reserve, limit, level: 'low' };
-  return { reserve, limit, level: room < reserve ? 'tight' : 'ample' };
+  if (isLow) return { reserve, limit, level: 'low', leastGain: leastGain(use, reserve) };
+  return { reserve, limit, level: room < reserve ? 'tight' : 'ample', leastGain: 0 };
+}
+
+/** In the end it rises as the space shrinks, so that the data is gone well before the space is. */
+function leastGain({ available, unsaved, saved }: DiskUse, reserve: number): number {
+  if (neededFor(unsaved, reserve) <= available || available >= reserve * FOR_DELETIONS) return 0;
+  if (available >= reserve * FOR_LARGE_DELETIONS) return ANY_DELETION;
+  return ANY_DELETION + Math.ceil((2 * Math.max(saved, unsaved)) / Math.max(1, available));
 }

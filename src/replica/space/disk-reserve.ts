@@ -3,7 +3,7 @@ import type { LogStore } from '../log-store.ts';
 import type { SnapshotProgress } from '../snapshot/bound/pacing.ts';
 import type { SnapshotDisk } from '../snapshot/store/disk.ts';
 import { BALLAST_STEP, Ballast } from './ballast.ts';
-import { type DiskBudget, diskBudget, MARGIN, NO_BUDGET } from './budget.ts';
+import { type DiskBudget, diskBudget, MARGIN, NO_BUDGET, neededFor } from './budget.ts';
 
 // These are shares of the reserve.
 const MOST_BALLAST = 2 / 3;
@@ -23,6 +23,8 @@ const CALM_MS = 1000;
 const REST_MS = 5000;
 /** Milliseconds for which a refused snapshot counts as needed. Its sender repeats the offer sooner. */
 const OFFER_MS = 15_000;
+/** Milliseconds of refusals after which a node gives up its own files: a compaction may end sooner. */
+const REFUSED_MS = 5000;
 /** Age in ms at which a witness at its reserve replaces its snapshot. */
 const REFRESH_MS = 5000;
 
@@ -55,7 +57,7 @@ export class DiskReserve {
   #earlier = { bytes: 0, at: 0 };
   #drainsUntil = 0;
   /** Another node's snapshot for which there was no room. */
-  #refused = { bytes: 0, until: 0 };
+  #refused = { bytes: 0, since: 0, until: 0 };
   /** Bytes that are free or ballast. */
   available: number = Number.POSITIVE_INFINITY;
   budget: DiskBudget = NO_BUDGET;
@@ -73,7 +75,7 @@ export class DiskReserve {
 
   /** Called periodically. */
   look(now: number): void {
-    const { world, settings, store, progress, unsaved } = this.#setup;
+    const { world, settings, store, disk, progress, unsaved } = this.#setup;
     const isOn = settings.raftDiskReserve > 0 && settings.raftLogFilename !== '';
     const reading = isOn ? (world.process.diskSpace?.(this.#folder) ?? null) : null;
     if (reading === null) {
@@ -92,6 +94,7 @@ export class DiskReserve {
       log: store.log.bytes,
       written,
       unsaved: Math.max(refused, unsaved() + Math.max(0, (running?.total ?? 0) - written)),
+      saved: disk.stored?.meta.facts.totals.bytes ?? 0,
     };
     this.budget = diskBudget(use, settings.raftDiskReserve, this.budget.level);
     const isAtWork = running !== null || this.#setup.isCompacting();
@@ -143,7 +146,7 @@ export class DiskReserve {
   /** Frees room for the store to write `bytes`. False: there is not enough, and it should not try. */
   provide(bytes: number): boolean {
     const { reserve } = this.budget;
-    if (bytes + Math.min(bytes, reserve * MARGIN) > this.available) return false;
+    if (neededFor(bytes, reserve) > this.available) return false;
     const kept = Math.min(reserve * BALLAST_FOR_REOPENING, (this.available - bytes) / 2);
     if (bytes > 0 || !this.isDraining)
       this.#release(bytes + reserve * WORKING_ROOM, Math.max(kept, BALLAST_FOR_LOG));
@@ -167,12 +170,40 @@ export class DiskReserve {
     const fits = this.provide(bytes);
     if (!fits && now >= this.#refused.until) {
       warn(
-        `No disk space to receive a snapshot: it needs ${bytes} bytes, and ${this.available} are ` +
-          'available. Enlarge the volume, or delete keys',
+        `No disk space to receive a snapshot: it needs ${neededFor(bytes, this.budget.reserve)} bytes, ` +
+          `and ${this.available} are available. Enlarge the volume, or delete keys`,
       );
     }
-    this.#refused = { bytes, until: fits ? 0 : now + OFFER_MS };
+    const since = now < this.#refused.until ? this.#refused.since : now;
+    this.#refused = { bytes, since, until: fits ? 0 : now + OFFER_MS };
     return fits;
+  }
+
+  /** Whether the last snapshot that was offered has found no room. */
+  get hasRefusedOffer(): boolean {
+    return this.#setup.world.clock.monotonic() < this.#refused.until;
+  }
+
+  /** The bytes of the largest snapshot that would leave this node above its reserve, without its own files. */
+  get capacity(): number {
+    return Math.max(0, Math.floor(this.#withoutFiles - (1 + MARGIN) * this.budget.reserve));
+  }
+
+  get #withoutFiles(): number {
+    const { store, disk } = this.#setup;
+    return this.available + store.log.bytes + (disk.store?.size() ?? 0);
+  }
+
+  /**
+   * Whether a snapshot that is refused again and again would fit in place of this node's own files. One that
+   * the group goes on without must then be above its reserve, or it would fall behind again at once.
+   */
+  fitsInstead(total: number, isExcused: boolean): boolean {
+    const now = this.#setup.world.clock.monotonic();
+    if (!this.hasRefusedOffer || now < this.#refused.since + REFUSED_MS || this.isDraining)
+      return false;
+    if (isExcused) return total <= this.capacity;
+    return neededFor(total, this.budget.reserve) <= this.#withoutFiles;
   }
 
   /** Whether a witness with so many bytes of log after its snapshot should fetch another early. */

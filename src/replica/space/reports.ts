@@ -15,6 +15,10 @@ export interface SpaceReport {
   /** What the free space allows for the sender's log, and for one entry. */
   readonly limit: number;
   readonly largestEntry: number;
+  /** As in the sender's `DiskBudget`. */
+  readonly leastGain: number;
+  /** The largest snapshot that it could take instead of its own files. */
+  readonly capacity: number;
   /** From a leader: the short nodes that it commits without. */
   readonly excused: readonly number[];
 }
@@ -39,12 +43,13 @@ export class SpaceReports {
 
   /** False if the frame is malformed. An empty one withdraws the last report. */
   heard(from: NodeId, header: Buffer, at: number): boolean {
-    const [code = -1, limit, largestEntry, ...excused] = readNumbers(header);
+    const [code = -1, limit = 0, largestEntry = 0, leastGain = 0, capacity, ...excused] =
+      readNumbers(header);
     const state = STATES[code];
     this.#heard.delete(from);
-    if (state === undefined || limit === undefined || largestEntry === undefined)
-      return header.length === 0;
-    this.#heard.set(from, { report: { state, limit, largestEntry, excused }, at });
+    if (state === undefined || capacity === undefined) return header.length === 0;
+    const report = { state, limit, largestEntry, leastGain, capacity, excused };
+    this.#heard.set(from, { report, at });
     return true;
   }
 
@@ -54,8 +59,7 @@ export class SpaceReports {
     const news = own === null ? '' : `${own.state} ${own.excused}`;
     if (news === this.#told.news && (own === null || now < this.#told.at + REPORT_INTERVAL)) return;
     this.#told = { news, at: now };
-    const numbers =
-      own === null ? [] : [STATES.indexOf(own.state), own.limit, own.largestEntry, ...own.excused];
+    const numbers = own === null ? [] : numbersOf(own);
     const finite = numbers.map((number) => Math.min(number, Number.MAX_SAFE_INTEGER));
     const frame = numbersFrame(FRAME_SPACE, finite);
     for (const link of this.#peers.all()) {
@@ -65,4 +69,9 @@ export class SpaceReports {
       link.flush();
     }
   }
+}
+
+function numbersOf(report: SpaceReport): number[] {
+  const { state, limit, largestEntry, leastGain, capacity, excused } = report;
+  return [STATES.indexOf(state), limit, largestEntry, leastGain, capacity, ...excused];
 }

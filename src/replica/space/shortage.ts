@@ -26,7 +26,7 @@ export interface ShortageSetup extends ReliefSetup {
 export class Shortage {
   readonly #setup: ShortageSetup;
   readonly reports: SpaceReports;
-  readonly #relief: Relief;
+  readonly relief: Relief;
   #told = { news: '', at: Number.NEGATIVE_INFINITY };
   state: SpaceState = 'ample';
   /** Always `none` on a follower. */
@@ -36,11 +36,13 @@ export class Shortage {
   /** What the free space of a majority allows for the log, and for one entry. */
   limit: number = Number.POSITIVE_INFINITY;
   largestEntry: number = Number.POSITIVE_INFINITY;
+  /** As in a `DiskBudget`: what this leader and a majority ask of a write. */
+  leastGain = 0;
 
   constructor(setup: ShortageSetup) {
     this.#setup = setup;
-    this.#relief = new Relief(setup);
     this.reports = new SpaceReports(setup.peers);
+    this.relief = new Relief(setup, this.reports);
   }
 
   /** Called periodically. `isStuck`: this node's log takes nothing at the moment. */
@@ -48,21 +50,24 @@ export class Shortage {
     const { raft, snapshots, settings } = this.#setup;
     const { reserve, bound } = snapshots;
     const { budget, largestEntry } = reserve;
-    const { limit } = budget;
+    const { limit, leastGain } = budget;
     const state = this.#ownState(isStuck);
     this.state = state;
     this.verdict = 'none';
     this.successor = NO_NODE;
     this.limit = limit;
     this.largestEntry = largestEntry;
+    this.leastGain = leastGain;
     const judges = raft.role === 'leader' && (isShort(state) || !this.reports.isEmpty);
     const excused = judges ? this.#judge() : NOBODY;
     const isExcused = isShort(state) && this.reports.of(raft.leader)?.excused.includes(raft.self);
     bound.excused = isExcused === true ? [raft.self] : excused;
     const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
     const hasNews = state !== 'ample' || isLimited || excused.length > 0;
-    this.reports.exchange(hasNews ? { state, limit, largestEntry, excused } : null, now);
-    this.#relief.look(judges ? this.#othersIn('low') : NOBODY);
+    const capacity = state === 'low' ? reserve.capacity : 0;
+    const report = hasNews ? { state, limit, largestEntry, leastGain, capacity, excused } : null;
+    this.reports.exchange(report, now);
+    this.relief.look(judges ? this.#othersIn('low') : NOBODY);
     this.#tell(now);
   }
 
@@ -89,6 +94,9 @@ export class Shortage {
       const values = voters.map(({ id }) => this.reports.of(id)?.[key] ?? this[key]);
       this[key] = Math.min(this[key], ofMajority([this[key], ...values]));
     }
+    // Negated, since here the lower number allows more.
+    const gains = voters.map(({ id }) => -(this.reports.of(id)?.leastGain ?? 0));
+    this.leastGain = Math.max(this.leastGain, -ofMajority([-this.leastGain, ...gains]));
     const verdict = verdictOf([this.state, ...voters.map((voter) => this.#stateOf(voter))]);
     this.verdict = isShort(this.state) && verdict !== 'failing' ? this.state : verdict;
     if (this.verdict === 'none') return [...this.#othersIn('low'), ...this.#othersIn('failing')];
@@ -121,8 +129,8 @@ export class Shortage {
     const { available, budget } = this.#setup.snapshots.reserve;
     if (this.state === 'low') {
       return (
-        `Disk space is low: ${available} bytes are available, and ${budget.reserve} are reserved. This ` +
-        'node takes no more data. Delete keys, or free space on the volume'
+        `Disk space is low: ${available} bytes are available, too few for the next snapshot and a ` +
+        `reserve of ${budget.reserve}. This node takes no more data. Delete keys, or free space on the volume`
       );
     }
     if (this.state === 'failing') {

@@ -15,6 +15,7 @@ import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts
 import { REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { PendingReply } from '../session/session.ts';
 import type { GateFacts } from './gates.ts';
+import { lastRoomRefusal } from './last-room.ts';
 
 export interface WritesHost {
   readonly table: CommandTable;
@@ -41,10 +42,8 @@ export class Writes {
   admit(replica: Replica, pending: PendingReply, given: Args): ErrorReply | null {
     const { session, command, request } = pending;
     const { facts, statistics } = this.#host;
-    const { logRefusal } = facts;
-    if (logRefusal !== null) return logRefusal;
-    const bytes = given.end(given.count - 1) - given.start(0);
-    if (bytes > replica.space.shortage.largestEntry) return NO_SPACE_FOR_ENTRY;
+    const diskRefusal = facts.logRefusal ?? this.#spaceRefusal(replica, pending, given);
+    if (diskRefusal !== null) return diskRefusal;
     pending.header =
       session.remote === null ? this.#ownHeader(replica, pending) : session.remote.header;
     let args = given;
@@ -68,6 +67,22 @@ export class Writes {
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);
     return null;
+  }
+
+  #spaceRefusal(
+    { space, keyspace }: Replica,
+    pending: PendingReply,
+    args: Args,
+  ): ErrorReply | null {
+    const { largestEntry, leastGain } = space.shortage;
+    if (args.end(args.count - 1) - args.start(0) > largestEntry) return NO_SPACE_FOR_ENTRY;
+    const { command } = pending;
+    if (leastGain === 0 || command.kind === 'local') return null;
+    // Users, and the entries that end an import or a move, are too few to matter.
+    const isClientWrite = command.flags.includes('write') && !this.#host.table.isInternal(command);
+    if (!isClientWrite && command.runsOthers !== true && !command.flags.includes('may_replicate'))
+      return null;
+    return lastRoomRefusal({ command, args, db: keyspace.database(pending.db) }, leastGain);
   }
 
   /** An origin lets this node follow the command to the next leader. Null: its client is told instead. */

@@ -5,7 +5,14 @@ import { FRAME_HEAD_BYTES } from '../../../src/replica/links/frame.ts';
 import { type SpaceReport, SpaceReports } from '../../../src/replica/space/reports.ts';
 
 const PEER = asNodeId(2);
-const LOW: SpaceReport = { state: 'low', limit: 5, largestEntry: 7, excused: [3] };
+const LOW: SpaceReport = {
+  state: 'low',
+  limit: 5,
+  largestEntry: 7,
+  leastGain: 9,
+  capacity: 11,
+  excused: [3],
+};
 
 function linked(level: number): { reports: SpaceReports; sent: Buffer[] } {
   const sent: Buffer[] = [];
@@ -34,11 +41,11 @@ t.test('a damaged report is rejected, or has whole numbers', async (t) => {
   const random = new Prng(0, Number(process.env['SEED'] ?? 1));
   reports.exchange(LOW, 0);
   const numbers = Array.from({ length: 5000 }, () => {
-    const header = Buffer.from(sent[0]).subarray(0, random.below(40));
-    header[random.below(32)] = random.below(256);
+    const header = Buffer.from(sent[0]).subarray(0, random.below(56));
+    header[random.below(48)] = random.below(256);
     reports.heard(PEER, header, 0);
-    const { limit, largestEntry, excused } = reports.of(PEER) ?? LOW;
-    return [limit, largestEntry, ...excused];
+    const { limit, largestEntry, leastGain, capacity, excused } = reports.of(PEER) ?? LOW;
+    return [limit, largestEntry, leastGain, capacity, ...excused];
   });
   t.ok(numbers.flat().every((number) => Number.isSafeInteger(number) && number >= 0));
 });

@@ -1,5 +1,6 @@
 import { type LogIndex, maxIndex, NO_INDEX, previousIndex, type Term } from '../../../base/ids.ts';
 import { isDiskFull } from '../../../world/level-errors.ts';
+import { neededFor } from '../../space/budget.ts';
 import type { SnapshotProgress } from '../bound/pacing.ts';
 import { StoreKeeper } from '../store/keeper.ts';
 import { Backoff } from './backoff.ts';
@@ -286,8 +287,12 @@ export class Checkpoints {
     const { warn, reserve, bound, raft } = this.#setup;
     this.#keeper.look(raft.now);
     if (this.#keeper.isShrinking) return false;
-    if (this.history.lastFailure !== NO_ROOM)
-      warn(`Snapshot postponed: it needs ${bytes} bytes, and the disk has ${reserve.available}`);
+    if (this.history.lastFailure !== NO_ROOM) {
+      warn(
+        `Snapshot postponed: it needs ${neededFor(bytes, reserve.budget.reserve)} bytes, and the disk ` +
+          `has ${reserve.available}. Delete whole keys, or enlarge the volume`,
+      );
+    }
     this.history.failed(NO_ROOM, true);
     bound.failed();
     this.#backoff.postponed(raft.now);

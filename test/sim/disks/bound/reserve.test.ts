@@ -2,48 +2,9 @@ import t from 'tap';
 import { DISK_LOW, NO_SPACE_FOR_ENTRY } from '../../../../src/replica/log-space.ts';
 import { Simulation } from '../../machine/sim-world.ts';
 import { pass } from '../../scene.ts';
-import type { SimCluster, SimNode } from '../../sim-cluster.ts';
 import { memberOf, WitnessCluster } from '../../witness/witness-cluster.ts';
-import { askNode, diskCluster, leaderOf } from '../disk-fixture.ts';
 import { Flood } from './flood.ts';
-
-const SEED = Number(process.env['SEED'] ?? 1);
-const SMALL = 3_400_000;
-const VALUE = 'v'.repeat(30_000);
-
-/** One node for each capacity. */
-function onVolumes(capacities: readonly (number | null)[], ...options: string[]): SimCluster {
-  const { cluster } = diskCluster(SEED, capacities.length, options);
-  for (const [i, bytes] of capacities.entries())
-    cluster.node(i).machine.disk.volume.capacity = bytes;
-  pass(cluster, 300);
-  return cluster;
-}
-
-function ask(cluster: SimCluster, ...words: string[]): string {
-  return askNode(cluster, leaderOf(cluster), words);
-}
-
-/** Adds keys until that is refused for good, or there are `most` bytes. */
-function fill(cluster: SimCluster, most = SMALL): { keys: string[]; last: string } {
-  const keys: string[] = [];
-  let last = 'OK';
-  for (let refusals = 0; refusals < 3 && keys.length * VALUE.length < most; ) {
-    last = ask(cluster, 'SET', `key${keys.length}`, VALUE);
-    refusals = last === 'OK' ? 0 : refusals + 1;
-    if (last === 'OK') keys.push(`key${keys.length}`);
-    else pass(cluster, 1000);
-  }
-  return { keys, last };
-}
-
-const isLow = (node: SimNode): boolean => memberOf(node).snapshots.reserve.isLow;
-
-function recovers(cluster: SimCluster): boolean {
-  cluster.until('all have space', () => !cluster.nodes.some(isLow));
-  pass(cluster, 500);
-  return ask(cluster, 'SET', 'again', VALUE) === 'OK' && new Set(cluster.converge()).size === 1;
-}
+import { ask, fill, isLow, onVolumes, recovers, SEED, SMALL, VALUE } from './volumes.ts';
 
 for (const level of ['2', '3']) {
   t.test(`overwrites never fill a small volume, at level ${level}`, async (t) => {

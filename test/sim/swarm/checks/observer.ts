@@ -21,9 +21,11 @@ export class Observer {
 
   constructor(run: Run) {
     this.#run = run;
-    // Like a transfer by an operator.
+    // Like a transfer or a restart by an operator.
     run.logReaders.push((line) => {
-      if (/Transferring leadership.*: (disk space is low|snapshots fail)/.test(line))
+      const makesWay = line.includes('Replacing log and snapshot');
+      if (makesWay) run.count('files given up for space');
+      if (makesWay || /Transferring leadership.*: (disk space is low|snapshots fail)/.test(line))
         run.conditions.mark('outage');
     });
     this.#poll();

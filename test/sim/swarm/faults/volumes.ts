@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import { isSafeToLose } from '../actions/members.ts';
 import type { Condition } from '../conditions.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -14,6 +15,7 @@ const VALUE = 'v'.repeat(60_000);
 const SOME_KEYS = 35;
 /** The manual promises nothing against another program until the ballast has grown back. */
 const BALLAST_WITHIN = 7000;
+const MAKES_WAY_WITHIN = 7000;
 const FREED_WITHIN = 20_000;
 /** Other faults, which may keep a deletion from freeing space. */
 const OBSTACLES: readonly Condition[] = [
@@ -72,6 +74,7 @@ async function fillAndFree(
     await run.hold(500);
   }
   if (keys.length === 0) return;
+  if (!isForeign && random.chance(0.6)) await leaveBehind(run, random, { group, keys });
   const isFreed = (): boolean =>
     nodes.every(({ members }) => members.every(({ snapshots }) => !snapshots.reserve.isLow));
   const isObstructed = (): boolean =>
@@ -84,4 +87,23 @@ async function fillAndFree(
     run.fail('recovery', `DEL on a full volume: ${refusal}`);
   else if (!isFreed() && !isObstructed()) run.fail('recovery', 'DEL did not free a full volume');
   else if (wasLow && isFreed()) run.count('volumes freed');
+}
+
+/** A member misses a compaction, and the snapshot that it then needs may fit only in place of its own. */
+async function leaveBehind(
+  run: Run,
+  random: Prng,
+  { group, keys }: { group: Group; keys: readonly string[] },
+): Promise<void> {
+  const node = group.nodes.find(({ leads }) => !leads && random.chance(0.7));
+  if (node === undefined || run.isCalming || !isSafeToLose(run, [node])) return;
+  const ask = async (...words: string[]) => group.leader && run.ask(group.leader, ...words);
+  await run.conditions.during('outage', async () => {
+    node.crash('kill');
+    await ask('DEL', ...keys.slice(SOME_KEYS), keys[0]);
+    await ask('DEL', keys[0]);
+    await ask('RAFT.DEBUG', 'COMPACT');
+    if (!node.machine.running && !node.isRetired) node.restart();
+  });
+  await run.hold(MAKES_WAY_WITHIN);
 }

@@ -1,0 +1,54 @@
+/** While no snapshot fits on the disk, the log cannot be compacted. Deleting must stay possible. */
+import t from 'tap';
+import { ONLY_DELETIONS, ONLY_LARGE_DELETIONS } from '../../../../src/server/dispatch/last-room.ts';
+import { pass } from '../../scene.ts';
+import { ask, onVolumes, recovers, SMALL } from './volumes.ts';
+
+/** Its reserve is large beside the space that a log preallocates. */
+const CAPACITY = 3 * SMALL;
+const FIELD = 'f'.repeat(2000);
+const LONG_NAME = 'n'.repeat(20_000);
+
+/** One hash that fills the volumes, and has lost a field of every record. */
+function stuck(size) {
+  const cluster = onVolumes(Array(size).fill(CAPACITY));
+  let count = 0;
+  for (let refusals = 0; refusals < 3; ) {
+    const pairs = Array.from({ length: 40 }, (_, i) => [`${count + i}`, FIELD]);
+    const isAdded = ask(cluster, 'HSET', 'hash', ...pairs.flat()) === '40';
+    refusals = isAdded ? 0 : refusals + 1;
+    if (isAdded) count += 40;
+    else pass(cluster, 1000);
+  }
+  ask(cluster, 'HDEL', 'hash', ...Array.from({ length: count / 4 }, (_, i) => `${4 * i}`));
+  pass(cluster, 3000);
+  return cluster;
+}
+
+function firstRefusal(cluster, ...words) {
+  for (let i = 0; i < CAPACITY / LONG_NAME.length; i++) {
+    const reply = ask(cluster, ...words);
+    if (reply !== '0') return reply;
+    pass(cluster, 20);
+  }
+  return 'none';
+}
+
+for (const [size, freeing, reply] of [
+  [1, ['DEL', 'hash'], '1'],
+  [1, ['FLUSHDB'], 'OK'],
+  [3, ['UNLINK', 'hash'], '1'],
+]) {
+  t.test(`${size} nodes: other writes leave room for ${freeing[0]}`, async (t) => {
+    const cluster = stuck(size);
+    t.match(ask(cluster, 'INFO', 'persistence'), /rdb_last_bgsave_status:err/);
+    t.equal(firstRefusal(cluster, 'EXPIRE', LONG_NAME, '100'), ONLY_DELETIONS.text);
+    t.equal(ask(cluster, 'EVAL', "return redis.call('del', 'a')", '0'), ONLY_DELETIONS.text);
+    t.equal(ask(cluster, 'HDEL', 'hash', '1'), '1');
+    t.equal(firstRefusal(cluster, 'HDEL', 'hash', LONG_NAME), ONLY_LARGE_DELETIONS.text);
+    t.equal(ask(cluster, 'DEL', 'absent'), ONLY_LARGE_DELETIONS.text);
+    t.equal(ask(cluster, 'HGET', 'hash', '2'), FIELD);
+    t.equal(ask(cluster, ...freeing), reply);
+    t.ok(recovers(cluster));
+  });
+}
