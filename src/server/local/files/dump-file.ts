@@ -6,11 +6,16 @@ import { isError } from '../../../resp/reply.ts';
 import type { File } from '../../../world/world.ts';
 import type { Shared } from '../../node/shared.ts';
 import { type ExportFacts, ExportRun } from './export-run.ts';
+import { FileRoom, NoRoom } from './file-room.ts';
 
 /** One long sync at the end would hold up the log on the same disk. */
 const SYNC_BYTES: number = 4 * 1024 * 1024;
 /** Redis and Valkey name their version within so many bytes. */
 const HEAD_BYTES = 64;
+
+/** Without numbers, so that it is logged once however often a rule tries again. */
+const NO_ROOM =
+  'it does not fit beside raft.disk-reserve. Enlarge the volume, delete keys, or set save to ""';
 
 type Done = (failure: string | null) => void;
 
@@ -18,6 +23,7 @@ interface Writing {
   readonly run: ExportRun;
   readonly envelope: RdbEnvelope;
   readonly temporary: string;
+  readonly room: FileRoom;
   /** The dataset's count of changes at the start. */
   readonly dirty: number;
   readonly waiting: readonly Done[];
@@ -96,6 +102,7 @@ export class DumpFile {
         waiting: this.#waiting.splice(0),
         dirty: keyspace.dirty,
         temporary,
+        room: new FileRoom(snapshots.reserve),
         file: null,
         size: 0,
         synced: 0,
@@ -115,7 +122,10 @@ export class DumpFile {
   }
 
   #add(writing: Writing, bytes: Buffer): void {
+    const missing = bytes.length - writing.room.bytes;
+    if (missing > 0) throw new NoRoom(NO_ROOM, missing);
     writing.file?.write([bytes], writing.size);
+    writing.room.wrote(bytes.length);
     writing.size += bytes.length;
   }
 
