@@ -48,27 +48,36 @@ export class SpoolFile {
  */
 export class Backlog {
   readonly #open: () => SpoolFile;
+  /** Whether a file of this size may grow. */
+  readonly #hasRoom: (size: number) => boolean;
   readonly #chunks: Queue<Buffer> = new Queue();
   #bytes = 0;
   /** Comes after the chunks. */
   #file: SpoolFile | null = null;
   #position = 0;
 
-  constructor(open: () => SpoolFile) {
+  constructor(open: () => SpoolFile, hasRoom: (size: number) => boolean) {
     this.#open = open;
+    this.#hasRoom = hasRoom;
   }
 
   get isEmpty(): boolean {
     return this.#bytes === 0 && this.#file === null;
   }
 
+  get hasFile(): boolean {
+    return this.#file !== null;
+  }
+
+  /** It still takes what was on its way when the socket was paused. */
   get isFull(): boolean {
-    return (this.#file?.size ?? 0) >= MAX_FILE_BYTES;
+    if (this.#file === null) return this.#bytes >= MAX_MEMORY_BYTES && !this.#hasRoom(0);
+    return this.#file.size >= MAX_FILE_BYTES || !this.#hasRoom(this.#file.size);
   }
 
   /** Throws if the disk fails. */
   push(chunk: Buffer): void {
-    if (this.#file === null && this.#bytes < MAX_MEMORY_BYTES) {
+    if (this.#file === null && (this.#bytes < MAX_MEMORY_BYTES || !this.#hasRoom(0))) {
       this.#chunks.push(Buffer.from(chunk));
       this.#bytes += chunk.length;
       return;

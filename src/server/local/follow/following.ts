@@ -13,6 +13,8 @@ import { addressesOf } from './stand-ins.ts';
 const RETRY_MS = 1000;
 /** Each full synchronization makes the source fork, so the pause after a failed one doubles up to this. */
 const MAX_RETRY_MS = 300_000;
+/** The first such pause if disk space was missing. It ends as soon as the space is there. */
+const NO_ROOM_RETRY_MS = 60_000;
 const MAX_TOLD = 100;
 
 const BUSY = new ErrorReply('TRYAGAIN another REPLICAOF NO ONE is waiting');
@@ -35,6 +37,8 @@ export class Following implements LocalFollowing {
   #link: SourceLink | null = null;
   #cutOver: CutOver | null = null;
   #retry = { attempt: 0, at: 0, pause: RETRY_MS };
+  /** While the pause is for disk space: whether that has come. */
+  #hasRoom: (() => boolean) | null = null;
   /** Links that have failed since the last REPLICAOF: each makes the next go to another address. */
   #failures = 0;
   #halt: string | null = null;
@@ -134,9 +138,10 @@ export class Following implements LocalFollowing {
       this.#failures = 0;
     }
     if (link === null) {
-      if (now < this.#retry.at) return;
+      if (now < this.#retry.at && this.#hasRoom?.() !== true) return;
       const addresses = addressesOf(state);
       const { host, port } = addresses[this.#failures % addresses.length] ?? state;
+      this.#hasRoom = null;
       this.#link = new SourceLink(this.#host, replica, state, { host, port });
       return;
     }
@@ -160,9 +165,15 @@ export class Following implements LocalFollowing {
     this.problem = link.failure;
     if (link.isLoop && state.position === null && !replica.keyspace.isImporting)
       this.#leaveLoop(replica, state);
-    const pause = link.hasWastedFile ? Math.min(2 * this.#retry.pause, MAX_RETRY_MS) : RETRY_MS;
-    this.#retry = { attempt: state.attempt, at: now + pause, pause };
+    this.#pauseAfter(link, now);
     this.#close();
+  }
+
+  #pauseAfter({ attempt, hasWastedFile, noRoom, space }: SourceLink, now: number): void {
+    const doubled = Math.max(2 * this.#retry.pause, noRoom === null ? 0 : NO_ROOM_RETRY_MS);
+    const pause = hasWastedFile ? Math.min(doubled, MAX_RETRY_MS) : RETRY_MS;
+    this.#retry = { attempt, at: now + pause, pause };
+    this.#hasRoom = noRoom === null ? null : () => space.hasGained(noRoom);
   }
 
   /** REPLICAOF has named a node of this cluster by an address that could not be recognized. */

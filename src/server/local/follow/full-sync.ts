@@ -25,16 +25,18 @@ export interface Received {
   readonly before: Position | null;
   /** That position is from before the last REPLICAOF, so other data is to be expected. */
   readonly isNewSource: boolean;
+  /** Throws unless the disk has room for a dataset of so many bytes. */
+  readonly admit: (bytes: number) => void;
 }
 
 /**
  * The entries that replace the dataset with a source's file; null while that is still being checked.
- * Throws a {@link FileProblem} before the first.
+ * Throws a {@link FileProblem}, or what `admit` throws, before the first.
  */
 export function* fullSync(
   { world, settings, logger, config }: Pick<Shared, 'world' | 'settings' | 'logger' | 'config'>,
   keyspace: Keyspace,
-  { path, id, offset, before, isNewSource }: Received,
+  { path, id, offset, before, isNewSource, admit }: Received,
 ): Generator<Proposed | null, void> {
   const file = new InputFile(world.files, path);
   try {
@@ -72,6 +74,7 @@ export function* fullSync(
       yield { step: { kind: 'halt', why, forgets: true } };
       return;
     }
+    admit(sizes.reduce((sum, { bytes }) => sum + bytes, 0));
     logger.notice(`Replacing the dataset with the source's ${keys} keys`);
     yield { step: { kind: 'begin' } };
     let pieces = 0;

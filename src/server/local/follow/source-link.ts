@@ -19,10 +19,12 @@ import type { Address, Socket } from '../../../world/world.ts';
 import { MEMORY_FULL } from '../../errors.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
+import { NoRoom } from '../files/file-room.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
 import { standIns } from './stand-ins.ts';
 import { StreamCutter } from './stream-cutter.ts';
+import { SyncSpace } from './sync-space.ts';
 
 /** Entries that are appended and not applied. */
 const MAX_UNAPPLIED = 8;
@@ -31,6 +33,8 @@ const BATCH_BYTES: number = 128 * 1024;
 /** A machine that is gone refuses nothing, and another node may be able to stand in. */
 const CONNECT_MS = 10_000;
 const ACK_MS = 1000;
+
+const FILE_DROPPED = 'no disk space for its file, which is only being measured';
 
 export interface FollowHost extends Shared {
   readonly table: CommandTable;
@@ -61,6 +65,9 @@ export class SourceLink implements SourceEvents {
   shortage = '';
   /** The source has turned out to be a node of this cluster. */
   isLoop = false;
+  /** Null unless the source's file was refused for lack of disk space. */
+  noRoom: NoRoom | null = null;
+  readonly space: SyncSpace;
   readonly #host: FollowHost;
   readonly #replica: Replica;
   /** As it was when this connected. */
@@ -102,7 +109,11 @@ export class SourceLink implements SourceEvents {
     this.attempt = state.attempt;
     this.term = replica.raft.term;
     this.heardAt = host.now();
-    this.#backlog = new Backlog(() => new SpoolFile(world.files, spoolPaths(host, replica).stream));
+    this.space = new SyncSpace(replica);
+    this.#backlog = new Backlog(
+      () => new SpoolFile(world.files, spoolPaths(host, replica).stream),
+      (size) => this.space.takesStream(size),
+    );
     const login = { user: settings.masteruser, password: settings.masterauth };
     const protocol = new SourceProtocol(
       { ...login, port: host.address().port, position: state.position },
@@ -178,12 +189,17 @@ export class SourceLink implements SourceEvents {
   }
 
   fileBytes(bytes: Buffer): void {
-    this.#file?.add(bytes);
+    if (this.space.takesFile(bytes.length)) this.#file?.add(bytes);
+    else {
+      // A source need not announce the length, and only that tells how much space is missing.
+      this.#endSync();
+      this.shortage = FILE_DROPPED;
+    }
   }
 
   fileEnds(surplus: number): void {
     const file = this.#file;
-    if (file === null) return;
+    if (file === null) throw this.space.fileRefusal();
     file.truncate(file.size - surplus);
     const received = {
       path: file.path,
@@ -191,6 +207,7 @@ export class SourceLink implements SourceEvents {
       offset: this.#start,
       before: this.#state.position,
       isNewSource: !this.#hadAnswered,
+      admit: (bytes: number) => this.space.admit(bytes),
     };
     this.#sync = fullSync(this.#host, this.#replica.keyspace, received);
     this.#beginStream();
@@ -268,6 +285,7 @@ export class SourceLink implements SourceEvents {
       work();
     } catch (error) {
       if (error instanceof AssertionError) throw error;
+      if (error instanceof NoRoom) this.noRoom = error;
       this.failure = null;
       const hint = refusesLogin(error) ? ' (check masteruser and masterauth)' : '';
       this.#disconnect(`${messageOf(error)}${hint}`);
@@ -290,7 +308,12 @@ export class SourceLink implements SourceEvents {
 
   /** Does a few milliseconds of work, and asks for another turn if there is more. */
   #advance(): void {
-    const { applied, servesReads, raft, space } = this.#replica;
+    const { applied, servesReads, raft, space, snapshots } = this.#replica;
+    if (snapshots.reserve.isLow && this.#backlog.hasFile) {
+      // It may hold the very space that its writes wait for. The next link asks for them again.
+      this.#disconnect('no disk space for the writes that it has sent');
+      this.#backlog.close();
+    }
     if (this.#isPaused !== this.#backlog.isFull && this.failure === null) {
       this.#isPaused = !this.#isPaused;
       if (this.#isPaused) this.#socket.pause();
@@ -318,8 +341,10 @@ export class SourceLink implements SourceEvents {
 
   #load(sync: Generator<Proposed | null, void>): true {
     const next = sync.next();
-    if (next.done === true) this.#endSync();
-    else if (next.value !== null) this.#append(next.value);
+    if (next.done === true) {
+      this.#endSync();
+      this.space.syncEnds();
+    } else if (next.value !== null) this.#append(next.value);
     return true;
   }
 
