@@ -22,7 +22,7 @@ import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
 import { LoadLink } from './load-link.ts';
 import { Meter, percentText } from './meter.ts';
-import { INCOMPLETE, loadInOnePass } from './one-pass.ts';
+import { failedImport, INCOMPLETE, loadInOnePass, UNCHANGED } from './one-pass.ts';
 
 const HELP = `balsa-admin import --to HOST:PORT [options] PATH...
 balsa-admin import --to HOST:PORT --abort
@@ -241,7 +241,7 @@ class ImportRun {
       return contents;
     } catch (error) {
       if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
-      throw new AdminError(`${error.message}. The cluster is unchanged`);
+      throw failedImport(error.message, UNCHANGED);
     }
   }
 
@@ -278,7 +278,7 @@ class ImportRun {
       return keys;
     } catch (error) {
       if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
-      throw new AdminError(`${messageOf(error)}. ${INCOMPLETE}`);
+      throw failedImport(messageOf(error), INCOMPLETE);
     }
   }
 }

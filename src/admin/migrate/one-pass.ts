@@ -4,12 +4,18 @@ import { FileProblem } from '../../redis-files/problem.ts';
 import { AdminError } from '../tools.ts';
 import type { LoadLink } from './load-link.ts';
 
+export const UNCHANGED = 'The cluster is unchanged';
 export const INCOMPLETE: string =
   'The import is incomplete, and until it is repeated with --replace or ended with --abort the cluster ' +
   'may answer LOADING';
 
 /** A node may close the connection that sends a longer command, before it has said why. */
 const SURE_PIECE_BYTES: number = 1024 * 1024;
+
+/** `why` may be a node's reply, which has a full stop of its own. */
+export function failedImport(why: string, outcome: string): AdminError {
+  return new AdminError(`${why.replace(/\.$/, '')}. ${outcome}`);
+}
 
 /**
  * Loads an empty group while the file is still being checked, and empties it again if that fails.
@@ -50,7 +56,7 @@ export async function loadInOnePass(
     if (!hasBegun && /: NOTEMPTY /.test(error.message)) return null;
     const isUndone =
       (!hasBegun && error instanceof FileProblem) || (await undo(link, id, hasBegun));
-    throw new AdminError(`${error.message}. ${isUndone ? 'The cluster is unchanged' : INCOMPLETE}`);
+    throw failedImport(error.message, isUndone ? UNCHANGED : INCOMPLETE);
   }
 }
 
