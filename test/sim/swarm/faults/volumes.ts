@@ -13,6 +13,8 @@ const ROOM = 4_500_000;
 const VALUE = 'v'.repeat(60_000);
 /** Keys before another program fills the volume: deleting them must free more than the reserve. */
 const SOME_KEYS = 35;
+/** Their snapshot is a little larger than the reserve, and fits on the volume once. */
+const KEPT_KEYS = 42;
 /** The manual promises nothing against another program until the ballast has grown back. */
 const BALLAST_WITHIN = 7000;
 const MAKES_WAY_WITHIN = 7000;
@@ -59,9 +61,12 @@ async function fillAndFree(
   const ask = async (...words: string[]): Promise<string> =>
     group.leader === undefined ? 'no leader' : (await run.ask(group.leader, ...words)).error;
   const isForeign = random.chance(0.4);
+  // The reserve grows with the capacity, which is larger if the node had many files before.
+  const largest = Math.max(ROOM, ...nodes.map(({ machine }) => machine.disk.volume.capacity));
+  const some = (SOME_KEYS * largest) / ROOM;
   const keys: string[] = [];
   let error = '';
-  while (error === '' && keys.length < (isForeign ? SOME_KEYS : ROOM / VALUE.length)) {
+  while (error === '' && keys.length < (isForeign ? some : ROOM / VALUE.length)) {
     if (run.isCalming) break;
     const key = `${run.keys.prefix(tag)}filler${keys.length}`;
     keys.push(key);
@@ -74,7 +79,7 @@ async function fillAndFree(
     await run.hold(500);
   }
   if (keys.length === 0) return;
-  if (!isForeign && random.chance(0.6)) await leaveBehind(run, random, { group, keys });
+  if (!isForeign && random.chance(0.6)) await leaveBehind(run, { group, nodes, keys });
   const isFreed = (): boolean =>
     nodes.every(({ members }) => members.every(({ snapshots }) => !snapshots.reserve.isLow));
   const isObstructed = (): boolean =>
@@ -92,16 +97,16 @@ async function fillAndFree(
 /** A member misses a compaction, and the snapshot that it then needs may fit only in place of its own. */
 async function leaveBehind(
   run: Run,
-  random: Prng,
-  { group, keys }: { group: Group; keys: readonly string[] },
+  { group, nodes, keys }: { group: Group; nodes: readonly Node[]; keys: readonly string[] },
 ): Promise<void> {
-  const node = group.nodes.find(({ leads }) => !leads && random.chance(0.7));
+  const node = nodes.find(({ leads }) => !leads);
   if (node === undefined || run.isCalming || !isSafeToLose(run, [node])) return;
   const ask = async (...words: string[]) => group.leader && run.ask(group.leader, ...words);
   await run.conditions.during('outage', async () => {
     node.crash('kill');
-    await ask('DEL', ...keys.slice(SOME_KEYS), keys[0]);
-    await ask('DEL', keys[0]);
+    await ask('DEL', ...keys.slice(KEPT_KEYS), `${keys[0]}-absent`);
+    await ask('SAVE');
+    for (let i = 0; i < 2; i++) await ask('PEXPIRE', keys[0], String(3 * FREED_WITHIN));
     await ask('RAFT.DEBUG', 'COMPACT');
     if (!node.machine.running && !node.isRetired) node.restart();
   });
