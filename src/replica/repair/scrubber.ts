@@ -9,6 +9,8 @@ import { behind } from '../snapshot/store/record-scan.ts';
 /** Limits of one step, which holds up everything else. */
 const STEP_BYTES: number = 256 * 1024;
 const STEP_RECORDS = 256;
+/** Up to this size, a snapshot's files are listed before each step. Listing more costs more than the step. */
+const SMALL_SNAPSHOT_BYTES = 100_000_000;
 /** Milliseconds from the end of a pass to the next. */
 const PASS_INTERVAL = 10_000;
 
@@ -65,8 +67,15 @@ export class Scrubber {
     } else if (disk.store === null) this.#endPass();
     else if (this.#phase === 'files' && disk.store.scrub !== undefined)
       this.#checkFiles(disk.store);
-    else if (disk.stored === null || !disk.store.isInPlace()) this.#endPass();
+    else if (!this.#isReadable(disk.store)) this.#endPass();
     else this.#checkRecords(disk.store);
+  }
+
+  /** Reading a table that was cut short can end the process. */
+  #isReadable(store: SnapshotStore): boolean {
+    const bytes = this.#setup.disk.stored?.meta.facts.totals.bytes;
+    if (bytes === undefined) return false;
+    return (bytes > SMALL_SNAPSHOT_BYTES && this.#from !== META_KEY) || store.isInPlace();
   }
 
   #checkFiles(store: SnapshotStore): void {
