@@ -41,13 +41,17 @@ t.test('an empty cluster is empty again, and takes writes', async (t) => {
   t.equal(ask('DBSIZE'), String(12 * KEYS_PER_MB));
 });
 
-t.test('a replacement that has begun serves no half dataset', async (t) => {
+t.test('a replacement that does not fit leaves the old data', async (t) => {
   const { cluster, volume, ask } = onSmallVolume();
   const run = importer(cluster, rdbOf(12));
   ask('SET', 'old', 'data');
-  t.match(await run('--replace'), /^1 .*raft.disk-reserve.* freed\. The import is incomplete/);
-  t.match(ask('DBSIZE'), /^LOADING/);
+  t.match(
+    await run('--replace'),
+    /^1 .*bytes on disk, and the volume has.* The cluster is unchanged/,
+  );
+  t.equal(ask('GET', 'old'), 'data');
   volume.capacity = 8 * CAPACITY;
+  pass(cluster, 1000);
   t.match(await run('--replace'), /^0 /);
   t.equal(ask('DBSIZE'), String(12 * KEYS_PER_MB));
 });

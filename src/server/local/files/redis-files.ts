@@ -59,7 +59,21 @@ export class RedisFiles implements LocalFiles {
   }
 
   whyTooLarge(size: LoadSize): string | null {
-    return whyTooLarge(size, this.#server.settings, this.#server.world.process.limits);
+    const { settings, world } = this.#server;
+    return whyTooLarge(size, settings, world.process.limits) ?? this.#whyNoDiskSpace(size);
+  }
+
+  /** The estimate may be too high for the disk, so a load that has no data to lose just tries. */
+  #whyNoDiskSpace({ bytes }: LoadSize): string | null {
+    const { replica } = this.#server.node;
+    if (replica === null || replica.keyspace.size === 0 || replica.keyspace.isImporting)
+      return null;
+    const { capacity } = replica.snapshots.reserve;
+    if (bytes <= capacity) return null;
+    return (
+      `the data needs about ${bytes} bytes on disk, and the volume has ${capacity} beside ` +
+      'raft.disk-reserve. Enlarge the volume, or delete all keys first to try anyway'
+    );
   }
 
   get growthRefusal(): ErrorReply | null {
