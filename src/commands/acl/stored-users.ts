@@ -6,6 +6,7 @@ import { isString } from '../../keyspace/value.ts';
 import type { CommandLookup } from '../command.ts';
 import { noteChange } from '../definitions/stamps.ts';
 import { level1Stored } from '../level-1/acl-rules.ts';
+import { holdersOf, noteRoleChange } from './role-holders.ts';
 import { splitRules, User } from './user.ts';
 
 export const DEFAULT_USER = 'default';
@@ -100,6 +101,7 @@ export function hasUsers({ programs }: Keyspace): boolean {
 
 export function noteUserChange(keyspace: Keyspace, name: string): void {
   keyspace.usersVersion++;
+  noteRoleChange(keyspace, name);
   if (keyspace.changedUsers.length < MAX_CHANGED_USERS) keyspace.changedUsers.push(name);
 }
 
@@ -128,10 +130,12 @@ export function dropRoles(
   names: ReadonlySet<string>,
   table: CommandLookup,
 ): void {
-  for (const name of userNames(keyspace)) {
+  const rolesOf = (name: string): readonly string[] => {
     const rules = rulesOf(keyspace, name) ?? '';
-    if (!rules.includes(' role:')) continue;
-    const user = User.of(splitRules(rules), table);
+    return rules.includes(' role:') ? [...userOf(rules, table).roles] : [];
+  };
+  for (const name of holdersOf(keyspace, names, { names: () => userNames(keyspace), rolesOf })) {
+    const user = User.of(splitRules(rulesOf(keyspace, name) ?? ''), table);
     const lost = [...user.roles].filter((role) => names.has(role));
     for (const role of lost) user.apply(`norole:${role}`, table);
     if (lost.length > 0) keepUser(keyspace, name, user);
