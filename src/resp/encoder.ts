@@ -13,7 +13,7 @@ const FRAME_BYTES = 16;
 /** A number of any kind, including its frame. */
 const SCALAR_BYTES = 64;
 /** A longer reply is measured first, so that the buffer grows only once. */
-const MEASURED_BYTES: number = 1024 * 1024;
+export const MEASURED_BYTES: number = 1024 * 1024;
 /** No reply may be longer: each is held in memory in one piece. */
 export const MAX_REPLY_BYTES: number = 1024 ** 3;
 /** Integers up to this are written digit by digit. */
@@ -25,6 +25,13 @@ const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
 
+/** Is asked before a reply takes more than {@link KEPT_BYTES}. */
+export interface Room {
+  grants(bytes: number): boolean;
+}
+
+const ANY_ROOM: Room = { grants: () => true };
+
 /**
  * Encodes replies one after another into a growing buffer, which is reused from turn to turn.
  * Strings are latin1: one byte per char.
@@ -35,18 +42,31 @@ export class ReplyWriter {
   length = 0;
   /** The length the buffer may grow to; beyond it {@link TOO_SHORT} is thrown. */
   #most = Number.POSITIVE_INFINITY;
+  /** The present reply may still ask to grow to {@link MEASURED_BYTES} unmeasured. */
+  #mayAsk = false;
+  readonly #room: Room;
+
+  constructor(room: Room = ANY_ROOM) {
+    this.#room = room;
+  }
 
   /**
    * Like {@link write}, but measures a large reply, so that it is not copied each time the buffer
-   * grows. Returns false and writes nothing if the reply is longer than {@link MAX_REPLY_BYTES}.
+   * grows. Returns false and writes nothing if the reply is longer than {@link MAX_REPLY_BYTES},
+   * or is granted no room.
    */
   fits(reply: Reply, protocol: 2 | 3): boolean {
-    if (typeof reply !== 'object' || reply === null || reply === OK) {
+    const isSmall =
+      typeof reply === 'string'
+        ? reply.length <= KEPT_BYTES
+        : typeof reply !== 'object' || reply === null || reply === OK;
+    if (isSmall) {
       this.write(reply, protocol);
       return true;
     }
     const { length } = this;
-    this.#most = length + MEASURED_BYTES;
+    this.#most = length + KEPT_BYTES;
+    this.#mayAsk = true;
     try {
       this.write(reply, protocol);
       return true;
@@ -57,7 +77,7 @@ export class ReplyWriter {
     }
     this.length = length;
     const size = replyBytes(reply);
-    if (size > MAX_REPLY_BYTES) return false;
+    if (size > MAX_REPLY_BYTES || !this.#room.grants(size)) return false;
     if (this.buffer.length - length < size) this.#grow(size);
     this.write(reply, protocol);
     return true;
@@ -245,7 +265,12 @@ export class ReplyWriter {
   /** Makes room for `size` more bytes. */
   #grow(size: number): void {
     const needed = this.length + size;
-    if (needed > this.#most) throw TOO_SHORT;
+    if (needed > this.#most) {
+      this.#most += MEASURED_BYTES - KEPT_BYTES;
+      if (!this.#mayAsk || needed > this.#most || !this.#room.grants(MEASURED_BYTES))
+        throw TOO_SHORT;
+      this.#mayAsk = false;
+    }
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2, FIRST_BYTES));
     grown.set(this.view());
     this.buffer = grown;

@@ -126,6 +126,22 @@ export class MemoryGuard {
     return memory.limits.usable * (this.#isFull ? CLIENTS_PART_WHEN_FULL : CLIENTS_PART);
   }
 
+  /**
+   * Bytes that all clients may hold before a large reply is refused. It stays below the default of
+   * {@link clientBytes}, also if the reply fills the memory, so its client is not disconnected halfway.
+   * `maxmemory-clients` can only raise it: a lower setting asks for disconnections.
+   */
+  replyBytes(noEvict: boolean): number {
+    const { settings, memory, evictor } = this.#setup;
+    const { usable } = memory.limits;
+    const free = Math.max(
+      this.#isFull ? 0 : usable - evictor.used,
+      usable * CLIENTS_PART_WHEN_FULL,
+    );
+    const bytes = noEvict ? free : Math.min(free, usable * CLIENTS_PART);
+    return settings.maxmemoryClients === 0 ? bytes : Math.max(bytes, this.clientBytes);
+  }
+
   /** Called periodically too, in case no commands arrive. */
   look(): void {
     const { memory, statistics, unappliedBytes, now, save } = this.#setup;

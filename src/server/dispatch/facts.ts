@@ -8,6 +8,8 @@ import { heapForData, MemoryGuard } from '../memory-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import { lacksReplicas } from '../policy/min-replicas.ts';
 import { ScriptPolicy } from '../policy/script-policy.ts';
+import { ReplyRoom } from '../session/reply-room.ts';
+import type { Session } from '../session/session.ts';
 import type { GateFacts } from './gates.ts';
 
 const TELL_INTERVAL = 10_000;
@@ -17,6 +19,8 @@ const TELL_CHANGE = 1 / 8;
 interface FactsHost extends Shared {
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
+  /** Clients of other nodes. */
+  readonly relayed: ReadonlySet<Session>;
 }
 
 /** The conditions that decide whether this node accepts a command: memory, disk, replicas, a leader. */
@@ -24,6 +28,11 @@ export class NodeFacts implements GateFacts {
   readonly #server: FactsHost;
   #leaderSeenAt: MonotonicMs;
   readonly memory: MemoryGuard;
+  readonly replyRoom: ReplyRoom = new ReplyRoom({
+    limit: (noEvict) => this.memory.replyBytes(noEvict),
+    held: () => this.#heldByClients(),
+    countError: (reply) => this.#server.statistics.countError(reply),
+  });
   readonly evictor: Evictor;
   readonly scriptPolicy: ScriptPolicy;
   /** What was logged last, and when. */
@@ -63,10 +72,18 @@ export class NodeFacts implements GateFacts {
   #tick(): void {
     this.memory.look();
     this.#server.clients.closeLargest(this.memory.clientBytes);
+    this.replyRoom.counted(this.#server.clients.heldBytes);
     this.#tellOfMemory();
     this.#tellOfLimit();
     this.evictor.configure();
     this.#noteLeader();
+  }
+
+  /** A proxied client's replies count as its link's only from the end of the turn. */
+  #heldByClients(): number {
+    let bytes = this.#server.clients.heldBytes;
+    for (const { out } of this.#server.relayed) bytes += out.length;
+    return bytes;
   }
 
   /** Refusals may come and go while garbage is collected, so they are logged only now and then. */

@@ -197,10 +197,16 @@ export class Clients {
     }
   }
 
-  /** Closes the connections that hold the most memory until all together hold at most `limit` bytes. */
-  closeLargest(limit: number): void {
+  /** Memory that all connections use for commands and replies. */
+  get heldBytes(): number {
     let total = 0;
     for (const { heldBytes } of this.#active) total += heldBytes;
+    return total;
+  }
+
+  /** Closes the connections that hold the most memory until all together hold at most `limit` bytes. */
+  closeLargest(limit: number): void {
+    let total = this.heldBytes;
     if (total <= limit) return;
     const largestFirst = [...this.#active].sort((a, b) => b.heldBytes - a.heldBytes);
     for (const connection of largestFirst) {

@@ -2,6 +2,7 @@ import { type LogIndex, NO_INDEX } from '../../base/ids.ts';
 import type { ReplyWriter } from '../../resp/encoder.ts';
 import { ClientState } from './client-state.ts';
 import type { RemoteClient } from './observation.ts';
+import type { ReplyKind } from './reply-room.ts';
 
 /** The session's commands that another node runs. */
 export interface RelayLane {
@@ -46,4 +47,6 @@ export class FlowState extends ClientState {
   isExecuting = false;
   /** What a held command waited for has arrived: {@link Transport.flush} retries it. */
   resumes = false;
+  /** Of the reply that is being encoded. */
+  replyKind: ReplyKind = 'read';
 }

@@ -15,8 +15,8 @@ import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
 import type { Args } from '../../resp/args.ts';
-import { MAX_REPLY_BYTES, ReplyWriter, replyBytes } from '../../resp/encoder.ts';
-import { ErrorReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
+import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
+import { isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
@@ -25,11 +25,8 @@ import type { Holder } from './holder.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
+import type { ReplyKind, ReplyRoom } from './reply-room.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
-
-const REPLY_TOO_LARGE = new ErrorReply(
-  `ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`,
-);
 
 /**
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
@@ -46,7 +43,7 @@ export class Session extends FlowState implements LocalSession {
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
-  readonly out: ReplyWriter = new ReplyWriter();
+  readonly out: ReplyWriter = new ReplyWriter(this);
   readonly #queue = new Queue<PendingReply>();
   /** Its reads; an answered one stays until it is the first. */
   readonly #reads = new Queue<PendingReply>();
@@ -180,7 +177,7 @@ export class Session extends FlowState implements LocalSession {
       return;
     }
     if (this.pending === 0) {
-      if (!this.takeSilence()) this.#write(reply, this.protocol);
+      if (!this.takeSilence()) this.#write(reply, this.protocol, 'read');
       else this.host.dirty(this);
       return;
     }
@@ -199,7 +196,7 @@ export class Session extends FlowState implements LocalSession {
       this.pushed += pending.pushed;
       this.transport.activate?.();
       this.enqueue(pending);
-    } else this.#write(reply, this.protocol);
+    } else this.#write(reply, this.protocol, 'push');
   }
 
   /** Like {@link push}, but ahead of the replies of commands that have not run yet. */
@@ -211,16 +208,23 @@ export class Session extends FlowState implements LocalSession {
       this.groupLane === null &&
       this.pushed === 0 &&
       first?.protocol === this.protocol;
-    if (hasNotRun && isInOrder) this.#write(reply, this.protocol);
+    if (hasNotRun && isInOrder) this.#write(reply, this.protocol, 'push');
     else this.push(reply);
   }
 
-  #write(reply: Reply, protocol: 2 | 3): void {
+  grants(bytes: number): boolean {
+    this.transport.activate?.();
+    return this.host.facts.replyRoom.grants(this, bytes);
+  }
+
+  #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind): void {
     if (this.gone) return;
+    this.replyKind = kind;
     if (typeof reply === 'object' && isError(reply)) this.host.countError(reply);
     const { length } = this.out;
     try {
-      if (!this.out.fits(reply, protocol)) this.out.write(REPLY_TOO_LARGE, protocol);
+      if (!this.out.fits(reply, protocol))
+        this.out.write(this.host.facts.replyRoom.refuse(this, replyBytes(reply)), protocol);
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.#unsendable(length, error);
@@ -277,7 +281,8 @@ export class Session extends FlowState implements LocalSession {
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
-    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol);
+    const kind = pending.pushed > 0 ? 'push' : pending.command.kind === 'read' ? 'read' : 'write';
+    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol, kind);
     // Nothing to send, but there is room to read on.
     else if (!this.isDirty) this.host.dirty(this);
   }
@@ -469,6 +474,7 @@ export interface SessionHost {
   /** Undoes a command that took an element for a client that can no longer get it. */
   putBack(pending: PendingReply, reply: Reply): void;
   complain(text: string): void;
+  readonly facts: { readonly replyRoom: ReplyRoom };
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };

@@ -1,0 +1,70 @@
+import { MAX_REPLY_BYTES, MEASURED_BYTES } from '../../resp/encoder.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+
+/** `write`: the command may have changed something. `push`: no client has asked for it. */
+export type ReplyKind = 'read' | 'write' | 'push';
+
+/** Part of the limit that writes may take beyond it: a client cannot ask for their replies again. */
+const WRITES_PART = 1 / 2;
+const TOO_LONG = new ErrorReply(`ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`);
+
+interface Recipient {
+  readonly replyKind: ReplyKind;
+  readonly isNode: boolean;
+  readonly noEvict: boolean;
+  readonly transport: { readonly kind: string };
+}
+
+export interface ReplyRoomSetup {
+  /** Bytes that all clients may hold; `noEvict`: for one that is never disconnected to free memory. */
+  limit(noEvict: boolean): number;
+  /** Counts what they hold. */
+  held(): number;
+  countError(reply: ErrorReply): void;
+}
+
+/** Decides whether a large reply fits beside what all clients hold, before it is encoded. */
+export class ReplyRoom {
+  readonly #setup: ReplyRoomSetup;
+  /** The last count, and what was granted since. Clients are counted again only if it is too much. */
+  #held = 0;
+
+  constructor(setup: ReplyRoomSetup) {
+    this.#setup = setup;
+  }
+
+  /** Called periodically, since commands and small replies take memory without asking. */
+  counted(held: number): void {
+    this.#held = held;
+  }
+
+  grants(to: Recipient, bytes: number): boolean {
+    const kind = to.replyKind;
+    // An error cannot stand for a message, and nodes bound their own requests.
+    const isExempt = kind === 'push' || to.isNode || to.transport.kind === 'own';
+    if (!isExempt && (kind === 'read' || bytes > MEASURED_BYTES)) {
+      const limit = this.#setup.limit(to.noEvict);
+      if (bytes > limit) return false;
+      const most = kind === 'read' ? limit : limit * (1 + WRITES_PART);
+      if (this.#held + bytes > most) this.#held = this.#setup.held();
+      if (this.#held + bytes > most) return false;
+    }
+    this.#held += bytes;
+    return true;
+  }
+
+  /** What is sent in place of a reply that was not granted. */
+  refuse(to: Recipient, bytes: number): ErrorReply {
+    const refusal = bytes > MAX_REPLY_BYTES ? TOO_LONG : this.#lackOfRoom(to, bytes);
+    this.#setup.countError(refusal);
+    return refusal;
+  }
+
+  #lackOfRoom({ replyKind: kind, noEvict }: Recipient, bytes: number): ErrorReply {
+    const limit = Math.floor(this.#setup.limit(noEvict));
+    const subject = kind === 'read' ? 'the reply' : 'the command has run, but its reply';
+    const size = `about ${bytes} bytes, and all clients together may hold ${limit}`;
+    const remedy = kind === 'read' && bytes <= limit ? 'Try again later' : 'Ask for less at once';
+    return new ErrorReply(`ERR ${subject} would need too much memory: ${size}. ${remedy}`);
+  }
+}
