@@ -56,6 +56,8 @@ export interface MemoryGuardSetup {
   readonly applied: () => number;
   /** Takes a snapshot if entries are new: deleted large values stay in memory until it lacks them. */
   readonly save: () => void;
+  /** Bytes of such values, if snapshots can be taken. */
+  readonly deadBytes: () => number;
 }
 
 /**
@@ -78,6 +80,9 @@ export class MemoryGuard {
   /** As of the last full garbage collection. */
   #collections: number;
   #applied = 0;
+  /** Bytes of deleted values that waited for a snapshot then; and the most that it may have found alive. */
+  #dead = 0;
+  #deadFound = 0;
   /** When a collection was requested; null: none is under way. */
   #askedAt: number | null = null;
   #nextCollection = 0;
@@ -156,7 +161,7 @@ export class MemoryGuard {
     const liveHeap = this.#use.liveHeap + cells;
     const { usable } = memory.limits;
     this.peak = Math.max(this.peak, total);
-    if (isFresh) this.ceiling.measured(this.#fill(liveHeap, live), this.#setup.evictor.used);
+    if (isFresh) this.#measure(liveHeap, live);
     else if (this.ceiling.bytes < Number.POSITIVE_INFINITY)
       this.ceiling.relax(this.#fill(liveHeap, Math.min(live, total)), now());
     const coming = GROWTH * unappliedBytes();
@@ -171,6 +176,14 @@ export class MemoryGuard {
     memory.collectGarbage();
   }
 
+  /** Evicting cannot free what only waits for a snapshot: it would add to it. */
+  #measure(heap: number, total: number): void {
+    const { evictor, save } = this.#setup;
+    const { used, limit } = this.#fill(heap, total);
+    this.ceiling.measured({ used: used - this.#deadFound, limit }, evictor.used);
+    if (used > limit * (1 - EARLY_PART) && this.#dead > limit * CERTAIN_PART) save();
+  }
+
   #fill(heap: number, total: number): Fill {
     const { usable } = this.#setup.memory.limits;
     return heap / this.#heapLimit > total / usable
@@ -183,6 +196,7 @@ export class MemoryGuard {
     if (used <= limit * (1 - EARLY_PART)) return false;
     if (!isCertain(limit, used, live)) return true;
     if (used <= limit) return false;
+    if (this.#deadFound > 0) return true;
     return this.#setup.applied() !== this.#applied || this.#setup.now() >= this.#hopeAt;
   }
 
@@ -193,6 +207,10 @@ export class MemoryGuard {
     this.#hopeAt = now + Math.max(LEAST_HOPE_INTERVAL, took * (HOPE_SHARE - 1));
     this.#collections = this.#use.collections;
     this.#applied = this.#setup.applied();
+    // A snapshot that ended during the collection has released its values too late for it.
+    const dead = this.#setup.deadBytes();
+    this.#deadFound = Math.max(dead, this.#dead);
+    this.#dead = dead;
   }
 }
 

@@ -42,7 +42,14 @@ interface Fixture {
   readonly settings: { maxmemoryClients: number };
   readonly evictor: { isFull: boolean; canEvict: boolean; used: number };
   readonly statistics: { commands: number; netInput: number };
-  readonly state: { now: number; unapplied: number; cells: number; applied: number; saves: number };
+  readonly state: {
+    now: number;
+    unapplied: number;
+    cells: number;
+    applied: number;
+    saves: number;
+    dead: number;
+  };
   /** Some time later. */
   later(): void;
 }
@@ -52,7 +59,7 @@ function fixture(usable = 7000 * MB): Fixture {
   const settings = { maxmemory: 0, maxmemoryClients: 0 };
   const evictor = { isFull: false, used: 0, canEvict: false, followsCeiling: true };
   const statistics = { commands: 0, netInput: 0 };
-  const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0 };
+  const state = { now: 0, unapplied: 0, cells: 0, applied: 0, saves: 0, dead: 0 };
   const guard = new MemoryGuard({
     memory: process,
     settings,
@@ -63,6 +70,7 @@ function fixture(usable = 7000 * MB): Fixture {
     cellBytes: () => state.cells,
     applied: () => state.applied,
     save: () => state.saves++,
+    deadBytes: () => state.dead,
   });
   const later = (): void => {
     state.now += 10_000;
@@ -235,3 +243,31 @@ t.test(
     t.ok(guard.ceiling.bytes > 25 * MB, 'it rises again');
   },
 );
+
+t.test('evicted values that wait for a snapshot cause one, and no more evictions', async (t) => {
+  const { process, guard, evictor, state, later } = fixture(400 * MB);
+  const collect = (live: number, dead: number): void => {
+    process.live = live * MB;
+    state.dead = dead * MB;
+    process.collect();
+    later();
+    evictor.used = Math.min(evictor.used, guard.ceiling.bytes);
+  };
+  evictor.canEvict = true;
+  evictor.used = 300 * MB;
+  collect(370, 0);
+  t.equal(guard.ceiling.bytes, 275 * MB);
+  for (let i = 0; i < 8; i++) collect(410, 70);
+  t.same([guard.ceiling.bytes, guard.refusal, guard.awaitsEviction], [275 * MB, null, true]);
+  t.ok(state.saves > 0);
+  const { asked } = process;
+  collect(410, 0);
+  t.equal(guard.ceiling.bytes, 275 * MB, 'the snapshot ended during this collection');
+  state.now += 200;
+  guard.look();
+  t.equal(process.asked, asked + 1, 'so another follows, though nothing is written');
+  collect(410, 0);
+  t.equal(guard.ceiling.bytes, 250 * MB, 'something else takes the memory');
+  collect(260, 0);
+  t.equal(guard.ceiling.bytes, 280 * MB, 'and has given it back');
+});

@@ -36,6 +36,8 @@ export class Changes implements ChangeLog {
   readonly #values: Set<ValueParts> = new Set();
   /** Values that no key seems to refer to any more, and key tables that were emptied. */
   #dead: Set<Parts> = new Set();
+  /** Bytes of those that the snapshot being written will release. */
+  #frozenDeadBytes = 0;
   /** Key tables emptied during a snapshot that may still hold them. */
   readonly #emptied: Parts[] = [];
   /** Values in one piece that are too large to be stored among the keys. */
@@ -75,6 +77,13 @@ export class Changes implements ChangeLog {
     this.#dead.add(parts);
   }
 
+  /** Estimated memory of deleted values that are kept until a snapshot lacks them. Walks them all. */
+  get deadBytes(): number {
+    let bytes = this.#frozenDeadBytes;
+    for (const parts of this.#dead) bytes += parts.recordBytes;
+    return bytes;
+  }
+
   /** The parts of a value in one piece that has its own record. */
   whole(value: object): WholeParts | undefined {
     return this.#wholes.get(value);
@@ -111,6 +120,7 @@ export class Changes implements ChangeLog {
     assert(this.#writing === null, 'one snapshot is written at a time');
     const changed = this.#dirty;
     const dead = this.#dead;
+    this.#frozenDeadBytes = this.deadBytes;
     this.#dirty = new Set();
     this.#dead = new Set();
     this.dirtyParts = 0;
@@ -126,6 +136,7 @@ export class Changes implements ChangeLog {
   thaw(): void {
     this.frozen = 0;
     this.#writing = null;
+    this.#frozenDeadBytes = 0;
     for (const keys of this.#emptied.splice(0)) keys.release();
   }
 

@@ -59,6 +59,8 @@ export abstract class Parts {
   #sizes: Uint32Array = new Uint32Array(FIRST_PARTS);
   /** Parts that have a record. */
   #records = 0;
+  /** Bytes of all those records. */
+  recordBytes = 0;
   /** Parts that changed for the snapshot `changes.epoch`, each once. */
   dirty: number[] = [];
   /** Parts that changed for the snapshot being written; those before `#next` are done. */
@@ -112,6 +114,7 @@ export abstract class Parts {
   wrote(part: number, { snapshot, sum, bytes }: WrittenRecord): void {
     this.#grow(part);
     this.#records += Math.sign(snapshot) - Math.sign(this.writtenIn(part));
+    this.recordBytes += bytes - this.bytesOf(part);
     this.#written[part] = snapshot;
     this.#sums[part] = sum;
     this.#sizes[part] = bytes;

@@ -1,8 +1,10 @@
 import type { Parts, WrittenRecord } from './parts.ts';
 
+export type Owner = Pick<Parts, 'id'>;
+
 /** The record that a part had before the snapshot being written. */
-export interface ReplacedRecord {
-  readonly parts: Parts;
+export interface ReplacedRecord<P extends Owner = Parts> {
+  readonly parts: P;
   readonly part: number;
   readonly before: WrittenRecord;
   /** The snapshot has a tombstone for it. */
@@ -18,14 +20,14 @@ const STRIDE = 5;
  * snapshot is complete, so they are columns of numbers: objects would take a tenth of the memory of
  * the keys, just when memory may be short.
  */
-export class ReplacedRecords {
+export class ReplacedRecords<P extends Owner = Parts> {
   readonly #chunks: Uint32Array[] = [];
   #count = 0;
   /** The owner of each run of records, and the record it starts with: runs are mostly long. */
-  readonly #owners: Parts[] = [];
+  readonly #owners: P[] = [];
   readonly #from: number[] = [];
 
-  add({ parts, part, before, tombstone }: ReplacedRecord): void {
+  add({ parts, part, before, tombstone }: ReplacedRecord<P>): void {
     const at = (this.#count % CHUNK_RECORDS) * STRIDE;
     if (at === 0) this.#chunks.push(new Uint32Array(CHUNK_RECORDS * STRIDE));
     const words = this.#chunks.at(-1) as Uint32Array;
@@ -41,14 +43,24 @@ export class ReplacedRecords {
     this.#count++;
   }
 
-  *forwards(): Iterable<ReplacedRecord> {
+  /** The same records, with only the ids of their owners. No more may be added. */
+  detached(): ReplacedRecords<Owner> {
+    const copy = new ReplacedRecords<Owner>();
+    for (const chunk of this.#chunks) copy.#chunks.push(chunk);
+    for (const { id } of this.#owners) copy.#owners.push({ id });
+    for (const from of this.#from) copy.#from.push(from);
+    copy.#count = this.#count;
+    return copy;
+  }
+
+  *forwards(): Iterable<ReplacedRecord<P>> {
     for (let owner = 0; owner < this.#owners.length; owner++) {
       const end = this.#from[owner + 1] ?? this.#count;
       for (let i = this.#from[owner] as number; i < end; i++) yield this.#at(i, owner);
     }
   }
 
-  *backwards(): Iterable<ReplacedRecord> {
+  *backwards(): Iterable<ReplacedRecord<P>> {
     let end = this.#count;
     for (let owner = this.#owners.length - 1; owner >= 0; owner--) {
       const from = this.#from[owner] as number;
@@ -57,7 +69,7 @@ export class ReplacedRecords {
     }
   }
 
-  #at(i: number, owner: number): ReplacedRecord {
+  #at(i: number, owner: number): ReplacedRecord<P> {
     // Every record that was added has a chunk.
     const words = this.#chunks[Math.floor(i / CHUNK_RECORDS)] as Uint32Array;
     const at = (i % CHUNK_RECORDS) * STRIDE;
@@ -66,7 +78,7 @@ export class ReplacedRecords {
       sum: words[at + 2] as number,
       bytes: words[at + 3] as number,
     };
-    const parts = this.#owners[owner] as Parts;
+    const parts = this.#owners[owner] as P;
     return { parts, part: words[at] as number, before, tombstone: words[at + 4] === 1 };
   }
 }

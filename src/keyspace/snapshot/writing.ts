@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { ByteWriter } from './byte-writer.ts';
 import type { Changes, SnapshotTotals } from './changes.ts';
 import { NO_RECORD, type Parts, type WrittenRecord } from './parts.ts';
-import { ReplacedRecords } from './replaced-records.ts';
+import { type Owner, type ReplacedRecord, ReplacedRecords } from './replaced-records.ts';
 import { ValueParts } from './value-parts.ts';
 
 /** Where the records of a snapshot go. */
@@ -157,16 +157,7 @@ export class SnapshotWriting {
     for (const parts of this.#dead) this.#changes.forget(parts);
     this.#changes.thaw();
     for (const parts of this.#shrunk) parts.trim();
-    return this.#superseded();
-  }
-
-  *#superseded(): Iterable<RecordPlace> {
-    for (const { parts, part, before, tombstone } of this.#replaced.forwards()) {
-      const { id } = parts;
-      if (before.snapshot !== 0) yield { id, part, snapshot: before.snapshot };
-      // After the record it stands for, so that it is not deleted before that.
-      if (tombstone) yield { id, part, snapshot: this.snapshot };
-    }
+    return superseded(this.#replaced.detached().forwards(), this.snapshot);
   }
 
   /** Gives up the snapshot: its changes belong to the next one. Returns records it may have left. */
@@ -184,6 +175,19 @@ export class SnapshotWriting {
     for (const parts of [...this.#keys, ...this.#values]) parts.thaw();
     for (const parts of this.#dead) this.#changes.died(parts);
     return places;
+  }
+}
+
+/** Not a method: deleting the records takes a while, and must not keep the deleted values in memory. */
+function* superseded(
+  replaced: Iterable<ReplacedRecord<Owner>>,
+  snapshot: number,
+): Iterable<RecordPlace> {
+  for (const { parts, part, before, tombstone } of replaced) {
+    const { id } = parts;
+    if (before.snapshot !== 0) yield { id, part, snapshot: before.snapshot };
+    // After the record it stands for, so that it is not deleted before that.
+    if (tombstone) yield { id, part, snapshot };
   }
 }
 

@@ -15,6 +15,8 @@ import type { GateFacts } from './gates.ts';
 const TELL_INTERVAL = 10_000;
 /** The effective limit is logged again when it has changed by this part. */
 const TELL_CHANGE = 1 / 8;
+/** In ms: between two reports of the measured limit, which swings under load. */
+const TELL_LIMIT_INTERVAL = 60_000;
 
 interface FactsHost extends Shared {
   readonly table: CommandTable;
@@ -39,6 +41,7 @@ export class NodeFacts implements GateFacts {
   #isFull = false;
   #toldAt = Number.NEGATIVE_INFINITY;
   #toldLimit = 0;
+  #tellLimitAt = 0;
 
   constructor(server: FactsHost) {
     this.#server = server;
@@ -61,12 +64,19 @@ export class NodeFacts implements GateFacts {
       unappliedBytes: () => server.node.replica?.unappliedBytes ?? 0,
       cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
       applied: () => server.node.replica?.applied ?? 0,
+      deadBytes: () => (this.#canSave ? (server.node.replica?.keyspace.changes.deadBytes ?? 0) : 0),
       save: () => {
-        const checkpoints = server.node.replica?.snapshots.checkpoints;
-        if (!server.settings.raftSnapshotDisable && checkpoints?.isBackingOff === false)
-          checkpoints.ask('snapshot');
+        if (this.#canSave) server.node.replica?.snapshots.checkpoints.ask('snapshot');
       },
     });
+  }
+
+  get #canSave(): boolean {
+    const { node, settings } = this.#server;
+    const checkpoints = node.replica?.snapshots.checkpoints;
+    return (
+      !settings.raftSnapshotDisable && checkpoints?.isBackingOff === false && !checkpoints.isBlocked
+    );
   }
 
   #tick(): void {
@@ -109,6 +119,8 @@ export class NodeFacts implements GateFacts {
     const evicts = evictionOrder(settings) !== null;
     if (maxmemory === 0 ? !(evicts && isMeasured) : maxmemory <= limit) return;
     if (Math.abs(limit - this.#toldLimit) < TELL_CHANGE * this.#toldLimit) return;
+    if (this.#server.now() < this.#tellLimitAt) return;
+    if (isMeasured) this.#tellLimitAt = this.#server.now() + TELL_LIMIT_INTERVAL;
     this.#toldLimit = limit;
     logger.warning(
       `The effective memory limit is ${isMeasured ? 'about' : 'at most'} ${limit} bytes, and maxmemory is ` +

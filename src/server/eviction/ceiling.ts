@@ -6,7 +6,9 @@ const TARGET = 0.86;
 const LOW = 0.8;
 const RISE = 1 / 128;
 const RISE_MS = 1000;
-/** The largest fall at once. Evicted values may stay in memory until the next snapshot. */
+/** After a collection it also rises by this part of what is free below `LOW`. */
+const RECOVERY = 1 / 2;
+/** The largest fall at once. */
 const FALL = 1 / 16;
 /** A smaller dataset is not what fills the memory, so evicting it would not help. */
 const FLOOR = 1 / 16;
@@ -31,6 +33,8 @@ export class Ceiling {
   measured({ used, limit }: Fill, dataset: number): void {
     const isHigh = used > HIGH * limit;
     this.isFutile = isHigh && dataset <= FLOOR * limit;
+    if (used < LOW * limit)
+      this.bytes = Math.max(this.bytes, Math.floor(dataset + (LOW * limit - used) * RECOVERY));
     if (!isHigh) return;
     const fall = Math.min(used - TARGET * limit, FALL * limit);
     this.bytes = Math.floor(Math.min(this.bytes, Math.max(dataset - fall, FLOOR * limit)));

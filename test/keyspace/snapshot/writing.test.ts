@@ -44,3 +44,24 @@ t.test('a snapshot that is given up leaves just its parts to the next, many or f
     );
   }
 });
+
+t.test('deleted values count until the snapshot that lacks them is complete', async (t) => {
+  const changes = new Changes();
+  const parts = new EmptyParts(changes);
+  for (const part of [0, 1]) parts.wrote(part, { snapshot: 1, sum: 0, bytes: 500 });
+  changes.died(parts);
+  t.equal(changes.deadBytes, 1000);
+  write(changes, 0);
+  t.equal(changes.deadBytes, 1000, 'one that is given up releases nothing');
+  const writing = new SnapshotWriting(changes, { put: () => 0, tombstone: () => {} });
+  writing.step(() => false);
+  t.equal(changes.deadBytes, 1000);
+  const superseded = writing.commit();
+  t.equal(changes.deadBytes, 0);
+  const { id } = parts;
+  Object.defineProperty(parts, 'id', { get: () => t.fail('its records keep the value alive') });
+  t.same(
+    [...superseded],
+    [0, 1].map((part) => ({ id, part, snapshot: 1 })),
+  );
+});
