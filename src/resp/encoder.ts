@@ -25,12 +25,15 @@ const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
 
-/** Is asked before a reply takes more than {@link KEPT_BYTES}. */
+/** Accounts for a writer's memory. */
 export interface Room {
+  /** Asked before a reply takes more than {@link KEPT_BYTES}. */
   grants(bytes: number): boolean;
+  /** Told when smaller replies together need that much more. */
+  grows(bytes: number): void;
 }
 
-const ANY_ROOM: Room = { grants: () => true };
+const ANY_ROOM: Room = { grants: () => true, grows: () => {} };
 
 /**
  * Encodes replies one after another into a growing buffer, which is reused from turn to turn.
@@ -272,6 +275,8 @@ export class ReplyWriter {
       this.#mayAsk = false;
     }
     const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.buffer.length * 2, FIRST_BYTES));
+    if (size <= KEPT_BYTES && grown.length > KEPT_BYTES)
+      this.#room.grows(grown.length - this.length);
     grown.set(this.view());
     this.buffer = grown;
   }

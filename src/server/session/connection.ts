@@ -12,7 +12,6 @@ import {
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
 import type { Socket, SocketEvents } from '../../world/world.ts';
-import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { canonicalCommand } from './client-names.ts';
 import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
@@ -395,7 +394,7 @@ export class Connection implements Transport, SocketEvents {
       }
     }
     // The rest of what did not fit, if the socket has taken everything so far.
-    if (length > MAX_UNREAD_REPLY_BYTES) session.drain();
+    if (length > session.maxUnread) session.drain();
     if (session.closing && session.pending === 0 && session.out.length === 0 && !this.#inDispatch) {
       this.socket.end();
       return;

@@ -1,5 +1,6 @@
 import { type LogIndex, NO_INDEX } from '../../base/ids.ts';
 import type { ReplyWriter } from '../../resp/encoder.ts';
+import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { ClientState } from './client-state.ts';
 import type { RemoteClient } from './observation.ts';
 import type { ReplyKind } from './reply-room.ts';
@@ -24,6 +25,8 @@ export class FlowState extends ClientState {
   awaitsReads = false;
   /** Bytes of replies that the transport has and the client has not read. */
   unread = 0;
+  /** With more unread bytes than this, commands and replies wait. */
+  maxUnread: number = MAX_UNREAD_REPLY_BYTES;
   lastWrite: LogIndex = NO_INDEX;
   /** Collects what (UN)SUBSCRIBE confirms while it runs inside a transaction. */
   confirmations: ReplyWriter | null = null;

@@ -1,18 +1,34 @@
 import { MAX_REPLY_BYTES, MEASURED_BYTES } from '../../resp/encoder.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 
 /** `write`: the command may have changed something. `push`: no client has asked for it. */
 export type ReplyKind = 'read' | 'write' | 'push';
 
 /** Part of the limit that writes may take beyond it: a client cannot ask for their replies again. */
 const WRITES_PART = 1 / 2;
+/** Part of the limit from which pipelines wait, so that none has to be disconnected. */
+const PIPELINES_PART = 1 / 2;
+/** Unread bytes after which a pipeline waits for its client while there is no room. */
+const MAX_UNREAD_WITHOUT_ROOM = 64 * 1024;
 const TOO_LONG = new ErrorReply(`ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`);
 
 interface Recipient {
   readonly replyKind: ReplyKind;
   readonly isNode: boolean;
   readonly noEvict: boolean;
-  readonly transport: { readonly kind: string };
+  readonly transport: { readonly kind: string; activate?(): void };
+  maxUnread: number;
+}
+
+interface Answered {
+  readonly pushed: number;
+  readonly command: { readonly kind: string };
+}
+
+export function kindOf({ pushed, command }: Answered): ReplyKind {
+  if (pushed > 0) return 'push';
+  return command.kind === 'read' ? 'read' : 'write';
 }
 
 export interface ReplyRoomSetup {
@@ -39,6 +55,8 @@ export class ReplyRoom {
   }
 
   grants(to: Recipient, bytes: number): boolean {
+    // Only active connections are counted.
+    to.transport.activate?.();
     const kind = to.replyKind;
     // An error cannot stand for a message, and nodes bound their own requests.
     const isExempt = kind === 'push' || to.isNode || to.transport.kind === 'own';
@@ -51,6 +69,16 @@ export class ReplyRoom {
     }
     this.#held += bytes;
     return true;
+  }
+
+  /** Small replies are never refused. Without room, the next ones wait until their client has read. */
+  grows(to: Recipient, bytes: number): void {
+    to.transport.activate?.();
+    const limit = this.#setup.limit(false) * PIPELINES_PART;
+    if (this.#held <= limit && this.#held + bytes > limit) this.#held = this.#setup.held();
+    this.#held += bytes;
+    const mayWait = to.transport.kind === 'socket' && to.maxUnread === MAX_UNREAD_REPLY_BYTES;
+    if (this.#held > limit && mayWait) to.maxUnread = MAX_UNREAD_WITHOUT_ROOM;
   }
 
   /** What is sent in place of a reply that was not granted. */

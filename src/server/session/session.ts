@@ -25,7 +25,7 @@ import type { Holder } from './holder.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
-import type { ReplyKind, ReplyRoom } from './reply-room.ts';
+import { kindOf, type ReplyKind, type ReplyRoom } from './reply-room.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
 
 /**
@@ -37,8 +37,6 @@ export class Session extends FlowState implements LocalSession {
   readonly host: SessionHost;
   readonly transport: Transport;
   readonly port: PortHandler;
-  /** With more unread bytes than this, commands and replies wait. */
-  #maxUnread = MAX_UNREAD_REPLY_BYTES;
   /** The blocking command it waits in, from the moment it was sent off. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
@@ -100,19 +98,19 @@ export class Session extends FlowState implements LocalSession {
 
   /** The client must read replies before it gets more. */
   get leavesUnread(): boolean {
-    return this.unread > this.#maxUnread || this.out.length > this.#maxUnread;
+    return this.unread > this.maxUnread || this.out.length > this.maxUnread;
   }
 
   /** The client sends everything before it reads anything: its replies are produced all the same. */
   answerUnread(): void {
-    this.#maxUnread = Number.POSITIVE_INFINITY;
+    this.maxUnread = Number.POSITIVE_INFINITY;
     this.drain();
   }
 
   /** The client has read all that the transport had. */
   taken(): void {
     this.unread = 0;
-    this.#maxUnread = MAX_UNREAD_REPLY_BYTES;
+    this.maxUnread = MAX_UNREAD_REPLY_BYTES;
     this.drain();
   }
 
@@ -213,8 +211,11 @@ export class Session extends FlowState implements LocalSession {
   }
 
   grants(bytes: number): boolean {
-    this.transport.activate?.();
     return this.host.facts.replyRoom.grants(this, bytes);
+  }
+
+  grows(bytes: number): void {
+    this.host.facts.replyRoom.grows(this, bytes);
   }
 
   #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind): void {
@@ -281,8 +282,7 @@ export class Session extends FlowState implements LocalSession {
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
-    const kind = pending.pushed > 0 ? 'push' : pending.command.kind === 'read' ? 'read' : 'write';
-    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol, kind);
+    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol, kindOf(pending));
     // Nothing to send, but there is room to read on.
     else if (!this.isDirty) this.host.dirty(this);
   }

@@ -17,7 +17,7 @@ function fixture(held: number): {
     countError: () => {},
   });
   room.counted(held);
-  const client = { isNode: false, noEvict: false, transport: { kind: 'socket' } };
+  const client = { isNode: false, noEvict: false, maxUnread: 0, transport: { kind: 'socket' } };
   return { grants: (replyKind, size) => room.grants({ ...client, replyKind }, size * MB), state };
 }
 

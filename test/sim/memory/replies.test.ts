@@ -1,5 +1,6 @@
 /** Large replies on nodes whose clients may hold 4 MB together. */
 import t from 'tap';
+import { fail } from '../../../src/base/assert.ts';
 import { isError } from '../../../src/resp/reply.ts';
 import { Pending, pass, pipeline, type Scene, scene } from '../scene.ts';
 
@@ -69,4 +70,30 @@ t.test('a write whose reply cannot be held says that it has run', async (t) => {
 t.test('maxmemory-clients makes room for larger replies', async (t) => {
   const { cluster, direct } = smallNodes(4, ['--maxmemory-clients', '8mb']);
   t.equal(outcomeOf(cluster.ask(direct, ['LRANGE', 'k', '0', '-1'])), 20);
+});
+
+t.test('pipelines of small replies wait for room, and get them all', async (t) => {
+  const { cluster, direct, leader } = smallNodes(5);
+  const server = leader.server ?? fail('the leader runs');
+  const value = 'x'.repeat(30_000);
+  cluster.ask(direct, ['SET', 'v', value]);
+  const clients = Array.from({ length: 6 }, () => cluster.client([leader.address]));
+  for (const client of clients) cluster.ask(client, ['PING']);
+  const reads = t.capture(server, 'readIsReady', () => false);
+  const asked = clients.flatMap((client) =>
+    Array.from({ length: 50 }, () => new Pending(client, 'GET', 'v')),
+  );
+  pass(cluster, 50);
+  reads.restore();
+  let most = 0;
+  const runRead = server.runRead.bind(server);
+  server.runRead = (pending) => {
+    let held = 0;
+    for (const { heldBytes } of server.clients.all()) held += heldBytes;
+    most = Math.max(most, held);
+    return runRead(pending);
+  };
+  cluster.until('all are answered', () => asked.every(({ outcome }) => outcome !== null));
+  t.ok(asked.every(({ reply }) => reply === value));
+  t.ok(most < 4 * MB, `${most} bytes held`);
 });
