@@ -123,7 +123,7 @@ export class Snapshots {
       disk,
       log,
       target: {
-        offer: (meta, term, from) => this.#offered(meta, term, from),
+        offer: (meta, term, from, bytes) => this.#offered(meta, term, from, bytes),
         install: (stored, done) => this.install(stored, done),
         failed: () => this.checkpoints.storeFailed(),
       },
@@ -321,7 +321,7 @@ export class Snapshots {
   }
 
   /** Another node offers a snapshot. */
-  #offered(meta: SnapshotMeta, term: Term, from: NodeId): OfferVerdict {
+  #offered(meta: SnapshotMeta, term: Term, from: NodeId, bytes: number): OfferVerdict {
     const { raft, table, log } = this.#setup;
     if (term < raft.term) return 'outdated';
     // Two senders would interrupt each other for ever.
@@ -331,21 +331,21 @@ export class Snapshots {
     if (stranger === undefined) {
       const verdict = this.offer(meta, term);
       const isNew = verdict === 'needed' && this.receiver.progress?.index !== meta.index;
-      return isNew && !this.#hasRoomFor(meta) ? 'busy' : verdict;
+      return isNew && !this.#hasRoomFor(meta, bytes) ? 'busy' : verdict;
     }
     log(`Snapshot rejected: unknown blocking command '${stranger.command}'. Upgrade this node`);
     return 'outdated';
   }
 
-  #hasRoomFor({ index, term, facts }: SnapshotMeta): boolean {
+  #hasRoomFor({ index, term }: SnapshotMeta, bytes: number): boolean {
     const { raft } = this.#setup;
-    if (this.reserve.provideForOffer(facts.totals.bytes)) return true;
+    if (this.reserve.provideForOffer(bytes)) return true;
     // If this node has never had that entry, a majority without it has all up to there (SPEC, D6).
     const { floor } = raft;
     const mayHaveHad = floor !== null && floor.term >= term && floor.index >= index;
     if (raft.termAt(index) === term || mayHaveHad) return false;
     const isExcused = this.bound.excused.includes(raft.self);
-    this.mustMakeWay ||= this.reserve.fitsInstead(facts.totals.bytes, isExcused);
+    this.mustMakeWay ||= this.reserve.fitsInstead(bytes, isExcused);
     return false;
   }
 

@@ -21,6 +21,14 @@ import { PIECE_BYTES, RECORD_KEY_BYTES, RECORD_TAG } from '../store/record.ts';
  */
 export type Refusal = 'busy' | 'outdated' | 'incomplete';
 
+export interface Offer {
+  readonly kind: 'offer';
+  readonly term: Term;
+  readonly stored: StoredMeta;
+  /** The sender's files, which compression may make far smaller. Builds below level 3 must not get it. */
+  readonly diskBytes?: number;
+}
+
 /**
  * The messages on a snapshot link. The sender: `offer`; after `want` its `chunk`s, numbered from 1;
  * then `end` with the number of the last one. The receiver: `want` with the key after which to
@@ -31,7 +39,7 @@ export type Refusal = 'busy' | 'outdated' | 'incomplete';
  * Every offer is answered with `want`, `done` or `refused`, every `end` with `done` or `refused`.
  */
 export type TransferMessage =
-  | { readonly kind: 'offer'; readonly term: Term; readonly stored: StoredMeta }
+  | Offer
   | { readonly kind: 'want'; readonly after: Buffer | null; readonly bytes: number }
   | { readonly kind: 'chunk'; readonly number: number; readonly entries: readonly SnapshotEntry[] }
   | { readonly kind: 'ack'; readonly number: number }
@@ -55,7 +63,7 @@ export function chunkBytes({ key, value }: SnapshotEntry): number {
 export function encodeTransfer(message: TransferMessage): readonly Uint8Array[] {
   switch (message.kind) {
     case 'offer':
-      return frame(FRAME_SNAPSHOT_OFFER, message.term, packMeta(message.stored));
+      return frame(FRAME_SNAPSHOT_OFFER, message.term, packMeta(message.stored), message.diskBytes);
     case 'want':
       return frame(FRAME_SNAPSHOT_WANT, message.bytes, message.after ?? NOTHING);
     case 'chunk':
@@ -73,9 +81,10 @@ export function encodeTransfer(message: TransferMessage): readonly Uint8Array[] 
   }
 }
 
-function frame(type: number, number: number, body: Buffer): readonly Uint8Array[] {
-  const header = Buffer.allocUnsafe(NUMBER_BYTES);
+function frame(type: number, number: number, body: Buffer, second?: number): readonly Uint8Array[] {
+  const header = Buffer.allocUnsafe(second === undefined ? NUMBER_BYTES : 2 * NUMBER_BYTES);
   header.writeDoubleLE(number, 0);
+  if (second !== undefined) header.writeDoubleLE(second, NUMBER_BYTES);
   const head = frameHead(type, header, body.length);
   return body.length === 0 ? [head] : [head, body];
 }
@@ -97,12 +106,14 @@ export function joinEntries(entries: readonly SnapshotEntry[]): Buffer {
 
 /** null: {@link encodeTransfer} did not make this frame. */
 export function decodeTransfer({ type, header, body }: Frame): TransferMessage | null {
-  if (header.length !== NUMBER_BYTES) return null;
+  const hasSecond = type === FRAME_SNAPSHOT_OFFER && header.length === 2 * NUMBER_BYTES;
+  if (header.length !== NUMBER_BYTES && !hasSecond) return null;
   const number = header.readDoubleLE(0);
-  if (!Number.isSafeInteger(number) || number < 0) return null;
+  const second = hasSecond ? header.readDoubleLE(NUMBER_BYTES) : undefined;
+  if (![number, second ?? 0].every((one) => Number.isSafeInteger(one) && one >= 0)) return null;
   switch (type) {
     case FRAME_SNAPSHOT_OFFER:
-      return offer(number, body);
+      return offer(number, body, second);
     case FRAME_SNAPSHOT_WANT:
       return want(number, body);
     case FRAME_SNAPSHOT_CHUNK:
@@ -121,9 +132,10 @@ function plain(type: number, number: number): TransferMessage | null {
   return { kind: 'refused', reason };
 }
 
-function offer(term: number, body: Buffer): TransferMessage | null {
+function offer(term: number, body: Buffer, diskBytes: number | undefined): Offer | null {
   try {
-    return { kind: 'offer', term: asTerm(term), stored: unpackMeta(body) };
+    const plain: Offer = { kind: 'offer', term: asTerm(term), stored: unpackMeta(body) };
+    return diskBytes === undefined ? plain : { ...plain, diskBytes };
   } catch {
     return null;
   }

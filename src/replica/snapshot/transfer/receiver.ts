@@ -3,7 +3,7 @@ import type { Socket, Timer, World } from '../../../world/world.ts';
 import type { PeerHello } from '../../links/handshake.ts';
 import type { SnapshotMeta, StoredMeta } from '../store/meta.ts';
 import { withGeneration } from '../store/record.ts';
-import type { Refusal, TransferMessage } from './frames.ts';
+import type { Offer, Refusal, TransferMessage } from './frames.ts';
 import { InboundLink, type LinkOwner } from './inbound-link.ts';
 import { type IncomingDisk, IncomingSnapshot } from './incoming.ts';
 
@@ -14,8 +14,9 @@ export interface SnapshotTarget {
   /**
    * Whether a snapshot would help. `known`, `stale`: this node has everything up to it, or will get
    * it without. `busy`: it cannot be accepted now. `outdated`: its sender no longer leads.
+   * `bytes`: the disk space that it is likely to take.
    */
-  offer(meta: SnapshotMeta, term: Term, from: NodeId): OfferVerdict;
+  offer(meta: SnapshotMeta, term: Term, from: NodeId, bytes: number): OfferVerdict;
   /**
    * Replaces state and log with a snapshot whose records are all durable. If that fails, it is
    * tried again when the sender asks, without sending anything twice.
@@ -91,7 +92,7 @@ export class SnapshotReceiver implements LinkOwner {
   handle(link: InboundLink, message: TransferMessage): string | null {
     switch (message.kind) {
       case 'offer':
-        return this.#offered(link, message.term, message.stored);
+        return this.#offered(link, message);
       case 'chunk':
         if (link.phase !== 'receiving' || message.number !== link.received + 1) {
           return 'chunk out of order';
@@ -108,7 +109,7 @@ export class SnapshotReceiver implements LinkOwner {
     }
   }
 
-  #offered(link: InboundLink, term: Term, offered: StoredMeta): string | null {
+  #offered(link: InboundLink, { term, stored: offered, diskBytes }: Offer): string | null {
     if (link.phase !== 'idle') return 'a second offer during a transfer';
     if (offered.meta.clusterId !== link.clusterId) return 'a snapshot of another cluster';
     link.term = term;
@@ -116,7 +117,7 @@ export class SnapshotReceiver implements LinkOwner {
     const active = this.#active;
     if (active !== null && active.term > term) {
       this.#refuse(link, 'outdated');
-    } else if (this.#isWanted(link, offered)) {
+    } else if (this.#isWanted(link, offered, diskBytes)) {
       if (active !== null) active.close();
       this.#prepare(link, offered);
     }
@@ -124,12 +125,13 @@ export class SnapshotReceiver implements LinkOwner {
   }
 
   /** Whether an offer is accepted; answers it if not. */
-  #isWanted(link: InboundLink, { meta }: StoredMeta): boolean {
+  #isWanted(link: InboundLink, { meta }: StoredMeta, diskBytes: number = Infinity): boolean {
     if (this.#isInstalling || this.#incoming.isUnusable) {
       this.#refuse(link, 'busy');
       return false;
     }
-    const verdict = this.#setup.target.offer(meta, link.term, link.from);
+    const bytes = Math.min(meta.facts.totals.bytes, diskBytes);
+    const verdict = this.#setup.target.offer(meta, link.term, link.from, bytes);
     if (verdict === 'needed') return true;
     if (verdict === 'busy' || verdict === 'outdated') {
       this.#refuse(link, verdict);

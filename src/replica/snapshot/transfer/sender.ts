@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Member } from '../../../raft/configuration.ts';
 import type { SnapshotEntry } from '../../../world/snapshot-store.ts';
@@ -6,7 +7,13 @@ import type { Frame } from '../../links/frame.ts';
 import type { LinkEvents, PeerLink } from '../../links/peer-link.ts';
 import { isSameSnapshot } from '../store/meta-identity.ts';
 import { RECORD_KEY_BYTES } from '../store/record.ts';
-import { chunkBytes, decodeTransfer, encodeTransfer, type TransferMessage } from './frames.ts';
+import {
+  chunkBytes,
+  decodeTransfer,
+  encodeTransfer,
+  type Offer,
+  type TransferMessage,
+} from './frames.ts';
 import { OutgoingSnapshot } from './outgoing.ts';
 import { MAX_CHUNK_BYTES, SendWindow } from './send-window.ts';
 import {
@@ -148,7 +155,9 @@ export class SnapshotSender {
     this.#window.reset();
     this.#isReading = false;
     this.#lastSign = this.#now;
-    this.#send({ kind: 'offer', term: this.#setup.term(), stored: snapshot.stored });
+    const offer: Offer = { kind: 'offer', term: this.#setup.term(), stored: snapshot.stored };
+    const diskBytes = this.#link.level > SECOND_LEVEL ? snapshot.store.size({ isFresh: true }) : 0;
+    this.#send(diskBytes > 0 ? { ...offer, diskBytes } : offer);
   }
 
   /**

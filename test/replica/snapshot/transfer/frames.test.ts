@@ -24,6 +24,7 @@ const MESSAGES: readonly TransferMessage[] = [
   { kind: 'refused', reason: 'busy' },
   { kind: 'refused', reason: 'outdated' },
   { kind: 'refused', reason: 'incomplete' },
+  { kind: 'offer', term: asTerm(9), stored: SNAPSHOT.stored, diskBytes: 2 ** 40 },
 ];
 
 /** The frame as read from a link. */

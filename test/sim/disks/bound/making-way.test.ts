@@ -96,3 +96,16 @@ for (const kind of ['follower', 'witness']) {
     t.equal(ask(cluster, 'DBSIZE'), '21');
   });
 }
+
+t.test('a snapshot that is compressed on disk needs only that much room', async (t) => {
+  const cluster = onVolumes([null, null, SMALL]);
+  const node = cluster.node(2);
+  node.crash('kill');
+  fill(cluster, 1.2 * SMALL);
+  ask(cluster, 'RAFT.DEBUG', 'COMPACT');
+  // The simulated store does not compress, so the transfer can only begin.
+  memberOf(leaderOf(cluster)).snapshots.disk.store.size = () => SMALL / 10;
+  node.restart();
+  const isReceiving = () => node.server?.node.member?.snapshots.receiver.stats.chunks > 0;
+  t.doesNotThrow(() => cluster.until('it receives', isReceiving, 3000));
+});
