@@ -6,8 +6,9 @@ import { assert } from '../base/assert.ts';
 import { realBlobIo } from './blobs/real-io.ts';
 import { BlobStores } from './blobs/stores.ts';
 import { LevelBatches, type NativeBatch } from './level-batches.ts';
-import { settle } from './level-errors.ts';
+import { isDiskFull, settle, snapshotStoreError } from './level-errors.ts';
 import { Inventory } from './level-files/inventory.ts';
+import { hasFailedCompaction, removeOrphans } from './level-files/orphans.ts';
 import { checkTables, FileScrub } from './level-files/scrub.ts';
 import { TableScan } from './level-files/table-scan.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
@@ -105,8 +106,11 @@ export class RealSnapshotStores extends BlobStores {
 async function openStore(path: string): Promise<SnapshotStore> {
   await makeSafeFolder(path);
   await checkLevel(path);
-  const database = new NativeLevel<Buffer, Buffer>(path, OPTIONS);
-  await database.open();
+  const database = await openDatabase(path).catch((error: unknown) => {
+    const mayHelp = isDiskFull(snapshotStoreError(path, error)) && fs.existsSync(`${path}/CURRENT`);
+    if (mayHelp && removeOrphans(path)) return openDatabase(path);
+    throw error;
+  });
   try {
     const inventory = new Inventory(path);
     return new RealSnapshotStore(path, database, inventory, await openFolder(path));
@@ -114,6 +118,12 @@ async function openStore(path: string): Promise<SnapshotStore> {
     await database.close();
     throw error;
   }
+}
+
+async function openDatabase(path: string): Promise<Database> {
+  const database = new NativeLevel<Buffer, Buffer>(path, OPTIONS);
+  await database.open();
+  return database;
 }
 
 async function scanStore(path: string): Promise<StoreView> {
@@ -240,7 +250,8 @@ class RealSnapshotStore implements SnapshotStore {
   }
 
   needsReopening(): boolean {
-    return this.#views === 0 && this.#inventory.hasLongHistory();
+    if (this.#views > 0) return false;
+    return this.#inventory.hasLongHistory() || hasFailedCompaction(this.#path, this.#inventory);
   }
 
   reclaim(range: ReclaimRange, done: (error: Error | null) => void): void {

@@ -12,9 +12,12 @@ export const MARGIN: number = 1 / 8;
 /** What must be free on top before a node at its reserve takes data again. */
 const HYSTERESIS = 1 / 16;
 
-/** With less than this available and no room for a snapshot, only deletions are logged; then only large ones. */
-const FOR_DELETIONS = 1 / 2;
-const FOR_LARGE_DELETIONS = 1 / 4;
+/**
+ * With less than this available and no room for a snapshot, only deletions are logged; then only large ones.
+ * The rest is for the store, which takes no snapshot until the compaction that it has chosen fits.
+ */
+const FOR_DELETIONS = 3 / 4;
+const FOR_LARGE_DELETIONS = 1 / 2;
 
 /** The {@link DiskBudget.leastGain} that every deleting command reaches. */
 export const ANY_DELETION = 1;
@@ -76,5 +79,7 @@ export function diskBudget(use: DiskUse, setting: number, before: SpaceLevel): D
 function leastGain({ available, unsaved, saved }: DiskUse, reserve: number): number {
   if (neededFor(unsaved, reserve) <= available || available >= reserve * FOR_DELETIONS) return 0;
   if (available >= reserve * FOR_LARGE_DELETIONS) return ANY_DELETION;
-  return ANY_DELETION + Math.ceil((2 * Math.max(saved, unsaved)) / Math.max(1, available));
+  // Deleting a good part of the data must pass even when nothing is left.
+  const room = Math.max(available, reserve * HYSTERESIS);
+  return ANY_DELETION + Math.ceil((2 * Math.max(saved, unsaved)) / room);
 }

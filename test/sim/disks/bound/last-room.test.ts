@@ -1,5 +1,6 @@
 /** While no snapshot fits on the disk, the log cannot be compacted. Deleting must stay possible. */
 import t from 'tap';
+import { diskBudget } from '../../../../src/replica/space/budget.ts';
 import { ONLY_DELETIONS, ONLY_LARGE_DELETIONS } from '../../../../src/server/dispatch/last-room.ts';
 import { pass } from '../../scene.ts';
 import { ask, onVolumes, recovers, SMALL } from './volumes.ts';
@@ -52,3 +53,9 @@ for (const [size, freeing, reply] of [
     t.ok(recovers(cluster));
   });
 }
+
+t.test('with no byte left, deleting most of the data is still accepted', async (t) => {
+  const use = { total: 1e8, available: 0, log: 3e7, written: 0, unsaved: 4e7, saved: 6e7 };
+  const { leastGain } = diskBudget(use, 64e6, 'low');
+  t.ok(leastGain > 1 && leastGain < 100, `${leastGain}`);
+});
