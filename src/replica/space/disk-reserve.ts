@@ -184,7 +184,7 @@ export class DiskReserve {
     return this.#setup.world.clock.monotonic() < this.#refused.until;
   }
 
-  /** The bytes of the largest snapshot that would leave this node above its reserve, without its own files. */
+  /** Bytes of the largest snapshot that would leave this node above its reserve, in place of its files. */
   get capacity(): number {
     return Math.max(0, Math.floor(this.#withoutFiles - (1 + MARGIN) * this.budget.reserve));
   }
