@@ -250,7 +250,7 @@ export const RAFT_PARAMETERS: {
   raftScrubRate: {
     name: 'raft.scrub-rate',
     type: 'memory',
-    default: 500000,
+    default: 300000,
     min: 0,
     max: INT64_MAX,
     change: 'any-time',
