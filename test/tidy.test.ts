@@ -63,8 +63,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
 const SERVER_LAYERS: readonly string[] = [
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
-  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'dispatch', 'status', 'local'],
-  ...['sentinel', 'witness', 'http'],
+  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'replication', 'dispatch'],
+  ...['status', 'local', 'sentinel', 'witness', 'http'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */

@@ -2,7 +2,7 @@ import type { NodeId } from '../base/ids.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Args } from '../resp/args.ts';
 import type { ErrorReply, Reply } from '../resp/reply.ts';
-import type { LocalFiles } from './load/local-files.ts';
+import type { LocalReplication } from './load/local-replication.ts';
 import type { LocalObserver } from './observer.ts';
 import type { SubscriptionKind } from './pubsub/kinds.ts';
 
@@ -322,7 +322,6 @@ export interface LocalSaving {
   readonly isRewriting: boolean;
   readonly lastRewriteFailed: boolean;
   readonly backups: LocalBackups;
-  readonly files: LocalFiles;
 }
 
 /** Backups that clients of this node are taking: at most one per connection, and few at a time. */
@@ -360,6 +359,7 @@ export interface MemoryFacts {
 export interface LocalNode {
   readonly admin: RaftAdmin;
   readonly saving: LocalSaving;
+  readonly replication: LocalReplication;
   readonly subscriptions: LocalSubscriptions;
   readonly tracking: LocalTracking;
   readonly pause: LocalPause;

@@ -1,5 +1,5 @@
 import { Overspent } from '../commands/budget.ts';
-import type { LoadSize } from '../commands/load/local-files.ts';
+import type { LoadSize } from '../commands/load/local-replication.ts';
 import { loadLibrary, PART_FIRST, PART_LAST, WHOLE } from '../commands/load/piece.ts';
 import { buildValue } from '../keyspace/rdb/build.ts';
 import { decodeFileValue } from '../keyspace/rdb/decode.ts';

@@ -1,4 +1,4 @@
-import type { FieldDeadlineForm } from '../commands/load/local-files.ts';
+import type { FieldDeadlineForm } from '../commands/load/local-replication.ts';
 import { type Crc64, crc64, NO_BYTES } from '../keyspace/rdb/crc64.ts';
 import {
   RDB_AUX,

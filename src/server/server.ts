@@ -43,6 +43,7 @@ import { ProxyLinks } from './proxy/links.ts';
 import { ProxyObservation } from './proxy/observation.ts';
 import type { ProxyServerHost } from './proxy/server.ts';
 import { Exchange } from './pubsub/exchange.ts';
+import { Replication } from './replication/replication.ts';
 import { Sentinel } from './sentinel/sentinel.ts';
 import { Clients } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
@@ -94,6 +95,7 @@ export class Server
   readonly proxyLinks: ProxyLinks;
   readonly peerDoor: PeerDoor;
   readonly admin: Admin;
+  readonly replication: Replication;
   readonly saving: Saving;
   readonly status: Status;
   timings: Timings | null = null;
@@ -149,6 +151,7 @@ export class Server
     this.#returns = new Returns(this);
     this.proxyLinks = new ProxyLinks(this);
     this.peerDoor = new PeerDoor(this);
+    this.replication = new Replication(this);
     this.saving = new Saving(this);
     this.status = new Status(this);
     this.#local = new LocalServices(this, this.table, new LocalView(this, this.admin));

@@ -217,14 +217,20 @@ export interface ReplicationStatus {
   readonly host: string;
   readonly port: number;
   readonly state: 'connecting' | 'loading' | 'following' | 'halted';
+  /** The source's replication id, and how far its stream is applied. Null: nothing is yet. */
+  readonly id: string | null;
   readonly offset: number | null;
-  /** Why it has halted, or on the leader why the link is down. */
+  /** Why it has halted, or on the leader why the link is down or stalled. */
   readonly problem: string | null;
   /** Only the leader has one. */
   readonly link: {
     readonly isUp: boolean;
     readonly isSyncing: boolean;
     readonly silentSeconds: number | null;
+    /** Null: it is up, or has never been. */
+    readonly downSeconds: number | null;
+    readonly fullSyncs: number;
+    readonly partialSyncs: number;
   } | null;
 }
 
@@ -232,6 +238,8 @@ export interface ReplicationStatus {
 export interface FeedStatus {
   /** Null: there is no stream. */
   readonly offset: number | null;
+  /** A checksum of the stream up to `offset`, equal on all nodes. */
+  readonly crc: number | null;
   readonly backlogBytes: number;
   readonly fullSyncs: number;
   readonly partialSyncs: number;

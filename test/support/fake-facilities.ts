@@ -1,4 +1,4 @@
-import type { LocalFiles } from '../../src/commands/load/local-files.ts';
+import type { LocalReplication } from '../../src/commands/load/local-replication.ts';
 import type {
   LocalBackups,
   LocalSaving,
@@ -33,20 +33,6 @@ class FakeBackups implements LocalBackups {
 class FakeSaving implements LocalSaving {
   readonly calls: string[] = [];
   readonly backups: FakeBackups = new FakeBackups();
-  readonly files: LocalFiles = {
-    whyTooLarge: () => null,
-    following: {
-      linkState: 'connect',
-      promote: (_isForced, done) => done(OK),
-      takeOver: (_place, done) => done(OK),
-    },
-    replicas: { attach: () => null, list: () => [], offsetOf: (index) => index, members: () => [] },
-    growthRefusal: null,
-    beginExport: (_session, form) => this.calls.push(`export ${form}`),
-    nextOfExport: (_session, done) => done(0),
-    keepExport: () => OK,
-    sync: (_session, wishes) => this.calls.push(`sync ${JSON.stringify(wishes)}`),
-  };
   isRewriting = false;
   lastRewriteFailed = false;
   outcome: SaveOutcome = 'begun';
@@ -89,6 +75,20 @@ class FakeSaving implements LocalSaving {
 /** What DEBUG, SAVE and MEMORY need from a node: answers with the values of its fields. */
 export class FakeFacilities {
   readonly saving: FakeSaving = new FakeSaving();
+  readonly replication: LocalReplication = {
+    whyTooLarge: () => null,
+    following: {
+      linkState: 'connect',
+      promote: (_isForced, done) => done(OK),
+      takeOver: (_place, done) => done(OK),
+    },
+    replicas: { attach: () => null, list: () => [], offsetOf: (index) => index, members: () => [] },
+    growthRefusal: null,
+    beginExport: (_session, form) => this.saving.calls.push(`export ${form}`),
+    nextOfExport: (_session, done) => done(0),
+    keepExport: () => OK,
+    sync: (_session, wishes) => this.saving.calls.push(`sync ${JSON.stringify(wishes)}`),
+  };
   keyspace: Keyspace | null = null;
   debugAllowed = true;
   activeExpire = true;

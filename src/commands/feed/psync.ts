@@ -72,7 +72,7 @@ export const replconf: LocalCommand = {
     for (let i = 1; i < args.count; i += 2) {
       if (args.is(i, 'ACK') || args.is(i, 'GETACK')) return NO_REPLY;
       if (args.is(i, 'MEMBERS'))
-        return new SimpleString(node.saving.files.replicas.members(session.isSecure).join(' '));
+        return new SimpleString(node.replication.replicas.members(session.isSecure).join(' '));
       const [option, value] = [args.string(i).toLowerCase(), args.string(i + 1).toLowerCase()];
       const refusal = note(wishesOf(session), option, value);
       if (refusal !== null) return refusal;
@@ -103,6 +103,6 @@ export const psync: LocalCommand = {
         'replicas need feature level 2. Upgrade all nodes, and check raft.max-feature-level',
       );
     const from = { id: args.string(1), offset: next - 1, isFailover };
-    return node.saving.files.replicas.attach(session, wishesOf(session), from) ?? NO_REPLY;
+    return node.replication.replicas.attach(session, wishesOf(session), from) ?? NO_REPLY;
   },
 };

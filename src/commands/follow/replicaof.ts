@@ -28,7 +28,7 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   if (stops) {
     const refusal = node.admin.leaderError(session.isSecure);
     if (refusal !== null) return refusal;
-    node.saving.files.following.promote(isForced, context.defer());
+    node.replication.following.promote(isForced, context.defer());
     return DEFERRED;
   }
   const port = readNumber(args, 2);
@@ -36,7 +36,7 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   const host = args.string(1);
   if (!/^[\w.:%-]{1,255}$/.test(host)) return BAD_HOST;
   // Scripts for Redis point each replica at the master. A follower is there already.
-  const member = node.saving.files.following.memberAt({ host, port });
+  const member = node.replication.following.memberAt({ host, port });
   if (member === 'other-group') return OTHER_GROUP;
   if (member !== null) return member === 'leader' ? ALREADY : OWN_NODE;
   const refusal =

@@ -5,7 +5,7 @@ import { DEFERRED } from '../local.ts';
 import { raftCommand } from '../raft/facts.ts';
 import { matchSubcommand } from '../raft/subcommand.ts';
 import { exclusion } from './exclusions.ts';
-import type { FieldDeadlineForm } from './local-files.ts';
+import type { FieldDeadlineForm } from './local-replication.ts';
 
 const WRONG_ARITY: ErrorReply = wrongArity('raft.export');
 const UNKNOWN: ErrorReply = new ErrorReply('ERR RAFT.EXPORT supports BEGIN / NEXT / KEEP only');
@@ -23,9 +23,9 @@ export const raftExport: LocalCommand = raftCommand({
     const word = matchSubcommand(args, 1, ['BEGIN', 'NEXT', 'KEEP']);
     if (word === undefined) return UNKNOWN;
     if (args.count !== (word === 'BEGIN' ? 3 : 2)) return WRONG_ARITY;
-    if (word === 'KEEP') return node.saving.files.keepExport(session);
+    if (word === 'KEEP') return node.replication.keepExport(session);
     if (word === 'NEXT') {
-      node.saving.files.nextOfExport(session, context.defer());
+      node.replication.nextOfExport(session, context.defer());
       return DEFERRED;
     }
     const form = FORMS.find((one) => args.is(2, one.toUpperCase()));
@@ -33,7 +33,7 @@ export const raftExport: LocalCommand = raftCommand({
     const refusal =
       node.admin.stateError() ?? (node.keyspace && exclusion(node.keyspace, 'export'));
     if (refusal !== null) return refusal;
-    node.saving.files.beginExport(session, form, context.defer());
+    node.replication.beginExport(session, form, context.defer());
     return DEFERRED;
   },
 });

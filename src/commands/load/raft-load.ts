@@ -55,13 +55,13 @@ function fits({ node }: LocalContext, args: Args): Reply {
   if (isError(bytes)) return bytes;
   if (isError(heapBytes)) return heapBytes;
   if (isError(pieceBytes)) return pieceBytes;
-  const why = node.saving.files.whyTooLarge({ bytes, heapBytes, pieceBytes });
+  const why = node.replication.whyTooLarge({ bytes, heapBytes, pieceBytes });
   return why === null ? OK : new ErrorReply(`ERR ${why}`);
 }
 
 /** Only a piece needs memory: the other steps must work on a node that is full. */
 function step(context: LocalContext, args: Args, word: string): Reply | Deferred {
-  const refusal = word === 'PIECE' ? context.node.saving.files.growthRefusal : null;
+  const refusal = word === 'PIECE' ? context.node.replication.growthRefusal : null;
   if (refusal !== null) return refusal;
   const words: (string | Buffer)[] = [LOAD_STEP, word];
   for (let i = 2; i < args.count; i++) words.push(args.buffer.subarray(args.start(i), args.end(i)));

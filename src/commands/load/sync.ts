@@ -23,7 +23,7 @@ export const sync: LocalCommand = {
     // It would take itself for a replica, and never hear of a write.
     const refusal = wishes.isReplica ? NO_REPLICAS : node.admin.stateError();
     if (refusal !== null) return refusal;
-    node.saving.files.sync(session, wishes, context.defer());
+    node.replication.sync(session, wishes, context.defer());
     return DEFERRED;
   },
 };

@@ -25,10 +25,10 @@ export const role: LocalCommand = {
 function leading(node: LocalNode): Reply {
   const source = node.keyspace === null ? null : followState(node.keyspace);
   if (source !== null) {
-    const { linkState } = node.saving.files.following;
+    const { linkState } = node.replication.following;
     return ['slave', source.host, source.port, linkState, source.position?.offset ?? -1];
   }
-  const { replicas } = node.saving.files;
+  const { replicas } = node.replication;
   const rows = [
     ...node.followers().map(([host, port, index]) => [host, port, replicas.offsetOf(index)]),
     ...replicas.list().map(({ host, port, offset }) => [host, port, offset]),
@@ -43,6 +43,6 @@ function following({ nodes }: ClusterFacts, node: LocalNode): Reply {
     leader?.host ?? '',
     leader?.port ?? 0,
     leader?.connected ? 'connected' : 'connect',
-    node.saving.files.replicas.offsetOf(node.lastApplied),
+    node.replication.replicas.offsetOf(node.lastApplied),
   ];
 }

@@ -4,6 +4,7 @@ import { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { Node } from '../node/node.ts';
+import type { Replicas } from '../replication/feed/replicas.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { Session } from '../session/session.ts';
 import { decoded } from '../session/transactions.ts';
@@ -17,9 +18,7 @@ const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK'
 interface CopiesHost extends OwnSessionHost {
   readonly world: World;
   readonly node: Node;
-  readonly saving: {
-    readonly files: { readonly replicas: { countWith(index: number, asks: boolean): number } };
-  };
+  readonly replication: { readonly replicas: Pick<Replicas, 'countWith'> };
 }
 
 /** A client that waits; there is at most one wait for each connection. */
@@ -59,7 +58,7 @@ export class CopyWaits {
     return {
       leader: this.#stored.length > 0 && leader >= lastWrite ? 1 : 0,
       others: Math.max(count, Math.floor(voters / 2)),
-      replicas: this.#host.saving.files.replicas.countWith(lastWrite, false),
+      replicas: this.#host.replication.replicas.countWith(lastWrite, false),
     };
   }
 
@@ -121,7 +120,7 @@ export class CopyWaits {
       const isReady = session.pending <= 1;
       // Unasked, replicas acknowledge once a second.
       if (isReady && isNew && !enough && wanted.countsReplicas)
-        this.#host.saving.files.replicas.countWith(session.lastWrite, true);
+        this.#host.replication.replicas.countWith(session.lastWrite, true);
       if (session.gone || (isReady && ((isNew && enough) || now >= deadline))) done(copies);
       else this.#waits.push(wait);
     }

@@ -35,7 +35,7 @@ export interface RouterHost {
   readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
   readonly proxy: { isFullFor(session: Session): boolean };
   readonly groups: Groups;
-  readonly saving: { readonly files: { readonly following: FollowingGate } };
+  readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
   readonly backpressure: { readonly isOn: boolean };
 }
@@ -76,9 +76,9 @@ export class Router {
       if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);
     } else if (session.groupLane?.isIdle === false) return HOLD_FOR_SESSION;
     if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
-      const { saving, settings } = this.#host;
+      const { replication, settings } = this.#host;
       return (
-        routeOfCopy(saving.files.following, replica, task, settings) ??
+        routeOfCopy(replication.following, replica, task, settings) ??
         this.#onLeader(session, replica, task)
       );
     }

@@ -7,14 +7,12 @@ import { countSlots } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import type { SnapshotEntry } from '../../world/snapshot-store.ts';
 import type { Clock } from '../../world/world.ts';
-import { FreshSnapshot, STORE_GONE } from './fresh-snapshot.ts';
+import { FreshSnapshot, IDLE_MS, STORE_GONE } from '../replication/files/fresh-snapshot.ts';
 
 /** Most bytes of records in a reply, unless a single record is larger. */
 const MAX_PORTION_BYTES: number = 1024 * 1024;
 /** Portions that a client may request before it has received the first of them. */
 const MAX_ASKED = 4;
-/** Milliseconds without a request after which a backup is ended. */
-export const IDLE_MS = 60_000;
 
 const NOT_READY = new ErrorReply('ERR the backup has not begun yet');
 const TOO_EAGER = new ErrorReply('ERR too many pending RAFT.BACKUP NEXT requests');

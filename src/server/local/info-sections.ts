@@ -1,7 +1,5 @@
-import { NO_NODE } from '../../base/ids.ts';
 import { toByteString } from '../../config/words.ts';
 import type { Reads } from '../dispatch/reads.ts';
-import { announced } from '../policy/announcements.ts';
 import {
   clientsStatus,
   counters,
@@ -106,58 +104,6 @@ export function stats(source: InfoSource): Fields {
     ['tracking_total_items', tracked.items],
     ['tracking_total_prefixes', tracked.prefixes],
     ['total_error_replies', counted.errors],
-  ];
-}
-
-export function replication({ node, settings }: InfoSource): Fields {
-  const { replica } = node;
-  // A load balancer must not take a node without a cluster for the leader.
-  if (replica === null) {
-    return [
-      ['role', 'slave'],
-      ['master_host', '?'],
-      ['master_port', 0],
-      ['master_link_status', 'down'],
-      ['connected_slaves', 0],
-      ['master_repl_offset', 0],
-    ];
-  }
-  if (replica.isLeader) {
-    const followers = replica.raft.dataProgress();
-    return [
-      ['role', 'master'],
-      [
-        'connected_slaves',
-        followers.filter((p) => replica.peers.link(p.id)?.connected === true).length,
-      ],
-      ...followers.map((progress, i) => {
-        const listed = replica.member(progress.id);
-        const member = listed && announced({ node, settings }, listed);
-        const lag = Math.max(0, Math.floor((replica.now - progress.lastContact) / 1000));
-        return [
-          `slave${i}`,
-          `ip=${member?.host},port=${member?.port},state=${replica.peers.link(progress.id)?.connected === true ? 'online' : 'wait_bgsave'},` +
-            `offset=${progress.match},lag=${lag}`,
-        ] as const;
-      }),
-      ['master_replid', `${replica.clusterId}00000000`],
-      ['master_repl_offset', replica.raft.last],
-    ];
-  }
-  const leader = replica.leader === NO_NODE ? undefined : replica.member(replica.leader);
-  return [
-    ['role', 'slave'],
-    ['master_host', leader?.host ?? '?'],
-    ['master_port', leader?.port ?? 0],
-    ['master_link_status', leader === undefined ? 'down' : 'up'],
-    ['master_last_io_seconds_ago', leader === undefined ? -1 : 0],
-    ['master_sync_in_progress', 0],
-    ['slave_repl_offset', replica.applied],
-    ['slave_priority', 100],
-    ['slave_read_only', 1],
-    ['connected_slaves', 0],
-    ['master_replid', `${replica.clusterId}00000000`],
-    ['master_repl_offset', replica.applied],
   ];
 }
 

@@ -1,8 +1,7 @@
-import { backlogMemory, syncCounts, withFeed } from './feed/info-feed.ts';
-import { withSource } from './follow/info-source.ts';
 import { commandStats, latencyStats } from './info-commands.ts';
 import { memory } from './info-memory.ts';
 import { raftClients, raftGeneral, raftLog, raftStats, raftVersion } from './info-raft.ts';
+import { backlogMemory, replication, syncCounts } from './info-replication.ts';
 import type { InfoSource } from './info-sections.ts';
 import {
   clients,
@@ -12,7 +11,6 @@ import {
   type Fields,
   keyspace,
   modules,
-  replication,
   server,
   stats,
 } from './info-sections.ts';
@@ -29,10 +27,7 @@ const REDIS_SECTIONS: Readonly<Record<string, Section>> = {
   memory: { title: 'Memory', fields: (source) => [...memory(source), ...backlogMemory(source)] },
   persistence: { title: 'Persistence', fields: persistence },
   stats: { title: 'Stats', fields: (source) => [...stats(source), ...syncCounts(source)] },
-  replication: {
-    title: 'Replication',
-    fields: (source) => withSource(source, withFeed(source, replication(source))),
-  },
+  replication: { title: 'Replication', fields: replication },
   cpu: { title: 'CPU', fields: cpu },
   modules: { title: 'Modules', fields: modules },
   commandstats: { title: 'Commandstats', fields: commandStats },

@@ -1,24 +1,22 @@
 import type { LocalSaving, SaveOutcome } from '../../commands/local.ts';
 import type { Checkpoints } from '../../replica/snapshot/checkpoint/checkpoints.ts';
+import type { Shared } from '../node/shared.ts';
+import { DumpFile } from '../replication/files/dump-file.ts';
 import { Backups } from './backups.ts';
-import { DumpFile } from './files/dump-file.ts';
-import { type FilesHost, RedisFiles } from './files/redis-files.ts';
 
 /** This node's checkpoints as its commands and INFO see them. */
 export class Saving implements LocalSaving {
-  readonly #server: FilesHost;
+  readonly #server: Shared;
   readonly #startedAt: number;
   readonly backups: Backups;
-  readonly files: RedisFiles;
   readonly dump: DumpFile;
   isRewriting = false;
   lastRewriteFailed = false;
 
-  constructor(server: FilesHost) {
+  constructor(server: Shared) {
     this.#server = server;
     this.#startedAt = server.world.clock.wall();
     this.backups = new Backups(server);
-    this.files = new RedisFiles(server);
     this.dump = new DumpFile(server);
     server.events.sessionClosed.add((session) => this.backups.closed(session));
     server.events.closing.add(() => this.backups.stop());

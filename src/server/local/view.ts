@@ -1,4 +1,5 @@
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import type { LocalReplication } from '../../commands/load/local-replication.ts';
 import type {
   ClientFacts,
   ClusterFacts,
@@ -83,6 +84,10 @@ export class LocalView implements LocalNode {
 
   get saving(): LocalSaving {
     return this.#server.saving;
+  }
+
+  get replication(): LocalReplication {
+    return this.#server.replication;
   }
 
   get observer(): LocalObserver {

@@ -10,24 +10,32 @@ export function replicationStatus(source: StatusSource): ReplicationStatus | nul
   const followed = replica === null ? null : followState(replica.keyspace);
   if (replica === null || followed === null) return null;
   const { host, port, position, halt } = followed;
-  const { linkState, heardAt, problem } = source.saving.files.following;
+  const { following } = source.replication;
+  const { linkState, heardAt, upAt } = following;
+  const problem = following.problem || following.shortage;
+  const secondsSince = (time: number | null): number | null =>
+    time === null ? null : Math.floor((source.now() - time) / 1000);
   const link = {
     isUp: linkState === 'connected',
     isSyncing: linkState === 'sync',
-    silentSeconds: heardAt === null ? null : Math.floor((source.now() - heardAt) / 1000),
+    silentSeconds: secondsSince(heardAt),
+    downSeconds: linkState === 'connected' ? null : secondsSince(upAt),
+    fullSyncs: following.count('full'),
+    partialSyncs: following.count('partial'),
   };
   return {
     host,
     port,
     state: phaseOf(replica.keyspace, followed),
+    id: position?.id ?? null,
     offset: position?.offset ?? null,
     problem: halt ?? (replica.isLeader && problem !== '' ? problem : null),
     link: replica.isLeader ? link : null,
   };
 }
 
-export function feedStatus({ saving }: StatusSource): FeedStatus {
-  const { replicas } = saving.files;
+export function feedStatus({ replication }: StatusSource): FeedStatus {
+  const { replicas } = replication;
   const { feed, syncs } = replicas;
   const end = feed?.state.offset ?? null;
   const all = replicas.list().map(({ host, port, state, offset, lag }): ReplicaStatus => {
@@ -37,6 +45,7 @@ export function feedStatus({ saving }: StatusSource): FeedStatus {
   all.sort((a, b) => (b.lagBytes ?? 0) - (a.lagBytes ?? 0));
   return {
     offset: end,
+    crc: feed?.state.crc ?? null,
     backlogBytes: feed === null ? 0 : feed.backlog.end - feed.backlog.start,
     fullSyncs: syncs.full,
     partialSyncs: syncs.partialOk,

@@ -1,6 +1,4 @@
 import type { NodeId } from '../../base/ids.ts';
-import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
-import type { RunningFeed } from '../../replica/feed/feed.ts';
 import type { Access } from '../access/access.ts';
 import type { ElectionHold } from '../dispatch/election-hold.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
@@ -10,6 +8,7 @@ import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
+import type { Replication } from '../replication/replication.ts';
 
 /** The parts of a server that its status is read from. */
 export interface StatusSource extends Shared {
@@ -28,21 +27,10 @@ export interface StatusSource extends Shared {
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly pubsub: Exchange;
+  readonly replication: Replication;
   readonly saving: {
     readonly isRunning: boolean;
     readonly lastSave: number;
-    readonly files: {
-      readonly following: {
-        readonly linkState: string;
-        readonly heardAt: number | null;
-        readonly problem: string;
-      };
-      readonly replicas: {
-        readonly feed: RunningFeed | null;
-        readonly syncs: Readonly<Record<'full' | 'partialOk' | 'partialErr', number>>;
-        list(): readonly ReplicaFacts[];
-      };
-    };
     readonly backups: { readonly lastCompletedAt: number | null };
   };
   readonly status: {

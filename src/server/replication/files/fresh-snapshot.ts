@@ -1,12 +1,14 @@
-import { type LogIndex, NO_NODE } from '../../base/ids.ts';
-import type { Replica } from '../../replica/replica.ts';
-import { sourceOf } from '../../replica/snapshot/snapshots.ts';
-import type { SnapshotSource } from '../../replica/snapshot/transfer/outgoing.ts';
-import { ErrorReply } from '../../resp/reply.ts';
-import type { Clock } from '../../world/world.ts';
+import { type LogIndex, NO_NODE } from '../../../base/ids.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { sourceOf } from '../../../replica/snapshot/snapshots.ts';
+import type { SnapshotSource } from '../../../replica/snapshot/transfer/outgoing.ts';
+import { ErrorReply } from '../../../resp/reply.ts';
+import type { Clock } from '../../../world/world.ts';
 
 /** Milliseconds a leader tries to confirm that it still leads. After that, what it has must do. */
 const CONFIRM_MS = 5000;
+/** Milliseconds without a request after which a backup or an export is ended. */
+export const IDLE_MS = 60_000;
 
 const REPLACED = new ErrorReply(
   'ERR this node is installing a snapshot: retry later, or on another node',

@@ -19,8 +19,8 @@ export interface LoadSize {
 /** Redis 7.0 has no deadlines on hash fields, and later servers do not read each other's form. */
 export type FieldDeadlineForm = 'redis' | 'valkey' | 'drop';
 
-/** How RDB files enter and leave this node. */
-export interface LocalFiles {
+/** How data enters and leaves this node as RDB files and replication streams. */
+export interface LocalReplication {
   /** Why this node could not take such a load; null: it could. */
   whyTooLarge(size: LoadSize): string | null;
   readonly following: LocalFollowing;

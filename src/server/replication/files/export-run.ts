@@ -1,5 +1,5 @@
 import { messageOf } from '../../../base/message-of.ts';
-import type { FieldDeadlineForm } from '../../../commands/load/local-files.ts';
+import type { FieldDeadlineForm } from '../../../commands/load/local-replication.ts';
 import type { FeedState } from '../../../keyspace/feed.ts';
 import { RDB_VERSION_7_4 } from '../../../keyspace/rdb/rdb-type.ts';
 import { versionFor } from '../../../redis-files/rdb-writer.ts';
@@ -12,8 +12,7 @@ import { served } from '../../../slots/state.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
 import { ALL_SLOTS } from '../../groups/founding.ts';
-import { IDLE_MS } from '../backup-run.ts';
-import { FreshSnapshot } from '../fresh-snapshot.ts';
+import { FreshSnapshot, IDLE_MS } from './fresh-snapshot.ts';
 import { NotExportable, Translation } from './translation.ts';
 
 /** Limits of one read from the store. */

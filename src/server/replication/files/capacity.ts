@@ -1,4 +1,4 @@
-import type { LoadSize } from '../../../commands/load/local-files.ts';
+import type { LoadSize } from '../../../commands/load/local-replication.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { MemoryLimits } from '../../../world/world.ts';
 import { heapForData } from '../../memory-guard.ts';

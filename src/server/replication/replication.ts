@@ -1,23 +1,23 @@
-import type { SyncWishes } from '../../../commands/feed/local-replicas.ts';
+import type { SyncWishes } from '../../commands/feed/local-replicas.ts';
 import type {
   FieldDeadlineForm,
   LoadSize,
-  LocalFiles,
-} from '../../../commands/load/local-files.ts';
-import type { LocalSession } from '../../../commands/local.ts';
-import { ErrorReply, isError, MapReply, OK, type Reply } from '../../../resp/reply.ts';
-import { randomDigits } from '../../../world/random-digits.ts';
-import type { Timer } from '../../../world/world.ts';
-import { NO_CLUSTER } from '../../errors.ts';
-import type { Connection } from '../../session/connection.ts';
-import type { FeedHost } from '../feed/feed-entries.ts';
-import { NOT_IDLE, Replicas } from '../feed/replicas.ts';
-import { Following } from '../follow/following.ts';
-import type { FollowHost } from '../follow/source-link.ts';
-import { whyTooLarge } from './capacity.ts';
-import { type ExportFacts, type ExportForm, ExportRun } from './export-run.ts';
-import { FoundingLoad, type FoundingLoadHost } from './founding-load.ts';
-import { SyncSender } from './sync-sender.ts';
+  LocalReplication,
+} from '../../commands/load/local-replication.ts';
+import type { LocalSession } from '../../commands/local.ts';
+import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.ts';
+import { randomDigits } from '../../world/random-digits.ts';
+import type { Timer } from '../../world/world.ts';
+import { NO_CLUSTER } from '../errors.ts';
+import type { Connection } from '../session/connection.ts';
+import type { FeedHost } from './feed/feed-entries.ts';
+import { NOT_IDLE, Replicas } from './feed/replicas.ts';
+import { whyTooLarge } from './files/capacity.ts';
+import { type ExportFacts, type ExportForm, ExportRun } from './files/export-run.ts';
+import { FoundingLoad, type FoundingLoadHost } from './files/founding-load.ts';
+import { SyncSender } from './files/sync-sender.ts';
+import { Following } from './follow/following.ts';
+import type { FollowHost } from './follow/source-link.ts';
 
 /** Each export keeps the disk from freeing what has changed, and holds a copy of one value. */
 const MAX_EXPORTS = 4;
@@ -27,7 +27,7 @@ const TOO_MANY = new ErrorReply(`ERR too many exports in progress (limit: ${MAX_
 const TWICE = new ErrorReply('ERR an export is already in progress on this connection');
 const NONE = new ErrorReply('ERR no export is in progress on this connection');
 
-export interface FilesHost extends FoundingLoadHost, FollowHost, FeedHost {
+export interface ReplicationHost extends FoundingLoadHost, FollowHost, FeedHost {
   readonly facts: FoundingLoadHost['facts'] & FollowHost['facts'];
   forgetClient(connection: Connection): void;
 }
@@ -37,16 +37,16 @@ interface Export {
   sender: SyncSender | null;
 }
 
-/** The RDB files that this node's clients send and fetch, and those that its cluster starts with. */
-export class RedisFiles implements LocalFiles {
+/** Redis's replication on this node: the link to a followed Redis, its replicas, and RDB transfers. */
+export class Replication implements LocalReplication {
   readonly following: Following;
   readonly replicas: Replicas;
-  readonly #server: FilesHost;
+  readonly #server: ReplicationHost;
   /** By session id. One that has failed stays until its client has heard why. */
   readonly #exports: Map<number, Export> = new Map();
   #timer: Timer | null = null;
 
-  constructor(server: FilesHost) {
+  constructor(server: ReplicationHost) {
     this.#server = server;
     new FoundingLoad(server);
     this.following = new Following(server);

@@ -1,0 +1,100 @@
+import { NO_NODE } from '../../base/ids.ts';
+import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { ReplicationStatus } from '../../status/types.ts';
+import { announced } from '../policy/announcements.ts';
+import { replicationStatus } from './replication-status.ts';
+import type { StatusSource } from './source.ts';
+
+/** Where a node gets its data from: its leader or, for the leader, the Redis that the cluster follows. */
+export interface MasterStatus {
+  readonly host: string;
+  readonly port: number;
+  readonly isUp: boolean;
+  readonly isSyncing: boolean;
+  /** Null: it has never been heard. */
+  readonly silentSeconds: number | null;
+  /** How long a link to a Redis has been down; -1: it was never up. Null for any other link. */
+  readonly downSeconds: number | null;
+  readonly offset: number;
+  /** 0 keeps Sentinels from promoting the node. */
+  readonly priority: number;
+}
+
+/** A member of a cluster in the terms of Redis's replication. */
+export interface RoleStatus {
+  /** Null: the node is a master. */
+  readonly master: MasterStatus | null;
+  /** The leader's followers, then the servers and tools that follow this node with PSYNC. */
+  readonly replicas: readonly ReplicaFacts[];
+  readonly connectedReplicas: number;
+  /** The history that the node has, and how much of it. */
+  readonly id: string;
+  readonly offset: number;
+}
+
+/**
+ * Offsets are those that an operator would compare: the replication stream's while there is one, else
+ * on the leader the followed Redis's, else log indexes.
+ */
+export function roleStatus(source: StatusSource, replica: Replica): RoleStatus {
+  const { replicas } = source.replication;
+  const followed = replica.isLeader ? replicationStatus(source) : null;
+  const followers = replica.isLeader ? followersOf(source, replica) : [];
+  const attached = replicas.list();
+  const id = replicas.feed?.state.id ?? followed?.id ?? `${replica.clusterId}00000000`;
+  const index = replica.isLeader ? replica.raft.last : replica.applied;
+  const offset = replicas.feed?.state.offset ?? followed?.offset ?? index;
+  return {
+    master: replica.isLeader ? followedMaster(followed) : leaderOf(replica, offset),
+    replicas: [...followers, ...attached],
+    connectedReplicas: followers.filter(({ state }) => state === 'online').length + attached.length,
+    id,
+    offset,
+  };
+}
+
+function followersOf(source: StatusSource, replica: Replica): ReplicaFacts[] {
+  return replica.raft.dataProgress().map(({ id, match, lastContact }) => {
+    const listed = replica.member(id);
+    const member = listed && announced(source, listed);
+    return {
+      host: member?.host ?? '?',
+      port: member?.port ?? 0,
+      state: replica.peers.link(id)?.connected === true ? 'online' : 'wait_bgsave',
+      offset: source.replication.replicas.offsetOf(match),
+      lag: Math.max(0, Math.floor((replica.now - lastContact) / 1000)),
+    };
+  });
+}
+
+function leaderOf(replica: Replica, offset: number): MasterStatus {
+  const leader = replica.leader === NO_NODE ? undefined : replica.member(replica.leader);
+  return {
+    host: leader?.host ?? '?',
+    port: leader?.port ?? 0,
+    isUp: leader !== undefined,
+    isSyncing: false,
+    silentSeconds: leader === undefined ? null : 0,
+    downSeconds: null,
+    offset,
+    priority: 100,
+  };
+}
+
+function followedMaster(followed: ReplicationStatus | null): MasterStatus | null {
+  if (followed === null || followed.link === null) return null;
+  const { host, port, offset, link } = followed;
+  const { isUp, isSyncing, silentSeconds } = link;
+  const downSeconds = isUp ? null : (link.downSeconds ?? -1);
+  return {
+    host,
+    port,
+    isUp,
+    isSyncing,
+    silentSeconds,
+    downSeconds,
+    offset: offset ?? 0,
+    priority: 0,
+  };
+}
