@@ -19,7 +19,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   raft: ['base'],
   resp: ['base'],
   slots: ['base'],
-  status: [],
+  status: ['base'],
   keyspace: ['base', 'slots'],
   lua: ['base', 'resp'],
   commands: ['base', 'resp', 'slots', 'keyspace', 'lua'],

@@ -1,5 +1,5 @@
+import { parseAddress } from '../base/address.ts';
 import { messageOf } from '../base/message-of.ts';
-import { parseAddress } from '../config/formats.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
 import { isError, type Reply } from '../resp/reply.ts';
 import { SLOTS } from '../slots/key-slot.ts';

@@ -1,4 +1,5 @@
 import { createLog, logExists, moveLog } from '../../raftlog/index.ts';
+import { addressText } from '../base/address.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
@@ -16,7 +17,6 @@ import type { Address, Files, Random } from '../world/world.ts';
 import type { Place } from './backup-reader.ts';
 import { BackupStore } from './backup-store.ts';
 import { groupFiles, misfit } from './cluster/backup-set.ts';
-import { addressOf } from './cluster/nodes.ts';
 import { onlyWord, readOptions, required } from './options.ts';
 import { type NodePaths, nodePaths } from './paths.ts';
 import { damageText, type SnapshotReport } from './report.ts';
@@ -95,7 +95,7 @@ async function restoreGroups(
   },
 ): Promise<number> {
   const { addresses, logFilename, force } = wanted;
-  const names = addresses.map(addressOf);
+  const names = addresses.map(addressText);
   if (files.length === 0) throw new LookError('that directory has no backups');
   if (names.length !== files.length || new Set(names).size < names.length) {
     const needed = countText(files.length, 'different address', 'different addresses');

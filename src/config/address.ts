@@ -1,5 +1,6 @@
+import { parseAddress } from '../base/address.ts';
 import type { HostPort } from './formats.ts';
-import { parseAddress, parsePeers } from './formats.ts';
+import { parsePeers } from './formats.ts';
 import type { Settings } from './settings.ts';
 
 /** Where a node is reached. */

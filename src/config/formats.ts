@@ -1,5 +1,5 @@
+import { isUnspecified, MAX_HOST_BYTES, parseAddress } from '../base/address.ts';
 import { ALL_EVENTS } from '../commands/events.ts';
-import { isUnspecified } from '../commands/raft/address.ts';
 import { SLOTS } from '../slots/key-slot.ts';
 import type { SlotRange } from '../slots/ranges.ts';
 import type { StringFormat } from './parameter.ts';
@@ -12,23 +12,11 @@ export interface HostPort {
 /** Hash slots `first` to `last`, both included. */
 /** In the order in which CONFIG GET shows them. */
 const EVENT_CLASSES = `${ALL_EVENTS}nKEm`;
-/** Maximum bytes of a DNS name. */
-const MAX_HOST = 255;
 const MAX_PEERS = 64;
 /** A name or an IPv4 address, or an IPv6 address with an optional zone. */
 const HOST = /^([\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*(%[\w.-]+)?)$/i;
 
-/** Splits `host:port` at the last colon, so that IPv6 hosts may have brackets but need none. */
-export function parseAddress(text: string): HostPort | null {
-  const colon = text.lastIndexOf(':');
-  const port = text.slice(colon + 1);
-  const host = text.slice(0, Math.max(colon, 0)).replace(/^\[(.*)\]$/, '$1');
-  if (host === '' || host.length > MAX_HOST || /\s/.test(host)) return null;
-  if (!/^[1-9]\d{0,4}$/.test(port) || Number(port) > 65535) return null;
-  return { host, port: Number(port) };
-}
-
-/** The same, but null for an address that means all of a machine: other nodes cannot connect to it. */
+/** Also null for an address that means all of a machine: other nodes cannot connect to it. */
 export function parseReachable(text: string): HostPort | null {
   const address = parseAddress(text);
   return address === null || isUnspecified(address.host) ? null : address;
@@ -201,7 +189,7 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
       'semicolons',
   },
   host: {
-    accepts: (text) => /^[\w.:%-]*$/.test(text) && text.length <= MAX_HOST,
+    accepts: (text) => /^[\w.:%-]*$/.test(text) && text.length <= MAX_HOST_BYTES,
     reason: 'argument must be an IP address or a host name',
   },
   permissions: {

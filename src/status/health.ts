@@ -1,4 +1,4 @@
-import { addressText } from './address.ts';
+import { addressText } from '../base/address.ts';
 import type { GroupView, NodeDetails, NodeView, Problem, ReplicaView } from './api-types.ts';
 import { brokenLinks, isHeard } from './links.ts';
 import type { GroupReports, MemberStatus, NodeStatus } from './types.ts';

@@ -1,5 +1,5 @@
 /** Judges the links between the members of a group. */
-import { addressText } from './address.ts';
+import { addressText } from '../base/address.ts';
 import type { MemberStatus, NodeStatus } from './types.ts';
 
 /** A follower that has answered its leader within so many ms works, even if it does not report. */

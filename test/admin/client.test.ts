@@ -1,6 +1,6 @@
 import t from 'tap';
 import { AdminClient } from '../../src/admin/client.ts';
-import { parseAddress } from '../../src/config/formats.ts';
+import { parseAddress } from '../../src/base/address.ts';
 import type { Address } from '../../src/world/world.ts';
 import { world } from '../support/admin-fixture.ts';
 import { type Scripted, scriptedNode } from '../support/scripted-node.ts';

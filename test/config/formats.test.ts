@@ -1,9 +1,9 @@
 import t from 'tap';
+import { parseAddress } from '../../src/base/address.ts';
 import { advertisedAddress, peerCredentials } from '../../src/config/address.ts';
 import { Config } from '../../src/config/config.ts';
 import {
   FORMATS,
-  parseAddress,
   parseEventClasses,
   parseGroupRoles,
   parsePeers,

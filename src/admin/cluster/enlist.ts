@@ -1,4 +1,4 @@
-import { parseAddress } from '../../config/formats.ts';
+import { parseAddress } from '../../base/address.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts';

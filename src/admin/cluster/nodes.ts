@@ -1,5 +1,5 @@
+import { addressText, parseAddress } from '../../base/address.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { parseAddress } from '../../config/formats.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { AdminClient } from '../client.ts';
 import { CERTIFICATE_OPTIONS, useEncryption } from '../encryption.ts';
@@ -132,22 +132,12 @@ export class Nodes {
   }
 }
 
-export function addressOf({
-  host,
-  port,
-}: {
-  readonly host: string;
-  readonly port: number;
-}): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
 /** Addresses from the command line, each in its usual form. */
 export function readAddresses(words: readonly string[]): string[] {
   if (words.length === 0) throw new UsageError('missing HOST:PORT');
   return words.map((word) => {
     const address = parseAddress(word);
     if (address === null) throw new UsageError(`expected HOST:PORT, not '${word}'`);
-    return addressOf(address);
+    return addressText(address);
   });
 }

@@ -1,6 +1,6 @@
+import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
-import { addressText } from '../../status/address.ts';
 import { reportedProblems } from '../../status/health.ts';
 import { brokenLinks } from '../../status/links.ts';
 import { countText } from '../sizes.ts';

@@ -1,5 +1,5 @@
+import { addressText } from '../../base/address.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
-import { addressText } from '../../status/address.ts';
 import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
 import { groupView } from '../../status/health.ts';
 import type { DatabaseStatus } from '../../status/types.ts';

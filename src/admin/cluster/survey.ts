@@ -1,4 +1,4 @@
-import { parseAddress } from '../../config/formats.ts';
+import { addressText, parseAddress } from '../../base/address.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
@@ -6,7 +6,7 @@ import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/stat
 import { STALLED_REPAIR } from '../../status/health.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { AdminError } from '../tools.ts';
-import { addressOf, type Nodes, Starting, Unreachable } from './nodes.ts';
+import { type Nodes, Starting, Unreachable } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
 
@@ -112,7 +112,7 @@ async function listed(
   return [...String(reply).matchAll(/^(\S{40}) (\S+):(\d+)@/gm)].map(
     ([, name = '', host = '', port]) => ({
       name,
-      address: addressOf({ host, port: Number(port) }),
+      address: addressText({ host, port: Number(port) }),
     }),
   );
 }

@@ -1,4 +1,4 @@
-import { parseAddress } from '../../config/formats.ts';
+import { parseAddress } from '../../base/address.ts';
 import { quoted } from '../../redis-files/problem.ts';
 import type { Address } from '../../world/world.ts';
 import { PASSWORD_VARIABLE } from '../backup.ts';

@@ -1,5 +1,5 @@
+import { addressText, parseAddress } from '../../base/address.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { parseAddress } from '../../config/formats.ts';
 import { toByteString } from '../../config/words.ts';
 import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import type { Address, World } from '../../world/world.ts';
@@ -52,10 +52,6 @@ export function addressOption(options: Options, name: string): Address {
   const address = parseAddress(text);
   if (address === null) throw new UsageError(`--${name} takes HOST:PORT, not '${text}'`);
   return address;
-}
-
-export function addressText({ host, port }: Address): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** A connection that is logged in, and whose failures name the server. */

@@ -1,18 +1,11 @@
-import { parseAddress } from '../../config/formats.ts';
+import { addressText, parseAddress } from '../../base/address.ts';
 import { refusesLogin, SourceError } from '../../redis-files/source-protocol.ts';
 import { holdFolder } from '../../world/folder-lock.ts';
 import type { Address } from '../../world/world.ts';
 import { noWords, type Options, readOptions, required } from '../options.ts';
 import { type AdminCommand, AdminError, type AdminTools, UsageError } from '../tools.ts';
 import { Archive } from './archive/archive.ts';
-import {
-  addressText,
-  LOGIN_HELP,
-  LOGIN_OPTIONS,
-  type Login,
-  loginOf,
-  sleep,
-} from './connection.ts';
+import { LOGIN_HELP, LOGIN_OPTIONS, type Login, loginOf, sleep } from './connection.ts';
 import { parsePosition, positionText, type Sink } from './feed/changes.ts';
 import { Broken, FeedLink } from './feed/feed-link.ts';
 import { Printer } from './feed/printer.ts';

@@ -1,10 +1,10 @@
+import { addressText } from '../../base/address.ts';
 import type { Routing } from '../../redis-files/pieces.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { keySlot } from '../../slots/key-slot.ts';
 import type { Address } from '../../world/world.ts';
 import { AdminError } from '../tools.ts';
 import {
-  addressText,
   type Connection,
   fieldsOf,
   type Login,

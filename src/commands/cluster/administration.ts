@@ -1,3 +1,4 @@
+import { splitAddress } from '../../base/address.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, MapReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
@@ -5,7 +6,6 @@ import { countSlots, type SlotRange, within, without } from '../../slots/ranges.
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
 import { DEFERRED, type Deferred } from '../local.ts';
-import { parseAddress } from '../raft/address.ts';
 import { parseBounds, parsePairs, parseSlot } from '../slots/arguments.ts';
 import type { ClusterAdmin, Migration, SlotAction } from '../slots/local-groups.ts';
 import { slotIsBusy } from '../slots/slot-entry.ts';
@@ -88,7 +88,7 @@ function bumpEpoch(context: LocalContext): Reply {
 function meet(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count > 5) return wrongArity('cluster|meet');
   const text = `${args.string(2)}:${args.string(3)}`;
-  const address = parseAddress(text);
+  const address = splitAddress(text);
   if (address === undefined || !/^\S+$/.test(address.host)) {
     return new ErrorReply(`ERR Invalid node address specified: ${text}`);
   }

@@ -1,9 +1,9 @@
+import { splitAddress } from '../../base/address.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { SlotRange } from '../../slots/ranges.ts';
 import type { GroupNode } from '../../slots/state.ts';
 import { wrongArity } from '../errors.ts';
-import { parseAddress } from '../raft/address.ts';
 
 /** RedisRaft's codes for the types of slot ranges. */
 export const STABLE = 1;
@@ -100,7 +100,7 @@ export class ShardGroupReader {
   #node(): GroupNode | ErrorReply {
     const [name = '', text = ''] = this.#take(2);
     if (!/^\S{40}$/.test(name)) return this.#error('node id must be 40 characters', 2);
-    const address = parseAddress(text);
+    const address = splitAddress(text);
     return address !== undefined && /^\S+$/.test(address.host)
       ? { name, ...address }
       : this.#error('failed to parse node address', 1);

@@ -1,9 +1,9 @@
+import { splitAddress } from '../../base/address.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
 import { DEFERRED, type Deferred, type HostPort } from '../local.ts';
-import { parseAddress } from './address.ts';
 import { INVALID_ADDRESS } from './errors.ts';
 import { raftCommand } from './facts.ts';
 import { matchSubcommand } from './subcommand.ts';
@@ -45,7 +45,7 @@ function join(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count < 3) return WRONG_ARITY;
   const addresses: HostPort[] = [];
   for (let i = 2; i < args.count; i++) {
-    const address = parseAddress(args.string(i));
+    const address = splitAddress(args.string(i));
     if (address === undefined) return INVALID_ADDRESS;
     addresses.push(address);
   }

@@ -1,9 +1,9 @@
+import { isUnspecified, splitAddress } from '../../base/address.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
 import { DEFERRED, type Deferred, type HostPort, type Newcomer } from '../local.ts';
-import { isUnspecified, parseAddress } from './address.ts';
 import { INVALID_ADDRESS, INVALID_NODE_ID } from './errors.ts';
 import { raftCommand } from './facts.ts';
 import { readNodeId } from './node-id.ts';
@@ -52,7 +52,7 @@ function add(context: LocalContext, args: Args): Reply | Deferred {
   const id = readNodeId(args, 2);
   const replaces = isReplacement ? readNodeId(args, 6) : 0;
   if (id === undefined || id < 0 || replaces === undefined || replaces < 0) return INVALID_NODE_ID;
-  const address = parseAddress(args.string(3));
+  const address = splitAddress(args.string(3));
   if (address === undefined || isUnspecified(address.host)) {
     return context.node.admin.usedNodeIds().includes(id) ? ID_USED : INVALID_ADDRESS;
   }
@@ -72,7 +72,7 @@ function host(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count < 4) return WRONG_ARITY;
   const addresses: HostPort[] = [];
   for (let i = 3; i < args.count; i++) {
-    const address = parseAddress(args.string(i));
+    const address = splitAddress(args.string(i));
     if (address === undefined) return INVALID_ADDRESS;
     addresses.push(address);
   }

@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import { NO_NODE } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { ClusterAdmin, Migration, SlotAction } from '../../commands/slots/local-groups.ts';
@@ -11,7 +12,6 @@ import { type GroupRecord, heldBy, nodeName, type SlotState } from '../../slots/
 import { NO_CLUSTER } from '../errors.ts';
 import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { redirect } from '../node/redirect.ts';
-import { nameOf } from '../node/request.ts';
 import type { Calls } from './calls/calls.ts';
 import { isPassing } from './calls/locator.ts';
 import { textIn } from './calls/own-commands.ts';
@@ -128,7 +128,7 @@ export class GroupAdmin implements ClusterAdmin {
   }
 
   meet(address: HostPort, done: Done): void {
-    this.#onLeader(['LINK', nameOf(address)], done);
+    this.#onLeader(['LINK', addressText(address)], done);
   }
 
   /** A member that is still catching up may learn of the node in a moment. */

@@ -1,9 +1,9 @@
+import { addressText } from '../../base/address.ts';
 import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { groupOf, heldBy } from '../../slots/state.ts';
 import { foundsByItself } from '../node/bootstrap/founding-guard.ts';
-import { nameOf } from '../node/request.ts';
 import type { GroupsHost } from './host.ts';
 import { readNews } from './messages.ts';
 
@@ -91,9 +91,9 @@ function standsInFor(replica: Replica, group: string, map: string): Likeness {
   )
     return 'none';
   const theirs = readNews(map);
-  const expected = isError(theirs) ? [] : (groupOf(theirs, group)?.nodes.map(nameOf) ?? []);
+  const expected = isError(theirs) ? [] : (groupOf(theirs, group)?.nodes.map(addressText) ?? []);
   const members = dataMembers(raft.configuration).map((one) =>
-    nameOf(replica.member(one.id) ?? one),
+    addressText(replica.member(one.id) ?? one),
   );
   const shared = members.filter((address) => expected.includes(address)).length;
   if (shared * 2 <= members.length) return 'none';

@@ -1,6 +1,6 @@
+import { splitAddress } from '../../base/address.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
-import { parseAddress } from '../../commands/raft/address.ts';
 import { INVALID_ADDRESS } from '../../commands/raft/errors.ts';
 import { parseRanges } from '../../commands/slots/arguments.ts';
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
@@ -92,7 +92,7 @@ export class Requests {
       store.change({ kind: 'drop', source: args.string(1), attempt }, done);
     });
     this.add('LINK', 'operator', 1, (args, done) =>
-      valid(parseAddress(args.string(0)) ?? INVALID_ADDRESS, done, (address) =>
+      valid(splitAddress(args.string(0)) ?? INVALID_ADDRESS, done, (address) =>
         gossip.meet(address, done),
       ),
     );

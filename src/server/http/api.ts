@@ -1,4 +1,4 @@
-import { addressText } from '../../status/address.ts';
+import { addressText } from '../../base/address.ts';
 import type { Permission, StatsView } from '../../status/api-types.ts';
 import { pointOf, type Sample } from '../../status/samples.ts';
 import type { Answer, Question } from '../status/questions.ts';

@@ -1,7 +1,7 @@
+import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, normalized } from '../../slots/ranges.ts';
 import { type GroupRecord, heldBy, type SlotState } from '../../slots/state.ts';
-import { addressText } from '../../status/address.ts';
 import type { ClusterView, GroupView, NodeView, Problem } from '../../status/api-types.ts';
 import { groupView } from '../../status/health.ts';
 import type { GroupReports, NodeStatus } from '../../status/types.ts';

@@ -1,5 +1,5 @@
+import { addressText } from '../../base/address.ts';
 import { tlsSettingsOf } from '../../base/tls-settings.ts';
-import { addressText } from '../../status/address.ts';
 import type { SessionView } from '../../status/api-types.ts';
 import {
   errorResponse,

@@ -1,5 +1,5 @@
+import { addressText } from '../../base/address.ts';
 import type { LoginOutcome, NamedLogin } from '../../commands/local.ts';
-import { addressText } from '../../status/address.ts';
 import type { HttpRequest } from '../../world/http/http.ts';
 import { hashOfPassword } from '../../world/proof.ts';
 import { randomDigits } from '../../world/random-digits.ts';

@@ -1,5 +1,5 @@
+import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { addressText } from '../../status/address.ts';
 import type { NodeStatus, ShardingStatus } from '../../status/types.ts';
 import type { MetricFamily } from '../../world/http/http.ts';
 import type { Durations } from './durations.ts';

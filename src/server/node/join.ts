@@ -1,11 +1,11 @@
+import { addressText, splitAddress } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
-import { parseAddress } from '../../commands/raft/address.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import type { Socket, Timer } from '../../world/world.ts';
 import type { Identity } from './member-files.ts';
-import { nameOf, type RequestSetup, request } from './request.ts';
+import { type RequestSetup, request } from './request.ts';
 
 /** What a cluster tells a new node. */
 export interface Welcome {
@@ -91,7 +91,7 @@ export class Join {
     if (this.#over) return;
     const address = this.#queue.shift();
     if (address !== undefined) {
-      this.#asked.add(nameOf(address));
+      this.#asked.add(addressText(address));
       this.#try(address);
       return;
     }
@@ -116,9 +116,9 @@ export class Join {
     const done = (why: string): void => {
       if (isOver) return;
       isOver = true;
-      if (this.#logged.get(nameOf(address)) !== why)
-        this.#setup.log(`join: ${nameOf(address)}: ${why}`);
-      this.#logged.set(nameOf(address), why);
+      if (this.#logged.get(addressText(address)) !== why)
+        this.#setup.log(`join: ${addressText(address)}: ${why}`);
+      this.#logged.set(addressText(address), why);
       this.#next();
       socket.destroy();
     };
@@ -181,10 +181,10 @@ export class Join {
   /** `clusterId`: that of the node that has refused, if it is known. */
   #refused(address: HostPort, text: string, clusterId: string | undefined): void {
     const [code, , to = ''] = text.split(' ');
-    const moved = code === 'MOVED' ? parseAddress(to) : undefined;
+    const moved = code === 'MOVED' ? splitAddress(to) : undefined;
     this.#reached ??= clusterId;
     if (moved !== undefined) {
-      if (!this.#asked.has(nameOf(moved))) this.#queue.unshift(moved);
+      if (!this.#asked.has(addressText(moved))) this.#queue.unshift(moved);
       // The new leader may have died, and this node may learn of the next one.
       this.#again.push(address);
     } else if (FINAL.test(text)) {

@@ -12,8 +12,6 @@ export interface RequestSetup {
   readonly credentials: { readonly user: string; readonly password: string };
 }
 
-export const nameOf = ({ host, port }: HostPort): string => `${host}:${port}`;
-
 /** Sends a command to a node and passes its reply on; `closed` gets the reason if there is none. */
 export function request(
   { world, credentials, isEncrypted }: RequestSetup,

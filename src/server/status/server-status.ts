@@ -1,5 +1,5 @@
+import { addressText } from '../../base/address.ts';
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
-import { addressText } from '../../status/address.ts';
 import type {
   ClientsStatus,
   Counters,

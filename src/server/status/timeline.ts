@@ -1,8 +1,8 @@
+import { addressText } from '../../base/address.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import { findMember, type Member } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { formatRanges } from '../../slots/ranges.ts';
-import { addressText } from '../../status/address.ts';
 import type { ClusterEvent } from '../../status/types.ts';
 import { isOpenMove } from './sharding-status.ts';
 import type { StatusSource } from './source.ts';

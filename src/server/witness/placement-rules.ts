@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import type { NodeId } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
 import {
@@ -9,7 +10,6 @@ import {
   witnessesOf,
 } from '../../raft/configuration.ts';
 import type { GroupNode, GroupRecord } from '../../slots/state.ts';
-import { nameOf } from '../node/request.ts';
 
 /** The groups of a sharded cluster, as this group knows them. */
 export interface Directory {
@@ -65,7 +65,7 @@ export function nextStep(situation: Situation): Step {
   const why = whyNeedless(situation, witness);
   if (why !== null) return { kind: 'drop', witness, why };
   if (!isInUse) return NONE;
-  const host = serversOf(directory).find((server) => nameOf(server) === nameOf(witness));
+  const host = serversOf(directory).find((server) => addressText(server) === addressText(witness));
   if (!answers(witness.id)) {
     if (host === undefined) return { kind: 'drop', witness, why: HOST_HAS_LEFT };
     return { kind: 'revive', witness, host };
@@ -110,9 +110,9 @@ function serversOf({ self, groups }: Directory): GroupRecord['nodes'] {
 }
 
 function hostsFor({ configuration, failures }: Situation, directory: Directory): Host[] {
-  const taken = configuration.members.map(nameOf);
+  const taken = configuration.members.map(addressText);
   return serversOf(directory)
-    .filter((server) => server.down === undefined && !taken.includes(nameOf(server)))
+    .filter((server) => server.down === undefined && !taken.includes(addressText(server)))
     .map((server) => {
       const rank = 2 * failures(server) + Number(sharesMachine(configuration, server));
       return { name: server.name, host: server.host, port: server.port, rank };

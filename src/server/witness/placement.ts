@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import type { HostPort } from '../../commands/local.ts';
@@ -7,7 +8,7 @@ import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { nameOf, request } from '../node/request.ts';
+import { request } from '../node/request.ts';
 import type { Shared } from '../node/shared.ts';
 import {
   canDoWithout,
@@ -63,7 +64,7 @@ export class Placement {
       configuration: raft.configuration,
       directory: this.#directory(),
       answers: (id) => membership.answers(id),
-      failures: (at) => this.#failures.get(nameOf(at)) ?? 0,
+      failures: (at) => this.#failures.get(addressText(at)) ?? 0,
     };
     const step = nextStep(situation);
     const name = `${step.kind} ${'witness' in step ? step.witness.id : ''}`;
@@ -92,7 +93,7 @@ export class Placement {
 
   #drop({ membership }: Replica, witness: Member, why: string): void {
     if (membership.remove(witness.id, () => {}) !== null) return;
-    this.#server.logger.notice(`Removing the witness at ${nameOf(witness)}: ${why}`);
+    this.#server.logger.notice(`Removing the witness at ${addressText(witness)}: ${why}`);
   }
 
   /** Asks the servers how many witnesses they have, and then the best that answers to host one more. */
@@ -102,7 +103,7 @@ export class Placement {
     let open = hosts.length;
     const failed = (host: Host, why: string): void => {
       if (this.#noteFailure(host) === 1)
-        logger.notice(`${nameOf(host)} cannot host a witness: ${why}`);
+        logger.notice(`${addressText(host)} cannot host a witness: ${why}`);
     };
     const choose = (): void => {
       this.#rest();
@@ -113,7 +114,7 @@ export class Placement {
       if (best === undefined || !replica.servesReads) return;
       this.#askToHost(replica, best, (reply) => {
         if (isError(reply)) failed(best, reply.text);
-        else logger.notice(`The witness of this group is hosted by ${nameOf(best)}`);
+        else logger.notice(`The witness of this group is hosted by ${addressText(best)}`);
       });
     };
     this.#isAsking = true;
@@ -131,7 +132,7 @@ export class Placement {
 
   #askToHost(replica: Replica, host: NamedServer, done: (reply: Reply) => void): void {
     const others = dataMembers(replica.raft.configuration).filter(({ id }) => id !== replica.self);
-    const addresses = [this.#server.address(), ...others].map(nameOf);
+    const addresses = [this.#server.address(), ...others].map(addressText);
     this.#isAsking = true;
     this.#send(
       host,
@@ -151,8 +152,8 @@ export class Placement {
 
   /** Returns how often this host has failed. */
   #noteFailure(host: HostPort): number {
-    const count = (this.#failures.get(nameOf(host)) ?? 0) + 1;
-    this.#failures.set(nameOf(host), count);
+    const count = (this.#failures.get(addressText(host)) ?? 0) + 1;
+    this.#failures.set(addressText(host), count);
     return count;
   }
 

@@ -1,10 +1,10 @@
+import { addressText } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { ReplyParser } from '../../../resp/reply-parser.ts';
 import type { Socket, Timer } from '../../../world/world.ts';
-import { nameOf } from '../../node/request.ts';
 import type { Shared } from '../../node/shared.ts';
 import type { Done } from '../host.ts';
 import { isPassing, Locator, login } from './locator.ts';
@@ -222,7 +222,7 @@ export class GroupClient {
   }
 
   #fail(why: string, delay: number = RETRY_DELAY): void {
-    if (this.#address !== undefined) this.#failure = `${nameOf(this.#address)}: ${why}`;
+    if (this.#address !== undefined) this.#failure = `${addressText(this.#address)}: ${why}`;
     const inDoubt = this.#isConnected && this.#calls[0]?.isOnce === true;
     this.#disconnect();
     this.#schedule(delay);

@@ -1,10 +1,9 @@
+import { addressText, splitAddress } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { parseAddress } from '../../../commands/raft/address.ts';
 import { peerCredentials } from '../../../config/address.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { nameOf } from '../../node/request.ts';
 
 /** Refusals after which the same node or another one may answer differently. */
 const PASSING = /^(MOVED|CLUSTERDOWN|TIMEOUT|LOADING|TRYAGAIN|NOCLUSTER|WRONGGROUP|MISCONF) /;
@@ -48,11 +47,11 @@ export class Locator {
   /** Whether the group has announced another leader since the last call, and that is not `current`. */
   hasNews(current?: HostPort): boolean {
     const [first] = this.#addresses();
-    const leader = first === undefined ? '' : nameOf(first);
+    const leader = first === undefined ? '' : addressText(first);
     if (leader === this.#leader) return false;
     this.#leader = leader;
     this.#turn = 0;
-    return current === undefined || nameOf(current) !== leader;
+    return current === undefined || addressText(current) !== leader;
   }
 
   /**
@@ -61,8 +60,9 @@ export class Locator {
    */
   mayBeForeign(reply: Reply, from: HostPort | undefined): boolean {
     if (from !== undefined && isError(reply) && FOREIGN.test(reply.text)) {
-      this.#foreign.add(nameOf(from));
-      if (this.#addresses().some((address) => !this.#foreign.has(nameOf(address)))) return true;
+      this.#foreign.add(addressText(from));
+      if (this.#addresses().some((address) => !this.#foreign.has(addressText(address))))
+        return true;
     }
     this.#foreign.clear();
     return false;
@@ -71,7 +71,7 @@ export class Locator {
   /** Returns whether the error names the node to ask next. */
   refused(error: string): boolean {
     const [code, , to = ''] = error.split(' ');
-    this.#redirect = code === 'MOVED' ? parseAddress(to) : undefined;
+    this.#redirect = code === 'MOVED' ? splitAddress(to) : undefined;
     return this.#redirect !== undefined;
   }
 }

@@ -1,3 +1,4 @@
+import { splitAddress } from '../../../base/address.ts';
 import { FIRST_LEVEL } from '../../../base/feature-level.ts';
 import { wrongArity } from '../../../commands/errors.ts';
 import {
@@ -16,7 +17,6 @@ import { clashOfAdded, INVALID_GROUP, typedRanges } from '../../../commands/exte
 import { exclusion } from '../../../commands/load/exclusions.ts';
 import type { LocalSession } from '../../../commands/local.ts';
 import type { MigrateOptions } from '../../../commands/migrate/local-migrations.ts';
-import { parseAddress } from '../../../commands/raft/address.ts';
 import { matchSubcommand } from '../../../commands/raft/subcommand.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -25,7 +25,6 @@ import type { SlotView } from '../../../slots/slot-view.ts';
 import { firstState, groupOf, type SlotState } from '../../../slots/state.ts';
 import { JOINING, LOADING, NO_CLUSTER, NO_LEADER } from '../../errors.ts';
 import { redirect } from '../../node/redirect.ts';
-import { nameOf } from '../../node/request.ts';
 import type { Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
@@ -156,7 +155,7 @@ export class ShardGroups implements LocalShardGroups {
 
   #link(leader: Replica, text: string, done: Done): void {
     const { calls } = this.#parts;
-    const address = parseAddress(text);
+    const address = splitAddress(text);
     if (address === undefined || address.host === '') {
       done(new ErrorReply('ERR invalid address/port specified'));
       return;
@@ -185,7 +184,10 @@ function describe(leader: Replica): Reply {
   return [
     self,
     typedRanges(state, self).map(({ first, last, type }) => [first, last, type]),
-    ownNodes(leader, self, groupOf(state, self)).map((node) => [node.name, nameOf(node)]),
+    ownNodes(leader, self, groupOf(state, self)).map((node) => [
+      node.name,
+      `${node.host}:${node.port}`,
+    ]),
   ];
 }
 

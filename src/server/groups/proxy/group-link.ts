@@ -1,3 +1,4 @@
+import { addressText } from '../../../base/address.ts';
 import { assert } from '../../../base/assert.ts';
 import {
   asLogIndex,
@@ -24,7 +25,6 @@ import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Socket, Timer } from '../../../world/world.ts';
-import { nameOf } from '../../node/request.ts';
 import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
 import { isPassing, Locator, login } from '../calls/locator.ts';
 import type { GroupsHost } from '../host.ts';
@@ -162,7 +162,7 @@ export class GroupLink {
   }
 
   renew(why: string, delay: number = RETRY_DELAY): void {
-    if (this.#address !== undefined) this.failure = `${nameOf(this.#address)}: ${why}`;
+    if (this.#address !== undefined) this.failure = `${addressText(this.#address)}: ${why}`;
     this.close();
     this.#timer = this.#host.world.timers.after(delay, () => this.#connect());
   }

@@ -1,6 +1,6 @@
+import { addressText } from '../../../base/address.ts';
 import { FIRST_LEVEL } from '../../../base/feature-level.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { nameOf } from '../request.ts';
 import type { Answer, EmptyReport, Invitation, MemberReport } from './probe.ts';
 
 export type Decision =
@@ -22,7 +22,7 @@ export function decide(self: EmptyReport, answers: readonly Answer[]): Decision 
   const { clusterId } = newest;
   const other = members.find((member) => member.clusterId !== clusterId);
   if (other !== undefined) {
-    const both = `${nameOf(newest.address)} and ${nameOf(other.address)}`;
+    const both = `${addressText(newest.address)} and ${addressText(other.address)}`;
     return wait(`${both} belong to different clusters. Correct raft.peers`);
   }
   for (const { invitation } of members) {
@@ -38,17 +38,17 @@ function decideFounding(self: EmptyReport, answers: readonly Answer[]): Decision
   const founders = answers.filter((answer) => answer.state === 'empty');
   if (founders.length < answers.length) return wait(silent(answers));
   for (const { address, objection, peers } of founders) {
-    if (objection !== '') return wait(`${nameOf(address)}: ${objection}`);
-    if (peers !== self.peers) return wait(`${nameOf(address)} has other raft.peers: ${peers}`);
+    if (objection !== '') return wait(`${addressText(address)}: ${objection}`);
+    if (peers !== self.peers) return wait(`${addressText(address)} has other raft.peers: ${peers}`);
   }
   const ids = founders.map(({ id }) => id);
   if (new Set(ids).size < ids.length) return wait('two addresses in raft.peers lead to one node');
-  if (new Set(founders.map(nameOf)).size < ids.length) {
+  if (new Set(founders.map(addressText)).size < ids.length) {
     return wait('two nodes announce the same address. Set raft.addr on each');
   }
   const loaded = founders.filter(({ redisData = '' }) => redisData !== '');
   if (new Set(loaded.map(({ redisData }) => redisData)).size > 1) {
-    const names = loaded.map(({ address }) => nameOf(address)).join(', ');
+    const names = loaded.map(({ address }) => addressText(address)).join(', ');
     return wait(`${names} have different Redis data in dir. Leave it on one node only`);
   }
   if (!ids.includes(self.id)) return wait('this node is not in raft.peers, so it can only join');
@@ -71,7 +71,7 @@ function predecessor(
   if (members.some(({ id }) => id === self.id)) return 0;
   const present = answers.filter((answer) => answer.state !== 'unknown').map(({ id }) => id);
   const missing = members.filter(({ id }) => !present.includes(id));
-  const atThisAddress = missing.find((member) => nameOf(member) === nameOf(self));
+  const atThisAddress = missing.find((member) => addressText(member) === addressText(self));
   if (atThisAddress !== undefined) return atThisAddress.id;
   // The cluster is being enlarged.
   if (!present.includes(self.id) || members.length < answers.length) return 0;

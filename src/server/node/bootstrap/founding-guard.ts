@@ -1,10 +1,10 @@
+import { addressText } from '../../../base/address.ts';
 import { parsePeers } from '../../../config/formats.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Configuration } from '../../../raft/configuration.ts';
 import type { PeerHello } from '../../../replica/links/handshake.ts';
 import { nodeName } from '../../../slots/state.ts';
 import type { Alarm } from '../../../status/types.ts';
-import { nameOf } from '../request.ts';
 import type { Shared } from '../shared.ts';
 
 /** Milliseconds in which members that miss a node at this address have dialled it. */
@@ -86,10 +86,10 @@ export class FoundingGuard {
     if (member === null || !foundsByItself(settings)) return null;
     const others = member.raft.configuration.members
       .filter(({ id, isHosted }) => id !== member.self && isHosted !== true)
-      .map(nameOf);
+      .map(addressText);
     if (others.length === 0) return null;
     const peers = parsePeers(settings.raftPeers) ?? [];
-    if (peers.length > 1 || peers.some((peer) => others.includes(nameOf(peer)))) return null;
+    if (peers.length > 1 || peers.some((peer) => others.includes(addressText(peer)))) return null;
     return (
       'would create a second cluster if it lost its files while the other members are down. List all ' +
       'members in raft.peers'
@@ -147,7 +147,7 @@ export class FoundingGuard {
     const { node, logger } = this.#server;
     const at = this.#server.now();
     if (node.member === null && at < this.#groupCallUntil) return;
-    const caller = `${nameOf(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
+    const caller = `${addressText(hello)} of cluster ${hello.clusterId}`.replace(/[^ -~]/g, '?');
     this.#call = { text: `${caller} expects its node ${hello.to} at this address`, at };
     if (node.member === null) return;
     const isLeftover = this.#isFromForgottenGroup(hello);

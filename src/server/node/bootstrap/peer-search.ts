@@ -1,7 +1,7 @@
+import { addressText } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { PeerLink } from '../../../replica/links/peer-link.ts';
 import type { Replica } from '../../../replica/replica.ts';
-import { nameOf } from '../request.ts';
 
 /**
  * Dials each unreachable member once at every other address of `raft.peers`. The handshake does the
@@ -9,11 +9,14 @@ import { nameOf } from '../request.ts';
  */
 export function searchMembers({ peers }: Replica, addresses: readonly HostPort[]): void {
   const links = [...peers.all()];
-  const taken = links.filter(({ connected }) => connected).map(({ address }) => nameOf(address));
+  const taken = links
+    .filter(({ connected }) => connected)
+    .map(({ address }) => addressText(address));
   for (const { id, address: known, connected } of links) {
     if (connected) continue;
     for (const address of addresses) {
-      if (nameOf(address) === nameOf(known) || taken.includes(nameOf(address))) continue;
+      if (addressText(address) === addressText(known) || taken.includes(addressText(address)))
+        continue;
       const close = (): void => link.close();
       const ignore = (): void => {};
       const link: PeerLink = peers.open({ id, ...address }, 'consensus', {

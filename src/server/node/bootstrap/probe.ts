@@ -1,7 +1,8 @@
 import { Ajv, type ValidateFunction } from 'ajv';
+import { addressText } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { nameOf, type RequestSetup, request } from '../request.ts';
+import { type RequestSetup, request } from '../request.ts';
 
 /** A node's reply to RAFT.NODE PROBE, as JSON. */
 export type Report = EmptyReport | MemberReport;
@@ -112,7 +113,7 @@ export function probe(
       if (answers[i] !== undefined) return;
       answers[i] =
         typeof found === 'string'
-          ? { address, state: 'unknown', why: `${nameOf(address)}: ${found}` }
+          ? { address, state: 'unknown', why: `${addressText(address)}: ${found}` }
           : { ...found, address };
       timer.cancel();
       socket.destroy();

@@ -6,7 +6,6 @@ import { isVoter } from '../../../raft/configuration.ts';
 import { allowedLevel } from '../../../replica/feature-levels.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { MembersHost } from '../members.ts';
-import { nameOf } from '../request.ts';
 import { FOUNDING_ENTRIES } from './founding.ts';
 import type { EmptyReport, MemberReport } from './probe.ts';
 import { redisDataMark } from './redis-data.ts';
@@ -17,7 +16,9 @@ export function peersOf({ raftPeers }: Settings): readonly HostPort[] {
 
 export function emptyReport(server: MembersHost, id: NodeId, objection: string): EmptyReport {
   const { host, port } = server.address();
-  const peers = peersOf(server.settings).map(nameOf).sort().join(',');
+  // Nodes of all releases compare this text, so IPv6 hosts get no brackets.
+  const names = peersOf(server.settings).map(({ host, port }) => `${host}:${port}`);
+  const peers = names.sort().join(',');
   const level = allowedLevel(server.settings);
   const report: EmptyReport = { state: 'empty', id, host, port, peers, level, objection };
   return server.settings.raftWitness
