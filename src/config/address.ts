@@ -63,21 +63,13 @@ export function addressChoice(settings: Settings, local: readonly string[]): Add
   };
 }
 
-/** What this node logs in to other nodes with. */
+/** What this node logs in to other nodes with, on every kind of link. */
 export function peerCredentials(settings: Settings): {
   readonly user: string;
   readonly password: string;
 } {
-  // Nodes with one launch line have the same `requirepass`.
-  if (
-    settings.raftPeers !== '' &&
-    settings.raftClusterPassword === '' &&
-    settings.masterauth === ''
-  ) {
-    return { user: settings.raftClusterUser, password: settings.requirepass };
-  }
-  if (settings.raftClusterPassword !== '' || settings.masterauth === '') {
-    return { user: settings.raftClusterUser, password: settings.raftClusterPassword };
-  }
-  return { user: settings.masteruser || settings.raftClusterUser, password: settings.masterauth };
+  const { raftClusterUser, raftClusterPassword, masteruser, masterauth, requirepass } = settings;
+  if (raftClusterPassword === '' && masterauth !== '')
+    return { user: masteruser || raftClusterUser, password: masterauth };
+  return { user: raftClusterUser, password: raftClusterPassword || requirepass };
 }

@@ -420,7 +420,7 @@ export const RAFT_PARAMETERS: {
     hidden: true,
     sensitive: true,
     legacy: ['cluster-password'],
-    text: 'Password between nodes, the same on all of them. Empty: `masterauth`.',
+    text: 'Password between nodes, the same on all of them. Empty: `masterauth`, else `requirepass`.',
   },
   raftClusterSecret: {
     name: 'raft.cluster-secret',

@@ -82,7 +82,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     default: '',
     change: 'any-time',
     sensitive: true,
-    text: 'Password for clients, and for nodes with `raft.peers` and no `raft.cluster-password`; empty is none.',
+    text: 'Password for clients, and between nodes without `raft.cluster-password` and `masterauth`; empty is none.',
   },
   aclfile: {
     name: 'aclfile',

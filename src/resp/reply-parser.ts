@@ -99,6 +99,13 @@ export class ReplyParser {
     return this.#end - this.#at;
   }
 
+  /** Takes these bytes out, for a connection that goes on in another protocol. */
+  takeRest(): Buffer {
+    const rest = Buffer.from(this.#buffer.subarray(this.#at, this.#end));
+    this.#skipTo(this.#end);
+    return rest;
+  }
+
   /** Adds a value to its aggregate, and closes the aggregates that are full. */
   #settle(value: Reply | undefined): Reply | undefined {
     let given = value;

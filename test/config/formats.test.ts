@@ -46,10 +46,11 @@ t.test('the advertised address is raft.addr, what is announced, or the first int
   t.end();
 });
 
-t.test('a node logs in on others with raft.cluster-password, else with masterauth', (t) => {
+t.test('a node logs in on others with raft.cluster-password, masterauth or requirepass', (t) => {
   const login = (values: Record<string, string>) => peerCredentials(Config.of(values).settings);
   t.same(login({}), { user: 'default', password: '' });
-  t.same(login({ masterauth: 'm' }), { user: 'default', password: 'm' });
+  t.same(login({ requirepass: 'r' }), { user: 'default', password: 'r' });
+  t.same(login({ masterauth: 'm', requirepass: 'r' }), { user: 'default', password: 'm' });
   t.same(login({ masterauth: 'm', masteruser: 'u' }), { user: 'u', password: 'm' });
   t.same(login({ masterauth: 'm', 'raft.cluster-password': 'c', 'raft.cluster-user': 'r' }), {
     user: 'r',

@@ -1,5 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { NO_NODE } from '../../base/ids.ts';
+import { isTransient } from '../../client/errors.ts';
 import type { HostPort } from '../../commands/local.ts';
 import type { ClusterAdmin, Migration, SlotAction } from '../../commands/slots/local-groups.ts';
 import { dataMembers, type Member, witnessesOf } from '../../raft/configuration.ts';
@@ -13,7 +14,6 @@ import { NO_CLUSTER } from '../errors.ts';
 import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Calls } from './calls/calls.ts';
-import { isPassing } from './calls/locator.ts';
 import { textIn } from './calls/own-commands.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { GIVE_UP_SLOTS, isEmpty, Leaving } from './leaving.ts';
@@ -76,7 +76,7 @@ export class GroupAdmin implements ClusterAdmin {
   /** Runs a subcommand of RAFT.SLOTS on this group's leader, whichever node that is or becomes. */
   #onLeader(words: readonly string[], done: Done): void {
     this.#parts.requests.runHere(Args.of(words), (reply) => {
-      if (isError(reply) && isPassing(reply.text)) this.#toLeader(['RAFT.SLOTS', ...words], done);
+      if (isError(reply) && isTransient(reply)) this.#toLeader(['RAFT.SLOTS', ...words], done);
       else done(reply);
     });
   }
@@ -225,7 +225,7 @@ export class GroupAdmin implements ClusterAdmin {
       WHICH_CLUSTER,
       options,
       (info) => {
-        if (isError(info) && isPassing(info.text)) done(info);
+        if (isError(info) && isTransient(info)) done(info);
         else if (this.#host.node.state !== 'uninitialized') done(NOT_EMPTY);
         else this.#host.admin.join(nodes, done, clusterIn(textIn(info)));
       },

@@ -12,8 +12,7 @@ import {
   type SlotState,
 } from '../../slots/state.ts';
 import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
-import type { Calls } from './calls/calls.ts';
-import type { CallOptions } from './calls/group-client.ts';
+import type { CallOptions, Calls } from './calls/calls.ts';
 import { ALL_SLOTS, type Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { type NewsMessage, newsText, readNews } from './messages.ts';

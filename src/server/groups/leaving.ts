@@ -1,3 +1,4 @@
+import { isTransient } from '../../client/errors.ts';
 import { exclusion } from '../../commands/load/exclusions.ts';
 import type { Config } from '../../config/config.ts';
 import { dataMembers, witnessesOf } from '../../raft/configuration.ts';
@@ -17,8 +18,6 @@ const BAD_ID = new ErrorReply(`ERR expected a node id, and optionally ${GIVE_UP_
 const LAST_MEMBER = new ErrorReply(
   'ERR this is the last member of a group with slots. Move them away first: balsa-admin cluster remove',
 );
-/** Refusals of a change of membership that pass by themselves. */
-const PASSING = /try again|in progress|one voting change only|not leader|would lose the quorum/;
 
 /**
  * Whether a removed node goes on as an empty server, as in Redis Cluster. Not if it would then found or join
@@ -69,7 +68,7 @@ export class Leaving {
         this.#isBusy = true;
         this.#remove(replica, Number(args.string(0)), givesUp, (reply) => {
           this.#isBusy = false;
-          const isPassing = isError(reply) && PASSING.test(reply.text);
+          const isPassing = isError(reply) && isTransient(reply);
           done(isPassing ? new ErrorReply(reply.text.replace(/^ERR/, 'TRYAGAIN')) : reply);
         });
       }

@@ -1,7 +1,7 @@
+import type { CallOptions, GroupClient } from '../../client/group-client.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { ofCluster, type Sample } from '../../status/samples.ts';
 import type { GroupReports } from '../../status/types.ts';
-import { GroupClient } from '../groups/calls/group-client.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 
@@ -11,7 +11,7 @@ const WAIT_MS = 400;
 /** Reports of this age in ms are asked for again; older ones no longer count. */
 const REFRESH_MS = 500;
 const MAX_AGE_MS = 3000;
-const CALL_TIMEOUT_MS = 2000;
+const CALL: CallOptions = { timeout: 2000, isIdempotent: true };
 const IDLE_MS = 60_000;
 
 const NO_LEADER = 'it has no leader, or cannot be reached';
@@ -82,15 +82,13 @@ export class OtherGroups {
     const words = ['RAFT.SLOTS', 'SERIES', id, interval, from, to];
     // Copying them checks their form.
     const checked = (value: unknown): Sample[] => ofCluster([value as Sample[]]);
-    contact.seriesClient.call(words, { timeout: CALL_TIMEOUT_MS }, (reply) =>
-      done(read(reply, checked)),
-    );
+    contact.seriesClient.call(words, CALL, (reply) => done(read(reply, checked)));
   }
 
   #contactOf(id: string): Contact {
     const server = this.#server;
     const open = (): GroupClient =>
-      new GroupClient(server, () => server.groups.calls.addresses(id));
+      server.groups.calls.client(() => server.groups.calls.addresses(id));
     const contact = this.#contacts.get(id) ?? {
       client: open(),
       seriesClient: open(),
@@ -103,7 +101,7 @@ export class OtherGroups {
   }
 
   #call(id: string, contact: Contact): void {
-    contact.client.call(['RAFT.SLOTS', 'REPORTS', id], { timeout: CALL_TIMEOUT_MS }, (reply) => {
+    contact.client.call(['RAFT.SLOTS', 'REPORTS', id], CALL, (reply) => {
       const result = read(reply, (value) => value as GroupReports);
       contact.last = { at: this.#server.now(), result };
       for (const finish of contact.waiting) finish();

@@ -1,15 +1,31 @@
 import { FIRST_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
+import type { Words } from '../../../client/connection.ts';
+import { ConnectionError } from '../../../client/errors.ts';
+import { GroupClient, type IdentityCheck } from '../../../client/group-client.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { dataMembers } from '../../../raft/configuration.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
+import { peerSetup } from '../../node/peer-setup.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { type CallOptions, GroupClient } from './group-client.ts';
+import { textIn } from './own-commands.ts';
 
 /** Election timeouts that a group gets to find a leader. */
 const ELECTIONS = 10;
+/** Election timeouts that a node gets to answer. */
+const ANSWER_ELECTIONS = 3;
 
-type Words = readonly (string | Uint8Array)[];
+export interface CallOptions {
+  /** Milliseconds after which it is no longer repeated. */
+  readonly timeout: number;
+  /** A connected node may take as long as it likes. */
+  readonly isSlow?: boolean;
+  /** It is not idempotent: it is repeated only if it is sure not to have run. */
+  readonly isOnce?: boolean;
+  /** For a command that does not name its receiver: only a node that says it is in this group gets it. */
+  readonly group?: string | undefined;
+}
 
 /** This node's connections to the leaders of groups. */
 export class Calls {
@@ -81,24 +97,52 @@ export class Calls {
     return this.#byGroup.get(group)?.isConnected === true;
   }
 
+  /** A client that the caller keeps, and closes. `group`: as in {@link CallOptions}. */
+  client(addresses: () => readonly HostPort[], group?: string): GroupClient {
+    const host = this.#host;
+    return new GroupClient({
+      world: host.world,
+      connection: () => peerSetup(host, ANSWER_ELECTIONS * host.settings.raftElectionTimeout),
+      addresses,
+      identity: group === undefined ? undefined : memberOf(group),
+    });
+  }
+
   /** Sends an idempotent command to the leader of a group, after all earlier ones for that group. */
   toGroup(group: string, words: Words, done: Done): void {
     let client = this.#byGroup.get(group);
     if (client === undefined) {
-      client = new GroupClient(this.#host, () => this.addresses(group));
+      client = this.client(() => this.addresses(group));
       this.#byGroup.set(group, client);
     }
-    client.call(words, { timeout: this.timeout }, done);
+    client.call(words, { timeout: this.timeout, isIdempotent: true }, done);
   }
 
   /** The same over a connection of its own. */
   once(addresses: () => readonly HostPort[], words: Words, options: CallOptions, done: Done): void {
-    const client = new GroupClient(this.#host, addresses);
+    const { timeout, isSlow, isOnce = false, group } = options;
+    const client = this.client(addresses, group);
     this.#single.add(client);
-    client.call(words, options, (reply) => {
+    client.call(words, { timeout, isSlow, isIdempotent: !isOnce }, (reply) => {
       this.#single.delete(client);
       client.close();
       done(reply);
     });
+  }
+}
+
+function memberOf(group: string): IdentityCheck {
+  const other = new ConnectionError(`it is not in group ${group}`, false);
+  return {
+    question: ['RAFT.SLOTS', 'STATE'],
+    judge: (reply) => (isError(reply) ? reply : groupIn(reply) === group ? null : other),
+  };
+}
+
+function groupIn(state: Reply): unknown {
+  try {
+    return JSON.parse(textIn(state))?.status?.raft?.groupId;
+  } catch {
+    return undefined;
   }
 }

@@ -1,10 +1,9 @@
+import type { Words } from '../../../client/connection.ts';
 import { Args } from '../../../resp/args.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
 import { decoded } from '../../session/transactions.ts';
 import type { Done } from '../host.ts';
-
-export type Words = readonly (string | Uint8Array)[];
 
 interface OwnCommandsHost extends OwnSessionHost {
   later(callback: () => void): void;

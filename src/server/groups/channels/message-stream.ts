@@ -1,8 +1,8 @@
 import { Queue } from '../../../base/queue.ts';
+import type { GroupClient } from '../../../client/group-client.ts';
 import { MESSAGE_BYTES, type Message } from '../../../keyspace/outbox.ts';
 import { isError } from '../../../resp/reply.ts';
 import type { Calls } from '../calls/calls.ts';
-import { GroupClient } from '../calls/group-client.ts';
 import type { GroupsHost } from '../host.ts';
 
 /** For one group. Further messages are dropped; a single one may be larger. */
@@ -31,7 +31,7 @@ export class MessageStream {
     this.#calls = calls;
     this.#group = group;
     this.#nextPlace = nextPlace;
-    this.#client = new GroupClient(host, () => calls.addresses(group));
+    this.#client = calls.client(() => calls.addresses(group));
   }
 
   add(message: Message): void {
@@ -63,7 +63,7 @@ export class MessageStream {
     }
     const { timeout } = this.#calls;
     const sentAt = this.#host.now();
-    this.#client.call(words, { timeout, isOnce: true }, (reply) => {
+    this.#client.call(words, { timeout, isIdempotent: false }, (reply) => {
       if (isError(reply)) this.#lost(reply.text);
       else if (this.#queue.length === 0) this.#isLosing = false;
       if (isError(reply) && this.#host.now() - sentAt >= timeout) this.#clear();

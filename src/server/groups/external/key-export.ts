@@ -1,9 +1,10 @@
+import type { Words } from '../../../client/connection.ts';
 import { LOCK_KEYS, UNLOCK_KEYS } from '../../../commands/external/entries.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { MigrateOptions } from '../../../commands/migrate/local-migrations.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
-import { listIn, type OwnCommands, textIn, type Words } from '../calls/own-commands.ts';
+import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { Target } from '../migrate/target.ts';
 

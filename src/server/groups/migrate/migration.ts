@@ -1,7 +1,8 @@
+import type { Words } from '../../../client/connection.ts';
 import type { MigrateRequest } from '../../../commands/migrate/local-migrations.ts';
 import { DELETE_MIGRANTS, READ_MIGRANTS } from '../../../commands/migrate/steps.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
-import { listIn, textIn, type Words } from '../calls/own-commands.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done } from '../host.ts';
 import type { Target } from './target.ts';
 

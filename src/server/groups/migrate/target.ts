@@ -1,3 +1,4 @@
+import type { Words } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
@@ -5,7 +6,6 @@ import type { Reply } from '../../../resp/reply.ts';
 import { ReplyParser } from '../../../resp/reply-parser.ts';
 import type { Socket, Timer } from '../../../world/world.ts';
 import type { Shared } from '../../node/shared.ts';
-import type { Words } from '../calls/own-commands.ts';
 
 const MAX_PORT = 65535;
 /** Longer delays overflow a timer. */

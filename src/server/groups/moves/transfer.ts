@@ -1,3 +1,4 @@
+import { isTransient } from '../../../client/errors.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -6,7 +7,6 @@ import { handedTo, type Piece, returnedTo } from '../../../slots/hand-over.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
-import { isPassing } from '../calls/locator.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -172,7 +172,7 @@ export class Transfer {
 
   #refused(reply: Reply, bytes: number): void {
     if (!isError(reply)) this.end('again');
-    else if (this.#releasedAt === null || (isPassing(reply.text) && bytes < SURE_BYTES))
+    else if (this.#releasedAt === null || (isTransient(reply) && bytes < SURE_BYTES))
       this.end(reply);
     else this.#withdraw(reply);
   }

@@ -8,6 +8,9 @@ import {
   NO_TERM,
   type Term,
 } from '../../../base/ids.ts';
+import { Connection, NO_TIMEOUT } from '../../../client/connection.ts';
+import { isTransient } from '../../../client/errors.ts';
+import { Locator } from '../../../client/locator.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import {
   FRAME_ALIVE,
@@ -21,12 +24,11 @@ import {
 } from '../../../replica/links/frame.ts';
 import { FrameWriter } from '../../../replica/links/frame-writer.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
-import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
-import { encodeCommand } from '../../../resp/command-encoder.ts';
-import type { Socket, Timer } from '../../../world/world.ts';
+import { ErrorReply, isError, SimpleString } from '../../../resp/reply.ts';
+import type { Timer } from '../../../world/world.ts';
+import { peerSetup } from '../../node/peer-setup.ts';
 import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
-import { isPassing, Locator, login } from '../calls/locator.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Forward } from './forward.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
@@ -36,7 +38,7 @@ const RETRY_DELAY = 30;
 const REDIRECT_DELAY = 2;
 /** Election timeouts of silence after which the connection is replaced. */
 const SILENT_ELECTIONS = 1.5;
-const MAX_GREETING_BYTES = 4096;
+const MALFORMED = new ErrorReply('malformed greeting');
 
 /** What a new connection tells of the commands that earlier ones left unanswered. */
 export interface Recovery {
@@ -73,7 +75,7 @@ export class GroupLink {
   #sequence = 0;
   #acknowledged: LogIndex = NO_INDEX;
   #term: Term = NO_TERM;
-  #socket: Socket | null = null;
+  #connection: Connection | null = null;
   #address: HostPort | undefined;
   #writer: FrameWriter = new FrameWriter();
   #outcomes: Map<number, Buffer> = new Map();
@@ -148,11 +150,11 @@ export class GroupLink {
   }
 
   flush(): void {
-    if (this.#socket !== null) this.#writer.flush(this.#socket);
+    if (this.#connection !== null) this.#writer.flush(this.#connection.socket);
   }
 
   tick(now: number): void {
-    if (this.#socket === null) return;
+    if (this.#connection === null) return;
     if (this.isReady) this.readyAt = now;
     this.tell(FRAME_ALIVE, []);
     const isSilent =
@@ -168,16 +170,17 @@ export class GroupLink {
   }
 
   close(): void {
-    const socket = this.#socket;
-    this.#socket = null;
+    const connection = this.#connection;
+    this.#connection = null;
     this.isReady = false;
     this.#timer?.cancel();
     // What it has not delivered yet must not arrive later.
-    socket?.reset();
+    if (connection?.isOpen === true) connection.socket.reset();
+    connection?.close();
   }
 
   #connect(): void {
-    const { world, settings } = this.#host;
+    const { settings } = this.#host;
     this.#address = this.#locator.next();
     if (this.#address === undefined) {
       this.renew('', settings.raftReconnectInterval);
@@ -187,43 +190,38 @@ export class GroupLink {
     this.#outcomes = new Map();
     this.#user = '';
     this.#heardAt = this.#host.now();
-    const auth = login(settings);
-    const open = encodeCommand([
-      'RAFT.SLOTS',
-      'PROXY',
-      this.#name(),
-      `${this.#node}`,
-      `${this.#incarnation}`,
-    ]);
-    const greeting = auth === null ? [open] : [auth, open];
-    const reader = new LinkReader(greeting.length);
-    const { host, port } = this.#address;
-    const socket: Socket = world.network.connect(
-      { host, port, tls: encryptsLinks(settings) },
-      {
-        connected: () => void socket.writev(greeting),
-        data: (chunk) => {
-          reader.push(chunk);
-          while (socket === this.#socket) {
-            this.#heardAt = this.#host.now();
-            const next = reader.next();
-            if (next === null) return;
-            if (typeof next === 'string') this.#refused(next);
-            else this.#receive(next);
-          }
-        },
-        closed: (error) => {
-          if (socket === this.#socket) this.renew(error?.message ?? 'connection closed');
-        },
+    const connection = new Connection(peerSetup(this.#host, NO_TIMEOUT), this.#address, {
+      ready: () => {
+        this.#heardAt = this.#host.now();
       },
-    );
-    this.#socket = socket;
+      failed: (error) => this.#refused(error),
+    });
+    this.#connection = connection;
+    const origin = [`${this.#node}`, `${this.#incarnation}`];
+    connection.send(['RAFT.SLOTS', 'PROXY', this.#name(), ...origin], (reply) => {
+      if (connection !== this.#connection) return;
+      if (reply instanceof SimpleString) this.#readFrames(connection);
+      else this.#refused(isError(reply) ? reply : MALFORMED);
+    });
   }
 
-  #refused(error: string): void {
-    if (this.#locator.refused(error)) this.renew(error, REDIRECT_DELAY);
-    else
-      this.renew(error, isPassing(error) ? RETRY_DELAY : this.#host.settings.raftElectionTimeout);
+  #readFrames(connection: Connection): void {
+    const reader = new FrameReader();
+    connection.upgrade((chunk) => {
+      this.#heardAt = this.#host.now();
+      reader.push(chunk);
+      while (connection === this.#connection) {
+        const next = reader.next();
+        if (next === null) return;
+        if (typeof next === 'string') this.#refused(new ErrorReply(next));
+        else this.#receive(next);
+      }
+    });
+  }
+
+  #refused(error: ErrorReply): void {
+    const delay = isTransient(error) ? RETRY_DELAY : this.#host.settings.raftElectionTimeout;
+    this.renew(error.text, this.#locator.refused(error) ? REDIRECT_DELAY : delay);
   }
 
   #receive({ type, header, body }: Frame): void {
@@ -246,33 +244,5 @@ export class GroupLink {
       this.readyAt = this.#host.now();
       this.#events.ready(this, recovery);
     }
-  }
-}
-
-/** Reads the one-line replies to the greeting, and frames after them. */
-class LinkReader {
-  readonly #frames: FrameReader = new FrameReader();
-  #lines: number;
-  #text = '';
-
-  constructor(lines: number) {
-    this.#lines = lines;
-  }
-
-  push(chunk: Buffer): void {
-    if (this.#lines === 0) this.#frames.push(chunk);
-    else this.#text += chunk.latin1Slice();
-  }
-
-  /** A string: the error that ends the connection. */
-  next(): Frame | string | null {
-    while (this.#lines > 0) {
-      const end = this.#text.indexOf('\r\n');
-      if (end === -1) return this.#text.length > MAX_GREETING_BYTES ? 'malformed greeting' : null;
-      if (!this.#text.startsWith('+')) return this.#text.slice(1, end);
-      this.#text = this.#text.slice(end + 2);
-      if (--this.#lines === 0) this.#frames.push(Buffer.from(this.#text, 'latin1'));
-    }
-    return this.#frames.next();
   }
 }

@@ -1,0 +1,61 @@
+import { splitAddress } from '../base/address.ts';
+import { ErrorReply } from '../resp/reply.ts';
+import type { Address } from '../world/world.ts';
+
+/**
+ * What an error says about its command.
+ * - `redirect`: it has not run, and the error names the node to ask.
+ * - `not-run`: it has not run, and this node or another may accept it later.
+ * - `unknown`: it may have run, so only an idempotent command may be sent again.
+ * - `final`: sending it again would not help.
+ */
+export type Outcome = 'redirect' | 'not-run' | 'unknown' | 'final';
+
+const OUTCOMES: readonly (readonly [RegExp, Outcome])[] = [
+  [/^MOVED /, 'redirect'],
+  [/^TIMEOUT /, 'unknown'],
+  // An election, a node that starts or joins, or another group at this address.
+  [/^(CLUSTERDOWN|NOTLEADER|NOLEADER|LOADING|NOCLUSTER|WRONGGROUP|TRYAGAIN)\b/, 'not-run'],
+  [/^ERR (try again|not leader|leader transfer is in progress)$/, 'not-run'],
+  // Writes are refused until a disk has room, or followers are back.
+  [/^(MISCONF|NOREPLICAS) /, 'not-run'],
+  // A change of members waits for another change, or until a member is seen to be up or down.
+  [/^ERR (one voting change only$|.*, and it answers: |.* would lose the quorum)/, 'not-run'],
+];
+
+/** Takes the place of a reply that has not come. Its text is the reason, without an error code. */
+export class ConnectionError extends ErrorReply {
+  readonly wasSent: boolean;
+  readonly isTimeout: boolean;
+
+  constructor(reason: string, wasSent: boolean, isTimeout = false) {
+    super(reason);
+    this.wasSent = wasSent;
+    this.isTimeout = isTimeout;
+  }
+}
+
+export function outcomeOf(error: ErrorReply): Outcome {
+  if (error instanceof ConnectionError) return error.wasSent ? 'unknown' : 'not-run';
+  return OUTCOMES.find(([pattern]) => pattern.test(error.text))?.[1] ?? 'final';
+}
+
+/** Whether an idempotent command may succeed if it is sent again, perhaps to another node. */
+export function isTransient(error: ErrorReply): boolean {
+  return outcomeOf(error) !== 'final';
+}
+
+/** The same for a step of an import, which does not wait for room on a disk that it has filled. */
+export function isTransientInLoad(error: ErrorReply): boolean {
+  return isTransient(error) && !error.text.startsWith('MISCONF ');
+}
+
+/** The node that a redirect names. */
+export function redirectTarget(error: ErrorReply): Address | undefined {
+  return outcomeOf(error) === 'redirect' ? splitAddress(error.text.split(' ')[2] ?? '') : undefined;
+}
+
+/** Whether a server of another cluster could have answered this, before it saw whom the call is for. */
+export function mayBeForeign({ text }: ErrorReply): boolean {
+  return /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|a witness))/.test(text);
+}
