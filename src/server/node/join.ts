@@ -1,11 +1,11 @@
-import { addressText, splitAddress } from '../../base/address.ts';
+import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { Connection, type ConnectionSetup, request } from '../../client/connection.ts';
+import { ConnectionError, isTransient, redirectTarget } from '../../client/errors.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
-import { encodeCommand } from '../../resp/command-encoder.ts';
-import { isError, type Reply, SimpleString } from '../../resp/reply.ts';
-import type { Socket, Timer } from '../../world/world.ts';
+import { type ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.ts';
+import { JOINING } from '../errors.ts';
 import type { Identity } from './member-files.ts';
-import { type RequestSetup, request } from './request.ts';
 
 /** What a cluster tells a new node. */
 export interface Welcome {
@@ -14,7 +14,8 @@ export interface Welcome {
   readonly isOpen: boolean;
 }
 
-export interface JoinSetup extends RequestSetup {
+export interface JoinSetup {
+  readonly connection: ConnectionSetup;
   /** Tried in order, MOVED targets next. Nodes that may answer differently later are asked again. */
   readonly addresses: readonly HostPort[];
   /** The only cluster that it may join; absent: that of the addresses. */
@@ -24,8 +25,6 @@ export interface JoinSetup extends RequestSetup {
   /** The member whose place it takes; 0: none, or the one at its address. */
   readonly replaces: number;
   readonly witness?: Newcomer['witness'];
-  /** Milliseconds to wait for an address to answer. */
-  readonly timeoutMs: number;
   /** Milliseconds to wait for a cluster that cannot take a node in yet. */
   readonly patienceMs: number;
   /** Milliseconds to wait for a node that runs, but has no cluster yet. */
@@ -40,14 +39,6 @@ export interface JoinSetup extends RequestSetup {
 /** Milliseconds between two rounds. */
 const RETRY_DELAY = 200;
 
-/** Temporary refusals: an election, a membership change under way, a node that has just started. */
-const PASSING: readonly RegExp[] = [
-  /^(CLUSTERDOWN|TIMEOUT|LOADING|MISCONF) /,
-  /\(joining now\)$/,
-  /^ERR (try again|one voting change only|leader transfer is in progress|not leader)$/,
-  /, and it answers: /,
-];
-const isPassing = (text: string): boolean => PASSING.some((each) => each.test(text));
 /** Every other node of the cluster would say the same. */
 const FINAL = /^ERR node id has already been used/;
 
@@ -68,11 +59,8 @@ export class Join {
   #again: HostPort[] = [];
   /** The first cluster that has answered. Another may take over an address while this node waits. */
   #reached: string | undefined;
-  #socket: Socket | null = null;
-  #timer: Timer | null = null;
   /** The last failure of each address, which is not logged again. */
   readonly #logged: Map<string, string> = new Map();
-  #over = false;
   #isUsedUp = false;
   #isForeign = false;
   #awaitsInit = false;
@@ -81,25 +69,22 @@ export class Join {
   constructor(setup: JoinSetup) {
     this.#setup = setup;
     this.#queue = [...setup.addresses];
-    this.#startedAt = setup.world.clock.monotonic();
+    this.#startedAt = setup.connection.world.clock.monotonic();
     this.#next();
   }
 
   #next(): void {
-    this.#timer?.cancel();
-    this.#socket = null;
-    if (this.#over) return;
     const address = this.#queue.shift();
     if (address !== undefined) {
       this.#asked.add(addressText(address));
       this.#try(address);
       return;
     }
-    const { world, patienceMs, initTimeoutMs, failed } = this.#setup;
+    const { connection, patienceMs, initTimeoutMs, failed } = this.#setup;
+    const { world } = connection;
     const timeout = this.#awaitsInit ? initTimeoutMs : patienceMs;
     const isLate = world.clock.monotonic() - this.#startedAt >= timeout;
     if (this.#again.length === 0 || isLate) {
-      this.#over = true;
       const why = [...this.#logged].map((each) => each.join(': ')).join('; ');
       failed(this.#isUsedUp, why, this.#isForeign);
       return;
@@ -107,62 +92,41 @@ export class Join {
     this.#queue = this.#again;
     this.#again = [];
     this.#asked = new Set();
-    this.#timer = world.timers.after(RETRY_DELAY, () => this.#next());
+    world.timers.after(RETRY_DELAY, () => this.#next());
   }
 
   #try(address: HostPort): void {
-    const { world, timeoutMs } = this.#setup;
-    let isOver = false;
+    const connection = new Connection(this.#setup.connection, address);
+    const name = addressText(address);
     const done = (why: string): void => {
-      if (isOver) return;
-      isOver = true;
-      if (this.#logged.get(addressText(address)) !== why)
-        this.#setup.log(`join: ${addressText(address)}: ${why}`);
-      this.#logged.set(addressText(address), why);
+      connection.close();
+      if (this.#logged.get(name) !== why) this.#setup.log(`join: ${name}: ${why}`);
+      this.#logged.set(name, why);
       this.#next();
-      socket.destroy();
     };
-    const ask = (command: readonly string[], then: (reply: Reply) => void): void => {
-      awaited = then;
-      socket.write(encodeCommand([...command]));
+    const refused = (error: ErrorReply, info: Reply = null): void => {
+      this.#refused(address, error, clusterIn(info));
+      done(error.text);
     };
     const added = (reply: Reply): void => {
       const welcome = readWelcome(reply);
-      const refusal = isError(reply) ? reply.text : 'unexpected reply';
-      const refused = (info: Reply): void => {
-        this.#refused(address, refusal, clusterIn(info));
-        done(refusal);
-      };
       if (welcome !== null) {
-        isOver = true;
+        connection.close();
         this.#joined(address, welcome);
-      } else if (refusal.startsWith('MOVED ') || isPassing(refusal)) ask(WHICH_CLUSTER, refused);
-      else refused(null);
+      } else if (!isError(reply)) done('unexpected reply');
+      else if (isTransient(reply)) connection.send(WHICH_CLUSTER, (info) => refused(reply, info));
+      else refused(reply);
     };
     const expected = this.#setup.clusterId ?? this.#reached;
     const identified = (info: Reply): void => {
       // A login that may not read INFO cannot tell, unless it could earlier in this join.
-      const isUnknown = isError(info) && this.#reached === undefined;
-      if (isUnknown || clusterIn(info) === expected) ask(this.#addCommand(), added);
-      else if (isError(info)) {
-        this.#refused(address, info.text, undefined);
-        done(info.text);
-      } else done(this.#mismatch(clusterIn(info), expected));
+      const isUnknown = isError(info) && connection.isOpen && this.#reached === undefined;
+      if (isUnknown || clusterIn(info) === expected) connection.send(this.#addCommand(), added);
+      else if (isError(info)) refused(info);
+      else done(this.#mismatch(clusterIn(info), expected));
     };
-    let awaited = expected === undefined ? added : identified;
-    const first = expected === undefined ? this.#addCommand() : WHICH_CLUSTER;
-    const socket = request(this.#setup, address, first, {
-      answered: (reply) => {
-        if (!isOver) awaited(reply);
-      },
-      closed: done,
-    });
-    this.#socket = socket;
-    this.#timer = world.timers.after(timeoutMs, () => {
-      // It may have been added all the same: the cluster recognizes it when it asks again.
-      this.#again.push(address);
-      done('no answer');
-    });
+    if (expected === undefined) connection.send(this.#addCommand(), added);
+    else connection.send(WHICH_CLUSTER, identified);
   }
 
   #mismatch(found: string | undefined, expected: string | undefined): string {
@@ -179,35 +143,24 @@ export class Join {
   }
 
   /** `clusterId`: that of the node that has refused, if it is known. */
-  #refused(address: HostPort, text: string, clusterId: string | undefined): void {
-    const [code, , to = ''] = text.split(' ');
-    const moved = code === 'MOVED' ? splitAddress(to) : undefined;
+  #refused(address: HostPort, error: ErrorReply, clusterId: string | undefined): void {
+    const moved = redirectTarget(error);
     this.#reached ??= clusterId;
-    if (moved !== undefined) {
-      if (!this.#asked.has(addressText(moved))) this.#queue.unshift(moved);
-      // The new leader may have died, and this node may learn of the next one.
-      this.#again.push(address);
-    } else if (FINAL.test(text)) {
+    this.#awaitsInit ||= error.text.startsWith('NOCLUSTER ') && error.text !== JOINING.text;
+    if (moved !== undefined && !this.#asked.has(addressText(moved))) this.#queue.unshift(moved);
+    if (FINAL.test(error.text)) {
       this.#isUsedUp = true;
       this.#queue = [];
       this.#again = [];
-    } else if (isPassing(text)) this.#again.push(address);
-    else if (code === 'NOCLUSTER') {
-      this.#awaitsInit = true;
+    } else if (error instanceof ConnectionError ? error.isTimeout : isTransient(error)) {
+      // The cluster recognizes a node that it has added already. An address that is down is given up.
       this.#again.push(address);
     }
   }
 
   #joined(address: HostPort, welcome: Welcome): void {
-    this.#over = true;
-    this.#timer?.cancel();
-    this.#socket?.end();
-    this.#socket = null;
-    this.#setup.joined(welcome, () => {
-      const end = (): void => socket.end();
-      const remove = ['RAFT.NODE', 'REMOVE', String(welcome.identity.nodeId)];
-      const socket = request(this.#setup, address, remove, { answered: end, closed: () => {} });
-    });
+    const remove = ['RAFT.NODE', 'REMOVE', String(welcome.identity.nodeId)];
+    this.#setup.joined(welcome, () => request(this.#setup.connection, address, remove, () => {}));
   }
 }
 

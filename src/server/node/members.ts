@@ -2,17 +2,16 @@ import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { HostPort, Newcomer } from '../../commands/local.ts';
-import { peerCredentials } from '../../config/address.ts';
 import { findMember, type Member, voterIds } from '../../raft/configuration.ts';
 import { allowedLevel } from '../../replica/feature-levels.ts';
 import { newSecret } from '../../replica/links/handshake.ts';
-import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { isInUse } from '../../slots/directory.ts';
 import { ALREADY_MEMBER, NO_CLUSTER } from '../errors.ts';
 import { importerAmong, redisDataMark } from './bootstrap/redis-data.ts';
 import { Join, type Welcome } from './join.ts';
+import { peerSetup } from './peer-setup.ts';
 import type { Shared } from './shared.ts';
 
 const JOIN_FAILED = new ErrorReply('ERR failed to connect to cluster for join, please check log');
@@ -115,7 +114,7 @@ export class Members {
     automatic?: AutomaticJoin,
     clusterId?: string,
   ): void {
-    const { node, settings, world, logger } = this.#server;
+    const { node, settings, logger } = this.#server;
     // It has joined before but no node has reached it: it announces its address again.
     const { member: replica } = node;
     try {
@@ -132,14 +131,11 @@ export class Members {
     const expected = clusterId ?? replica?.clusterId;
     this.#ownId = id;
     new Join({
-      world,
+      connection: peerSetup(this.#server, joinRequestTimeout(settings)),
       addresses,
       ...(expected !== undefined && { clusterId: expected }),
       id,
       self: this.#server.address(),
-      isEncrypted: encryptsLinks(settings),
-      credentials: peerCredentials(settings),
-      timeoutMs: joinRequestTimeout(settings),
       patienceMs: Math.min(timeout, settings.raftElectionTimeout * PATIENT_ELECTIONS),
       initTimeoutMs: timeout,
       replaces: automatic?.replaces ?? 0,

@@ -2,13 +2,12 @@ import { FIRST_LEVEL, requireSupported } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { HostPort } from '../../commands/local.ts';
-import { peerCredentials } from '../../config/address.ts';
 import type { Settings } from '../../config/settings.ts';
-import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
 import { Join } from '../node/join.ts';
 import type { Identity } from '../node/member-files.ts';
 import { Node } from '../node/node.ts';
+import { peerSetup } from '../node/peer-setup.ts';
 import type { Shared } from '../node/shared.ts';
 
 export interface WitnessHost extends Shared, Omit<ReplicaEvents, 'statistics'> {
@@ -189,7 +188,7 @@ export class HostedWitness {
   /** Calls `removed` instead of `done` if it runs under an id that the cluster has removed. */
   #ask(addresses: readonly HostPort[], done: Done, removed: () => void): void {
     const { server, gone } = this.#setup;
-    const { world, settings } = server;
+    const { settings } = server;
     const known = this.node?.member?.self;
     const finish: Done = (failure) => {
       this.#isJoining = false;
@@ -198,16 +197,13 @@ export class HostedWitness {
     };
     this.#isJoining = true;
     new Join({
-      world,
+      connection: peerSetup(server, settings.raftConnectionTimeout),
       addresses,
       clusterId: this.clusterId,
       id: known ?? this.#node.newNodeId(new Set(), 0),
       self: server.address(),
       witness: 'hosted',
       replaces: 0,
-      isEncrypted: encryptsLinks(settings),
-      credentials: peerCredentials(settings),
-      timeoutMs: settings.raftConnectionTimeout,
       patienceMs: settings.raftElectionTimeout,
       initTimeoutMs: 0,
       log: () => {},
