@@ -1,10 +1,9 @@
 import { NO_NODE } from '../../base/ids.ts';
-import { peerCredentials } from '../../config/address.ts';
+import { request } from '../../client/connection.ts';
 import { dataMembers } from '../../raft/configuration.ts';
-import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../slots/state.ts';
 import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
-import { request } from '../node/request.ts';
+import { peerSetup } from '../node/peer-setup.ts';
 import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
 import type { Hosting } from './hosting.ts';
 import type { Directory } from './placement-rules.ts';
@@ -51,28 +50,14 @@ export class Leftovers {
 
   /** A stranger at the node's address has no say: the files may be the last copy of the group's data. */
   #ask(witness: HostedWitness, group: GroupRecord, { name, host, port }: GroupNode): void {
-    const { world, settings } = this.#server;
-    const setup = {
-      world,
-      isEncrypted: encryptsLinks(settings),
-      credentials: peerCredentials(settings),
-    };
-    const end = (): void => {
-      timer.cancel();
-      socket.destroy();
-    };
-    const timer = world.timers.after(settings.raftConnectionTimeout, end);
-    const socket = request(setup, { host, port }, WHICH_CLUSTER, {
-      answered: (reply) => {
-        end();
-        const clusterId = clusterIn(reply);
-        const nodeId = Number(/^raft_node_id:(\d+)$/m.exec(String(reply))?.[1]);
-        if (clusterId === undefined || !this.#isLeaderless(witness)) return;
-        if (clusterId === witness.clusterId) witness.checkMembership([{ host, port }]);
-        else if (nodeName(group.id, nodeId) === name)
-          witness.archive(`its group has been restored or recovered as cluster ${clusterId}`);
-      },
-      closed: () => timer.cancel(),
+    const setup = peerSetup(this.#server, this.#server.settings.raftConnectionTimeout);
+    request(setup, { host, port }, WHICH_CLUSTER, (reply) => {
+      const clusterId = clusterIn(reply);
+      const nodeId = Number(/^raft_node_id:(\d+)$/m.exec(String(reply))?.[1]);
+      if (clusterId === undefined || !this.#isLeaderless(witness)) return;
+      if (clusterId === witness.clusterId) witness.checkMembership([{ host, port }]);
+      else if (nodeName(group.id, nodeId) === name)
+        witness.archive(`its group has been restored or recovered as cluster ${clusterId}`);
     });
   }
 }

@@ -1,14 +1,12 @@
 import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
+import { Connection } from '../../client/connection.ts';
 import type { HostPort } from '../../commands/local.ts';
-import { peerCredentials } from '../../config/address.ts';
 import { dataMembers, type Member } from '../../raft/configuration.ts';
-import { encryptsLinks } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { encodeCommand } from '../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { request } from '../node/request.ts';
+import { peerSetup } from '../node/peer-setup.ts';
 import type { Shared } from '../node/shared.ts';
 import {
   canDoWithout,
@@ -167,34 +165,15 @@ export class Placement {
     timeout: number,
     done: (reply: Reply) => void,
   ): void {
-    const { world, settings } = this.#server;
-    const setup = {
-      world,
-      isEncrypted: encryptsLinks(settings),
-      credentials: peerCredentials(settings),
-    };
-    let isOver = false;
-    let isIdentified = false;
+    const connection = new Connection(peerSetup(this.#server, timeout), to);
     const end = (reply: Reply): void => {
-      if (isOver) return;
-      isOver = true;
-      timer.cancel();
-      socket.destroy();
+      connection.close();
       done(reply);
     };
-    const closed = (why: string): void => end(new ErrorReply(why));
-    const answered = (reply: Reply): void => {
-      if (isIdentified || isOver || isError(reply)) end(reply);
-      else if (reply !== to.name) closed(`the server there is no longer node ${to.name}`);
-      else {
-        isIdentified = true;
-        socket.write(encodeCommand([...command]));
-      }
-    };
-    const timer = world.timers.after(timeout, () => closed('no answer'));
-    const socket = request(setup, { host: to.host, port: to.port }, ['CLUSTER', 'MYID'], {
-      answered,
-      closed,
+    connection.send(['CLUSTER', 'MYID'], (name) => {
+      if (name === to.name) connection.send(command, end);
+      else
+        end(isError(name) ? name : new ErrorReply(`the server there is no longer node ${to.name}`));
     });
   }
 }
