@@ -3,13 +3,12 @@ import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { entryBytesFor } from '../../../commands/budget.ts';
 import type { ProbeRequest } from '../../../commands/local.ts';
-import { peerCredentials } from '../../../config/address.ts';
 import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { newSecret } from '../../../replica/links/handshake.ts';
-import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { JOINING, LOADING } from '../../errors.ts';
 import { type Members, type MembersHost, NODES_ONLY, WITNESS_IS_OPEN } from '../members.ts';
+import { peerSetup } from '../peer-setup.ts';
 import { type Decision, decide } from './decision.ts';
 import { foundingRecords } from './founding.ts';
 import { FoundingGuard } from './founding-guard.ts';
@@ -137,13 +136,8 @@ export class Bootstrap {
 
   /** `expected`: the founders that the first round has found, if this is the second. */
   #probe(expected: readonly EmptyReport[] | null): void {
-    const { world, settings, node } = this.#server;
-    const setup = {
-      world,
-      isEncrypted: encryptsLinks(settings),
-      credentials: peerCredentials(settings),
-      timeoutMs: settings.raftConnectionTimeout,
-    };
+    const { settings, node } = this.#server;
+    const setup = peerSetup(this.#server, settings.raftConnectionTimeout);
     const command = ['RAFT.NODE', 'PROBE', String(this.#id), ...(expected ? ['CONFIRM'] : [])];
     const confirmations = this.#confirmations;
     const { raftPeers } = settings;

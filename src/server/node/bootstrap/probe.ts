@@ -1,8 +1,8 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { addressText } from '../../../base/address.ts';
+import { type ConnectionSetup, request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { type RequestSetup, request } from '../request.ts';
 
 /** A node's reply to RAFT.NODE PROBE, as JSON. */
 export type Report = EmptyReport | MemberReport;
@@ -101,7 +101,7 @@ function readReport(reply: Reply): Report | string {
 
 /** Sends `command` to all addresses at once. `done` gets their answers, in the same order. */
 export function probe(
-  setup: RequestSetup & { readonly timeoutMs: number },
+  setup: ConnectionSetup,
   addresses: readonly HostPort[],
   command: readonly string[],
   done: (answers: readonly Answer[]) => void,
@@ -109,18 +109,13 @@ export function probe(
   const answers: Answer[] = [];
   let missing = addresses.length;
   for (const [i, address] of addresses.entries()) {
-    const finish = (found: Report | string): void => {
-      if (answers[i] !== undefined) return;
+    request(setup, address, command, (reply) => {
+      const found = readReport(reply);
       answers[i] =
         typeof found === 'string'
           ? { address, state: 'unknown', why: `${addressText(address)}: ${found}` }
           : { ...found, address };
-      timer.cancel();
-      socket.destroy();
       if (--missing === 0) done(answers);
-    };
-    const timer = setup.world.timers.after(setup.timeoutMs, () => finish('no answer'));
-    const answered = (reply: Reply): void => finish(readReport(reply));
-    const socket = request(setup, address, command, { answered, closed: finish });
+    });
   }
 }
