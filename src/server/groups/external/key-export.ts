@@ -1,12 +1,14 @@
-import type { Words } from '../../../client/connection.ts';
+import { addressText } from '../../../base/address.ts';
+import { type Connection, request, type Words } from '../../../client/connection.ts';
+import { ConnectionError, outcomeOf } from '../../../client/errors.ts';
 import { LOCK_KEYS, UNLOCK_KEYS } from '../../../commands/external/entries.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { MigrateOptions } from '../../../commands/migrate/local-migrations.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
+import { peerSetup } from '../../node/peer-setup.ts';
 import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import { Target } from '../migrate/target.ts';
 
 /** Election timeouts for which the importing group may be silent. */
 const PATIENCE = 10;
@@ -23,12 +25,12 @@ export class KeyExport {
   readonly #host: GroupsHost;
   readonly #own: OwnCommands;
   #isBusy = false;
-  #target: Target | null = null;
+  #connection: Connection | null = null;
 
   constructor(host: GroupsHost, own: OwnCommands) {
     this.#host = host;
     this.#own = own;
-    host.events.closing.add(() => this.#target?.close());
+    host.events.closing.add(() => this.#connection?.close());
   }
 
   run(leader: Replica, db: number, { keys, login }: MigrateOptions, answer: Done): void {
@@ -51,22 +53,17 @@ export class KeyExport {
       const pairs = rest.map(textIn);
       const nodes = leader.keyspace.slots?.group(textIn(group))?.nodes ?? [];
       const words = ['RAFT.IMPORT', String(term), textIn(session), ...pairs];
-      this.#import(
-        nodes,
-        [...(login.length > 0 ? [['AUTH', ...login]] : []), words],
-        NOT_CONNECTED,
-        (reply) => {
-          if (isError(reply)) done(reply);
-          else this.#unlock([String(index), ...pairs.filter((_, i) => i % 2 === 0)], db, done);
-        },
-      );
+      this.#import(nodes, { login, words }, NOT_CONNECTED, (reply) => {
+        if (isError(reply)) done(reply);
+        else this.#unlock([String(index), ...pairs.filter((_, i) => i % 2 === 0)], db, done);
+      });
     });
   }
 
   /** Goes on to the next node while it is sure that none has imported anything. */
   #import(
     [node, ...others]: readonly HostPort[],
-    commands: Words[],
+    call: { readonly login: readonly string[]; readonly words: Words },
     failure: ErrorReply,
     done: Done,
   ): void {
@@ -75,18 +72,18 @@ export class KeyExport {
       return;
     }
     const { settings, logger } = this.#host;
-    const target = new Target(this.#host, node, PATIENCE * settings.raftElectionTimeout);
-    this.#target = target;
-    target.send(commands, (replies) => {
-      target.close();
-      const error = replies.find(isError);
-      const refusal = error && new ErrorReply(`ERR RAFT.IMPORT failed: ${error.text}`);
-      const isElsewhere = /^(ERR not leader|LOADING)/.test(error?.text ?? '');
-      if (!target.hasConnected)
-        logger.notice(`MIGRATE cannot connect to ${node.host}:${node.port}`);
-      if (isElsewhere || !target.hasConnected)
-        this.#import(others, commands, refusal ?? failure, done);
-      else done(refusal ?? (replies.length < commands.length ? DROPPED : OK));
+    const setup = peerSetup(this.#host, PATIENCE * settings.raftElectionTimeout);
+    this.#connection = request({ ...setup, login: call.login }, node, call.words, (reply) => {
+      if (!isError(reply)) done(OK);
+      else if (!(reply instanceof ConnectionError)) {
+        const refusal = new ErrorReply(`ERR RAFT.IMPORT failed: ${reply.text}`);
+        if (outcomeOf(reply) === 'not-run') this.#import(others, call, refusal, done);
+        else done(refusal);
+      } else if (reply.wasSent || this.#host.isStopping) done(DROPPED);
+      else {
+        logger.notice(`MIGRATE cannot connect to ${addressText(node)}: ${reply.text}`);
+        this.#import(others, call, failure, done);
+      }
     });
   }
 
