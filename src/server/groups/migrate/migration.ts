@@ -1,13 +1,14 @@
-import type { Words } from '../../../client/connection.ts';
+import type { Connection, Words } from '../../../client/connection.ts';
+import { ConnectionError } from '../../../client/errors.ts';
 import type { MigrateRequest } from '../../../commands/migrate/local-migrations.ts';
 import { DELETE_MIGRANTS, READ_MIGRANTS } from '../../../commands/migrate/steps.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { Done } from '../host.ts';
-import type { Target } from './target.ts';
 
 /** How often a key is sent that clients keep changing. */
 const MAX_ROUNDS = 16;
+const MAX_PORT = 65535;
 const NO_KEY = new SimpleString('NOKEY');
 const NOT_CONNECTED = new ErrorReply('IOERR error or timeout connecting to the client');
 const NO_ANSWER = new ErrorReply('IOERR error or timeout reading to target instance');
@@ -27,7 +28,9 @@ interface Migrant {
 
 export interface MigrationSetup {
   readonly request: MigrateRequest;
-  readonly target: Target;
+  /** One that an earlier MIGRATE has left open. */
+  readonly cached: Connection | undefined;
+  connect(): Connection;
   /** The target may be a Redis Cluster that imports the slot. */
   readonly isAsking: boolean;
   /** Runs an internal command in the client's database. */
@@ -37,6 +40,8 @@ export interface MigrationSetup {
 
 /** One MIGRATE: reads keys, sends them, and deletes those that have not changed. The others go again. */
 export class Migration {
+  /** To the target; none until there is a key to send. */
+  connection: Connection | undefined;
   readonly #setup: MigrationSetup;
   #round = 0;
   /** See `markOf` in steps.ts. */
@@ -46,6 +51,7 @@ export class Migration {
 
   constructor(setup: MigrationSetup) {
     this.#setup = setup;
+    this.connection = setup.cached;
   }
 
   start(): void {
@@ -75,9 +81,27 @@ export class Migration {
 
   /** Keys are sent only after this, so that none lands in the wrong database. */
   #greet(then: () => void): void {
-    const { login, db } = this.#setup.request;
+    const { request, cached, connect, done } = this.#setup;
+    const { login, db, target } = request;
+    if (target.host === '' || !(target.port >= 1 && target.port <= MAX_PORT)) {
+      done(NOT_CONNECTED);
+      return;
+    }
+    // AUTH is sent on a cached connection too: the password may have been revoked.
     const commands = [...(login.length > 0 ? [['AUTH', ...login]] : []), ['SELECT', String(db)]];
-    this.#ask(commands, () => (this.#failure === null ? then() : this.#end()));
+    this.connection ??= connect();
+    this.#ask(commands, ([first]) => {
+      const isStale =
+        this.connection === cached && first instanceof ConnectionError && !first.isTimeout;
+      if (this.#failure === null) then();
+      else if (!isStale) this.#end();
+      else {
+        // The server has closed the idle connection.
+        this.#failure = null;
+        this.connection = undefined;
+        this.#greet(then);
+      }
+    });
   }
 
   /** `missing`: keys that the target has from an earlier round, and that are no longer here. */
@@ -87,7 +111,7 @@ export class Migration {
     const options = this.#round++ > 0 || request.replaces ? ['REPLACE'] : [];
     const commands = migrants.map(({ key, ttl, payload }) => [name, key, ttl, payload, ...options]);
     this.#ask(commands, (replies) => {
-      const stored = migrants.filter((_, i) => i < replies.length && !isError(replies[i]));
+      const stored = migrants.filter((_, i) => !isError(replies[i]));
       if (request.copies || stored.length + missing.length === 0) this.#end();
       else this.#delete([...stored, ...missing]);
     });
@@ -133,15 +157,18 @@ export class Migration {
     then: (replies: readonly Reply[]) => void,
     isNeeded: (i: number) => boolean = () => true,
   ): void {
-    const { target } = this.#setup;
-    target.send(commands, (replies) => {
-      const error = replies.find((reply, i) => isError(reply) && isNeeded(i));
-      if (isError(error))
-        this.#failure ??= new ErrorReply(`ERR Target instance replied with error: ${error.text}`);
-      if (replies.length < commands.length)
-        this.#failure ??= target.hasConnected ? NO_ANSWER : NOT_CONNECTED;
-      then(replies);
-    });
+    const replies: Reply[] = [];
+    const answered = (reply: Reply): void => {
+      if (reply instanceof ConnectionError)
+        this.#failure ??= reply.wasSent ? NO_ANSWER : NOT_CONNECTED;
+      else if (isError(reply) && isNeeded(replies.length))
+        this.#failure ??= new ErrorReply(`ERR Target instance replied with error: ${reply.text}`);
+      if (replies.push(reply) === commands.length) then(replies);
+    };
+    for (const words of commands)
+      this.connection?.queue(words, answered, this.#setup.request.timeout);
+    this.connection?.flush();
+    if (commands.length === 0) then(replies);
   }
 
   #run(words: Words, then: (replies: readonly Reply[]) => void): void {

@@ -1,3 +1,4 @@
+import { Connection } from '../../../client/connection.ts';
 import type { LocalSession } from '../../../commands/local.ts';
 import type {
   LocalMigrations,
@@ -6,6 +7,7 @@ import type {
 } from '../../../commands/migrate/local-migrations.ts';
 import { encryptsLinks } from '../../../replica/links/peer-link.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
+import { peerSetup } from '../../node/peer-setup.ts';
 import type { Session } from '../../session/session.ts';
 import type { OwnCommands } from '../calls/own-commands.ts';
 import { type Definitions, NO_USERS } from '../definitions/definitions.ts';
@@ -14,7 +16,6 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { GroupProxy } from '../proxy/group-proxy.ts';
 import { slotRefusal } from '../slot-refusal.ts';
 import { Migration } from './migration.ts';
-import { Target } from './target.ts';
 
 const MAX_MIGRATIONS = 1024;
 /** Connections are kept for tools that move one key after the other: so many, for so many ms. */
@@ -35,15 +36,16 @@ interface MigrationParts {
 export class Migrations implements LocalMigrations {
   readonly #host: GroupsHost;
   readonly #parts: MigrationParts;
-  readonly #targets: Set<Target> = new Set();
+  readonly #running: Set<Migration> = new Set();
   /** By address and login, so that nobody gets the rights of another. */
-  readonly #cached: Map<string, { readonly target: Target; readonly until: number }> = new Map();
+  readonly #cached: Map<string, { readonly target: Connection; readonly until: number }> =
+    new Map();
 
   constructor(host: GroupsHost, parts: MigrationParts) {
     this.#host = host;
     this.#parts = parts;
     host.events.closing.add(() => {
-      for (const target of this.#targets) target.close();
+      for (const { connection } of this.#running) connection?.close();
       for (const { target } of this.#cached.values()) target.close();
     });
     host.events.tick.add(() => {
@@ -59,13 +61,6 @@ export class Migrations implements LocalMigrations {
     return this.#cached.size;
   }
 
-  #open(name: string, { target: address, timeout }: MigrateRequest): Target {
-    const target = this.#cached.get(name)?.target;
-    this.#cached.delete(name);
-    target?.reuse(timeout);
-    return target?.isOpen === true ? target : new Target(this.#host, address, timeout);
-  }
-
   toServer(session: LocalSession, request: MigrateRequest, done: Done): void {
     const { own, shardGroups } = this.#parts;
     const refusal = shardGroups.unavailable ?? this.#refusal(session as Session, request.keys);
@@ -79,27 +74,38 @@ export class Migrations implements LocalMigrations {
       request.login,
       encryptsLinks(this.#host.settings),
     ]);
-    const target = this.#open(name, request);
-    this.#targets.add(target);
-    new Migration({
+    const cached = this.#cached.get(name)?.target;
+    this.#cached.delete(name);
+    const migration: Migration = new Migration({
       request,
-      target,
+      cached,
+      connect: () => this.#connect(request),
       isAsking: this.#host.node.replica?.keyspace.slots !== null,
       run: (words, then) => own.run(words, db, then),
       done: (reply) => {
-        this.#targets.delete(target);
+        const target = migration.connection;
+        this.#running.delete(migration);
         const hasRoom = this.#cached.size < MAX_CACHED && !this.#cached.has(name);
-        if (isError(reply) || !target.isOpen || !hasRoom) target.close();
+        if (isError(reply) || target?.isOpen !== true || !hasRoom) target?.close();
         else this.#cached.set(name, { target, until: this.#host.now() + CACHE_TIME });
         done(reply);
       },
-    }).start();
+    });
+    this.#running.add(migration);
+    migration.start();
+  }
+
+  /** The target is any server, so it never gets this node's password. */
+  #connect({ target, timeout }: MigrateRequest): Connection {
+    const connection = new Connection({ ...peerSetup(this.#host, timeout), login: [] }, target);
+    if (this.#host.isStopping) connection.close();
+    return connection;
   }
 
   #refusal(session: Session, keys: readonly string[]): ErrorReply | null {
     const { definitions, proxy } = this.#parts;
     const keyspace = this.#host.node.replica?.keyspace;
-    if (this.#targets.size >= MAX_MIGRATIONS) return TOO_MANY;
+    if (this.#running.size >= MAX_MIGRATIONS) return TOO_MANY;
     if (keyspace === undefined || keyspace.slots === null || keys.length === 0) return null;
     if (definitions.keepsOut(keyspace, keyspace.slots)) return NO_USERS;
     return slotRefusal(keyspace.slots, session, keys, proxy.isPlain(session));
