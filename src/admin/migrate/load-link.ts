@@ -1,5 +1,5 @@
+import { isTransientInLoad } from '../../client/errors.ts';
 import { GROUP_DIGITS } from '../../commands/cluster/layout.ts';
-import { isTransient } from '../../redis-files/transient.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { AdminError } from '../tools.ts';
 import {
@@ -77,7 +77,7 @@ export class LoadLink {
       try {
         const connection = this.#connection ?? (await this.#connect());
         const reply = (await this.#steps[0]?.reply) ?? null;
-        if (!isError(reply) || !(isTransient(reply) || reply.text.startsWith('OOM'))) {
+        if (!isError(reply) || !(isTransientInLoad(reply) || reply.text.startsWith('OOM'))) {
           this.#steps.shift();
           return connection.believe(reply);
         }

@@ -1,5 +1,6 @@
 import { AssertionError } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { isTransientInLoad } from '../../../client/errors.ts';
 import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
 import { loadState } from '../../../commands/load/state.ts';
 import { parseSlotConfig } from '../../../config/formats.ts';
@@ -9,7 +10,6 @@ import { Import } from '../../../redis-files/import.ts';
 import { type InputFile, openInput } from '../../../redis-files/input.ts';
 import { routingOf } from '../../../redis-files/pieces.ts';
 import { FileProblem } from '../../../redis-files/problem.ts';
-import { isTransient } from '../../../redis-files/transient.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { Args } from '../../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -181,7 +181,7 @@ export class FoundingLoad {
       const reply = yield words;
       if (!isError(reply)) return reply;
       if (reply.text.startsWith('NOLOAD')) throw new Superseded();
-      if (!isTransient(reply)) throw new FileProblem(reply.text);
+      if (!isTransientInLoad(reply)) throw new FileProblem(reply.text);
       yield RETRY_MS;
     }
   }
