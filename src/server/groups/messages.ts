@@ -1,4 +1,5 @@
-import { Ajv, type Schema, type ValidateFunction } from 'ajv';
+import type { Schema } from 'ajv';
+import { lazyValidator } from '../../base/json-schema.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Piece } from '../../slots/hand-over.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
@@ -105,9 +106,9 @@ function reader<T>(
   schema: Schema,
   rangesOf: (value: T) => readonly (readonly SlotRange[])[],
 ): (text: string) => T | ErrorReply {
-  let validate: ValidateFunction<T> | undefined;
+  const validator = lazyValidator<T>(schema);
   return (text) => {
-    validate ??= new Ajv({ meta: false, validateSchema: false }).compile<T>(schema);
+    const validate = validator();
     let value: unknown;
     try {
       value = JSON.parse(text);

@@ -1,6 +1,6 @@
-import { Ajv } from 'ajv';
 import { unreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/ids.ts';
+import { lazyValidator } from '../../base/json-schema.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
@@ -36,11 +36,7 @@ const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own')
 
 type ReceivedHello = PeerHello & { readonly nonce: string };
 
-const validate = new Ajv({
-  allErrors: false,
-  meta: false,
-  validateSchema: false,
-}).compile<ReceivedHello>({
+const validator = lazyValidator<ReceivedHello>({
   type: 'object',
   // A later release may add fields.
   additionalProperties: true,
@@ -70,6 +66,7 @@ function readHello(text: string): ReceivedHello | ErrorReply {
   } catch {
     return new ErrorReply('ERR hello is not JSON');
   }
+  const validate = validator();
   if (validate(value)) return value;
   const problem = validate.errors?.[0];
   return new ErrorReply(`ERR hello${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);

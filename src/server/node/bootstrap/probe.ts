@@ -1,5 +1,5 @@
-import { Ajv, type ValidateFunction } from 'ajv';
 import { addressText } from '../../../base/address.ts';
+import { lazyValidator } from '../../../base/json-schema.ts';
 import { type ConnectionSetup, request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
@@ -83,14 +83,14 @@ const REPORT = {
 };
 
 /** Compiled on first use: only empty nodes need it. */
-let validate: ValidateFunction<Report> | undefined;
+const validator = lazyValidator<Report>(REPORT);
 
 function readReport(reply: Reply): Report | string {
   if (isError(reply)) {
     const isLogin = /^(NOAUTH|WRONGPASS|NOPERM)/.test(reply.text);
     return isLogin ? `${reply.text} Set the same raft.cluster-password on all nodes` : reply.text;
   }
-  validate ??= new Ajv({ meta: false, validateSchema: false }).compile<Report>(REPORT);
+  const validate = validator();
   try {
     const value: unknown = JSON.parse(String(reply));
     return validate(value) ? value : 'unexpected reply';
