@@ -26,7 +26,7 @@ or **at launch**.
 
 const TOPICS = `## Using a redis.conf
 
-The stock and rewritten files of Redis 5 to 8 and Valkey start balsa. Add \`raft.peers\`, or \`raft.init yes\` for a single node.
+The stock and rewritten files of Redis 5 to 8 and Valkey start balsa. Add \`raft.peers\`, or \`--standalone\` for a single node.
 One start reports every bad line. Directives that balsa does not implement are [refused](#refused),
 [accepted with a warning](#accepted-with-a-warning) or [without effect](#without-effect).
 

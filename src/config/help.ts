@@ -13,7 +13,7 @@ FILE is a configuration file in redis.conf format; - reads one from standard inp
 Options override it. RedisRaft's module arguments after --loadmodule are accepted too.
 
 Examples:
-  balsa-server --raft.init yes
+  balsa-server /etc/redis/redis.conf --standalone
   balsa-server /etc/balsa.conf --port 7000
   balsa-server /etc/balsa.conf --raft.peers 10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379
 

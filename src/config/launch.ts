@@ -93,17 +93,18 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   return { kind: 'run', config, notices, warnings };
 }
 
-/** Launch lines without `raft.peers` are those of RedisRaft, whose followers redirect. */
+/** Launch lines without `raft.peers` or `standalone` are those of RedisRaft, whose followers redirect. */
 function implyProxy(config: Config): void {
-  if (config.settings.raftPeers === '' || config.isChosen('raft.follower-proxy')) return;
+  const { raftPeers, standalone } = config.settings;
+  if ((raftPeers === '' && !standalone) || config.isChosen('raft.follower-proxy')) return;
   config.supply('raft.follower-proxy', 'yes');
 }
 
-/** A server with `replicaof` is a cluster of its own, unless it is told to form or join another. */
+/** With `standalone` or `replicaof` a server is its own cluster, unless it is to form or join another. */
 function implyInit(config: Config): void {
-  const { raftPeers, raftWitness } = config.settings;
+  const { raftPeers, raftWitness, standalone } = config.settings;
   if (raftPeers !== '' || raftWitness || config.isChosen('raft.init')) return;
-  if (config.get(['replicaof'])[0]?.[1] !== '') config.supply('raft.init', 'yes');
+  if (standalone || config.get(['replicaof'])[0]?.[1] !== '') config.supply('raft.init', 'yes');
 }
 
 /** Nodes with one launch line and no plaintext port can reach each other only with TLS. */
@@ -136,6 +137,8 @@ function apply(launching: Launching, directive: Directive): readonly string[] {
       return [];
     case 'sentinel':
       return [SENTINEL_LINE];
+    case 'standalone':
+      return applyParameter(launching.config, name, words.length === 0 ? ['yes'] : words);
     case 'save':
       return applySave(launching.config, words);
     default:

@@ -13,6 +13,13 @@ export type ServerSetting = Exclude<
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */
 export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Settings[K]> } = {
+  standalone: {
+    name: 'standalone',
+    type: 'bool',
+    default: false,
+    change: 'launch',
+    text: 'Be one ordinary Redis server; `--standalone` needs no value. Sets the defaults of `raft.standalone-port` to the main port, of `raft.follower-proxy` to yes and, without `raft.peers`, of `raft.init` to yes. See [operating.md](operating.md#a-lone-server).',
+  },
   port: {
     name: 'port',
     type: 'int',

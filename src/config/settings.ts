@@ -131,6 +131,7 @@ export interface Settings
   readonly raftSnapshotDisableLoad: boolean;
   readonly raftMigrationDebug: 'none' | 'fail-connect' | 'fail-import' | 'fail-unlock';
 
+  readonly standalone: boolean;
   readonly port: number;
   readonly tlsPort: number;
   /** These two and `raftTlsEnabled` mean the same, see {@link encryptsLinks}. */

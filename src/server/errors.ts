@@ -2,7 +2,8 @@ import { EncodedReply, ErrorReply } from '../resp/reply.ts';
 
 /** Why a node cannot serve a command now. */
 export const NO_CLUSTER: ErrorReply = new ErrorReply(
-  'NOCLUSTER No Raft Cluster: RAFT.CLUSTER INIT begins one, RAFT.CLUSTER JOIN host:port joins one',
+  'NOCLUSTER No Raft Cluster: RAFT.CLUSTER INIT begins one, RAFT.CLUSTER JOIN host:port joins one. ' +
+    'For a single server, restart with --standalone',
 );
 export const JOINING: ErrorReply = new ErrorReply('NOCLUSTER No Raft Cluster (joining now)');
 export const ALREADY_MEMBER: ErrorReply = new ErrorReply('ERR Already cluster member');

@@ -427,3 +427,14 @@ t.test('--help and -h list the parameters, but not the hidden ones', (t) => {
   }
   return t.end();
 });
+
+t.test('standalone, as a flag or a line, implies a cluster of one that proxies', (t) => {
+  const implied = { standalone: true, raftInit: true, raftFollowerProxy: true };
+  t.has(start('--standalone --port 7000').settings, implied);
+  for (const line of ['standalone', 'standalone yes'])
+    t.has(start('r.conf', { 'r.conf': line }).settings, implied, line);
+  t.has(start('r.conf --standalone no', { 'r.conf': 'standalone' }).settings, { raftInit: false });
+  for (const other of ['--raft.peers a:1,b:1', '--raft.init no', '--raft.witness yes'])
+    t.has(start(`--standalone ${other}`).settings, { raftInit: false }, other);
+  t.end();
+});

@@ -3,6 +3,7 @@ import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { entryBytesFor } from '../../../commands/budget.ts';
 import type { ProbeRequest } from '../../../commands/local.ts';
+import type { Settings } from '../../../config/settings.ts';
 import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { newSecret } from '../../../replica/links/handshake.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -11,7 +12,7 @@ import { type Members, type MembersHost, NODES_ONLY, WITNESS_IS_OPEN } from '../
 import { peerSetup } from '../peer-setup.ts';
 import { type Decision, decide } from './decision.ts';
 import { foundingRecords } from './founding.ts';
-import { FoundingGuard } from './founding-guard.ts';
+import { FoundingGuard, foundsByItself } from './founding-guard.ts';
 import { searchMembers } from './peer-search.ts';
 import { type EmptyReport, type Invitation, probe } from './probe.ts';
 import { importerAmong } from './redis-data.ts';
@@ -61,7 +62,10 @@ export class Bootstrap {
   start(): void {
     const { node, settings, logger } = this.#server;
     this.guard.start();
-    if (!settings.raftInit || node.state !== 'uninitialized') return;
+    if (node.state !== 'uninitialized') return;
+    if (!foundsByItself(settings))
+      logger.warning(`This node is in no cluster, and ${remedy(settings)}`);
+    if (!settings.raftInit) return;
     if (settings.raftPeers === '') node.isAboutToInit = true;
     else logger.warning('raft.init is ignored, because raft.peers is set. Remove raft.init');
   }
@@ -94,17 +98,18 @@ export class Bootstrap {
   }
 
   #init(): void {
-    const { node, logger, held } = this.#server;
+    const { node, logger, held, settings } = this.#server;
+    const setting = settings.standalone ? 'standalone' : 'raft.init';
     node.isAboutToInit = false;
     const { objection } = this.guard;
     if (objection !== null) {
       logger.warning(
-        `raft.init creates no cluster: ${objection}. Send RAFT.CLUSTER JOIN with the address of a ` +
+        `${setting} creates no cluster: ${objection}. Send RAFT.CLUSTER JOIN with the address of a ` +
           'member, or RAFT.CLUSTER INIT if you do want a new cluster',
       );
     } else {
       this.#members.init(null, (reply) => {
-        if (isError(reply)) logger.warning(`raft.init failed: ${reply.text}`);
+        if (isError(reply)) logger.warning(`${setting} failed: ${reply.text}`);
         else logger.notice('Created a new cluster with this node as its leader');
       });
     }
@@ -236,4 +241,15 @@ export class Bootstrap {
     this.#logged = { why, at };
     this.#server.logger.warning(`Waiting to form or join a cluster: ${why}`);
   }
+}
+
+/** What an empty node that creates no cluster by itself is waiting for. */
+function remedy({ raftWitness, clusterEnabled, standalone }: Settings): string {
+  const join = 'RAFT.CLUSTER JOIN with the address of a member';
+  if (raftWitness || standalone) return `waits for ${join}`;
+  if (clusterEnabled) return `waits for balsa-admin cluster, redis-cli --cluster or ${join}`;
+  return (
+    'answers NOCLUSTER. For a single server, restart it with --standalone. For a cluster, set ' +
+    `raft.peers, or send RAFT.CLUSTER INIT or ${join}`
+  );
 }
