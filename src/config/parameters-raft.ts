@@ -34,6 +34,16 @@ export const RAFT_PARAMETERS: {
     change: 'launch',
     text: 'Create a cluster of this one node if it belongs to none. For a single node only: use `raft.peers` for more.',
   },
+  raftFoundingDelay: {
+    name: 'raft.founding-delay',
+    type: 'int',
+    default: 1000,
+    min: 0,
+    max: 60000,
+    unit: 'ms',
+    change: 'launch',
+    text: 'How long an empty node listens before it creates a cluster by itself. If it is a member that has lost its files, the others call it in that time, and it creates none.',
+  },
   raftWitness: {
     name: 'raft.witness',
     type: 'bool',

@@ -73,6 +73,7 @@ export interface Settings
   /** Empty until the server fills it in. {@link parseAddress} splits it. */
   readonly raftAddr: string;
   readonly raftInit: boolean;
+  readonly raftFoundingDelay: number;
   readonly raftWitness: boolean;
   /** Addresses separated by commas; see {@link parsePeers}. */
   readonly raftPeers: string;

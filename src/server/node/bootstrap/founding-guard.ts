@@ -7,8 +7,6 @@ import { nodeName } from '../../../slots/state.ts';
 import type { Alarm } from '../../../status/types.ts';
 import type { Shared } from '../shared.ts';
 
-/** Milliseconds in which members that miss a node at this address have dialled it. */
-const LISTEN_MS = 1000;
 /** Milliseconds for which such a call counts, and between two warnings about calls. */
 const CALL_MEMORY = 5000;
 const WARNING_INTERVAL = 60_000;
@@ -109,7 +107,7 @@ export class FoundingGuard {
   }
 
   get hasListened(): boolean {
-    return this.#server.now() >= this.#listensSince + LISTEN_MS;
+    return this.#server.now() >= this.#listensSince + this.#server.settings.raftFoundingDelay;
   }
 
   /** Why this node must not found a cluster; null: nothing is known against it. */
