@@ -2,10 +2,8 @@ import { rmSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
-import { encryptsLinks } from './replica/links/peer-link.ts';
-import { type LifeOrders, ProofOfLife } from './replica/proof-of-life.ts';
+import type { LifeOrders } from './replica/proof-of-life.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
-import { holdFolder } from './world/folder-lock.ts';
 import type { HttpOrder } from './world/http/bridge.ts';
 import { LogOutput } from './world/log-output.ts';
 import {
@@ -14,9 +12,6 @@ import {
   SEMI_SPACE_MEGABYTES,
   uncollectedMegabytes,
 } from './world/memory-limits.ts';
-import { RealNetwork } from './world/network/real-network.ts';
-import { RealRandom } from './world/real.ts';
-import { RealClock, RealTimers } from './world/real-clock.ts';
 import { isDaemon, startDaemon } from './world/service/daemon.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
@@ -42,9 +37,9 @@ class MainThread {
   #logger = loggerTo('', null);
   #pidFile = '';
   readonly #pulse = new Pulse();
-  #proofOfLife: ProofOfLife | null = null;
-  // What it has to say about certificates, the server's own says too.
-  readonly #network = new RealNetwork(() => {});
+  #keepalive: Promise<(orders: LifeOrders) => void> | null = null;
+  /** It loads LevelDB, and does so while the server's thread starts. */
+  readonly #folderLock = import('./world/folder-lock.ts');
   /** Signals that the server has not acknowledged yet. */
   #unheard = 0;
   #isSignalled = false;
@@ -81,7 +76,7 @@ class MainThread {
       const changes = this.#restart;
       this.#restart = null;
       if (changes !== null && code === 0 && !this.#isSignalled) {
-        if (this.#orders !== null) this.#proofOfLife?.follow({ ...this.#orders, others: [] });
+        if (this.#orders !== null) this.#vouch({ ...this.#orders, others: [] });
         this.#server = this.#spawn({ ...start, changes });
         return;
       }
@@ -137,7 +132,8 @@ class MainThread {
       this.#server.postMessage(message);
       if (problem === null) this.#held = folder;
     };
-    (folder === this.#held ? Promise.resolve() : holdFolder(folder)).then(
+    const hold = async (): Promise<void> => (await this.#folderLock).holdFolder(folder);
+    (folder === this.#held ? Promise.resolve() : hold()).then(
       () => tell(null),
       (error: Error & { readonly code?: string }) =>
         tell({ code: error.code ?? '', text: error.message }),
@@ -153,22 +149,12 @@ class MainThread {
   }
 
   #vouch(orders: LifeOrders): void {
-    try {
-      if (encryptsLinks(orders)) this.#network.useTls(orders.tls, () => {});
-    } catch {
-      // The server has found these certificates sound a moment ago, and will complain itself.
-    }
-    this.#proofOfLife ??= new ProofOfLife({
-      world: {
-        clock: new RealClock(),
-        random: new RealRandom(),
-        timers: new RealTimers(),
-        network: this.#network,
-      },
-      standsStillFor: () => this.#pulse.standsStillFor(),
-    });
+    if (this.#keepalive === null && orders.others.length === 0) return;
+    this.#keepalive ??= import('./keepalive.ts').then(({ keepalive }) =>
+      keepalive(() => this.#pulse.standsStillFor()),
+    );
     this.#orders = orders;
-    this.#proofOfLife.follow(orders);
+    void this.#keepalive.then((follow) => follow(orders));
   }
 
   #signalled(signal: NodeJS.Signals): void {

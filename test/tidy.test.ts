@@ -60,7 +60,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   ],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
-  'main.ts': ['base', 'world', 'replica', 'threads.ts'],
+  'keepalive.ts': ['world', 'replica'],
+  'main.ts': ['base', 'world', 'replica', 'threads.ts', 'keepalive.ts'],
 };
 
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
@@ -101,6 +102,7 @@ const ENTRY_POINTS: readonly string[] = [
   'src/admin/describe-entry.ts',
   'src/commands/docs.ts',
   'src/config/docs.ts',
+  'src/keepalive.ts',
   'src/world/http/bridge.ts',
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',

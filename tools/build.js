@@ -52,7 +52,7 @@ function compileSources() {
 async function bundle() {
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
-    run(process.execPath, 'tools/bundle.js', 'main', 'admin/main'),
+    run(process.execPath, 'tools/bundle.js', 'main', 'keepalive', 'admin/main'),
   ]);
 }
 

@@ -11,9 +11,12 @@ const compiledSources = {
   name: 'compiled-sources',
   // Imports name exact files. The default resolver lists a directory for each of them.
   resolveId: (id, importer) => path.resolve(path.dirname(importer ?? '.'), id),
-  // What is loaded on demand stays out of the bundle, and comes from dist/src.
-  resolveDynamicImport: (id, importer) =>
-    id.startsWith('.') ? { id: path.resolve(path.dirname(importer), id), external: true } : false,
+  // What is loaded on demand stays out of the bundle. It comes from dist/src, or has its own bundle.
+  resolveDynamicImport(id, importer) {
+    if (typeof id !== 'string' || !id.startsWith('.')) return false;
+    const folder = id === './keepalive.js' ? 'dist/bundle' : path.dirname(importer);
+    return { id: path.resolve(folder, id), external: true };
+  },
   load: (file) => ({
     code: toAscii(readFileSync(file, 'utf8')),
     map: readFileSync(`${file}.map`, 'utf8'),
@@ -36,7 +39,8 @@ for (const program of process.argv.slice(2)) {
   });
   await bundle.write({
     file: `dist/bundle/${program}.js`,
-    paths: (id) => (path.isAbsolute(id) ? path.relative(`dist/bundle/${program}/..`, id) : id),
+    paths: (id) =>
+      path.isAbsolute(id) ? `./${path.relative(`dist/bundle/${program}/..`, id)}` : id,
     sourcemap: true,
     // The global is a getter, which would run with every use.
     intro: 'const { Buffer } = globalThis;',
