@@ -12,13 +12,15 @@ import {
   SEMI_SPACE_MEGABYTES,
   uncollectedMegabytes,
 } from './world/memory-limits.ts';
-import { isDaemon, startDaemon } from './world/service/daemon.ts';
+import { isDaemon, isOwned, reportToParent, startDaemon } from './world/service/daemon.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
 
 /** Milliseconds a thread may take to end. */
 const END_PATIENCE = 1000;
+/** Milliseconds that a busy server may outlive the program that has started it. */
+const ORPHAN_TIMEOUT = 1000;
 
 type Message = FromServer | ServiceMessage | HttpOrder;
 
@@ -50,6 +52,7 @@ class MainThread {
       input,
       changes: new Map(),
       isDaemon: isDaemon(),
+      isOwned: isOwned(),
       memory,
       pulse: this.#pulse.count,
     };
@@ -62,6 +65,21 @@ class MainThread {
     // Closing the terminal must not end the server, and a signal must not open a debugger.
     process.on('SIGHUP', () => {});
     process.on('SIGUSR1', () => {});
+    if (start.isOwned) this.#followOwner();
+  }
+
+  /** The only order that an owner sends is to stop. The channel closes when the owner ends. */
+  #followOwner(): void {
+    const stop = (): void => {
+      this.#isSignalled = true;
+      this.#server.postMessage({ kind: 'stop' } satisfies ToServer);
+    };
+    const orphaned = (): void => {
+      stop();
+      setTimeout(() => endSurely(0), ORPHAN_TIMEOUT);
+    };
+    process.on('message', stop).on('disconnect', orphaned);
+    if (!process.connected) orphaned();
   }
 
   #spawn(start: ServerStart & ServiceStart): Worker {
@@ -100,6 +118,9 @@ class MainThread {
         return;
       case 'log':
         this.#service?.log(message.level, message.text);
+        return;
+      case 'report':
+        reportToParent(message.report);
         return;
       case 'begun':
         this.#logger = loggerTo(message.logFile, this.#service);

@@ -19,6 +19,7 @@ import { redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { Server } from './server/server.ts';
+import { reportToOwner } from './server/status/owner-reports.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import { readLuaProgram } from './world/lua-scripts.ts';
@@ -45,7 +46,7 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
       return;
     case 'fatal':
       writeText(STANDARD_ERROR, `${asked.lines.join('\n')}\n`);
-      process.exit(1);
+      failStart('BAD_CONFIG');
   }
   for (const [name, text] of start.changes) asked.config.assign(name, text);
   const { settings } = asked.config;
@@ -112,6 +113,7 @@ async function serve(
     );
     process.exit(1);
   }
+  if (start.isOwned) reportToOwner(server, (report) => tell({ kind: 'report', report }));
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
   server.start((error) => {
@@ -150,6 +152,12 @@ async function openHttpPort(server: Server): Promise<void> {
 function exitOn(error: Error | null, logger: Logger): void {
   if (error === null) return;
   logger.warning(`Cannot start: ${error.message}`);
+  failStart((error as NodeJS.ErrnoException).code);
+}
+
+/** `code` is for a program that has called `start()`. */
+function failStart(code: string | undefined): never {
+  if (code !== undefined) tell({ kind: 'report', report: { kind: 'failed', code } });
   process.exit(1);
 }
 
@@ -239,7 +247,7 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
   const problem = await holdFolder(path.join(path.dirname(log), `.${path.basename(log)}.lock`));
   if (problem?.code === 'LOCKED') {
     logger.warning(`Cannot start: another server is running on ${log}`);
-    process.exit(1);
+    failStart(problem.code);
   }
   // Where nothing can be written, there is nothing to protect.
   if (problem !== null)
@@ -250,7 +258,7 @@ function holdFolder(folder: string): Promise<HoldProblem | null> {
   return new Promise((resolve) => {
     const listen = (message: ToServer): void => {
       // Nothing has begun yet that needs an orderly end.
-      if (message.kind === 'signal') process.exit(0);
+      if (message.kind !== 'held') process.exit(0);
       parentPort?.off('message', listen);
       resolve(message.problem);
     };
@@ -262,6 +270,7 @@ function holdFolder(folder: string): Promise<HoldProblem | null> {
 /** Handles signals and uncaught exceptions. */
 function watch(server: Server, logger: Logger): void {
   parentPort?.on('message', (message: ToServer) => {
+    if (message.kind === 'stop') server.shutdown('now');
     if (message.kind !== 'signal') return;
     const { signal } = message;
     tell({ kind: 'heard' });

@@ -6,6 +6,8 @@ import type { LifeOrders } from './replica/proof-of-life.ts';
  */
 export type ToServer =
   | { readonly kind: 'signal'; readonly signal: NodeJS.Signals }
+  /** The program that has started this process with `start()` asks it to stop, or has ended. */
+  | { readonly kind: 'stop' }
   /** This process now holds the requested folder; or `problem` says why not. */
   | { readonly kind: 'held'; readonly problem: HoldProblem | null };
 

@@ -1,13 +1,7 @@
 import { fork } from 'node:child_process';
 import { STANDARD_ERROR, writeText } from '../log-output.ts';
 import type { LaunchInput } from './launch-input.ts';
-
-/** Marks the background process in its environment. */
-const MARK = 'BALSA_DAEMON';
-
-type DaemonReport =
-  | { readonly kind: 'ready' }
-  | { readonly kind: 'warning'; readonly text: string };
+import { type DaemonReport, MARK, OWNED } from './owner.ts';
 
 /**
  * Runs this program again in its own session, and shows its warnings until it is ready. Then exits with 0,
@@ -29,7 +23,7 @@ export function startDaemon(input: LaunchInput, exit: (code: number) => void): v
   daemon.on('close', (code, signal) => failed(`it exited with ${code ?? signal}`));
   daemon.on('message', (report: DaemonReport) => {
     if (report.kind === 'ready') exit(0);
-    else writeText(STANDARD_ERROR, `${report.text}\n`);
+    else if (report.kind === 'warning') writeText(STANDARD_ERROR, `${report.text}\n`);
   });
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.removeAllListeners(signal).on(signal, () => daemon.kill(signal));
@@ -37,9 +31,14 @@ export function startDaemon(input: LaunchInput, exit: (code: number) => void): v
   daemon.send(input);
 }
 
-/** Whether {@link startDaemon} made this process. Its first message is the {@link LaunchInput}. */
+/** Whether {@link startDaemon} or an owner made this process. Its first message is the `LaunchInput`. */
 export function isDaemon(): boolean {
   return process.env[MARK] !== undefined && process.send !== undefined;
+}
+
+/** Whether a program has made this process with `start()`. */
+export function isOwned(): boolean {
+  return isDaemon() && process.env[MARK] === OWNED;
 }
 
 /** Does nothing unless this is a daemon whose parent still waits. */

@@ -1,6 +1,7 @@
 import type { LogLevel } from '../../base/logger.ts';
 import { reportToParent } from './daemon.ts';
 import type { LaunchInput } from './launch-input.ts';
+import type { OwnerReport } from './owner.ts';
 import { Syslog, type SyslogOptions } from './syslog.ts';
 import { notifySystemd } from './systemd.ts';
 
@@ -8,6 +9,8 @@ export interface ServiceStart {
   readonly input: LaunchInput;
   /** This is already the background process. */
   readonly isDaemon: boolean;
+  /** A program has started this process with `start()`. */
+  readonly isOwned: boolean;
 }
 
 interface ServiceOptions {
@@ -19,6 +22,7 @@ interface ServiceOptions {
 export type ServiceMessage =
   | { readonly kind: 'daemonize'; readonly input: LaunchInput }
   | { readonly kind: 'service'; readonly options: ServiceOptions }
+  | { readonly kind: 'report'; readonly report: OwnerReport }
   | { readonly kind: 'log'; readonly level: LogLevel; readonly text: string };
 
 /** Reports to whatever watches this process: syslog, systemd, or the parent of a daemon. */
