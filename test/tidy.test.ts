@@ -58,6 +58,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     'redis-files',
     'status',
   ],
+  library: ['base', 'world', 'config'],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
   'keepalive.ts': ['world', 'replica'],
@@ -72,7 +73,15 @@ const SERVER_LAYERS: readonly string[] = [
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */
-const MAINS: readonly string[] = ['src/main.ts', 'src/server-thread.ts', 'src/admin/main.ts'];
+const MAINS: readonly string[] = [
+  'src/main.ts',
+  'src/server-thread.ts',
+  'src/admin/main.ts',
+  'src/library/balancer.ts',
+];
+
+/** Rooms that use Node.js directly. */
+const UNSIMULATED: readonly string[] = ['raftlog', 'world', 'library'];
 
 /** A tool does one thing after another, and may wait for it; and it formats dates for people. */
 const ADMIN_MAY: readonly string[] = ['Promise', 'await', 'Date'];
@@ -103,6 +112,8 @@ const ENTRY_POINTS: readonly string[] = [
   'src/commands/docs.ts',
   'src/config/docs.ts',
   'src/keepalive.ts',
+  'src/library/declarations.ts',
+  'src/library/start.ts',
   'src/world/http/bridge.ts',
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',
@@ -191,7 +202,7 @@ rule('neither rooms nor files import each other in a circle', () => {
 
 rule('node modules are imported by the log, the world and main only', () =>
   productive
-    .filter((file) => !['raftlog', 'world'].includes(roomOf(file.path)))
+    .filter((file) => !UNSIMULATED.includes(roomOf(file.path)))
     .filter((file) => !MAINS.includes(file.path))
     .flatMap((file) =>
       file.imports
@@ -215,7 +226,7 @@ rule('pure rooms, the log and the world need no package, but for snapshots and t
 
 rule('clock, chance, timers, promises, console and process are left to the world and main', () =>
   productive
-    .filter((file) => !['raftlog', 'world'].includes(roomOf(file.path)))
+    .filter((file) => !UNSIMULATED.includes(roomOf(file.path)))
     .filter((file) => !MAINS.includes(file.path))
     .flatMap((file) =>
       file.uses

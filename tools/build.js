@@ -50,9 +50,10 @@ function compileSources() {
 }
 
 async function bundle() {
+  const small = ['main', 'keepalive', 'library/start', 'library/balancer'];
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
-    run(process.execPath, 'tools/bundle.js', 'main', 'keepalive', 'admin/main'),
+    run(process.execPath, 'tools/bundle.js', ...small, 'admin/main'),
   ]);
 }
 

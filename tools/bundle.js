@@ -3,9 +3,17 @@
  * That loads in half the time of 500 modules, and V8 can treat its constants, classes and functions
  * as fixed.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rollup } from 'rollup';
+
+/** The files of an entry point, if it is not one module of its own name. */
+const OUTPUTS = {
+  'library/start': [
+    { name: 'library/start.js' },
+    { name: 'library/start.cjs', format: 'cjs', plugins: [urlOfCommonJs()] },
+  ],
+};
 
 const compiledSources = {
   name: 'compiled-sources',
@@ -29,20 +37,41 @@ function toAscii(code) {
   return code.replace(/[\u0080-\uffff]/g, escaped);
 }
 
+/** Rollup's own replacement takes a test with a simulated DOM for a browser. */
+function urlOfCommonJs() {
+  return {
+    name: 'url-of-commonjs',
+    resolveImportMeta: () => "require('node:url').pathToFileURL(__filename).href",
+  };
+}
+
+async function writeDeclarations() {
+  const { declarations } = await import('../dist/src/library/declarations.js');
+  const read = (name) => readFileSync(`dist/src/library/${name}.d.ts`, 'utf8');
+  const text = declarations(read('api'), read('start'));
+  for (const type of ['ts', 'cts']) writeFileSync(`dist/bundle/library/start.d.${type}`, text);
+}
+
 for (const program of process.argv.slice(2)) {
   const bundle = await rollup({
     input: `./dist/src/${program}.js`,
     external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
     treeshake: false,
     cache: false,
+    // The compiler's helpers look at a module's `this`.
+    context: 'globalThis',
     plugins: [compiledSources],
   });
-  await bundle.write({
-    file: `dist/bundle/${program}.js`,
-    paths: (id) =>
-      path.isAbsolute(id) ? `./${path.relative(`dist/bundle/${program}/..`, id)}` : id,
-    sourcemap: true,
-    // The global is a getter, which would run with every use.
-    intro: 'const { Buffer } = globalThis;',
-  });
+  for (const { name, ...options } of OUTPUTS[program] ?? [{ name: `${program}.js` }]) {
+    const file = `dist/bundle/${name}`;
+    await bundle.write({
+      file,
+      paths: (id) => (path.isAbsolute(id) ? `./${path.relative(path.dirname(file), id)}` : id),
+      sourcemap: true,
+      // The global is a getter, which would run with every use.
+      intro: 'const { Buffer } = globalThis;',
+      ...options,
+    });
+  }
+  if (program === 'library/start') await writeDeclarations();
 }

@@ -4,16 +4,11 @@ import net from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
+import { MALLOC_SETTINGS } from '../../src/world/service/malloc.ts';
 import { RespClient } from './resp-client.ts';
 
 /** Relative to dist/examples/support. */
 const SERVER = fileURLToPath(new URL('../../../bin/balsa-server', import.meta.url));
-/** What that file sets when a shell runs it. */
-const MALLOC_SETTINGS = {
-  MALLOC_MMAP_THRESHOLD_: '131072',
-  MALLOC_TRIM_THRESHOLD_: '8388608',
-  MALLOC_ARENA_MAX: '2',
-};
 const HOST = '127.0.0.1';
 
 /** How a process ended: one of the two is null. */

@@ -104,6 +104,23 @@ t.test('balsa/raftlog imports with types, also by its path in dist', async (t) =
   t.equal(await node('use.js'), 'function true\n');
 });
 
+t.test('start() imports with types, and runs where it cannot write to the package', async (t) => {
+  const program = `import { start } from 'balsa';
+    // @ts-expect-error
+    export const wrong = () => start({ 'maxmemory-policy': 'none' });
+    async function use(): Promise<void> {
+      await using server = await start({ 'maxmemory-policy': 'allkeys-lru' });
+      console.log(server.url);
+    }
+    void use();`;
+  for (const file of ['start.mts', 'start.cts']) writeFileSync(path.join(app, file), program);
+  const compiler = path.join(ROOT, 'tools/node_modules/.bin/tsc');
+  const options = ['--strict', '--module', 'nodenext', '--target', 'es2022'];
+  await run(app, compiler, ...options, 'start.mts', 'start.cts');
+  for (const file of ['start.mjs', 'start.cjs'])
+    t.match(await node(file), /^redis:\/\/127.0.0.1:\d+\n$/, file);
+});
+
 t.test('the package has every file that its pages link to', async (t) => {
   const broken = readdirSync(installed, { recursive: true, encoding: 'utf8' })
     .filter((page) => page.endsWith('.md') && !page.startsWith('node_modules'))

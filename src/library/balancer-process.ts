@@ -1,0 +1,59 @@
+import { Child } from './child.ts';
+import { Failure } from './failure.ts';
+
+export interface BalancerOrder {
+  /** The ports to forward new connections to, the preferred one first. */
+  readonly targets: readonly number[];
+}
+
+export type BalancerReport =
+  | { readonly kind: 'listening' }
+  /** An order is in force. */
+  | { readonly kind: 'routing' }
+  | { readonly kind: 'failed'; readonly code: string; readonly text: string };
+
+/** The host's side of `balancer.ts`. */
+export class BalancerProcess {
+  failure: Failure | null = null;
+  readonly #child: Child;
+  readonly port: number;
+  #isListening = false;
+  #unconfirmed = 0;
+  #targets = '';
+
+  /** `changed` is called when `failure` or `isCurrent` may have changed. */
+  constructor(port: number, changed: () => void) {
+    this.port = port;
+    const env = { NODE_EXTRA_CA_CERTS: undefined };
+    this.#child = new Child('library/balancer', ['ignore', 'ignore', 'ignore', 'ipc'], env, [
+      `${port}`,
+    ]);
+    this.#child.process.on('message', (report: BalancerReport) => {
+      if (report.kind === 'listening') this.#isListening = true;
+      else if (report.kind === 'routing') this.#unconfirmed--;
+      else this.failure = new Failure(report.code, `Cannot start: ${report.text}`);
+      changed();
+    });
+    void this.#child.closed.then(({ code, signal }) => {
+      const why = this.#child.error?.message ?? `it exited with ${code ?? signal}`;
+      this.failure ??= new Failure('EXITED', `The load balancer ended: ${why}`);
+      changed();
+    });
+  }
+
+  /** New connections go where {@link route} last said. */
+  get isCurrent(): boolean {
+    return this.#isListening && this.#unconfirmed === 0;
+  }
+
+  route(targets: readonly number[]): void {
+    if (targets.join() === this.#targets) return;
+    this.#targets = targets.join();
+    this.#unconfirmed++;
+    this.#child.send({ targets } satisfies BalancerOrder);
+  }
+
+  async stop(): Promise<void> {
+    await this.#child.kill();
+  }
+}
