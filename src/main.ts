@@ -56,9 +56,12 @@ class MainThread {
       memory,
       pulse: this.#pulse.count,
     };
-    // For heaps made from now on; `resourceLimits` has no word for it.
-    setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
-    setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
+    // For heaps made from now on; `resourceLimits` has no word for it. But with any flag changed, a thread
+    // compiles all of Node's own modules again, and `start()` cannot spare that time.
+    if (!start.isOwned) {
+      setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
+      setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
+    }
     this.#server = this.#spawn(start);
     process.on('SIGTERM', (signal) => this.#signalled(signal));
     process.on('SIGINT', (signal) => this.#signalled(signal));
@@ -86,7 +89,10 @@ class MainThread {
     const server = new Worker(new URL('./server-thread.js', import.meta.url), {
       workerData: start,
       // Node's own heap options take precedence.
-      resourceLimits: { maxOldGenerationSizeMb: heapMegabytes(start.memory) },
+      resourceLimits: {
+        maxOldGenerationSizeMb: heapMegabytes(start.memory),
+        maxYoungGenerationSizeMb: 3 * SEMI_SPACE_MEGABYTES,
+      },
     });
     server.on('message', (message: Message) => this.#receive(message));
     server.on('error', (error) => this.#logger.warning(lastWords(error)));

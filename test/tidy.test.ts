@@ -61,6 +61,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   library: ['base', 'world', 'config'],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
+  'server-loader.ts': ['world'],
   'keepalive.ts': ['world', 'replica'],
   'main.ts': ['base', 'world', 'replica', 'threads.ts', 'keepalive.ts'],
 };
@@ -75,6 +76,7 @@ const SERVER_LAYERS: readonly string[] = [
 /** Entry points of a process or thread: they know its arguments and end it. */
 const MAINS: readonly string[] = [
   'src/main.ts',
+  'src/server-loader.ts',
   'src/server-thread.ts',
   'src/admin/main.ts',
   'src/library/balancer.ts',

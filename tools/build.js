@@ -46,11 +46,12 @@ function compileSources() {
     'examples',
     'console',
     'bundle',
+    'cache',
   ]);
 }
 
 async function bundle() {
-  const small = ['main', 'keepalive', 'library/start', 'library/balancer'];
+  const small = ['main', 'server-loader', 'keepalive', 'library/start', 'library/balancer'];
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
     run(process.execPath, 'tools/bundle.js', ...small, 'admin/main'),

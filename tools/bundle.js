@@ -3,12 +3,15 @@
  * That loads in half the time of 500 modules, and V8 can treat its constants, classes and functions
  * as fixed.
  */
+import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rollup } from 'rollup';
 
 /** The files of an entry point, if it is not one module of its own name. */
 const OUTPUTS = {
+  'server-thread': [{ name: 'server-script.js', plugins: [asScript()] }],
+  'server-loader': [{ name: 'server-thread.js' }],
   'library/start': [
     { name: 'library/start.js' },
     { name: 'library/start.cjs', format: 'cjs', plugins: [urlOfCommonJs()] },
@@ -35,6 +38,27 @@ const compiledSources = {
 function toAscii(code) {
   const escaped = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return code.replace(/[\u0080-\uffff]/g, escaped);
+}
+
+/** Makes a module the function that src/server-loader.ts calls. Every line keeps its number. */
+function asScript() {
+  const required = (_line, names, id) =>
+    names
+      .match(/\{.*\}|\* as [\w$]+|[\w$]+/g)
+      .map((name) => name.replace('* as ', '').replaceAll(' as ', ': '))
+      .map((name) => `const ${name} = $require(${id});`)
+      .join(' ');
+  return {
+    name: 'as-script',
+    resolveImportMeta: (property) => (property === 'url' ? '$url' : null),
+    renderDynamicImport: () => ({ left: '$load(', right: ')' }),
+    renderChunk(code) {
+      const body = code.replace(/^import (.*) from ('.*');$/gm, required);
+      const hash = createHash('sha1').update(body).digest('hex');
+      const head = "(async function ($require, $load, $url) { 'use strict'; ";
+      return { code: `${head}${body}\n}) // ${hash}`, map: null };
+    },
+  };
 }
 
 /** Rollup's own replacement takes a test with a simulated DOM for a browser. */

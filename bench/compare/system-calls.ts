@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { temporaryFolder } from '../test/support/real-cluster.ts';
+import { temporaryFolder } from '../../test/support/real-cluster.ts';
 
 /** Time for strace to take hold of all threads, in ms. */
 const ATTACH = 500;
