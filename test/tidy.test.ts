@@ -70,7 +70,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 const SERVER_LAYERS: readonly string[] = [
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
   ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'replication', 'dispatch'],
-  ...['status', 'local', 'sentinel', 'witness', 'http'],
+  ...['status', 'local', 'standalone', 'sentinel', 'witness', 'http'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */

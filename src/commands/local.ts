@@ -39,6 +39,8 @@ export interface LocalSession {
   passwordHash?: string;
   /** It has asked for the nodes of the cluster. */
   knowsCluster: boolean;
+  /** It sees the cluster as one standalone master: see `raft.standalone-port`. */
+  isStandalone: boolean;
   /** Its connection is encrypted. */
   readonly isSecure: boolean;
   /** It has logged in with the password for nodes, if there is one. */
@@ -383,7 +385,7 @@ export interface LocalNode {
   /** The text of INFO for these section names (lower case); none: the default sections. */
   info(sections: readonly string[]): string;
   readonly role: 'leader' | 'follower' | 'other';
-  readonly mode: 'standalone' | 'sentinel';
+  readonly mode: 'standalone' | 'cluster' | 'sentinel';
   /** Clients that have not logged in may ask. */
   readonly answersStrangers: boolean;
   /** `isSecure`: with the ports for encrypted connections. */
@@ -391,6 +393,8 @@ export interface LocalNode {
   /** Followers as ROLE lists them on a leader: host, port, log index reached. */
   followers(): readonly (readonly [string, number, number])[];
   readonly lastApplied: number;
+  /** As ROLE names the state of the link to the Redis that the cluster follows. */
+  readonly sourceLinkState: string;
   /** All, or only the one with this id. */
   clients(id?: number): readonly ClientFacts[];
   /** Closes a connection; false if the id is unknown. The caller's own closes after its reply. */

@@ -73,3 +73,8 @@ export function peerCredentials(settings: Settings): {
     return { user: masteruser || raftClusterUser, password: masterauth };
   return { user: raftClusterUser, password: raftClusterPassword || requirepass };
 }
+
+/** Whether the standalone port is the main port, so that nodes and operators have no other. */
+export function sharesMainPort({ raftStandalonePort, port, tlsPort }: Settings): boolean {
+  return raftStandalonePort > 0 && (raftStandalonePort === port || raftStandalonePort === tlsPort);
+}

@@ -398,6 +398,15 @@ export const RAFT_PARAMETERS: {
     change: 'launch',
     text: 'TCP port that speaks the Redis Sentinel protocol; 0 is none. With it, followers proxy the reads of non-cluster clients, and a leader that steps down disconnects those clients unless `raft.follower-proxy` is on.',
   },
+  raftStandalonePort: {
+    name: 'raft.standalone-port',
+    type: 'int',
+    default: 0,
+    min: 0,
+    max: 65535,
+    change: 'launch',
+    text: 'TCP port on which the whole cluster is one standalone Redis master, whichever node a client reaches; 0 is none. It may equal `port` or `tls-port`, and then both and the Unix socket behave so.',
+  },
   raftSentinelNames: {
     name: 'raft.sentinel-names',
     type: 'list',

@@ -115,6 +115,7 @@ export interface Settings
   /** Lower case. */
   readonly raftIgnoredCommands: readonly string[];
   readonly raftSentinelPort: number;
+  readonly raftStandalonePort: number;
   readonly raftSentinelNames: readonly string[];
   readonly raftSentinelAuth: boolean;
   readonly raftClusterUser: string;

@@ -1,4 +1,4 @@
-import { advertisedAddress, isWildcard, type Place } from '../config/address.ts';
+import { advertisedAddress, isWildcard, type Place, sharesMainPort } from '../config/address.ts';
 import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
@@ -24,6 +24,7 @@ interface ListenersHost extends Shared, ConnectionHost {
   readonly isOpen: boolean;
   readonly dataPort: PortHandler;
   readonly sentinel: PortHandler;
+  readonly standalone: PortHandler;
   accepted(connection: Connection): void;
 }
 
@@ -64,16 +65,26 @@ export class Listeners {
       ready(new Error(problem));
       return;
     }
-    const { port, tlsPort, raftSentinelPort } = settings;
+    const { port, tlsPort, raftSentinelPort, raftStandalonePort } = settings;
     if (port === 0 && tlsPort === 0 && settings.unixsocket === '') {
       ready(new Error('port and tls-port are both 0: set one of them, or unixsocket'));
       return;
     }
-    const { dataPort, sentinel } = this.#server;
+    if (raftStandalonePort > 0 && raftStandalonePort === raftSentinelPort) {
+      ready(
+        new Error(
+          `raft.standalone-port ${raftStandalonePort} is also raft.sentinel-port. Choose a free one`,
+        ),
+      );
+      return;
+    }
+    const { sentinel, standalone } = this.#server;
+    const dataPort = this.#mainHandler;
     const doors: readonly Omit<Door, 'address'>[] = [
       { port, tls: false, handler: dataPort },
       { port: tlsPort, tls: true, handler: dataPort },
       { port: raftSentinelPort, tls: port === 0, handler: sentinel },
+      { port: this.#separateStandalonePort(), tls: port === 0, handler: standalone },
     ];
     const open = doors.filter((door) => door.port > 0);
     const places = open.flatMap((door) => addresses.map((address) => ({ ...door, address })));
@@ -83,6 +94,20 @@ export class Listeners {
       this.#listen(places, (error) =>
         error === null ? this.#listenOnUnixSocket(ready) : ready(error),
       );
+  }
+
+  get #mainHandler(): PortHandler {
+    const { settings, dataPort, standalone } = this.#server;
+    return sharesMainPort(settings) && !settings.raftWitness ? standalone : dataPort;
+  }
+
+  /** 0: there is none to open. A witness keeps it closed, so that load balancers pass the witness over. */
+  #separateStandalonePort(): number {
+    const { settings, logger } = this.#server;
+    const port = sharesMainPort(settings) ? 0 : settings.raftStandalonePort;
+    if (port === 0 || !settings.raftWitness) return port;
+    logger.notice(`raft.standalone-port ${port} stays closed: a witness holds no data`);
+    return 0;
   }
 
   #listenOnUnixSocket(ready: (error: Error | null) => void): void {
@@ -108,7 +133,7 @@ export class Listeners {
           if (hasPort) logger.warning(text);
           ready(hasPort ? null : new Error(text));
         },
-        accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#server.dataPort }),
+        accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#mainHandler }),
       },
     );
     this.#open.push(listener);

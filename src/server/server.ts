@@ -52,6 +52,7 @@ import { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
 import type { PendingReply, Session, SessionHost, Transport } from './session/session.ts';
 import { Sessions } from './sessions.ts';
+import { StandalonePort } from './standalone/standalone-port.ts';
 import { Statistics } from './statistics.ts';
 import { Status } from './status/status.ts';
 import { Voucher } from './voucher.ts';
@@ -99,7 +100,9 @@ export class Server
   readonly saving: Saving;
   readonly status: Status;
   timings: Timings | null = null;
+  replyHook: SessionHost['replyHook'] = null;
   readonly dataPort: DataPort;
+  readonly standalone: StandalonePort;
   readonly sentinel: Sentinel;
   readonly witnesses: Witnesses;
   /** Sessions of other nodes' clients. */
@@ -156,6 +159,7 @@ export class Server
     this.status = new Status(this);
     this.#local = new LocalServices(this, this.table, new LocalView(this, this.admin));
     this.dataPort = new DataPort(this, this.#local);
+    this.standalone = new StandalonePort(this, this.dataPort);
     this.sentinel = new Sentinel(this);
     this.witnesses = new Witnesses(this);
     new SaveRules(this);

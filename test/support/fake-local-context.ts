@@ -43,6 +43,7 @@ class FakeSession implements LocalSession {
   readonly user = 'default';
   isSecure = false;
   knowsCluster = false;
+  isStandalone = false;
   authenticated = true;
   isNode = false;
   readOnly = false;
@@ -205,6 +206,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
   role: 'leader' | 'follower' | 'other' = 'leader';
   facts: ClusterFacts = fakeCluster();
   lastApplied = 42;
+  sourceLinkState = 'connect';
   connections: ClientFacts[] = [fakeClient({ id: 7 })];
   /** The reply to the next call that may be refused. */
   refusal: ErrorReply | null = null;

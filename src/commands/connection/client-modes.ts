@@ -61,7 +61,10 @@ export const clientReply: LocalCommand = {
   },
 };
 
-/** Valkey's way for clients to announce capabilities; nothing here depends on them yet. */
+/**
+ * Valkey's way for clients to announce capabilities. Nodes and tools announce `balsa`: they understand
+ * leaders and groups, and get the replies of the main port on the standalone port too.
+ */
 export const clientCapa: LocalCommand = {
   kind: 'local',
   name: 'client|capa',
@@ -72,5 +75,8 @@ export const clientCapa: LocalCommand = {
   summary: 'Declares capabilities of the client.',
   complexity: 'O(1)',
   syntax: 'capability [capability ...]',
-  run: () => OK,
+  run({ session }, args) {
+    for (let i = 2; i < args.count; i++) if (args.is(i, 'BALSA')) session.isStandalone = false;
+    return OK;
+  },
 };

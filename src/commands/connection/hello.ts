@@ -78,8 +78,6 @@ function greeting({ node, session }: LocalContext): Reply {
     ['version', node.redisVersion],
     ['proto', session.protocol],
     ['id', session.id],
-    // Like RedisRaft: a client given one address treats it as a single Redis, and cluster clients
-    // ask CLUSTER SLOTS anyway.
     ['mode', node.mode],
     ['role', node.mode === 'sentinel' ? 'sentinel' : roleOf(node)],
     ['modules', []],

@@ -25,7 +25,7 @@ export const role: LocalCommand = {
 function leading(node: LocalNode): Reply {
   const source = node.keyspace === null ? null : followState(node.keyspace);
   if (source !== null) {
-    const { linkState } = node.replication.following;
+    const linkState = node.sourceLinkState;
     return ['slave', source.host, source.port, linkState, source.position?.offset ?? -1];
   }
   const { replicas } = node.replication;

@@ -76,13 +76,15 @@ export class Demotion {
     const { isServed, knowsCluster, readOnly, transport } = session;
     const mayBeMisled =
       isServed || this.#isChecked || this.#host.now() < this.#deposedAt + BALANCER_GRACE;
+    if (session.isStandalone) return;
     if (!mayBeMisled || knowsCluster || readOnly || transport.kind !== 'socket') return;
     this.#closeSoon([session]);
   }
 
   #dismissAll(): void {
     const plain = [...this.#host.clients.all()].filter(
-      ({ role, session }) => role === 'client' && !session.knowsCluster && !session.readOnly,
+      ({ role, session }) =>
+        role === 'client' && !session.knowsCluster && !session.readOnly && !session.isStandalone,
     );
     for (const connection of plain) connection.sendAway();
     this.#closeSoon(plain.map(({ session }) => session));

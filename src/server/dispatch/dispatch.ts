@@ -291,7 +291,8 @@ export class Dispatcher {
   /** Workers exit on an error from a blocking command, but survive a lost connection. */
   #giveUp(session: Session, task: Task, reply: Reply): void {
     const isWorker = task.waits && session.remote === null && !session.knowsCluster;
-    if (isWorker && this.#host.settings.raftFollowerProxy) session.closeAfterReply();
+    const isProxied = session.isStandalone || this.#host.settings.raftFollowerProxy;
+    if (isWorker && isProxied) session.closeAfterReply();
     else this.#answer(session, task, reply);
   }
 
@@ -410,7 +411,8 @@ export class Dispatcher {
       this.#planner.read(this.#replica, session, { command, request });
       pending.isRestricted = access.restricts(pending);
     }
-    const mayMove = settings.raftFollowerProxy || command.keys === undefined;
+    const mayMove =
+      settings.raftFollowerProxy || session.isStandalone || command.keys === undefined;
     if (mayMove && session.transport.kind === 'socket') pending.sent = encodeArgs(args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
     session.addRead(pending);

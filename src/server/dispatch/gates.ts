@@ -5,6 +5,8 @@ import { ErrorReply } from '../../resp/reply.ts';
 import { MAX_CLIENTS, NOAUTH } from '../errors.ts';
 import type { Session } from '../session/session.ts';
 
+const CLUSTER_DISABLED = new ErrorReply('ERR This instance has cluster support disabled');
+
 /** What gates may know besides the command and its session. */
 export interface GateFacts {
   /** A leader is known, or was until a moment ago. */
@@ -81,7 +83,13 @@ function obeysRenames(command: Command, session: Session, facts: GateFacts): Err
 /** The same command without an entry runs where the client is, so the dispatcher would not redirect it. */
 function servesSubscribers(command: Command, session: Session): ErrorReply | null {
   const subscribes = command.kind === 'local' && command.flags.includes('pubsub');
-  return subscribes ? session.port.subscribersElsewhere(session.isSecure) : null;
+  return subscribes && !session.isStandalone
+    ? session.port.subscribersElsewhere(session.isSecure)
+    : null;
+}
+
+function clusterEnabled(command: Command, session: Session): ErrorReply | null {
+  return session.isStandalone && command.group === 'cluster' ? CLUSTER_DISABLED : null;
 }
 
 /**
@@ -119,6 +127,7 @@ function canBeServed(command: Command, session: Session, facts: GateFacts): Erro
   return (
     notListening(command, session) ??
     servesSubscribers(command, session) ??
+    clusterEnabled(command, session) ??
     obeysRenames(command, session, facts) ??
     enoughMemory(command, facts) ??
     enoughDisk(command, facts)

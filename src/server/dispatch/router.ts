@@ -156,9 +156,10 @@ export class Router {
    * Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. Programs
    * that know Sentinel send reads to followers, and do not understand MOVED.
    */
-  #mayProxy({ transport, knowsCluster }: Session, command: DataCommand, args: Args): boolean {
+  #mayProxy(session: Session, command: DataCommand, args: Args): boolean {
+    const { transport, knowsCluster, isStandalone } = session;
     const { raftFollowerProxy, raftFollowerReads, raftSentinelPort } = this.#host.settings;
-    if (raftFollowerProxy || transport.kind === 'own') return true;
+    if (raftFollowerProxy || isStandalone || transport.kind === 'own') return true;
     if (!knowsCluster && this.#host.demotion.isInGrace) return true;
     const servesReads = raftFollowerReads || (raftSentinelPort > 0 && !knowsCluster);
     const isForReplica = servesReads && command.kind === 'read';

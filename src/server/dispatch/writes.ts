@@ -88,8 +88,8 @@ export class Writes {
   /** An origin lets this node follow the command to the next leader. Null: its client is told instead. */
   #ownHeader({ keyspace, outcomes, applied }: Replica, pending: PendingReply): EntryHeader | null {
     const { command, session, isPatient } = pending;
-    const isFollowed =
-      this.#host.settings.raftFollowerProxy || isPatient || session.transport.kind === 'own';
+    const isProxied = this.#host.settings.raftFollowerProxy || session.isStandalone;
+    const isFollowed = isProxied || isPatient || session.transport.kind === 'own';
     if (!isFollowed || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
     const header = new EntryHeader();
     header.node = outcomes.self;

@@ -86,6 +86,9 @@ export class Groups implements LocalGroups {
     const shardGroups = new ShardGroups(host, { store, calls, founding, waits, own });
     this.shardGroups = shardGroups;
     this.migrations = new Migrations(host, { own, shardGroups, definitions, proxy: this.proxy });
+    host.replyHook = (pending, reply) =>
+      (pending.isPatient && this.proxy.resumes(pending, reply)) ||
+      (definitions.isComplete && definitions.delays(pending, reply));
     host.events.memberTick.add(() => this.#warnOfCrossSlot());
   }
 

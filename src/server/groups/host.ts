@@ -9,7 +9,7 @@ import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
 import type { Connection } from '../session/connection.ts';
 import type { OwnSessionHost } from '../session/own-session.ts';
-import type { Session } from '../session/session.ts';
+import type { Session, SessionHost } from '../session/session.ts';
 
 export type Done = (reply: Reply) => void;
 
@@ -26,6 +26,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
     init(clusterId: string, done: Done, nodeId: number): void;
     join(addresses: readonly HostPort[], done: Done, clusterId?: string): void;
   };
+  replyHook: SessionHost['replyHook'];
   readonly pubsub: Exchange;
   readonly status: { read(): object };
   readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;

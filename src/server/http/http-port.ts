@@ -51,7 +51,8 @@ export class HttpPort {
   open(ready: (error: Error | null) => void): void {
     const { world, settings, listeners, config, events, logger } = this.#server;
     const port = settings.httpPort;
-    if ([settings.port, settings.tlsPort, settings.raftSentinelPort].includes(port)) {
+    const { tlsPort, raftSentinelPort, raftStandalonePort } = settings;
+    if ([settings.port, tlsPort, raftSentinelPort, raftStandalonePort].includes(port)) {
       ready(new Error(`http-port ${port} is also another port of this node. Choose a free one`));
       return;
     }

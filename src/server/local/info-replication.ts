@@ -14,10 +14,11 @@ const WITHOUT_CLUSTER: Fields = [
   ['master_repl_offset', 0],
 ];
 
-export function replication(source: InfoSource): Fields {
+export function replication(source: InfoSource, shown?: RoleStatus): Fields {
   const { replica } = source.node;
+  const role = shown ?? (replica === null ? null : roleStatus(source, replica));
   return [
-    ...(replica === null ? WITHOUT_CLUSTER : roleFields(roleStatus(source, replica))),
+    ...(role === null ? WITHOUT_CLUSTER : roleFields(role)),
     ...backlogFields(feedStatus(source), source.settings.replBacklogSize),
     ...sourceFields(replicationStatus(source)),
   ];

@@ -24,6 +24,11 @@ export interface InfoSource extends StatusSource {
   readonly status: Status;
 }
 
+/** Like RedisRaft, a single group calls itself standalone: a client with one address can use all keys. */
+export function modeOf({ groups }: InfoSource): 'standalone' | 'cluster' {
+  return groups.store.view === null ? 'standalone' : 'cluster';
+}
+
 export function server(source: InfoSource): Fields {
   const { world, settings, config } = source;
   const status = serverStatus(source);
@@ -32,7 +37,7 @@ export function server(source: InfoSource): Fields {
     ['balsa_version', status.version],
     ['redis_git_sha1', '00000000'],
     ['redis_git_dirty', 0],
-    ['redis_mode', 'standalone'],
+    ['redis_mode', modeOf(source)],
     ['os', status.os],
     ['arch_bits', 64],
     ['runtime', status.runtime],

@@ -21,6 +21,9 @@ interface Section {
   readonly fields: (server: InfoSource) => Fields;
 }
 
+/** By the name of a section: what it shows instead of its usual fields. */
+export type SectionFields = Readonly<Record<string, Section['fields']>>;
+
 const REDIS_SECTIONS: Readonly<Record<string, Section>> = {
   server: { title: 'Server', fields: server },
   clients: { title: 'Clients', fields: clients },
@@ -53,7 +56,11 @@ const RAFT_SECTIONS: Readonly<Record<string, Section>> = {
 const ALL_SECTIONS: Readonly<Record<string, Section>> = { ...REDIS_SECTIONS, ...RAFT_SECTIONS };
 
 /** INFO's text for these section names; none: the default ones. */
-export function infoText(node: InfoSource, names: readonly string[]): string {
+export function infoText(
+  node: InfoSource,
+  names: readonly string[],
+  instead: SectionFields = {},
+): string {
   const wanted: string[] = [];
   const add = (keys: readonly string[]): void => {
     for (const key of keys) if (!wanted.includes(key)) wanted.push(key);
@@ -68,12 +75,11 @@ export function infoText(node: InfoSource, names: readonly string[]): string {
     else if (key === 'modules') add(['modules', ...Object.keys(RAFT_SECTIONS)]);
     else if (Object.hasOwn(ALL_SECTIONS, key)) add([key]);
   }
-  return wanted.map((key) => sectionText(node, ALL_SECTIONS[key])).join('\r\n');
-}
-
-function sectionText(node: InfoSource, section: Section | undefined): string {
-  if (section === undefined) return '';
-  return linesOf(section.title, section.fields(node));
+  const textOf = (key: string): string => {
+    const { title, fields } = ALL_SECTIONS[key] as Section;
+    return linesOf(title, (instead[key] ?? fields)(node));
+  };
+  return wanted.map(textOf).join('\r\n');
 }
 
 function linesOf(title: string, fields: Fields): string {

@@ -30,7 +30,7 @@ import { lifetimeCounters } from '../status/server-status.ts';
 import type { Admin } from './admin.ts';
 import { clusterFacts } from './cluster-view.ts';
 import { infoText, legacyRaftInfo } from './info.ts';
-import type { InfoSource } from './info-sections.ts';
+import { type InfoSource, modeOf } from './info-sections.ts';
 import type { Asker } from './shutdown.ts';
 import { NOT_STOPPED } from './shutdown.ts';
 
@@ -58,8 +58,8 @@ export class LocalView implements LocalNode {
     this.admin = admin;
   }
 
-  get mode(): 'standalone' | 'sentinel' {
-    return 'standalone';
+  get mode(): LocalNode['mode'] {
+    return modeOf(this.#server);
   }
 
   get answersStrangers(): boolean {
@@ -195,6 +195,10 @@ export class LocalView implements LocalNode {
       if (member !== undefined) rows.push([member.host, member.port, progress.match]);
     }
     return rows;
+  }
+
+  get sourceLinkState(): string {
+    return this.#server.replication.following.linkState;
   }
 
   get lastApplied(): number {

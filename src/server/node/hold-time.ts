@@ -7,10 +7,11 @@ const ELECTION_GRACE = 4;
 
 /** Whether a command that has waited this many ms for a leader is given up. */
 export function holdHasEnded(replica: Replica | null, settings: Settings, waited: number): boolean {
-  const { raftElectionHold, raftElectionTimeout, raftFollowerProxy } = settings;
+  const { raftElectionHold, raftElectionTimeout } = settings;
+  const proxies = settings.raftFollowerProxy || settings.raftStandalonePort > 0;
   if (waited < raftElectionHold) return false;
   // A client that follows redirects has other nodes to try.
-  if (replica === null || raftElectionHold === 0 || !raftFollowerProxy) return true;
+  if (replica === null || raftElectionHold === 0 || !proxies) return true;
   if (isReplaying(replica)) return waited >= raftElectionHold + settings.raftBusyTimeout;
   const isTooLong = waited >= raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
   // A majority that came back at the last moment is not connected yet.

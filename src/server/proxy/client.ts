@@ -286,11 +286,11 @@ export class ProxyClient {
     return true;
   }
 
-  /** A message needs an entry to be published exactly once, which only `raft.follower-proxy` asks for. */
-  #effectOf({ command, isPatient }: PendingReply, { levels }: Replica): Relay['effect'] {
+  /** A message needs an entry to be published exactly once, which only proxying ports ask for. */
+  #effectOf({ command, isPatient, session }: PendingReply, { levels }: Replica): Relay['effect'] {
     if (command.kind === 'read' && !isPatient) {
       if (!publishes(command)) return 'none';
-      if (!this.#host.settings.raftFollowerProxy) return 'untraced';
+      if (!this.#host.settings.raftFollowerProxy && !session.isStandalone) return 'untraced';
     }
     return levels.required > FIRST_LEVEL ? 'traced' : 'untraced';
   }

@@ -141,7 +141,8 @@ export class Exchange implements PubSubEvents {
   /** Disconnects them: only from that do clients learn that they must subscribe anew. */
   #sendElsewhere(): void {
     if (this.elsewhereFor(false) === null) return;
-    for (const { id } of this.subscriptions.sessions()) this.#server.clients.kill(id);
+    for (const { id, isStandalone } of this.subscriptions.sessions())
+      if (!isStandalone) this.#server.clients.kill(id);
   }
 
   #tell(report: SubscriberReport): void {

@@ -46,7 +46,7 @@ export class SentinelView extends LocalView {
     const ofNode = isWhole ? SECTIONS : sections.filter((each) => SECTIONS.includes(each));
     const texts = ofNode.length === 0 ? [] : [super.info(ofNode)];
     if (isWhole || sections.includes('sentinel')) texts.push(this.#masters());
-    return texts.join('\r\n').replace('redis_mode:standalone', 'redis_mode:sentinel');
+    return texts.join('\r\n').replace(/redis_mode:\w+/, 'redis_mode:sentinel');
   }
 
   #masters(): string {

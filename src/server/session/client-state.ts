@@ -17,6 +17,8 @@ export class ClientState {
   isSecure = false;
   /** It has asked for the nodes of the cluster, so it understands MOVED. */
   knowsCluster = false;
+  /** It sees the cluster as one standalone master: see `raft.standalone-port`. */
+  isStandalone = false;
   isNode = false;
   readOnly = false;
   replyMode: ReplyMode = 'on';

@@ -14,6 +14,8 @@ export interface CommandContext extends LocalContext {
 export interface PortHandler {
   /** The role that a connection starts in. */
   readonly role: 'client' | 'sentinel-client';
+  /** Its clients see the cluster as one standalone master. */
+  readonly isStandalone?: boolean;
   readonly table: CommandTable;
   /** Null: no command is renamed on this port. */
   readonly renames: Renames | null;

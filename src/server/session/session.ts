@@ -27,6 +27,7 @@ import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
 import { kindOf, type ReplyKind, type ReplyRoom } from './reply-room.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
+import { standaloneError } from './standalone-errors.ts';
 
 /**
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
@@ -69,6 +70,7 @@ export class Session extends FlowState implements LocalSession {
     this.transport = setup.transport;
     this.port = setup.port;
     this.authenticated = setup.authenticated;
+    this.isStandalone = setup.port.isStandalone === true;
   }
 
   keepReplyEnds(): void {
@@ -221,7 +223,10 @@ export class Session extends FlowState implements LocalSession {
   #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind): void {
     if (this.gone) return;
     this.replyKind = kind;
-    if (typeof reply === 'object' && isError(reply)) this.host.countError(reply);
+    if (typeof reply === 'object' && isError(reply)) {
+      if (this.isStandalone) reply = standaloneError(reply, this.lastCommand);
+      this.host.countError(reply);
+    }
     const { length } = this.out;
     try {
       if (!this.out.fits(reply, protocol))
@@ -334,6 +339,7 @@ export class Session extends FlowState implements LocalSession {
     this.forgetTransaction();
     this.host.pubsub.forget(this);
     this.resetOptions(this.host.isOpen);
+    this.isStandalone = this.port.isStandalone === true;
   }
 }
 
@@ -439,12 +445,10 @@ export class PendingReply implements Proposal {
   }
 
   applied(reply: Reply): void {
-    if (this.isPatient && this.session.host.groups.proxy.resumes(this, reply)) return;
+    if (this.session.host.replyHook?.(this, reply) === true) return;
     if (this.command.kind === 'local') reply = this.session.runForced(this);
-    const { definitions } = this.session.host.groups;
     const changesUsers =
       this.command.kind !== 'local' && this.command.changesUsersFor !== undefined;
-    if (definitions.isComplete && definitions.delays(this, reply)) return;
     if (changesUsers) this.session.host.access.acknowledge(this, reply);
     else this.session.finish(this, reply);
     if (this.session.tracking !== null) this.session.host.pubsub.tracking.sendDeferred();
@@ -478,13 +482,8 @@ export interface SessionHost {
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */
   readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
-  readonly groups: {
-    readonly proxy: { resumes(pending: PendingReply, reply: Reply): boolean };
-    readonly definitions: {
-      readonly isComplete: boolean;
-      delays(pending: PendingReply, reply: Reply): boolean;
-    };
-  };
+  /** Sees the reply of each applied entry first. True: it answers the command itself, later. */
+  readonly replyHook: ((pending: PendingReply, reply: Reply) => boolean) | null;
   /** No password is required. */
   readonly isOpen: boolean;
 }

@@ -54,6 +54,27 @@ export function roleStatus(source: StatusSource, replica: Replica): RoleStatus {
   };
 }
 
+/** The whole group as one server: it is a replica only while it follows a Redis. */
+export function standaloneRole(source: StatusSource): RoleStatus {
+  const { replica } = source.node;
+  const { replicas } = source.replication;
+  const followed = replicationStatus(source);
+  const attached = replicas.list();
+  return {
+    master: followedMaster(followed && { ...followed, link: followed.link ?? linkOf(followed) }),
+    replicas: attached,
+    connectedReplicas: attached.length,
+    id: replicas.feed?.state.id ?? followed?.id ?? (replica?.clusterId ?? '').padEnd(40, '0'),
+    offset: replicas.feed?.state.offset ?? followed?.offset ?? replica?.applied ?? 0,
+  };
+}
+
+/** What a follower knows of the leader's link: only what the log says. */
+function linkOf({ state }: ReplicationStatus): ReplicationStatus['link'] {
+  const times = { silentSeconds: null, downSeconds: null, fullSyncs: 0, partialSyncs: 0 };
+  return { isUp: state === 'following', isSyncing: state === 'loading', ...times };
+}
+
 function followersOf(source: StatusSource, replica: Replica): ReplicaFacts[] {
   return replica.raft.dataProgress().map(({ id, match, lastContact }) => {
     const listed = replica.member(id);

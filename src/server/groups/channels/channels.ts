@@ -82,10 +82,10 @@ export class Channels {
   /** Shard messages cross only for plain clients, who may have subscribed at any node. */
   #passOn(messages: readonly Message[]): void {
     if (!this.#parts.definitions.isComplete) return;
-    const { raftFollowerProxy } = this.#host.settings;
+    const { raftFollowerProxy, raftStandalonePort } = this.#host.settings;
+    const proxies = raftFollowerProxy || raftStandalonePort > 0;
     for (const message of messages) {
-      if (message.isNotification === true || (message.kind === 'shard' && !raftFollowerProxy))
-        continue;
+      if (message.isNotification === true || (message.kind === 'shard' && !proxies)) continue;
       for (const stream of this.#streams.values()) stream.add(message);
     }
   }

@@ -64,9 +64,10 @@ export class GroupProxy {
   }
 
   /** Whether the client expects every key at this node. Invalidations do not cross groups. */
-  isPlain({ transport, knowsCluster, readOnly, tracking }: Session): boolean {
+  isPlain({ transport, knowsCluster, readOnly, tracking, isStandalone }: Session): boolean {
     if (transport.kind !== 'socket') return transport.kind === 'own';
     if (this.#store.isApart) return false;
+    if (isStandalone && tracking === null) return true;
     return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
   }
 

@@ -1,0 +1,16 @@
+import { ErrorReply } from '../../resp/reply.ts';
+
+/** Codes by which a client library would take the server for a cluster. None of these commands has run. */
+const OF_CLUSTER = /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) (.*)$/s;
+
+/**
+ * An error as a client of the standalone port gets it. RAFT commands keep theirs: only nodes and tools send
+ * them, which must be told where the leader is.
+ */
+export function standaloneError(error: ErrorReply, command: string): ErrorReply {
+  const [, code, rest = ''] = OF_CLUSTER.exec(error.text) ?? [];
+  if (code === undefined || command.startsWith('raft.')) return error;
+  if (code !== 'MOVED' && code !== 'ASK') return new ErrorReply(`TRYAGAIN ${rest}`);
+  const node = rest.slice(rest.indexOf(' ') + 1);
+  return new ErrorReply(`ERR this node cannot proxy the command. Send it to ${node}`);
+}
