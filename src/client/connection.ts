@@ -3,7 +3,7 @@ import { encodeCommand } from '../resp/command-encoder.ts';
 import { type ErrorReply, isError, type Reply } from '../resp/reply.ts';
 import { ReplyParser } from '../resp/reply-parser.ts';
 import type { Address, Socket, Timer, World } from '../world/world.ts';
-import { ConnectionError } from './errors.ts';
+import { ConnectionError, turnsAway } from './errors.ts';
 
 export type Words = readonly (string | Uint8Array)[];
 export type Done = (reply: Reply) => void;
@@ -13,6 +13,9 @@ export const NO_TIMEOUT: number = Number.POSITIVE_INFINITY;
 const MAX_DELAY = 2 ** 31 - 1;
 /** TCP notices a dead server while a command without a timeout waits. */
 const KEEP_ALIVE_SECONDS = 15;
+/** Asks a standalone port to show the real cluster, as any RAFT.* command does. Other servers may refuse it. */
+const CAPABILITY: Buffer = encodeCommand(['CLIENT', 'CAPA', 'balsa']);
+const RAFT_COMMAND = /^\*\d+\r\n\$\d+\r\nRAFT\./;
 
 export interface ConnectionSetup {
   readonly world: World;
@@ -21,6 +24,8 @@ export interface ConnectionSetup {
   readonly login: readonly string[];
   /** Milliseconds for which the server may neither read nor answer, unless a command has its own. */
   readonly timeout: number;
+  /** It acts as any application would, and sends no CLIENT CAPA. */
+  readonly isPlain?: boolean;
   /** Called after replies or a failure have been passed on. */
   readonly wake?: () => void;
 }
@@ -52,6 +57,7 @@ export class Connection {
   readonly #awaited: Queue<Awaited> = new Queue();
   #unsent: Buffer[] = [];
   #isReady = false;
+  #hasSent = false;
   #failure: ErrorReply | null = null;
   #timer: Timer | null = null;
   #raw: ((chunk: Buffer) => void) | null = null;
@@ -94,6 +100,7 @@ export class Connection {
   flush(): void {
     if (!this.#isReady || !this.isOpen || this.#unsent.length === 0) return;
     const wasIdle = this.#awaited.length === this.#unsent.length;
+    if (!this.#hasSent) this.#announce();
     this.socket.writev(this.#unsent.splice(0));
     if (wasIdle) this.#watch();
   }
@@ -123,6 +130,14 @@ export class Connection {
     this.#watch();
     this.flush();
     this.#events.ready?.();
+  }
+
+  #announce(): void {
+    this.#hasSent = true;
+    const first = this.#unsent[0]?.toString('latin1', 0, 32) ?? '';
+    if (this.#setup.isPlain === true || RAFT_COMMAND.test(first)) return;
+    this.#unsent.unshift(CAPABILITY);
+    this.#greetings.push((reply) => isError(reply) && turnsAway(reply) && this.#end(reply));
   }
 
   #receive(chunk: Buffer): void {

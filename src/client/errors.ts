@@ -59,3 +59,8 @@ export function redirectTarget(error: ErrorReply): Address | undefined {
 export function mayBeForeign({ text }: ErrorReply): boolean {
   return /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|a witness))/.test(text);
 }
+
+/** Whether a server says this unasked, before it closes a new connection. */
+export function turnsAway({ text }: ErrorReply): boolean {
+  return /^(DENIED |ERR max number of clients)/.test(text);
+}

@@ -97,7 +97,8 @@ export class Migrations implements LocalMigrations {
 
   /** The target is any server, so it never gets this node's password. */
   #connect({ target, timeout }: MigrateRequest): Connection {
-    const connection = new Connection({ ...peerSetup(this.#host, timeout), login: [] }, target);
+    const setup = { ...peerSetup(this.#host, timeout), login: [], isPlain: true };
+    const connection = new Connection(setup, target);
     if (this.#host.isStopping) connection.close();
     return connection;
   }

@@ -1,11 +1,12 @@
+import { type Connection, NO_TIMEOUT, request } from '../../../client/connection.ts';
+import { ConnectionError } from '../../../client/errors.ts';
 import { FOLLOW_ENTRY, followArgs } from '../../../commands/follow/follow-entry.ts';
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import { printable } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
-import type { Address, Socket } from '../../../world/world.ts';
+import type { Address } from '../../../world/world.ts';
 import { LEADER_CHANGED, OwnProposal } from '../../groups/own-proposal.ts';
-import { request } from '../../node/request.ts';
 import type { FollowHost } from './source-link.ts';
 import { leaderNamedIn } from './stand-ins.ts';
 
@@ -47,7 +48,7 @@ export class CutOver {
   readonly #state: FollowState;
   readonly #done: Done;
   readonly #startedAt: number;
-  #socket: Socket | null = null;
+  #connection: Connection | null = null;
   #goal: Goal | null = null;
 
   constructor(
@@ -91,24 +92,16 @@ export class CutOver {
 
   #ask(address: Address, mayBeFollower: boolean): void {
     const { world, settings } = this.#host;
-    const credentials = { user: settings.masteruser || 'default', password: settings.masterauth };
-    const setup = { world, credentials, isEncrypted: settings.tlsReplication };
-    const { host, port } = address;
-    const socket = request(setup, { host, port }, ['INFO', 'replication'], {
-      answered: (reply) => {
-        // A follower may not have applied the last writes yet.
-        const leader = mayBeFollower && !this.isOver ? leaderNamedIn(reply, this.#state) : null;
-        if (leader === null) this.#answered(reply);
-        else {
-          this.#ask(leader, false);
-          socket.destroy();
-        }
-      },
-      closed: () => {
-        if (this.#socket === socket) this.#goal ??= 'unreachable';
-      },
+    const { masteruser, masterauth, tlsReplication: tls } = settings;
+    const login = masterauth === '' ? [] : [masteruser || 'default', masterauth];
+    const setup = { world, tls, login, timeout: NO_TIMEOUT };
+    this.#connection = request(setup, address, ['INFO', 'replication'], (reply) => {
+      // A follower may not have applied the last writes yet.
+      const leader = mayBeFollower && !this.isOver ? leaderNamedIn(reply, this.#state) : null;
+      if (leader !== null) this.#ask(leader, false);
+      else if (reply instanceof ConnectionError) this.#goal ??= 'unreachable';
+      else this.#answered(reply);
     });
-    this.#socket = socket;
   }
 
   #answered(reply: Reply): void {
@@ -151,6 +144,6 @@ export class CutOver {
 
   #end(): void {
     this.isOver = true;
-    this.#socket?.destroy();
+    this.#connection?.close();
   }
 }
