@@ -1,29 +1,19 @@
-import { parseAddress } from '../base/address.ts';
+import { addressText, parseAddress } from '../base/address.ts';
 import { messageOf } from '../base/message-of.ts';
+import { NO_TIMEOUT } from '../client/connection.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
 import { isError, type Reply } from '../resp/reply.ts';
 import { SLOTS } from '../slots/key-slot.ts';
-import type { Endpoint } from '../world/world.ts';
 import { type BackupHead, decodeMeta } from './backup-format.ts';
 import { BackupWriter } from './backup-writer.ts';
-import { AdminClient } from './client.ts';
 import { backUpAll } from './cluster/backup-all.ts';
 import { Nodes } from './cluster/nodes.ts';
-import { CERTIFICATE_OPTIONS, useEncryption } from './encryption.ts';
-import { type Options, onlyWord, readOptions, required } from './options.ts';
+import { addressOption, Client, fieldsOf } from './connection.ts';
+import { LOGIN_HELP, LOGIN_OPTIONS, type Login, nodeLoginOf } from './login.ts';
+import { type Options, onlyWord, readOptions } from './options.ts';
 import { countText, sizeText } from './sizes.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
-import {
-  type AdminCommand,
-  AdminError,
-  type AdminTools,
-  DONE,
-  PARTIAL,
-  UsageError,
-} from './tools.ts';
-
-/** Environment variable that keeps the password off the command line, where others can see it. */
-export const PASSWORD_VARIABLE = 'BALSA_PASSWORD';
+import { type AdminCommand, AdminError, type AdminTools, DONE, PARTIAL } from './tools.ts';
 
 const HELP = `balsa-admin backup --from HOST:PORT [options] FILE
 balsa-admin backup --all --from HOST:PORT [options] DIR
@@ -31,23 +21,16 @@ balsa-admin backup --all --from HOST:PORT [options] DIR
 Saves a snapshot of a running node to FILE. The node keeps serving; later writes are not included.
 A sharded cluster needs --all, which saves the leader of each group to a file in DIR.
 
-  --from HOST:PORT   the node. A backup from the leader has every write acknowledged so far;
-                     one from a follower may lack the most recent writes
-  --user NAME        ACL user; default: default
-  --password WORD    password; prefer the environment variable ${PASSWORD_VARIABLE}
-  --tls              connect with TLS
-  --cacert FILE      CA certificate to verify the node with
-  --cert FILE        client certificate
-  --key FILE         private key of the client certificate
-  --force            overwrite FILE or DIR if it exists
-  --all              save all groups, so that every slot is in exactly one of the files
+  --from HOST:PORT      the node. A backup from the leader has every write acknowledged so far;
+                        one from a follower may lack the most recent writes
+  --force               overwrite FILE or DIR if it exists
+  --all                 save all groups, so that every slot is in exactly one of the files
+${LOGIN_HELP}
 
 The backup is written to FILE.partial and renamed once it is verified and synced.
 On failure the partial file is removed.
 `;
 
-const CONNECT_MS = 10_000;
-const ANSWER_MS = 60_000;
 /** Requests sent ahead while a reply is being written. */
 const ASKED_AHEAD = 2;
 const TELL_MS = 200;
@@ -57,22 +40,16 @@ export const backup: AdminCommand = {
   help: HELP,
   run: async (args, tools) => {
     const options = readOptions(args, {
-      values: ['from', 'user', 'password', ...CERTIFICATE_OPTIONS],
+      values: ['from', ...LOGIN_OPTIONS],
       flags: ['force', 'tls', 'all'],
     });
     const path = onlyWord(options, 'file');
-    const from = required(options, 'from', 'HOST:PORT');
-    const address = parseAddress(from);
-    if (address === null) throw new UsageError(`--from takes HOST:PORT, not '${from}'`);
+    const from = addressText(addressOption(options, 'from'));
     if (options.values.has('all')) return saveAll(tools, options, { from, path });
     if (tools.world.files.exists(path) && !options.values.has('force')) {
       throw new AdminError(`${path} already exists; --force overwrites it`);
     }
-    const user = options.values.get('user') ?? 'default';
-    const password = options.values.get('password') ?? tools.environment(PASSWORD_VARIABLE) ?? '';
-    const run = new BackupRun(tools, { path, from });
-    const tls = useEncryption(tools.world.network, options);
-    return run.run({ ...address, tls }, { user, password });
+    return new BackupRun(tools, { path, from }).run(nodeLoginOf(tools, options));
   },
 };
 
@@ -81,13 +58,12 @@ async function saveAll(
   options: Options,
   { from, path }: { readonly from: string; readonly path: string },
 ): Promise<number> {
-  const nodes = new Nodes(tools, options, tools.environment(PASSWORD_VARIABLE));
+  const nodes = new Nodes(tools, options);
   const wanted = { from, path: path.replace(/(.)\/+$/, '$1'), force: options.values.has('force') };
   try {
-    return await backUpAll(nodes, wanted, (quiet, job) => {
-      const { host = '', port = 0 } = parseAddress(job.from) ?? {};
-      return new BackupRun(quiet, job).run({ host, port, tls: nodes.tls }, nodes.login);
-    });
+    return await backUpAll(nodes, wanted, (quiet, job) =>
+      new BackupRun(quiet, job).run(nodes.login),
+    );
   } finally {
     nodes.close();
   }
@@ -117,13 +93,10 @@ class BackupRun {
     this.#startedAt = tools.world.clock.monotonic();
   }
 
-  async run(
-    address: Endpoint,
-    login: { readonly user: string; readonly password: string },
-  ): Promise<number> {
-    const client = await this.#connect(address);
+  async run(login: Login): Promise<number> {
+    const { host = '', port = 0 } = parseAddress(this.#from) ?? {};
+    const client = await Client.open(login, { host, port });
     try {
-      if (login.password !== '') await this.#logIn(client, login);
       return await this.#take(client);
     } finally {
       this.#tools.progress('');
@@ -131,40 +104,10 @@ class BackupRun {
     }
   }
 
-  async #connect(address: Endpoint): Promise<AdminClient> {
-    try {
-      return await AdminClient.connect(this.#tools.world, address, CONNECT_MS);
-    } catch (error) {
-      throw new AdminError(`cannot connect to ${this.#from}: ${messageOf(error)}`);
-    }
-  }
-
-  async #logIn(
-    client: AdminClient,
-    { user, password }: { readonly user: string; readonly password: string },
-  ): Promise<void> {
-    const reply = await this.#call(client, ['AUTH', user, password], ANSWER_MS);
-    if (isError(reply)) {
-      throw new AdminError(`${this.#from} rejected the login: ${reply.text}`);
-    }
-  }
-
-  async #call(
-    client: AdminClient,
-    words: readonly string[],
-    limitMs: number | null,
-  ): Promise<Reply> {
-    try {
-      return await client.call(words, limitMs);
-    } catch (error) {
-      throw new AdminError(`the connection to ${this.#from} broke: ${messageOf(error)}`);
-    }
-  }
-
-  async #take(client: AdminClient): Promise<number> {
+  async #take(client: Client): Promise<number> {
     this.#tools.progress(`waiting for ${this.#from} to take a snapshot`);
     // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
-    const facts = factsOf(await this.#call(client, ['RAFT.BACKUP', 'BEGIN'], null), this.#from);
+    const facts = factsOf(await client.call(['RAFT.BACKUP', 'BEGIN'], NO_TIMEOUT), client);
     await this.#begun?.();
     const writer = this.#open(facts.head);
     try {
@@ -175,7 +118,7 @@ class BackupRun {
       if (error instanceof AdminError) throw error;
       throw new AdminError(`${this.#path} cannot be written: ${messageOf(error)}`);
     }
-    await this.#call(client, ['RAFT.BACKUP', 'END'], ANSWER_MS).catch(() => {});
+    await client.call(['RAFT.BACKUP', 'END']).catch(() => {});
     this.#sayDone(facts, writer.bytes);
     if (this.#begun !== undefined) return facts.isComplete ? DONE : PARTIAL;
     if (facts.slots === SLOTS) return facts.isComplete || facts.hasLeader ? DONE : PARTIAL;
@@ -194,20 +137,14 @@ class BackupRun {
     }
   }
 
-  async #copy(client: AdminClient, { stored }: BackupHead, writer: BackupWriter): Promise<void> {
+  async #copy(client: Client, { stored }: BackupHead, writer: BackupWriter): Promise<void> {
     const check = new SnapshotCheck(stored.meta);
-    const ask = (): Promise<Reply> => {
-      const answer = this.#call(client, ['RAFT.BACKUP', 'NEXT'], ANSWER_MS);
-      // The awaiting caller sees the rejection; after another failure nothing awaits it.
-      answer.catch(() => {});
-      return answer;
-    };
+    const ask = (): Promise<Reply> => client.call(['RAFT.BACKUP', 'NEXT']);
     const asked = Array.from({ length: ASKED_AHEAD }, ask);
     for (;;) {
-      const reply = await (asked.shift() ?? ask());
+      const reply = client.believe(await (asked.shift() ?? ask()));
       if (reply === null) break;
       asked.push(ask());
-      if (isError(reply)) throw new AdminError(`${this.#from}: ${reply.text}`);
       const portion = typeof reply === 'string' ? Buffer.from(reply, 'latin1') : null;
       const entries = portion === null ? null : splitEntries(portion);
       if (portion === null || entries === null || entries.length === 0) {
@@ -272,13 +209,14 @@ interface Facts {
 }
 
 /** Reads the reply to BEGIN. Throws errors that a user can act on. */
-function factsOf(reply: Reply, from: string): Facts {
-  if (isError(reply)) throw new AdminError(refusalText(reply.text, from));
-  const facts = new Map<Reply, Reply>();
-  if (Array.isArray(reply)) {
-    const items: readonly Reply[] = reply;
-    for (let i = 0; i + 1 < items.length; i += 2) facts.set(items[i] ?? null, items[i + 1] ?? null);
-  }
+function factsOf(reply: Reply, client: Client): Facts {
+  const from = client.name;
+  const text = isError(reply) ? reply.text : '';
+  if (text.startsWith('NOCLUSTER'))
+    throw new AdminError(`${from} belongs to no cluster, so there is nothing to back up (${text})`);
+  if (text.startsWith('ERR unknown command'))
+    throw new AdminError(`${from} does not support RAFT.BACKUP: check that it is a balsa node`);
+  const facts = fieldsOf(client.believe(reply));
   const meta = facts.get('meta');
   const nodeId = facts.get('node_id');
   if (typeof meta !== 'string' || typeof nodeId !== 'number') {
@@ -298,17 +236,4 @@ function factsOf(reply: Reply, from: string): Facts {
   } catch (error) {
     throw new AdminError(`invalid backup data from ${from}: ${messageOf(error)}`);
   }
-}
-
-function refusalText(text: string, from: string): string {
-  if (text.startsWith('NOAUTH')) {
-    return `${from} requires a password: set ${PASSWORD_VARIABLE} or use --password`;
-  }
-  if (text.startsWith('NOCLUSTER')) {
-    return `${from} belongs to no cluster, so there is nothing to back up (${text})`;
-  }
-  if (text.startsWith('ERR unknown command')) {
-    return `${from} does not support RAFT.BACKUP: check that it is a balsa node`;
-  }
-  return `${from}: ${text}`;
 }

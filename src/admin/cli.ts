@@ -1,8 +1,9 @@
 import { messageOf } from '../base/message-of.ts';
 import { VERSION } from '../base/version.ts';
-import { backup, PASSWORD_VARIABLE } from './backup.ts';
+import { backup } from './backup.ts';
 import { BACKUP_VERSION } from './backup-format.ts';
 import { clusterCommand } from './cluster/cluster.ts';
+import { PASSWORD_VARIABLE } from './login.ts';
 import { compareCommand } from './migrate/compare.ts';
 import { exportCommand } from './migrate/export.ts';
 import { followCommand } from './migrate/follow.ts';

@@ -2,13 +2,7 @@ import { addressText } from '../base/address.ts';
 import { encodeCommand } from '../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../resp/reply.ts';
 import type { Address, Timer, World } from '../world/world.ts';
-import {
-  Connection,
-  type ConnectionSetup,
-  type Done,
-  NO_TIMEOUT,
-  type Words,
-} from './connection.ts';
+import { Connection, type ConnectionSetup, type Done, type Words } from './connection.ts';
 import { ConnectionError, isTransient, outcomeOf } from './errors.ts';
 import { Locator } from './locator.ts';
 
@@ -47,8 +41,8 @@ export interface CallOptions {
   readonly timeout: number;
   /** False: it is repeated only if it is sure not to have run. */
   readonly isIdempotent: boolean;
-  /** A connected node may take as long as it likes. */
-  readonly isSlow?: boolean | undefined;
+  /** Milliseconds for which a connected node may be silent, in the place of the connection's timeout. */
+  readonly answerTimeout?: number | undefined;
 }
 
 interface Call extends CallOptions {
@@ -90,6 +84,11 @@ export class GroupClient {
   /** Of the node that was asked last. */
   get address(): Address {
     return this.#address;
+  }
+
+  /** The address and the error of the last attempt that has failed. */
+  get failure(): string {
+    return this.#failure;
   }
 
   get #now(): number {
@@ -176,10 +175,8 @@ export class GroupClient {
     const answered: Done = (reply) => {
       if (connection === this.#connection) this.#answered(reply);
     };
-    for (const { bytes, isSlow } of calls) {
-      const timeout = isSlow ? NO_TIMEOUT : this.#answerTimeout + bytes.length / BYTES_PER_MS;
-      connection?.queue(bytes, answered, timeout);
-    }
+    for (const { bytes, answerTimeout = this.#answerTimeout } of calls)
+      connection?.queue(bytes, answered, answerTimeout + bytes.length / BYTES_PER_MS);
     connection?.flush();
   }
 

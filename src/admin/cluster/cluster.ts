@@ -1,8 +1,8 @@
-import { PASSWORD_VARIABLE } from '../backup.ts';
+import { LOGIN_HELP, LOGIN_OPTIONS } from '../login.ts';
 import { type Options, readOptions } from '../options.ts';
 import { type AdminCommand, UsageError } from '../tools.ts';
 import { balance, create, remove, type Wishes } from './actions.ts';
-import { LOGIN_VALUES, Nodes, readAddresses } from './nodes.ts';
+import { Nodes, readAddresses } from './nodes.ts';
 import { showStatus } from './status.ts';
 import { survey } from './survey.ts';
 
@@ -25,15 +25,10 @@ balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
 Members of a group are put on different hosts, and in different zones (availability-zone).
 Clients are served throughout. After an interruption, run the same command again.
 
-  --copies N         members of a group; default: 3, and for balance the size of the largest group
-  --dry-run          show the plan and change nothing
-  --json             print one JSON object
-  --user NAME        ACL user; default: default
-  --password WORD    password; prefer the environment variable ${PASSWORD_VARIABLE}
-  --tls              connect with TLS
-  --cacert FILE      CA certificate to verify the nodes with
-  --cert FILE        client certificate
-  --key FILE         private key of the client certificate
+  --copies N            members of a group; default: 3, and for balance the size of the largest group
+  --dry-run             show the plan and change nothing
+  --json                print one JSON object
+${LOGIN_HELP}
 
 status exits with 1 if it finds a problem.
 `;
@@ -96,10 +91,10 @@ export const clusterCommand: AdminCommand = {
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined) throw new UsageError('expected create, status, balance or remove');
     const options = readOptions(args, {
-      values: [...action.values, ...LOGIN_VALUES],
+      values: [...action.values, ...LOGIN_OPTIONS],
       flags: [...action.flags, 'tls'],
     });
-    const nodes = new Nodes(tools, options, tools.environment(PASSWORD_VARIABLE));
+    const nodes = new Nodes(tools, options);
     try {
       return await action.run(nodes, options);
     } finally {

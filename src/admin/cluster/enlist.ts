@@ -1,7 +1,9 @@
 import { parseAddress } from '../../base/address.ts';
+import { outcomeOf } from '../../client/errors.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts';
+import { Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, UsageError } from '../tools.ts';
 import { ACT_MS, type Nodes, Starting } from './nodes.ts';
@@ -118,8 +120,8 @@ async function type(nodes: Nodes, address: string, ...words: string[]): Promise<
   await nodes.until(`${address} to accept ${words.join(' ')}`, async () => {
     const reply = await nodes.call(address, words, ACT_MS);
     if (!isError(reply)) return true;
-    if (/^(TRYAGAIN|CLUSTERDOWN|LOADING) /.test(reply.text)) return undefined;
-    throw new AdminError(`${address} refused ${words.join(' ')}: ${reply.text}`);
+    const text = `${address} refused ${words.join(' ')}: ${reply.text}`;
+    throw outcomeOf(reply) === 'not-run' ? new Unreachable(text) : new AdminError(text);
   });
 }
 

@@ -1,11 +1,11 @@
+import { isTransient } from '../../client/errors.ts';
 import { isError } from '../../resp/reply.ts';
+import { Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
-import { ACT_MS, type Nodes, Unreachable } from './nodes.ts';
+import { ACT_MS, type Nodes } from './nodes.ts';
 import { problemsOf } from './problems.ts';
 import { type Cluster, type Group, serversOf, shortId, slotFacts, survey } from './survey.ts';
 
-/** Refusals that an election or a restart explains. */
-const PASSING = /^(MOVED|CLUSTERDOWN|TIMEOUT|LOADING|TRYAGAIN) /;
 const MAX_REFUSALS = 200;
 /** Milliseconds that a cluster gets to finish an election, or to spread news, before a check fails. */
 const SETTLE_MS = 10_000;
@@ -40,7 +40,7 @@ export async function onLeader(
     });
     if (!(reply instanceof Unreachable) && !isError(reply)) return;
     const why = reply instanceof Unreachable ? reply.message : reply.text;
-    if (refusals >= MAX_REFUSALS || !(reply instanceof Unreachable || PASSING.test(why)))
+    if (refusals >= MAX_REFUSALS || !(reply instanceof Unreachable || isTransient(reply)))
       throw new AdminError(`group ${shortId(group.id)} (${address}): ${why}`);
     await nodes.pause();
   }

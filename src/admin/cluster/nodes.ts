@@ -1,28 +1,16 @@
 import { addressText, parseAddress } from '../../base/address.ts';
-import { messageOf } from '../../base/message-of.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import { AdminClient } from '../client.ts';
-import { CERTIFICATE_OPTIONS, useEncryption } from '../encryption.ts';
+import { Client, sleep, Unreachable } from '../connection.ts';
+import { type Login, nodeLoginOf } from '../login.ts';
 import type { Options } from '../options.ts';
 import { AdminError, type AdminTools, UsageError } from '../tools.ts';
 
-export const LOGIN_VALUES: readonly string[] = ['user', 'password', ...CERTIFICATE_OPTIONS];
-
-const CONNECT_MS = 5000;
-/** For a question, and for a command that may wait for an election. */
+/** For a connection or a question, and for a command that may wait for an election. */
 const ASK_MS = 5000;
 export const ACT_MS = 30_000;
 /** For how long {@link Nodes.until} waits, and between two looks. */
 const WAIT_MS = 60_000;
 const LOOK_MS = 100;
-
-export interface Login {
-  readonly user: string;
-  readonly password: string;
-}
-
-/** A node cannot be reached, or has not answered in time. */
-export class Unreachable extends AdminError {}
 
 /** A node is loading its data, or joining a group. */
 export class Starting extends Unreachable {}
@@ -31,19 +19,13 @@ export class Starting extends Unreachable {}
 export class Nodes {
   readonly tools: AdminTools;
   readonly login: Login;
-  readonly tls: boolean;
-  readonly #clients: Map<string, Promise<AdminClient>> = new Map();
+  readonly #clients: Map<string, Promise<Client>> = new Map();
   /** By address, the id of the first cluster that was found there. */
   readonly #clusters: Map<string, string> = new Map();
 
-  /** `password`: from the environment, for when the options have none. */
-  constructor(tools: AdminTools, options: Options, password: string | undefined) {
+  constructor(tools: AdminTools, options: Options) {
     this.tools = tools;
-    this.login = {
-      user: options.values.get('user') ?? 'default',
-      password: options.values.get('password') ?? password ?? '',
-    };
-    this.tls = useEncryption(tools.world.network, options);
+    this.login = nodeLoginOf(tools, options);
   }
 
   get now(): number {
@@ -54,19 +36,21 @@ export class Nodes {
   async call(address: string, words: readonly string[], limitMs: number = ASK_MS): Promise<Reply> {
     const opening = this.#clients.get(address) ?? this.#open(address);
     this.#clients.set(address, opening);
-    let reply: Reply;
     try {
-      reply = await (await opening).call(words, limitMs);
+      const client = await opening;
+      const reply = await client.call(words, limitMs);
+      if (!client.isOpen) this.#forget(address, opening);
+      const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
+      return isLogin ? client.believe(reply) : reply;
     } catch (error) {
-      if (this.#clients.get(address) === opening) this.#clients.delete(address);
-      if (error instanceof AdminError) throw error;
-      throw new Unreachable(`cannot reach ${address}: ${messageOf(error)}`);
+      if (!(error instanceof Unreachable)) throw error;
+      this.#forget(address, opening);
+      throw new Unreachable(`cannot reach ${address}: ${error.reason}`);
     }
-    if (isError(reply) && reply.text.startsWith('NOAUTH'))
-      throw new AdminError(`${address} requires a password: set BALSA_PASSWORD or use --password`);
-    if (isError(reply) && /^(NOPERM|DENIED)/.test(reply.text))
-      throw new AdminError(`${address}: ${reply.text}`);
-    return reply;
+  }
+
+  #forget(address: string, opening: Promise<Client>): void {
+    if (this.#clients.get(address) === opening) this.#clients.delete(address);
   }
 
   /** Throws if another cluster has taken over the address since this command first saw one there. */
@@ -87,16 +71,10 @@ export class Nodes {
     return reply;
   }
 
-  async #open(address: string): Promise<AdminClient> {
+  async #open(address: string): Promise<Client> {
     const endpoint = parseAddress(address);
     if (endpoint === null) throw new AdminError(`'${address}' is no address`);
-    const { world } = this.tools;
-    const client = await AdminClient.connect(world, { ...endpoint, tls: this.tls }, CONNECT_MS);
-    const { user, password } = this.login;
-    const reply = password === '' ? null : await client.call(['AUTH', user, password], ASK_MS);
-    if (!isError(reply)) return client;
-    client.close();
-    throw new AdminError(`${address} rejected the login: ${reply.text}`);
+    return Client.open(this.login, endpoint, ASK_MS);
   }
 
   /** Repeats `look` until it has a result. A node that cannot be reached counts as no result yet. */
@@ -118,7 +96,7 @@ export class Nodes {
   }
 
   pause(milliseconds: number = LOOK_MS): Promise<void> {
-    return new Promise((resolve) => this.tools.world.timers.after(milliseconds, resolve));
+    return sleep(this.tools.world, milliseconds);
   }
 
   close(): void {

@@ -1,9 +1,10 @@
 import { isError } from '../../resp/reply.ts';
 import { countSlots, formatRanges, without } from '../../slots/ranges.ts';
+import { Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError } from '../tools.ts';
 import { findLeader, onLeader, resurvey, working } from './leaders.ts';
-import { ACT_MS, type Nodes, Unreachable } from './nodes.ts';
+import { ACT_MS, type Nodes } from './nodes.ts';
 import { firstSlots, type PlannedMove, planLeaders } from './plans.ts';
 import { rangesText } from './status.ts';
 import { type Cluster, type Group, runningMoves, serversOf, shortId } from './survey.ts';

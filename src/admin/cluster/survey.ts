@@ -5,8 +5,9 @@ import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/state.ts';
 import { STALLED_REPAIR } from '../../status/health.ts';
 import type { NodeStatus } from '../../status/types.ts';
+import { Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
-import { type Nodes, Starting, Unreachable } from './nodes.ts';
+import { type Nodes, Starting } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
 

@@ -1,17 +1,14 @@
 import { parseAddress } from '../../base/address.ts';
 import { quoted } from '../../redis-files/problem.ts';
 import type { Address } from '../../world/world.ts';
-import { PASSWORD_VARIABLE } from '../backup.ts';
-import { CERTIFICATE_OPTIONS, useEncryption } from '../encryption.ts';
-import { type Options, readOptions } from '../options.ts';
+import { sleep } from '../connection.ts';
+import { LOGIN_OPTIONS, loginOf, PASSWORD_VARIABLE, SOURCE_PASSWORD_VARIABLE } from '../login.ts';
+import { readOptions } from '../options.ts';
 import { countText } from '../sizes.ts';
 import { type AdminCommand, type AdminTools, DONE, FAILED, UsageError } from '../tools.ts';
-import { type Login, sleep } from './connection.ts';
 import { KeyComparison } from './key-comparison.ts';
 import { Meter } from './meter.ts';
 import { Side } from './side.ts';
-
-const SOURCE_PASSWORD_VARIABLE = 'BALSA_SOURCE_PASSWORD';
 
 const HELP = `balsa-admin compare [options] SOURCE TARGET
 
@@ -43,22 +40,16 @@ export const compareCommand: AdminCommand = {
   help: HELP,
   run: async (args, tools) => {
     const options = readOptions(args, {
-      values: ['user', 'password', 'source-user', 'source-password', ...CERTIFICATE_OPTIONS],
+      values: ['source-user', 'source-password', ...LOGIN_OPTIONS],
       flags: ['tls', 'source-tls'],
     });
     const [from, to, other] = options.words.map(addressOf);
     if (from === undefined || to === undefined || other !== undefined) {
       throw new UsageError('it takes two addresses');
     }
-    const { values } = options;
-    const isEncrypted = values.has('tls') || values.has('source-tls');
-    useEncryption(tools.world.network, {
-      words: [],
-      values: isEncrypted ? new Map([...values, ['tls', 'yes']]) : values,
-    });
-    const source = await Side.open(sideLogin(tools, options, 'source-'), from);
+    const source = await Side.open(loginOf(tools, options, 'source-'), from);
     try {
-      const target = await Side.open(sideLogin(tools, options, ''), to);
+      const target = await Side.open(loginOf(tools, options), to);
       return await new Comparison(tools, source, target).run().finally(() => target.close());
     } finally {
       source.close();
@@ -70,18 +61,6 @@ function addressOf(text: string): Address {
   const address = parseAddress(text);
   if (address === null) throw new UsageError(`'${text}' is not HOST:PORT`);
   return address;
-}
-
-/** A password goes only to the side that it was given for. */
-function sideLogin({ world, environment }: AdminTools, { values }: Options, prefix: string): Login {
-  const variable = prefix === '' ? PASSWORD_VARIABLE : SOURCE_PASSWORD_VARIABLE;
-  return {
-    world,
-    tls: values.has(`${prefix}tls`),
-    user: values.get(`${prefix}user`) ?? '',
-    password: values.get(`${prefix}password`) ?? environment(variable) ?? '',
-    hint: `set ${variable} or use --${prefix}password`,
-  };
 }
 
 class Comparison {

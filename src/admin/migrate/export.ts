@@ -1,10 +1,13 @@
 import { messageOf } from '../../base/message-of.ts';
+import { NO_TIMEOUT } from '../../client/connection.ts';
 import { RDB_VERSION_VALKEY_9 } from '../../keyspace/rdb/rdb-type.ts';
 import type { Routing } from '../../redis-files/pieces.ts';
 import { RdbEnvelope } from '../../redis-files/rdb-writer.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { File, Files } from '../../world/world.ts';
+import { addressOption, type Client, fieldsOf, listOf, textOf } from '../connection.ts';
+import { LOGIN_HELP, LOGIN_OPTIONS, loginOf } from '../login.ts';
 import { onlyWord, readOptions } from '../options.ts';
 import { countText, sizeText } from '../sizes.ts';
 import {
@@ -16,16 +19,6 @@ import {
   PARTIAL,
   UsageError,
 } from '../tools.ts';
-import {
-  addressOption,
-  type Connection,
-  fieldsOf,
-  LOGIN_HELP,
-  LOGIN_OPTIONS,
-  listOf,
-  loginOf,
-  textOf,
-} from './connection.ts';
 import { connectTo, type NodePlace, readLayout } from './layout.ts';
 import { Meter } from './meter.ts';
 
@@ -53,7 +46,7 @@ const REMINDER_CHUNKS = 16;
 
 /** A group whose export has begun. */
 interface Source {
-  readonly connection: Connection;
+  readonly connection: Client;
   readonly facts: ReadonlyMap<string, Reply>;
 }
 
@@ -77,7 +70,7 @@ export const exportCommand: AdminCommand = {
     const meter = new Meter(tools);
     const { groups, routing } = await readLayout(login, from);
     if (groups.length === 0) throw new AdminError('no group of the cluster holds any slots yet');
-    const connections: Connection[] = [];
+    const connections: Client[] = [];
     try {
       for (const [first] of groups) connections.push(await connectTo(login, first as NodePlace));
       tools.progress('waiting for a snapshot');
@@ -91,11 +84,11 @@ export const exportCommand: AdminCommand = {
   },
 };
 
-async function begin(connection: Connection, form: string): Promise<Source> {
+async function begin(connection: Client, form: string): Promise<Source> {
   // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
   return {
     connection,
-    facts: fieldsOf(await connection.ask(['RAFT.EXPORT', 'BEGIN', form], null)),
+    facts: fieldsOf(await connection.ask(['RAFT.EXPORT', 'BEGIN', form], NO_TIMEOUT)),
   };
 }
 

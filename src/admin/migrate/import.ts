@@ -5,6 +5,8 @@ import { Import, type ImportSetup } from '../../redis-files/import.ts';
 import { type InputFile, openInput } from '../../redis-files/input.ts';
 import { FileProblem } from '../../redis-files/problem.ts';
 import { randomDigits } from '../../world/random-digits.ts';
+import { addressOption, fieldsOf } from '../connection.ts';
+import { LOGIN_HELP, LOGIN_OPTIONS, loginOf } from '../login.ts';
 import { noWords, type Options, readOptions } from '../options.ts';
 import { countText, sizeText } from '../sizes.ts';
 import {
@@ -17,7 +19,6 @@ import {
 } from '../tools.ts';
 import { baseFor } from './archive/bases.ts';
 import { checkSpan, untilOption } from './archive/point-in-time.ts';
-import { addressOption, fieldsOf, LOGIN_HELP, LOGIN_OPTIONS, loginOf } from './connection.ts';
 import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
 import { LoadLink } from './load-link.ts';

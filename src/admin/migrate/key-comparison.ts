@@ -1,6 +1,6 @@
 import { quoted } from '../../redis-files/problem.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { fieldsOf, listOf, textOf } from './connection.ts';
+import { fieldsOf, listOf, textOf } from '../connection.ts';
 import type { Side } from './side.ts';
 
 /** Elements, and bytes of a string, that are fetched at once. */

@@ -3,7 +3,8 @@ import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { type GroupNode, heldBy, type SlotState } from '../../slots/state.ts';
 import type { Address } from '../../world/world.ts';
-import { Connection, type Login, listOf, textOf, Unreachable } from './connection.ts';
+import { Client, listOf, textOf, Unreachable } from '../connection.ts';
+import type { Login } from '../login.ts';
 
 export interface NodePlace {
   readonly address: Address;
@@ -19,7 +20,7 @@ export interface Layout {
 }
 
 export async function readLayout(login: Login, given: Address): Promise<Layout> {
-  const connection = await Connection.open(login, given);
+  const connection = await Client.open(login, given);
   const reply = await connection.call(['CLUSTER', 'SLOTS']).finally(() => connection.close());
   const entrance: NodePlace = { address: given, id: null };
   if (isError(reply)) {
@@ -53,7 +54,7 @@ export async function readLayout(login: Login, given: Address): Promise<Layout> 
 
 /** The groups of a balsa cluster that hold no slots, which CLUSTER SLOTS leaves out. */
 export async function groupsWithoutSlots(login: Login, given: Address): Promise<NodePlace[][]> {
-  const connection = await Connection.open(login, given);
+  const connection = await Client.open(login, given);
   const reply = await connection.call(['RAFT.SLOTS', 'STATE']).finally(() => connection.close());
   const state: SlotState | null = typeof reply === 'string' ? JSON.parse(reply).state : null;
   if (state === null) return [];
@@ -68,13 +69,13 @@ export async function groupsWithoutSlots(login: Login, given: Address): Promise<
 }
 
 async function ownId(login: Login, address: Address): Promise<string> {
-  const connection = await Connection.open(login, address);
+  const connection = await Client.open(login, address);
   return textOf(await connection.call(['CLUSTER', 'MYID']).finally(() => connection.close()));
 }
 
 /** Through a tunnel or NAT, an announced address may lead to another server, which must be left alone. */
-export async function connectTo(login: Login, { address, id }: NodePlace): Promise<Connection> {
-  const connection = await Connection.open(login, address);
+export async function connectTo(login: Login, { address, id }: NodePlace): Promise<Client> {
+  const connection = await Client.open(login, address);
   if (id === null) return connection;
   const name = await connection.call(['CLUSTER', 'MYID']);
   if (textOf(name) === id) return connection;

@@ -51,7 +51,7 @@ export async function loadInOnePass(
     return null;
   } catch (error) {
     if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
-    link.reset();
+    link.close();
     // Perhaps --replace allows what a client has written.
     if (!hasBegun && /: NOTEMPTY /.test(error.message)) return null;
     const isUndone =

@@ -3,15 +3,9 @@ import type { Routing } from '../../redis-files/pieces.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { keySlot } from '../../slots/key-slot.ts';
 import type { Address } from '../../world/world.ts';
+import { type Client, fieldsOf, listOf, textOf, Unreachable } from '../connection.ts';
+import type { Login } from '../login.ts';
 import { AdminError } from '../tools.ts';
-import {
-  type Connection,
-  fieldsOf,
-  type Login,
-  listOf,
-  textOf,
-  Unreachable,
-} from './connection.ts';
 import { connectTo, type NodePlace, readLayout } from './layout.ts';
 
 const SCAN_KEYS = 500;
@@ -19,7 +13,7 @@ const SCAN_KEYS = 500;
 /** One of the two datasets of a comparison: balsa, Redis or Valkey, sharded or not. */
 export class Side {
   readonly name: string;
-  readonly #connections: Connection[] = [];
+  readonly #connections: Client[] = [];
   readonly #routing: Routing;
   /** It knows PEXPIRETIME, and HPEXPIRETIME. */
   tellsDeadlines = false;
@@ -107,7 +101,7 @@ export class Side {
     for (const connection of this.#connections) connection.close();
   }
 
-  #holder(key: string): Connection | undefined {
+  #holder(key: string): Client | undefined {
     const { holders } = this.#routing;
     if (holders === null) return this.#connections[0];
     return this.#connections[holders[keySlot(Buffer.from(key, 'latin1'), 0, key.length)] ?? -1];
@@ -121,7 +115,7 @@ export class Side {
 }
 
 /** The first node that a group lists, or else the one that the user has named. */
-async function connectToLeader(login: Login, nodes: readonly NodePlace[]): Promise<Connection> {
+async function connectToLeader(login: Login, nodes: readonly NodePlace[]): Promise<Client> {
   const given = nodes.find(({ id }) => id === null);
   const leader = nodes.find(({ id }) => id !== null) ?? (given as NodePlace);
   try {

@@ -1,7 +1,7 @@
 import t from 'tap';
-import { Unreachable } from '../../../src/admin/cluster/nodes.ts';
 import { showStatus } from '../../../src/admin/cluster/status.ts';
 import { survey } from '../../../src/admin/cluster/survey.ts';
+import { Unreachable } from '../../../src/admin/connection.ts';
 import { empty, fill, isFull } from '../disks/disk-fixture.ts';
 import { pass } from '../scene.ts';
 import { askNode } from '../upgrades/nodes.ts';

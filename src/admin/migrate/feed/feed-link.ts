@@ -1,4 +1,3 @@
-import { toByteString } from '../../../config/words.ts';
 import {
   SourceError,
   type SourceEvents,
@@ -6,7 +5,7 @@ import {
 } from '../../../redis-files/source-protocol.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket, Timer } from '../../../world/world.ts';
-import type { Login } from '../connection.ts';
+import type { Login } from '../../login.ts';
 import { ChangeReader, type Sink } from './changes.ts';
 
 const CONNECT_MS = 10_000;
@@ -43,12 +42,11 @@ export class FeedLink implements SourceEvents {
   #isOver = false;
 
   constructor(login: Login, address: Address, sink: Sink, events: LinkEvents) {
-    const { world, tls } = login;
+    const { world, tls, user, password } = login;
     this.#login = login;
     this.#sink = sink;
     this.#events = events;
     this.#silentUntil = world.clock.monotonic() + CONNECT_MS;
-    const [user = '', password = ''] = [login.user, login.password].map(toByteString);
     const { position, wantsKeys } = sink;
     const protocol = new SourceProtocol(
       { user, password, port: 0, position, skipsKeys: !wantsKeys },

@@ -1,5 +1,5 @@
 import { FIRST_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
-import type { Words } from '../../../client/connection.ts';
+import { NO_TIMEOUT, type Words } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
 import { GroupClient, type IdentityCheck } from '../../../client/group-client.ts';
 import type { HostPort } from '../../../commands/local.ts';
@@ -123,7 +123,8 @@ export class Calls {
     const { timeout, isSlow, isOnce = false, group } = options;
     const client = this.client(addresses, group);
     this.#single.add(client);
-    client.call(words, { timeout, isSlow, isIdempotent: !isOnce }, (reply) => {
+    const answerTimeout = isSlow === true ? NO_TIMEOUT : undefined;
+    client.call(words, { timeout, answerTimeout, isIdempotent: !isOnce }, (reply) => {
       this.#single.delete(client);
       client.close();
       done(reply);
