@@ -13,7 +13,7 @@ export const NO_TIMEOUT: number = Number.POSITIVE_INFINITY;
 const MAX_DELAY = 2 ** 31 - 1;
 /** TCP notices a dead server while a command without a timeout waits. */
 const KEEP_ALIVE_SECONDS = 15;
-/** Asks a standalone port to show the real cluster, as any RAFT.* command does. Other servers may refuse it. */
+/** Makes a standalone port show the real cluster, as any RAFT.* command does. Others may refuse it. */
 const CAPABILITY: Buffer = encodeCommand(['CLIENT', 'CAPA', 'balsa']);
 const RAFT_COMMAND = /^\*\d+\r\n\$\d+\r\nRAFT\./;
 

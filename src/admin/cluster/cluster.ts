@@ -4,7 +4,7 @@ import { type AdminCommand, UsageError } from '../tools.ts';
 import { balance, create, remove, type Wishes } from './actions.ts';
 import { Nodes, readAddresses } from './nodes.ts';
 import { showStatus } from './status.ts';
-import { survey } from './survey.ts';
+import { failedJoins, survey } from './survey.ts';
 
 const MAX_COPIES = 9;
 
@@ -50,7 +50,12 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     flags: ['json'],
     async run(nodes, { words, values }) {
       const cluster = await survey(nodes, seedOf(words, 1));
-      return showStatus(nodes.tools, cluster, values.has('json'));
+      return showStatus(
+        nodes.tools,
+        cluster,
+        values.has('json'),
+        await failedJoins(nodes, cluster),
+      );
     },
   },
   balance: {

@@ -144,12 +144,18 @@ function groupLines(group: GroupReport): string[] {
 }
 
 /** Prints the cluster. Returns the exit status: whether it has problems. */
-export function showStatus({ out }: AdminTools, cluster: Cluster, asJson = false): number {
+export function showStatus(
+  { out }: AdminTools,
+  cluster: Cluster,
+  asJson = false,
+  failedJoins: readonly string[] = [],
+): number {
   const { isSharded, guests } = cluster;
   const groups = cluster.groups.map(groupReport);
   const problems = [
     ...problemsOf(cluster).map(({ text }) => text),
     ...reportedTexts(cluster, 'critical'),
+    ...failedJoins,
   ];
   const warnings = [
     ...reportedTexts(cluster, 'warning'),

@@ -25,6 +25,8 @@ export interface SlotFacts {
   readonly isLeader: boolean;
   readonly moves: readonly RunningMove[];
   readonly crossSlotCommand: string | null;
+  /** Why an empty server could not join a group. */
+  readonly joinFailure?: string | null;
   readonly status: NodeStatus;
 }
 
@@ -193,6 +195,20 @@ export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
       .map(({ address }) => address),
     forgotten: having('forgotten').filter((id) => !ids.has(id)),
   };
+}
+
+/** One problem for each server that is in no group because its join has failed. */
+export async function failedJoins(nodes: Nodes, { guests }: Cluster): Promise<string[]> {
+  const ask = async (address: string): Promise<string[]> => {
+    const facts = await slotFacts(nodes, address).catch((error: unknown) => {
+      if (error instanceof AdminError) return null;
+      throw error;
+    });
+    if (!facts?.joinFailure) return [];
+    const remedy = 'Remove the cause and repeat the join, or CLUSTER FORGET the server';
+    return [`server ${address} could not join its group (${facts.joinFailure}). ${remedy}`];
+  };
+  return (await Promise.all(guests.map(ask))).flat();
 }
 
 /** For each slot, the newest claim that any of these maps has. */

@@ -211,6 +211,7 @@ export class GroupAdmin implements ClusterAdmin {
         waits.until(isListed, JOIN_ELECTIONS * settings.raftElectionTimeout, () => done(OK));
       else {
         store.changeGuest({ intent: 'none', joins: undefined });
+        node.joinFailure ??= reply.text;
         done(reply);
       }
     });
@@ -273,6 +274,7 @@ export class GroupAdmin implements ClusterAdmin {
     const { replica } = this.#host.node;
     this.#next = null;
     if (replica === null) {
+      this.#host.node.joinFailure = null;
       this.#parts.store.forgetGuest();
       done(OK);
       return;

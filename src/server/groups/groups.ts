@@ -146,12 +146,13 @@ export class Groups implements LocalGroups {
   }
 
   #describe(): string {
-    const { replica } = this.#host.node;
+    const { replica, joinFailure } = this.#host.node;
     const text = JSON.stringify({
       state: this.shownView()?.state ?? null,
       isLeader: replica?.isLeader === true,
       moves: this.moves.list(),
       crossSlotCommand: this.crossSlotCommand,
+      ...(replica === null && { joinFailure }),
       status: this.#host.status.read(),
     });
     // A reply is a byte string, and an error's text may be Unicode.

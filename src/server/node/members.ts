@@ -145,7 +145,8 @@ export class Members {
         if (replica === null) this.#joined(welcome, leave, done);
         else done(welcome.identity.clusterId === replica.clusterId ? OK : OTHER_CLUSTER);
       },
-      failed: (isUsedUp, _why, isForeign) => {
+      failed: (isUsedUp, why, isForeign) => {
+        node.joinFailure = why;
         if (isUsedUp) {
           this.#ownId = null;
           automatic?.usedUp();
@@ -200,6 +201,7 @@ export class Members {
 
   #failed(why: ErrorReply, done: Done): void {
     this.#server.node.joining = false;
+    this.#server.node.joinFailure ||= why.text;
     done(why);
     this.#server.touch();
   }

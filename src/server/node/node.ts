@@ -34,6 +34,8 @@ export interface NodeSetup {
 
 /** This node as a cluster member: builds a replica from nothing, or from the files on disk. */
 export class Node {
+  /** Why the last attempt to join has failed. */
+  joinFailure: string | null = null;
   readonly #setup: NodeSetup;
   readonly #files: NodeFiles;
   /** `loading` until {@link open} has read the disk. */
@@ -80,6 +82,7 @@ export class Node {
   }
 
   set joining(on: boolean) {
+    if (on) this.joinFailure = null;
     if (this.#member === null) this.#state = on ? 'joining' : 'uninitialized';
   }
 

@@ -1,0 +1,64 @@
+import { setImmediate } from 'node:timers/promises';
+import t from 'tap';
+import { runAdmin } from '../../../src/admin/cli.ts';
+import { toByteString } from '../../../src/config/words.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { pipeline } from '../scene.ts';
+import { toolsOn } from '../swarm/admin.ts';
+import { addressOf, ShardedCluster } from './sharded-cluster.ts';
+
+const PASSWORD = 'pässwörd€';
+
+const s = new ShardedCluster(new Simulation({ seed: 1 }), ['--requirepass', PASSWORD]);
+const servers = s.start(5);
+const [first, , , , spare] = servers.nodes;
+const operator = s.simulation.machine('operator');
+
+async function admin(...args) {
+  const lines: string[] = [];
+  let status: number | undefined;
+  runAdmin(args, toolsOn(operator, lines, PASSWORD)).then((code) => {
+    status = code;
+  });
+  while (status === undefined) {
+    s.pass(5);
+    await setImmediate();
+  }
+  return { status, text: lines.join('\n') };
+}
+
+function call(node, ...words) {
+  const auth = ['AUTH', toByteString(PASSWORD)];
+  return pipeline(servers, s.client(node), auth, words.map(String))[1];
+}
+
+t.test('requirepass alone serves all links, and need not be ASCII', async (t) => {
+  const addresses = servers.nodes.slice(0, 4).map(addressOf);
+  t.match(await admin('cluster', 'create', '--copies', '2', ...addresses), { status: 0 });
+  s.pass(2000);
+  const { status, text } = await admin('cluster', 'status', '--json', addressOf(first));
+  t.equal(status, 0);
+  t.same(
+    JSON.parse(text).groups.map(({ members, witnesses }) => [members.length, witnesses.length]),
+    [
+      [2, 1],
+      [2, 1],
+    ],
+  );
+  t.match(await admin('backup', '--all', '--from', addressOf(first), 'all'), { status: 0 });
+  t.match(await admin('backup', '--from', addressOf(first), 'one'), { status: 3, text: /^one: / });
+});
+
+t.test('a server whose join has failed is a problem, until it has joined', async (t) => {
+  const status = () => admin('cluster', 'status', addressOf(first));
+  t.equal(call(spare, 'CLUSTER', 'MEET', first.address.host, first.address.port), 'OK');
+  s.pass(2000);
+  t.match(await status(), { status: 0, text: /is in no group yet/ });
+  call(spare, 'CONFIG', 'SET', 'masterauth', 'wrong');
+  t.equal(call(spare, 'RAFT.CLUSTER', 'JOIN', addressOf(first)), 'ERR');
+  t.match(await status(), { status: 1, text: /PROBLEM: server .* could not join .*WRONGPASS/ });
+  call(spare, 'CONFIG', 'SET', 'masterauth', '');
+  t.equal(call(spare, 'CLUSTER', 'REPLICATE', call(first, 'CLUSTER', 'MYID')), 'OK');
+  s.pass(3000);
+  t.match(await status(), { status: 0 });
+});
