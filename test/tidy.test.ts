@@ -361,6 +361,13 @@ rule('every source is used by something that is not a test', () =>
   unused(productive, (user) => !user.path.startsWith('test/')),
 );
 
+rule('only client/, the links between members and the PSYNC links open connections', () =>
+  productive
+    .filter(({ path }) => !/^src\/client\/|\/(peer|source|feed)-link\.ts$/.test(path))
+    .filter(({ lines }) => /\bnetwork\s*\.connect\b/.test(lines.join('\n')))
+    .map(({ path }) => path),
+);
+
 rule('every helper of the tests is used', () =>
   unused(
     files.filter(({ path }) => path.startsWith('test/') && !path.endsWith('.test.ts')),
