@@ -42,8 +42,6 @@ const BAD_REPLY = new ErrorReply('ERR bad reply from leader');
 
 /** Proxied and unanswered commands, over all clients of this node. Beyond this each has one at a time. */
 const MAX_PROXY_OUTSTANDING = 100_000;
-/** Bytes that a client may send before its pipeline has to run empty once. */
-const MAX_LANE_BYTES: number = 32 * 1024 * 1024;
 /** Times that a command is sent without being run, before it is refused. */
 const MAX_ATTEMPTS = 20;
 /** The first byte of an encoded error. */
@@ -149,7 +147,7 @@ export class ProxyClient {
   isFullFor(session: Session): boolean {
     if (session.lane?.isIdle !== false) return false;
     const count = this.#unanswered.size + this.#waiting;
-    return count >= MAX_PROXY_OUTSTANDING || laneOf(session).bytes > MAX_LANE_BYTES;
+    return count >= MAX_PROXY_OUTSTANDING || laneOf(session).isFull;
   }
 
   /** Proxies a command; its reply always comes, sooner or later. */
@@ -158,7 +156,7 @@ export class ProxyClient {
     pending.state = REPLY_FROM_ELSEWHERE;
     const relay = new Relay(pending, body, this.#host.now());
     const { lane } = relay;
-    lane.bytes = (lane.isIdle ? 0 : lane.bytes) + body.length;
+    lane.count(body.length);
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
     if (this.#link.way === null && !mayWait) this.#refuse(relay);
     else if (lane.waiting.length > 0 || this.#goesBySlot(relay) || !this.#trySend(relay)) {

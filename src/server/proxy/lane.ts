@@ -4,8 +4,8 @@ import { Queue } from '../../base/queue.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
 import type { Reply } from '../../resp/reply.ts';
-import type { RelayLane } from '../session/flow-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
+import { ClientQueue } from './client-queue.ts';
 import type { UnblockWhy } from './protocol.ts';
 
 /** One connection to a leader, from its first sign of life on. */
@@ -96,31 +96,12 @@ export class Relay {
  * that changes, or a command is refused, the next ones wait until the fate of all sent ones is
  * known. Otherwise they would overtake those that must be sent again.
  */
-export class Lane implements RelayLane {
-  readonly session: Session;
-  /** In the order of the session's commands. */
-  readonly waiting: Relay[] = [];
-  /** Commands sent and not answered. */
-  sent = 0;
-  /** Of the commands that were added since it was last idle. */
-  bytes = 0;
-  /** The reads among them, in order; a settled one stays until it is the first. */
+export class Lane extends ClientQueue<Relay> {
+  /** The sent reads, in order; a settled one stays until it is the first. */
   readonly reads: Queue<Relay> = new Queue();
-  /** Its latest blocking command. No other command follows one until it has ended. */
-  blocked: Relay | null = null;
   /** The connection used now, or last. */
   way: Way | null = null;
-  attempt = 0;
-  isRefused = false;
   #term: Term = NO_TERM;
-
-  constructor(session: Session) {
-    this.session = session;
-  }
-
-  get isIdle(): boolean {
-    return this.sent === 0 && this.waiting.length === 0;
-  }
 
   /** Whether the next command may be sent over this connection now. */
   mayTake(way: Way, term: Term): boolean {
@@ -135,13 +116,10 @@ export class Lane implements RelayLane {
       way === null || this.mayTake(way, term),
       "a client's commands go to one leader at a time",
     );
-    if (this.sent === 0) {
-      this.attempt++;
-      this.isRefused = false;
+    if (this.countSent()) {
       this.way = way;
       this.#term = term;
     }
-    this.sent++;
     relay.way = way;
     relay.term = term;
     relay.fate = 'unseen';
@@ -149,22 +127,14 @@ export class Lane implements RelayLane {
     if (relay.effect === 'none' && !publishes(relay.pending.command)) this.reads.push(relay);
   }
 
-  /** A command that was sent is answered, refused or given up. */
-  settle(relay: Relay): void {
-    assert(relay.sequence !== 0 && this.sent > 0, 'a proxied command is settled once per attempt');
-    relay.sequence = 0;
-    this.sent--;
+  override settle(relay: Relay): void {
+    super.settle(relay);
     while (this.reads.first?.sequence === 0) this.reads.shift();
   }
 
-  /** Puts a command, new or refused, at its place in the session's order. */
-  wait(relay: Relay): void {
-    assert(relay.sequence === 0, 'a command is not sent again while its fate is open');
+  override wait(relay: Relay): void {
+    super.wait(relay);
     relay.way = null;
-    const { waiting } = this;
-    let at = waiting.length;
-    while (at > 0 && (waiting[at - 1]?.pending.order ?? 0) > relay.pending.order) at--;
-    waiting.splice(at, 0, relay);
   }
 }
 

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import { publishes } from '../../../commands/pubsub/publish.ts';
+import { ClientQueue } from '../../proxy/client-queue.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
-import type { RelayLane } from '../../session/flow-state.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
 
 /** A client's command on its way to the group that serves its slot. */
@@ -39,35 +39,16 @@ export class Forward {
  * One session's forwarded commands. To keep their order, they are with one group at a time. A write also
  * waits for the reads before it: they could not be repeated once it has run.
  */
-export class GroupLane implements RelayLane {
-  readonly session: Session;
-  /** In the order of the session's commands. */
-  readonly waiting: Forward[] = [];
-  /** Commands sent and not settled, and the reads among them. */
-  sent = 0;
+export class GroupLane extends ClientQueue<Forward> {
+  /** How many of the sent commands are reads. */
   reads = 0;
-  /** Of the commands that were added since it was last idle. */
-  bytes = 0;
   /** The group that has the sent commands, or had the last ones. */
   group = '';
   /** All groups that have a session for this one. */
   readonly groups: Set<string> = new Set();
-  attempt = 0;
-  /** The group has refused a command, and so refuses those behind it. */
-  isRefused = false;
   /** Milliseconds to wait after a refusal. They grow until a command is answered. */
   backoff = 0;
   isBackingOff = false;
-  /** Its latest blocking command. */
-  blocked: Forward | null = null;
-
-  constructor(session: Session) {
-    this.session = session;
-  }
-
-  get isIdle(): boolean {
-    return this.sent === 0 && this.waiting.length === 0;
-  }
 
   mayTake({ isWrite }: Forward, group: string): boolean {
     return (
@@ -78,30 +59,17 @@ export class GroupLane implements RelayLane {
   take(forward: Forward, group: string): void {
     assert(forward.sequence === 0, 'a command is with one group at a time');
     assert(this.mayTake(forward, group), "a client's commands do not overtake each other");
-    if (this.sent++ === 0) {
-      this.attempt++;
-      this.isRefused = false;
+    if (this.countSent()) {
       this.group = group;
       this.groups.add(group);
     }
     if (!forward.isWrite) this.reads++;
   }
 
-  settle(forward: Forward): void {
-    assert(forward.sequence !== 0, 'a forwarded command is settled once per attempt');
-    forward.sequence = 0;
-    this.sent--;
+  override settle(forward: Forward): void {
+    super.settle(forward);
     if (!forward.isWrite) this.reads--;
     assert(this.reads >= 0 && this.reads <= this.sent, 'the reads are among the sent commands');
-  }
-
-  /** Puts a command, new or refused, at its place in the session's order. */
-  wait(forward: Forward): void {
-    assert(forward.sequence === 0, 'a command is not sent again while its fate is open');
-    const { waiting } = this;
-    let at = waiting.length;
-    while (at > 0 && (waiting[at - 1]?.pending.order ?? 0) > forward.pending.order) at--;
-    waiting.splice(at, 0, forward);
   }
 }
 

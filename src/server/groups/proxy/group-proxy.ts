@@ -29,8 +29,6 @@ import { GroupLink, type Recovery } from './group-link.ts';
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that serves the slot');
 const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
 
-/** Bytes that a client may send before its pipeline has to run empty once. */
-const MAX_LANE_BYTES: number = 32 * 1024 * 1024;
 const MAX_BACKOFF = 20;
 /** Election timeouts that another group gets on top of the hold time, split votes included. */
 const ELECTION_GRACE = 4;
@@ -85,7 +83,7 @@ export class GroupProxy {
   }
 
   isFullFor(session: Session): boolean {
-    return session.groupLane?.isIdle === false && groupLaneOf(session).bytes > MAX_LANE_BYTES;
+    return session.groupLane?.isIdle === false && groupLaneOf(session).isFull;
   }
 
   /** Whether a command that was meant for this group's leader, and has not run, goes by its slot instead. */
@@ -105,7 +103,7 @@ export class GroupProxy {
     pending.record = null;
     const forward = new Forward(pending, body, this.#host.now());
     const { lane } = forward;
-    lane.bytes = (lane.isIdle ? 0 : lane.bytes) + body.length;
+    lane.count(body.length);
     lane.wait(forward);
     this.#send(lane);
   }
