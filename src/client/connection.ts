@@ -13,7 +13,7 @@ export const NO_TIMEOUT: number = Number.POSITIVE_INFINITY;
 const MAX_DELAY = 2 ** 31 - 1;
 /** TCP notices a dead server while a command without a timeout waits. */
 const KEEP_ALIVE_SECONDS = 15;
-/** Makes a standalone port show the real cluster, as any RAFT.* command does. Others may refuse it. */
+/** Makes a standalone port show the real cluster, which RAFT.* commands see anyway. Others may refuse it. */
 const CAPABILITY: Buffer = encodeCommand(['CLIENT', 'CAPA', 'balsa']);
 const RAFT_COMMAND = /^\*\d+\r\n\$\d+\r\nRAFT\./;
 
@@ -52,12 +52,10 @@ export class Connection {
   readonly #setup: ConnectionSetup;
   readonly #events: ConnectionEvents;
   readonly #parser: ReplyParser = new ReplyParser();
-  /** For the commands that open the connection. Their replies come first. */
-  readonly #greetings: Done[] = [];
   readonly #awaited: Queue<Awaited> = new Queue();
   #unsent: Buffer[] = [];
   #isReady = false;
-  #hasSent = false;
+  #owesCapability: boolean;
   #failure: ErrorReply | null = null;
   #timer: Timer | null = null;
   #raw: ((chunk: Buffer) => void) | null = null;
@@ -65,6 +63,7 @@ export class Connection {
   constructor(setup: ConnectionSetup, { host, port }: Address, events: ConnectionEvents = {}) {
     this.#setup = setup;
     this.#events = events;
+    this.#owesCapability = setup.isPlain !== true;
     this.socket = setup.world.network.connect(
       { host, port, tls: setup.tls },
       {
@@ -93,14 +92,22 @@ export class Connection {
       done(failure instanceof ConnectionError ? new ConnectionError(failure.text, false) : failure);
       return;
     }
-    this.#unsent.push(Buffer.isBuffer(command) ? command : encodeCommand(command));
+    const bytes = Buffer.isBuffer(command) ? command : encodeCommand(command);
+    if (this.#owesCapability && !RAFT_COMMAND.test(bytes.toString('latin1', 0, 32))) {
+      this.#owesCapability = false;
+      this.queue(
+        CAPABILITY,
+        (reply) => isError(reply) && turnsAway(reply) && this.#end(reply),
+        timeout,
+      );
+    }
+    this.#unsent.push(bytes);
     this.#awaited.push({ done, timeout });
   }
 
   flush(): void {
     if (!this.#isReady || !this.isOpen || this.#unsent.length === 0) return;
     const wasIdle = this.#awaited.length === this.#unsent.length;
-    if (!this.#hasSent) this.#announce();
     this.socket.writev(this.#unsent.splice(0));
     if (wasIdle) this.#watch();
   }
@@ -119,7 +126,6 @@ export class Connection {
     const { login } = this.#setup;
     this.socket.setKeepAlive(KEEP_ALIVE_SECONDS);
     if (login.length > 0) {
-      this.#greetings.push((reply) => (isError(reply) ? this.#end(reply) : this.#begin()));
       this.socket.write(encodeCommand(['AUTH', ...login]));
       this.#watch();
     } else this.#begin();
@@ -130,14 +136,6 @@ export class Connection {
     this.#watch();
     this.flush();
     this.#events.ready?.();
-  }
-
-  #announce(): void {
-    this.#hasSent = true;
-    const first = this.#unsent[0]?.toString('latin1', 0, 32) ?? '';
-    if (this.#setup.isPlain === true || RAFT_COMMAND.test(first)) return;
-    this.#unsent.unshift(CAPABILITY);
-    this.#greetings.push((reply) => isError(reply) && turnsAway(reply) && this.#end(reply));
   }
 
   #receive(chunk: Buffer): void {
@@ -160,11 +158,10 @@ export class Connection {
   }
 
   #answer(reply: Reply): void {
-    const isAwaited = this.#awaited.length > this.#unsent.length;
-    const done = this.#greetings.shift() ?? (isAwaited ? this.#awaited.shift()?.done : undefined);
-    if (done !== undefined) done(reply);
-    // A server that turns a connection away says why, unasked.
+    if (this.#awaited.length > this.#unsent.length) this.#awaited.shift()?.done(reply);
+    // The login is refused, or a server that turns the connection away says why, unasked.
     else if (isError(reply)) this.#end(reply);
+    else if (!this.#isReady) this.#begin();
     else this.#broke('unexpected reply');
   }
 

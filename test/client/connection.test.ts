@@ -33,12 +33,16 @@ t.test('commands follow the login and CLIENT CAPA, whose refusal is ignored', as
   t.same(heard, ['AUTH me pw', 'CLIENT CAPA balsa', 'a', 'b', 'c']);
 });
 
-t.test('CLIENT CAPA is left out before RAFT.*, and by a plain connection', async (t) => {
-  const { heard, address } = await server(t, () => OK);
-  await connect(t, address)(['RAFT.SLOTS', 'STATE']);
-  await connect(t, address, { isPlain: true })(['RESTORE']);
-  t.same(heard, ['RAFT.SLOTS STATE', 'RESTORE']);
-});
+t.test(
+  'CLIENT CAPA waits for a command other than RAFT.*; a plain connection sends none',
+  async (t) => {
+    const { heard, address } = await server(t, () => OK);
+    const call = connect(t, address);
+    await Promise.all([call(['RAFT.SLOTS', 'STATE']), call(['INFO'])]);
+    await connect(t, address, { isPlain: true })(['RESTORE']);
+    t.same(heard, ['RAFT.SLOTS STATE', 'CLIENT CAPA balsa', 'INFO', 'RESTORE']);
+  },
+);
 
 t.test('no command is sent after a refused login', async (t) => {
   const { heard, address } = await server(t, () => new ErrorReply('WRONGPASS no'));

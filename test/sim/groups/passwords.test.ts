@@ -9,7 +9,10 @@ import { addressOf, ShardedCluster } from './sharded-cluster.ts';
 
 const PASSWORD = 'pässwörd€';
 
-const s = new ShardedCluster(new Simulation({ seed: 1 }), ['--requirepass', PASSWORD]);
+// Nodes and balsa-admin must see the cluster although their only port hides it from applications.
+const OPTIONS = ['--requirepass', PASSWORD, '--raft.standalone-port', '6379'];
+
+const s = new ShardedCluster(new Simulation({ seed: 1 }), OPTIONS);
 const servers = s.start(5);
 const [first, , , , spare] = servers.nodes;
 const operator = s.simulation.machine('operator');
@@ -29,7 +32,7 @@ async function admin(...args) {
 
 function call(node, ...words) {
   const auth = ['AUTH', toByteString(PASSWORD)];
-  return pipeline(servers, s.client(node), auth, words.map(String))[1];
+  return pipeline(servers, s.client(node), auth, ['CLIENT', 'CAPA', 'balsa'], words.map(String))[2];
 }
 
 t.test('requirepass alone serves all links, and need not be ASCII', async (t) => {
