@@ -1,3 +1,4 @@
+import { splitAddress } from '../../../base/address.ts';
 import { type FollowState, sourceName } from '../../../commands/follow/state.ts';
 import { SourceError } from '../../../redis-files/source-protocol.ts';
 import type { Reply } from '../../../resp/reply.ts';
@@ -7,16 +8,14 @@ import type { Address } from '../../../world/world.ts';
 
 const MAX_MEMBERS = 32;
 
-function addressOf(member: string): Address {
-  const colon = member.lastIndexOf(':');
-  const host = member.slice(0, colon).replace(/^\[(.*)\]$/, '$1');
-  return { host, port: Number(member.slice(colon + 1)) };
+function parsed(members: readonly string[]): Address[] {
+  return members.flatMap((member) => splitAddress(member) ?? []);
 }
 
 /** Where the source is looked for, in turn. */
 export function addressesOf(state: FollowState): readonly Address[] {
   const others = (state.members ?? []).filter((member) => member !== sourceName(state));
-  return [state, ...others.map(addressOf)];
+  return [state, ...parsed(others)];
 }
 
 /**
@@ -28,8 +27,7 @@ export function standIns(
   { address, remote }: { readonly address: Address; readonly remote: Address },
   told: readonly string[],
 ): readonly string[] {
-  const valid = told.map(addressOf).filter(({ port }) => port >= 1 && port <= 65_535);
-  const members = valid.slice(0, MAX_MEMBERS).map(sourceName).sort();
+  const members = parsed(told).slice(0, MAX_MEMBERS).map(sourceName).sort();
   const name = sourceName(address);
   if (name === sourceName(state)) {
     // Behind a tunnel or a balancer the nodes' own addresses would bypass it, or lead to other servers.
@@ -42,5 +40,5 @@ export function standIns(
 /** The member that a follower's INFO replication names as its leader; null: it names none. */
 export function leaderNamedIn(info: Reply, { members = [] }: FollowState): Address | null {
   const [, host, port] = /^master_host:(\S+)\r\nmaster_port:(\d+)/m.exec(String(info)) ?? [];
-  return members.includes(`${host}:${port}`) ? addressOf(`${host}:${port}`) : null;
+  return members.includes(`${host}:${port}`) ? (splitAddress(`${host}:${port}`) ?? null) : null;
 }
