@@ -85,6 +85,7 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   implyTlsLinks(launching);
   implyProxy(config);
   implyInit(config);
+  implyStandalonePort(config);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
   problems.throwIfAny();
@@ -105,6 +106,12 @@ function implyInit(config: Config): void {
   const { raftPeers, raftWitness, standalone } = config.settings;
   if (raftPeers !== '' || raftWitness || config.isChosen('raft.init')) return;
   if (standalone || config.get(['replicaof'])[0]?.[1] !== '') config.supply('raft.init', 'yes');
+}
+
+function implyStandalonePort(config: Config): void {
+  const { standalone, port, tlsPort } = config.settings;
+  if (!standalone || config.isChosen('raft.standalone-port')) return;
+  config.supply('raft.standalone-port', String(port || tlsPort));
 }
 
 /** Nodes with one launch line and no plaintext port can reach each other only with TLS. */

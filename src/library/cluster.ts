@@ -63,12 +63,14 @@ export class Cluster {
     const processes = this.#members.map((member) => this.#launch(member));
     const access = await this.#until('the server to start', () => {
       for (const { failure } of processes) if (failure !== null) throw failure;
+      if (plan.count > 1 && (processes[0]?.access?.host ?? LOOPBACK) !== LOOPBACK)
+        throw new Failure('BAD_CONFIG', `Several nodes meet at ${LOOPBACK}. Add it to bind`);
       return (processes.every(({ role }) => role.serves) && processes[0]?.access) || undefined;
     });
     const isTls = all[0]?.port === undefined;
     const login = access.password === '' ? '' : `default:${percentEncoded(access.password)}@`;
     this.#prefix = `${isTls ? 'rediss' : 'redis'}://${login}`;
-    if (plan.count === 1) this.#host = access.host;
+    this.#host = access.host;
   }
 
   leader(): Promise<ServerNode> {

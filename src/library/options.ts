@@ -64,6 +64,8 @@ export function readOptions(options: StartOptions): Plan {
 function checkFixed(parameters: ReadonlyMap<string, Value>): void {
   if ((parameters.get('standalone') ?? 'yes') !== 'yes')
     throw bad('standalone cannot be turned off: url is a standalone port');
+  if (Number(parameters.get('raft.standalone-port')) === 0)
+    throw bad('raft.standalone-port cannot be 0: url is a standalone port');
   if ((parameters.get('daemonize') ?? 'no') !== 'no')
     throw bad('daemonize cannot be turned on: the server ends with this program. Use balsa-server');
 }
@@ -89,6 +91,9 @@ function takePorts(parameters: Map<string, Value>): Plan['ports'] {
       throw bad(`${name} must be an integer from 0 to 65535 or 'auto', not '${text}'`);
     if (Number(text) !== 0) ports.set(name, text === 'auto' ? text : Number(text));
   }
+  const standalone = ports.get('raft.standalone-port');
+  if (standalone !== 'auto' && [ports.get('port'), ports.get('tls-port')].includes(standalone))
+    ports.delete('raft.standalone-port');
   // To Redis port 0 means none, and to Node.js any. A server needs one.
   if (!ports.has('port') && !ports.has('tls-port')) ports.set('port', 'auto');
   return ports;
@@ -120,8 +125,8 @@ export function commandLine(plan: Plan, dir: string, own: Ports, all: readonly P
   if (!mayBeKnown(plan)) lines.set('raft.founding-delay', '0');
   for (const [name, value] of parameters) lines.set(name, value);
   lines.set('standalone', 'yes').set('dir', dir);
-  for (const name of PORT_NAMES)
-    if (name !== 'raft.standalone-port' || name in own) lines.set(name, String(own[name] ?? 0));
+  for (const name of PORT_NAMES) lines.set(name, String(own[name] ?? 0));
+  lines.set('raft.standalone-port', String(own[plan.urlPort]));
   if (all.length > 1)
     lines.set('raft.addr', addressOf(own)).set('raft.peers', all.map(addressOf).join(','));
   return [...lines].flatMap(([name, value]) => {

@@ -438,3 +438,12 @@ t.test('standalone, as a flag or a line, implies a cluster of one that proxies',
     t.has(start(`--standalone ${other}`).settings, { raftInit: false }, other);
   t.end();
 });
+
+t.test('standalone makes the main port the standalone port, unless another is given', (t) => {
+  const portOf = (line: string): number => start(line).settings.raftStandalonePort;
+  t.equal(portOf('--standalone --port 7000 --tls-port 7001'), 7000);
+  t.equal(portOf('--standalone --port 0 --tls-port 7001'), 7001);
+  t.equal(portOf('--standalone --raft.standalone-port 7002'), 7002);
+  t.equal(portOf('--raft.init yes'), 0);
+  t.end();
+});

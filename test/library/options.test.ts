@@ -31,10 +31,15 @@ t.test('values reach the server as they are given', async (t) => {
 });
 
 t.test('several nodes get ports of their own, and each other as peers', async (t) => {
-  const configs = await configsOf({ nodes: 2, port: 6000, 'http-port': 8000 });
+  const configs = await configsOf({
+    nodes: 2,
+    port: 6000,
+    'raft.standalone-port': 6000,
+    'http-port': 8000,
+  });
   const raftPeers = '127.0.0.1:7001,127.0.0.1:7002';
-  t.has(configs[0].settings, { port: 7001, httpPort: 8000, raftPeers });
-  t.has(configs[1].settings, { port: 7002, httpPort: 8001, raftPeers });
+  t.has(configs[0].settings, { port: 7001, raftStandalonePort: 7001, httpPort: 8000, raftPeers });
+  t.has(configs[1].settings, { port: 7002, raftStandalonePort: 7002, httpPort: 8001, raftPeers });
 });
 
 t.test('only a node that other machines may know waits for their calls', async (t) => {
@@ -56,6 +61,7 @@ t.test('options that cannot work are refused by name', async (t) => {
     [{ requirepass: null }, /requirepass must be a string/],
     [{ daemonize: true }, /daemonize cannot/],
     [{ standalone: false }, /standalone cannot/],
+    [{ 'raft.standalone-port': 0 }, /standalone-port cannot be 0/],
     [{ nodes: 3, 'raft.id': 1 }, /raft.id cannot be set for several/],
     [{ nodes: 3, unixsocket: '/run/s' }, /cannot share the unixsocket/],
   ];

@@ -10,6 +10,7 @@ t.test('with three nodes, a test can kill and restart the leader', async (t) => 
   const client = await RespClient.connect(server.port, server.host);
   t.teardown(() => client.close());
   t.equal(await client.ok('INCR', 'n'), 1);
+  for (const node of server.nodes) t.match(await call(node, 'INFO', 'replication'), 'role:master');
 
   const old = await server.leader();
   await old.kill();

@@ -31,6 +31,7 @@ t.test('one flag makes a plain redis.conf a server, which grows to three', async
   first.words = [...first.words, '--standalone'];
   await first.start();
   await first.call('SET', 'a', '1');
+  t.match(await first.say('CLUSTER', 'SLOTS'), /cluster support disabled/);
 
   const peers = nodes.map(({ port }) => `127.0.0.1:${port}`).join(',');
   await first.call('CONFIG', 'SET', 'raft.peers', peers);
