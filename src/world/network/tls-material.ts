@@ -207,7 +207,8 @@ function readRules(settings: TlsSettings): SecureContextOptions {
 /** Ciphers are only known to be wrong when they are used. */
 function checkRules(options: SecureContextOptions, settings: TlsSettings): void {
   try {
-    createSecureContext(options);
+    // Without `ca`, Node.js parses all its root certificates, which delays every start.
+    createSecureContext({ ca: [], ...options });
   } catch (error) {
     const { tlsCiphers, tlsCiphersuites, tlsDhParamsFile } = settings;
     const given = Object.entries({
