@@ -41,7 +41,7 @@ class MainThread {
   readonly #pulse = new Pulse();
   #keepalive: Promise<(orders: LifeOrders) => void> | null = null;
   /** It loads LevelDB, and does so while the server's thread starts. */
-  readonly #folderLock = import('./world/folder-lock.ts');
+  readonly #folderLock: Promise<typeof import('./world/folder-lock.ts')>;
   /** Signals that the server has not acknowledged yet. */
   #unheard = 0;
   #isSignalled = false;
@@ -63,6 +63,7 @@ class MainThread {
       setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
     }
     this.#server = this.#spawn(start);
+    this.#folderLock = import('./world/folder-lock.ts');
     process.on('SIGTERM', (signal) => this.#signalled(signal));
     process.on('SIGINT', (signal) => this.#signalled(signal));
     // Closing the terminal must not end the server, and a signal must not open a debugger.

@@ -25,4 +25,5 @@ if (cache !== null && script.cachedDataRejected !== false) {
   // At the end, when the functions that a server needs are compiled and no client waits.
   process.once('exit', (code) => code === 0 && cache.write(script.createCachedData()));
 }
-await (script.runInThisContext() as Program)(createRequire(url), (id) => import(id), url.href);
+// A rejection ends the thread with an error.
+void (script.runInThisContext() as Program)(createRequire(url), (id) => import(id), url.href);

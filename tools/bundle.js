@@ -8,14 +8,16 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rollup } from 'rollup';
 
-/** The files of an entry point, if it is not one module of its own name. */
+/**
+ * The files of an entry point, if it is not one module of its own name. What `start()` waits for is
+ * CommonJS, because Node's loader of modules takes a tenth of a start.
+ */
 const OUTPUTS = {
+  main: [{ name: 'main.js', plugins: [commonJsThread()] }, commonJs('main', commonJsThread())],
   'server-thread': [{ name: 'server-script.js', plugins: [asScript()] }],
-  'server-loader': [{ name: 'server-thread.js' }],
-  'library/start': [
-    { name: 'library/start.js' },
-    { name: 'library/start.cjs', format: 'cjs', plugins: [urlOfCommonJs()] },
-  ],
+  'server-loader': [commonJs('server-thread')],
+  'library/start': [{ name: 'library/start.js' }, commonJs('library/start')],
+  'library/balancer': [commonJs('library/balancer')],
 };
 
 const compiledSources = {
@@ -61,11 +63,23 @@ function asScript() {
   };
 }
 
-/** Rollup's own replacement takes a test with a simulated DOM for a browser. */
-function urlOfCommonJs() {
-  return {
+function commonJs(name, ...plugins) {
+  // Rollup's own replacement takes a test with a simulated DOM for a browser.
+  const url = {
     name: 'url-of-commonjs',
     resolveImportMeta: () => "require('node:url').pathToFileURL(__filename).href",
+  };
+  return { name: `${name}.cjs`, format: 'cjs', plugins: [url, ...plugins] };
+}
+
+/** Points the main thread to the bundle of src/server-loader.ts. */
+function commonJsThread() {
+  return {
+    name: 'commonjs-thread',
+    renderChunk: (code) => ({
+      code: code.replace("'./server-thread.js'", "'./server-thread.cjs'"),
+      map: null,
+    }),
   };
 }
 

@@ -20,15 +20,19 @@ export class Child {
   /** `env` is added to the host's environment; `undefined` removes a variable. */
   constructor(program: string, stdio: StdioOptions, env: NodeJS.ProcessEnv, args: string[] = []) {
     const inherited = Object.entries(process.env).filter(([name]) => !OF_THE_HOST.test(name));
-    this.process = fork(fileURLToPath(new URL(`${BUNDLES}/${program}.js`, import.meta.url)), args, {
-      stdio,
-      execArgv: [],
-      // Node.js passes NODE_V8_COVERAGE on unless it is named.
-      env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
-      // Ctrl-C must reach only the host, which may still need the server while it shuts down.
-      detached: true,
-      serialization: 'advanced',
-    });
+    this.process = fork(
+      fileURLToPath(new URL(`${BUNDLES}/${program}.cjs`, import.meta.url)),
+      args,
+      {
+        stdio,
+        execArgv: [],
+        // Node.js passes NODE_V8_COVERAGE on unless it is named.
+        env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
+        // Ctrl-C must reach only the host, which may still need the server while it shuts down.
+        detached: true,
+        serialization: 'advanced',
+      },
+    );
     this.process.on('error', (error) => {
       this.error ??= error;
     });
