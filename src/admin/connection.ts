@@ -115,6 +115,17 @@ export class Client {
     return reply;
   }
 
+  /** Passes on the reply to a CLUSTER command, unless a standalone port has refused to show the cluster. */
+  async requireClusterShown(reply: Reply): Promise<Reply> {
+    if (!isError(reply) || !reply.text.endsWith('cluster support disabled')) return reply;
+    const capa = await this.call(['CLIENT', 'CAPA', 'balsa']);
+    // Redis has no such subcommand, and Valkey accepts it.
+    if (!isError(capa) || /unknown subcommand/i.test(capa.text)) return reply;
+    throw new AdminError(
+      `${this.name} hides its cluster, because it refused CLIENT CAPA (${capa.text}): give the user +client|capa`,
+    );
+  }
+
   get isOpen(): boolean {
     return this.#connection.isOpen;
   }

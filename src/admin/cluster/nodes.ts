@@ -38,7 +38,7 @@ export class Nodes {
     this.#clients.set(address, opening);
     try {
       const client = await opening;
-      const reply = await client.call(words, limitMs);
+      const reply = await client.requireClusterShown(await client.call(words, limitMs));
       if (!client.isOpen) this.#forget(address, opening);
       const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
       return isLogin ? client.believe(reply) : reply;

@@ -19,9 +19,17 @@ export interface Layout {
   readonly routing: Routing;
 }
 
-export async function readLayout(login: Login, given: Address): Promise<Layout> {
+/** `needsGroups`: it fails on a standalone port that hides the groups, which would pass for one. */
+export async function readLayout(
+  login: Login,
+  given: Address,
+  needsGroups = true,
+): Promise<Layout> {
   const connection = await Client.open(login, given);
-  const reply = await connection.call(['CLUSTER', 'SLOTS']).finally(() => connection.close());
+  const reply = await connection
+    .call(['CLUSTER', 'SLOTS'])
+    .then((slots) => (needsGroups ? connection.requireClusterShown(slots) : slots))
+    .finally(() => connection.close());
   const entrance: NodePlace = { address: given, id: null };
   if (isError(reply)) {
     if (/^(NOAUTH|NOCLUSTER|NOPERM|DENIED)/.test(reply.text)) connection.believe(reply);

@@ -28,7 +28,7 @@ export class Side {
   }
 
   static async open(login: Login, address: Address): Promise<Side> {
-    const { groups, routing } = await readLayout(login, address);
+    const { groups, routing } = await readLayout(login, address, false);
     const side = new Side(addressText(address), routing);
     try {
       for (const nodes of groups) side.#connections.push(await connectToLeader(login, nodes));

@@ -65,3 +65,15 @@ t.test('a server whose join has failed is a problem, until it has joined', async
   s.pass(3000);
   t.match(await status(), { status: 0 });
 });
+
+t.test('a user who may not send CLIENT CAPA does not take one group for all', async (t) => {
+  t.match(await admin('export', '--from', addressOf(first), 'dump.rdb'), { status: 0 });
+  t.equal(call(first, 'ACL', 'SETUSER', 'u', 'on', '>pw', '~*', '+@all', '-client'), 'OK');
+  const login = ['--user', 'u', '--password', 'pw'];
+  const refused = { status: 1, text: /hides its cluster.*NOPERM.*\+client\|capa/ };
+  t.match(
+    await admin('import', '--replace', '--to', addressOf(first), ...login, 'dump.rdb'),
+    refused,
+  );
+  t.match(await admin('cluster', 'status', addressOf(first), ...login), refused);
+});
