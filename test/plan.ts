@@ -41,6 +41,7 @@ export const LONG: readonly string[] = [
   'sim/groups/plain-clients',
   'sim/groups/planted',
   'sim/groups/power-cuts',
+  'sim/groups/unsharding',
   'sim/runs/',
   '!sim/runs/queue',
   'sim/scenes/busy',

@@ -25,6 +25,7 @@ export { PROGRAMS_INDEX } from './state.ts';
 const DEFAULT_DATABASES = 16;
 /** In `programs`: the {@link SlotState} as JSON. */
 export const SLOTS_KEY = 'slots:state';
+const FORMER_SLOTS_KEY = 'slots:former';
 /** The key of {@link Keyspace.programs} that exists while a dataset is being imported. */
 export const LOAD_STATE_KEY = 'load:state';
 /** The one that exists while the dataset follows another server. */
@@ -121,16 +122,38 @@ export class Keyspace {
     return this.#state.slots;
   }
 
+  /** The last map of a group that has stopped being sharded; null: it is sharded, or never was. */
+  get formerSlots(): SlotView | null {
+    return this.#state.formerSlots;
+  }
+
   /** Never under a journal: a rollback would not restore {@link slots}. */
   setSlots(state: SlotState): void {
     this.programs.set(SLOTS_KEY, JSON.stringify(state), 0);
     this.#state.slots = new SlotView(state);
+    if (this.#state.formerSlots !== null) this.programs.delete(FORMER_SLOTS_KEY, 0);
+    this.#state.formerSlots = null;
+  }
+
+  /** The group stops being sharded. Never under a journal either. */
+  retireSlots(): void {
+    const { slots } = this.#state;
+    assert(slots?.servesAll === true, 'only a group with all slots can do without its map');
+    this.programs.delete(SLOTS_KEY, 0);
+    this.programs.set(FORMER_SLOTS_KEY, JSON.stringify(slots.state), 0);
+    this.#state.slots = null;
+    this.#state.formerSlots = slots;
+    for (const database of this.#databases) database.dropSlotIndex();
   }
 
   /** A snapshot is loaded. */
   restoreSlots(): void {
-    const text = this.programs.peek(SLOTS_KEY);
-    this.#state.slots = typeof text === 'string' ? new SlotView(JSON.parse(text)) : null;
+    const viewAt = (key: string): SlotView | null => {
+      const text = this.programs.peek(key);
+      return typeof text === 'string' ? new SlotView(JSON.parse(text)) : null;
+    };
+    this.#state.slots = viewAt(SLOTS_KEY);
+    this.#state.formerSlots = viewAt(FORMER_SLOTS_KEY);
   }
 
   /** Whether {@link FOLLOW_STATE_KEY} exists. Nothing expires then, and only the source may write. */

@@ -69,6 +69,11 @@ export abstract class ReadableDatabase {
     return new SlotKeys(this.#bySlot(), this.entries);
   }
 
+  /** Frees the memory of {@link slotKeys} until they are needed again. */
+  dropSlotIndex(): void {
+    this.slotIndex = null;
+  }
+
   #bySlot(): SlotIndex {
     this.slotIndex ??= new SlotIndex(this.entries);
     return this.slotIndex;

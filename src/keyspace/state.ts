@@ -50,6 +50,8 @@ export class SharedState {
   readonly interests: Interests = new Interests();
   /** Which slots this group serves; null: it is not sharded. Keys of other slots are hidden. */
   slots: SlotView | null = null;
+  /** The last slot map of a group that has stopped being sharded. */
+  formerSlots: SlotView | null = null;
   /** Null, nearly always: then a change costs one comparison. */
   observer: KeyObserver | null = null;
   narrator: CommandObserver | null = null;
@@ -76,6 +78,7 @@ export class SharedState {
     this.expiredFields = 0;
     this.weight = 0;
     this.slots = null;
+    this.formerSlots = null;
     this.isFollowing = false;
     this.hasEmptiedHashes = false;
     this.#deletions.fill(0);

@@ -1,3 +1,5 @@
+import { SLOTS } from './key-slot.ts';
+
 /**
  * Consecutive slots, both ends included. A list of ranges is sorted and has no overlaps; what else a range
  * carries holds for each of its slots.
@@ -6,6 +8,8 @@ export interface SlotRange {
   readonly first: number;
   readonly last: number;
 }
+
+export const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: SLOTS - 1 }];
 
 /** Slots in which neither of two lists changes, with the range of each list that covers them. */
 export interface Segment<A, B> extends SlotRange {

@@ -1,6 +1,8 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
 import { heldBy } from '../../slots/state.ts';
+import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
 import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
@@ -123,13 +125,13 @@ async function complete(nodes: Nodes, anchor: string, count: number): Promise<Cl
 }
 
 /** Shows the result. What is wrong with single members does not make the action fail. */
-async function finish(nodes: Nodes, before: Cluster): Promise<number> {
+async function finish(nodes: Nodes, before: Cluster, staysSharded = true): Promise<number> {
   const end = nodes.now + FINISH_MS;
   const isSettled = (cluster: Cluster): boolean =>
     !problemsOf(cluster).some(({ isGrave }) => isGrave) &&
     (cluster.groups.length === 1 || !cluster.groups.some(awaitsWitness)) &&
     cluster.groups.flatMap(serversOf).every(({ state }) => {
-      if (state === null) return !cluster.isSharded;
+      if (state === null || !staysSharded) return !cluster.isSharded;
       const same = ({ id, slots }: Group): boolean =>
         JSON.stringify(normalized(heldBy(state, id))) === JSON.stringify(slots);
       return cluster.groups.every(same);
@@ -209,6 +211,25 @@ export async function remove(
     }
   }
   return isDryRun ? DONE : finish(nodes, others);
+}
+
+/** Makes the only group an ordinary cluster again. */
+export async function unshard(nodes: Nodes, seed: string, { isDryRun }: Wishes): Promise<number> {
+  const { out } = nodes.tools;
+  const cluster = await working(nodes, await survey(nodes, seed));
+  const group = cluster.groups.find(({ slots }) => slots.length > 0);
+  const { state, status } = group?.leader ?? {};
+  if (group === undefined || !state || status === undefined) out('the cluster is not sharded');
+  else {
+    const why =
+      status.raft.featureLevel > SECOND_LEVEL
+        ? whyMapIsNeeded(state)
+        : 'that needs feature level 3. Upgrade all nodes, and check raft.max-feature-level';
+    if (why !== null) throw new AdminError(`cannot stop sharding: ${why}`);
+    out(`group ${shortId(group.id)} ${isDryRun ? 'would stop' : 'stops'} being sharded`);
+    if (!isDryRun) await onLeader(nodes, group, ['RAFT.SLOTS', 'UNSHARD']);
+  }
+  return isDryRun ? DONE : finish(nodes, cluster, false);
 }
 
 /** The id of the group with this address among its members, or this beginning of its id. */

@@ -1,7 +1,7 @@
 import { LOGIN_HELP, LOGIN_OPTIONS } from '../login.ts';
 import { type Options, readOptions } from '../options.ts';
 import { type AdminCommand, UsageError } from '../tools.ts';
-import { balance, create, remove, type Wishes } from './actions.ts';
+import { balance, create, remove, unshard, type Wishes } from './actions.ts';
 import { Nodes, readAddresses } from './nodes.ts';
 import { showStatus } from './status.ts';
 import { failedJoins, survey } from './survey.ts';
@@ -12,6 +12,7 @@ const HELP = `balsa-admin cluster create HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster status HOST:PORT [--json]
 balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
 balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
+balsa-admin cluster unshard HOST:PORT [--dry-run]
 
   create    forms groups from empty servers and shares the slots among them. Groups that exist
             among the servers, such as restored ones, are linked and filled up
@@ -21,6 +22,8 @@ balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
             An empty server at the address of a member replaces that member
   remove    moves the slots of GROUP to the others, and removes its members. GROUP is the
             beginning of its id, or the address of a member
+  unshard   makes the last group an ordinary cluster again, whose commands may have keys of
+            several slots
 
 Members of a group are put on different hosts, and in different zones (availability-zone).
 Clients are served throughout. After an interruption, run the same command again.
@@ -73,6 +76,11 @@ const ACTIONS: Readonly<Record<string, Action>> = {
       return remove(nodes, [seed, group], wishesOf(options));
     },
   },
+  unshard: {
+    values: [],
+    flags: ['dry-run'],
+    run: (nodes, options) => unshard(nodes, seedOf(options.words, 1), wishesOf(options)),
+  },
 };
 
 /** The address that comes first of at most `count` words. */
@@ -94,7 +102,8 @@ export const clusterCommand: AdminCommand = {
   help: HELP,
   run: async ([name = '', ...args], tools) => {
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
-    if (action === undefined) throw new UsageError('expected create, status, balance or remove');
+    if (action === undefined)
+      throw new UsageError('expected create, status, balance, remove or unshard');
     const options = readOptions(args, {
       values: [...action.values, ...LOGIN_OPTIONS],
       flags: [...action.flags, 'tls'],

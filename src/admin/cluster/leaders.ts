@@ -17,7 +17,9 @@ export function findLeader(nodes: Nodes, { id, members }: Group): Promise<string
   const ifLeads = async (address: string): Promise<string> => {
     const { isLeader, state, status } = await slotFacts(nodes, address);
     const { clusterId } = status.raft;
-    const isOfGroup = (state?.self ?? clusterId) === id && (original ?? clusterId) === clusterId;
+    // A restored group that stops being sharded goes by its cluster id from then on.
+    const hasId = state === null ? [id, original].includes(clusterId) : state.self === id;
+    const isOfGroup = hasId && (original ?? clusterId) === clusterId;
     if (isLeader && isOfGroup) return address;
     throw new Unreachable(`${address} does not lead`);
   };

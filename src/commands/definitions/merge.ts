@@ -30,7 +30,9 @@ import {
   USER,
 } from './items.ts';
 import {
+  allStamps,
   asDeletion,
+  dropStamp,
   dropVoidStamps,
   FLUSH_DELETIONS,
   FLUSH_LIBRARIES,
@@ -39,6 +41,7 @@ import {
   isDeletion,
   makeStamp,
   namesWith,
+  nextTime,
   noteFlush,
   setStamp,
   setStanding,
@@ -144,6 +147,23 @@ function putUserItem(keyspace: Keyspace, item: string, text: string | undefined)
   const isOther = text === undefined || standingOf(keyspace) !== 'complete';
   if (before !== undefined && isOther)
     keyspace.goneUsers.add(name === DEFAULT_USER ? REPLACED_DEFAULT : name);
+}
+
+/**
+ * A group is sharded again. Its changes in between have no stamps, so all that it has, or no longer has,
+ * counts as changed now. Otherwise a group of the old cluster could bring a deleted user back.
+ */
+export function stampAnew(keyspace: Keyspace, group: string): void {
+  if (standingOf(keyspace) !== 'complete') return;
+  const stamp = makeStamp(nextTime(keyspace), group, false);
+  const present = new Set(presentItems(keyspace));
+  for (const [item, old] of allStamps(keyspace)) {
+    if (present.has(item) || FLUSHES.includes(item) || isDeletion(old)) continue;
+    // Scripts are deleted only by flushes, and one that returns does no harm.
+    if (item.startsWith(LOADED)) dropStamp(keyspace, item);
+    else setStamp(keyspace, item, asDeletion(stamp));
+  }
+  for (const item of present) setStamp(keyspace, item, stamp);
 }
 
 /**

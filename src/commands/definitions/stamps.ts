@@ -101,7 +101,7 @@ export function dropVoidStamps(keyspace: Keyspace): void {
   const horizon = stampOf(keyspace, FLUSH_DELETIONS);
   for (const [item, stamp] of allStamps(keyspace)) {
     const isVoid = stamp < floorOf(keyspace, item) || (isDeletion(stamp) && stamp < horizon);
-    if (isVoid) keyspace.programs.delete(STAMP + item, 0);
+    if (isVoid) dropStamp(keyspace, item);
   }
 }
 
@@ -115,12 +115,20 @@ export function hasJustDefined({ programs, index }: Keyspace): boolean {
   return programs.version(OWN) === index;
 }
 
+/** A stamp's time that wins against all that this group has heard of. */
+export function nextTime(keyspace: Keyspace): number {
+  return Math.max(Math.floor(keyspace.clock), latestTime(keyspace) + 1);
+}
+
+export function dropStamp({ programs }: Keyspace, item: string): void {
+  programs.delete(STAMP + item, 0);
+}
+
 /** A command has set or deleted the key `item` of the programs. Does nothing without sharding. */
 export function noteChange(keyspace: Keyspace, item: string, isDeleted = false): void {
-  const { slots, clock, programs } = keyspace;
+  const { slots, programs } = keyspace;
   if (slots === null || standingOf(keyspace) !== 'complete') return;
-  const time = Math.max(Math.floor(clock), latestTime(keyspace) + 1);
-  setStamp(keyspace, item, makeStamp(time, slots.state.self, isDeleted));
+  setStamp(keyspace, item, makeStamp(nextTime(keyspace), slots.state.self, isDeleted));
   programs.set(OWN, 'yes', 0);
 }
 

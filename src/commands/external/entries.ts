@@ -3,9 +3,10 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
+import { slotOfKey } from '../../slots/key-slot.ts';
 import { formatRanges, rangeAt, type SlotRange } from '../../slots/ranges.ts';
-import { firstState, heldBy, type SlotState } from '../../slots/state.ts';
+import { heldBy, type SlotState } from '../../slots/state.ts';
+import { wholeState } from '../../slots/unsharding.ts';
 import { keepText, storedText } from '../acl/stored-users.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
@@ -15,6 +16,7 @@ import { dump, restore } from '../keys/dump.ts';
 import { entryExclusion, type Operation } from '../load/exclusions.ts';
 import { scanSome } from '../scan-options.ts';
 import { CROSS_SLOT } from '../slots/errors.ts';
+import { setMap } from '../slots/slot-entry.ts';
 import { StepContext } from '../step.ts';
 import type { ShardGroup } from './arguments.ts';
 import { LOCK, lockName, ownRange } from './open-slots.ts';
@@ -49,7 +51,7 @@ export function changedMap(
   { cluster, isExternal, change }: ShardGroupChange,
   excluded: (keyspace: Keyspace, wanted: Operation) => ErrorReply | null,
 ): SlotState | ErrorReply {
-  const before = keyspace.slots?.state ?? firstState(cluster, [{ first: 0, last: SLOTS - 1 }]);
+  const before = keyspace.slots?.state ?? wholeState(cluster, keyspace.formerSlots?.state);
   const isOrchestrated = isExternal || before.external !== undefined;
   const state =
     'add' in change
@@ -77,7 +79,7 @@ const setShardGroups = dataCommand<ShardGroupChange>({
   run({ keyspace }, change): Reply {
     const state = changedMap(keyspace, change, entryExclusion);
     if (isError(state)) return state;
-    keyspace.setSlots(state);
+    setMap(keyspace, state);
     if (standingOf(keyspace) === 'waiting') setStanding(keyspace, 'apart');
     forgetEndedMigrations(keyspace);
     return OK;

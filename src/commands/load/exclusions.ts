@@ -6,7 +6,14 @@ import { ErrorReply } from '../../resp/reply.ts';
 type Lasting = 'move-out' | 'move-in' | 'key-migration' | 'import' | 'following' | 'full-sync';
 
 /** The others are one entry or work on a snapshot, so nothing that begins later disturbs them. */
-export type Operation = Lasting | 'first-sharding' | 'new-map' | 'leaving' | 'backup' | 'export';
+export type Operation =
+  | Lasting
+  | 'first-sharding'
+  | 'unsharding'
+  | 'new-map'
+  | 'leaving'
+  | 'backup'
+  | 'export';
 
 /** Pairs that never overlap in one group. Whichever comes second is refused. */
 const EXCLUSIVE: readonly (readonly [Operation, Lasting])[] = [
@@ -20,7 +27,7 @@ const EXCLUSIVE: readonly (readonly [Operation, Lasting])[] = [
   ['import', 'following'],
   ['new-map', 'following'],
   ['new-map', 'import'],
-  // It cannot be undone, and the moves that it prepares would be refused.
+  // The moves that it prepares would be refused.
   ['first-sharding', 'following'],
   ['first-sharding', 'import'],
   // An orchestrator's map has no epochs, on which a hand-over rests.
@@ -32,6 +39,11 @@ const EXCLUSIVE: readonly (readonly [Operation, Lasting])[] = [
   ['leaving', 'move-out'],
   ['leaving', 'move-in'],
   ['leaving', 'key-migration'],
+  // A move needs the slot map, and a load goes by the one that it began with.
+  ['unsharding', 'move-out'],
+  ['unsharding', 'move-in'],
+  ['unsharding', 'following'],
+  ['unsharding', 'import'],
   // The file would have a part of a dataset.
   ['backup', 'import'],
   ['backup', 'full-sync'],
@@ -60,6 +72,7 @@ const ACTIONS: Readonly<Record<Operation, string>> = {
   following: 'follow a source',
   'full-sync': "load a source's dataset",
   'first-sharding': 'shard the cluster',
+  unsharding: 'stop sharding',
   'new-map': 'change the slots of this group',
   leaving: 'dissolve the group',
   backup: 'make a backup',

@@ -10,7 +10,7 @@ export const raftSlots: LocalCommand = {
     complexity: 'Depends on the sub-command.',
     syntax:
       '<STATE | LINK host:port | CLAIM slots [slots ...] | MOVE group slots [slots ...] | ' +
-      'CANCEL slots [slots ...] | PAUSE milliseconds | LEAVE node-id | FORGET group | ' +
+      'CANCEL slots [slots ...] | PAUSE milliseconds | LEAVE node-id | FORGET group | UNSHARD | ' +
       'SEIZE group ACCEPT-DATA-LOSS [ALSO-LOST group [group ...]] | ' +
       'KEEP slots [slots ...] ACCEPT-DATA-LOSS>',
     run: (context, args) =>

@@ -29,7 +29,9 @@ import {
   type SlotState,
   served,
 } from '../../slots/state.ts';
+import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { stampAnew } from '../definitions/merge.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
 
@@ -48,6 +50,8 @@ export type SlotOperation =
   | { readonly kind: 'drop'; readonly source: string; readonly attempt: Attempt }
   /** Deletes left-over keys. The leader names them, since nodes order the keys of a slot differently. */
   | { readonly kind: 'sweep'; readonly db: number; readonly keys: readonly string[] }
+  /** From level 3 on: the only group stops being sharded. */
+  | { readonly kind: 'unshard' }
   /** Changes nothing: the entry only marks a place in the log. */
   | { readonly kind: 'fence' };
 
@@ -61,6 +65,7 @@ const NOT_SHARDED = new ErrorReply('ERR this group is not sharded');
 const HAS_KEYS = new ErrorReply('ERR a group that has keys must begin with all slots');
 const NOT_RELEASED = new ErrorReply('ERR the slots are no longer served by this group');
 const IN_THE_WAY = new ErrorReply('TRYAGAIN keys of an unfinished move are still being deleted');
+const ORCHESTRATED = new ErrorReply('ERR cannot stop sharding: an orchestrator makes the slot map');
 const MALFORMED = new ErrorReply('ERR malformed keys in a slot move');
 
 export function slotEntryArgs({ operation, keys }: SlotEntry): Args {
@@ -99,7 +104,12 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     const isWhole = countSlots(served(operation.state)) === SLOTS;
     return isWhole || keyspace.size === 0 ? change(operation.state) : HAS_KEYS;
   }
-  if (state === undefined) return NOT_SHARDED;
+  if (state === undefined) {
+    const isDone = operation.kind === 'unshard';
+    return isDone || (operation.kind === 'fence' && keyspace.formerSlots !== null)
+      ? OK
+      : NOT_SHARDED;
+  }
   switch (operation.kind) {
     case 'news': {
       const { groups, ranges } = operation.news;
@@ -133,11 +143,35 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
       return change(dropArrival(state, operation));
     case 'sweep':
       return change(sweep(keyspace, state, operation));
+    case 'unshard':
+      return unshard(keyspace, state);
     case 'fence':
       return OK;
     default:
       return unreachable(operation);
   }
+}
+
+function unshard(keyspace: Keyspace, state: SlotState): Reply {
+  const refusal = unshardRefusal(keyspace, state);
+  if (refusal === null) keyspace.retireSlots();
+  return refusal ?? OK;
+}
+
+/** Why a group with this map cannot stop being sharded now; null: it can. */
+export function unshardRefusal(keyspace: Keyspace, state: SlotState): ErrorReply | null {
+  if (state.external !== undefined) return ORCHESTRATED;
+  const excluded = entryExclusion(keyspace, 'unsharding');
+  if (excluded !== null) return excluded;
+  const why = whyMapIsNeeded(state);
+  if (why !== null) return new ErrorReply(`ERR cannot stop sharding: ${why}`);
+  return state.stale.length > 0 ? IN_THE_WAY : null;
+}
+
+/** Replaces the slot map, or gives the group one. */
+export function setMap(keyspace: Keyspace, state: SlotState): void {
+  if (keyspace.formerSlots !== null) stampAnew(keyspace, state.self);
+  keyspace.setSlots(state);
 }
 
 /** The map into which `news` is merged. Without a keyspace it is that of a server in no group. */
@@ -158,7 +192,7 @@ function store(keyspace: Keyspace, next: SlotState, operation: SlotOperation): v
   const isChecked = keyspace.level > SECOND_LEVEL && before !== undefined;
   const state = isChecked ? tidied(next) : next;
   if (isChecked) assertChange(before, state, licenceOf(before, operation));
-  keyspace.setSlots(state);
+  setMap(keyspace, state);
 }
 
 function licenceOf(before: SlotState, operation: SlotOperation): Licence {

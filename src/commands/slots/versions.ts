@@ -7,8 +7,9 @@ import { slotOfKey } from '../../slots/key-slot.ts';
 const POSITIONS = 2 ** 46;
 const EPOCHS = NEVER_EQUAL / POSITIONS;
 
-/** 0 in the first epoch, as in a group that is not sharded. */
-function markOf({ slots }: Keyspace, key: string): number {
+/** 0 in the first epoch, as in a group that has never been sharded. */
+function markOf(keyspace: Keyspace, key: string): number {
+  const slots = keyspace.slots ?? keyspace.formerSlots;
   return slots === null ? 0 : ((slots.epoch(slotOfKey(key)) + EPOCHS - 1) % EPOCHS) * POSITIONS;
 }
 
@@ -19,7 +20,7 @@ export function withEpoch(keyspace: Keyspace, key: string, version: number): num
 
 /** Null: the slot has moved since the key was watched. */
 export function withoutEpoch(keyspace: Keyspace, key: string, version: number): number | null {
-  if (keyspace.slots === null) return version;
+  if (keyspace.slots === null && keyspace.formerSlots === null) return version;
   const position = Math.abs(version) - markOf(keyspace, key);
   return position >= 0 && position < POSITIONS ? Math.sign(version) * position : null;
 }

@@ -17,6 +17,7 @@ const BY_SLOT: Route = { kind: 'by-slot' };
 const BOUNCE: Route = { kind: 'bounce' };
 const HOLD_UNTIL_IDLE: Route = { kind: 'hold-until-idle' };
 const REFUSE_CROSS_SLOT: Route = { kind: 'refuse', reply: CROSS_SLOT };
+const HOLD_CROSS_SLOT: Route = holdForChange(CROSS_SLOT);
 const HOLD_FOR_MOVE: Route = holdForChange(
   new ErrorReply('CLUSTERDOWN Hash slot is being moved to a group that does not answer'),
 );
@@ -29,7 +30,8 @@ export function routeBySlot(
   session: Session,
   { slot, command }: Task,
 ): Route | null {
-  if (slot === SEVERAL_SLOTS) return REFUSE_CROSS_SLOT;
+  // A node that replays its log may yet learn that the group has stopped being sharded.
+  if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
     if (session.transport.kind === 'socket') return holdForChange(NO_USERS);
     return slot === NO_SLOT ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
@@ -99,7 +101,7 @@ export function refuseQueued(
   args: Args,
 ): ErrorReply | null {
   const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
-  if (slot === SEVERAL_SLOTS) return CROSS_SLOT;
+  if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? CROSS_SLOT : null;
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||

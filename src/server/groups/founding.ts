@@ -5,14 +5,14 @@ import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK } from '../../resp/reply.ts';
 import { asActive } from '../../slots/directory.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts';
+import { ALL_SLOTS, countSlots, formatRanges } from '../../slots/ranges.ts';
 import { firstState, heldBy, type SlotState } from '../../slots/state.ts';
+import { wholeState } from '../../slots/unsharding.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import { OLD_LEVEL, type SlotStore } from './slot-store.ts';
 import type { Waits } from './waits.ts';
 
-export const ALL_SLOTS: readonly SlotRange[] = [{ first: 0, last: SLOTS - 1 }];
 const NOT_FOUNDED = new ErrorReply('TRYAGAIN the group is still being created');
 
 /** How a group gets its first slot map: from a guest, from `raft.slot-config`, or with all slots. */
@@ -43,7 +43,9 @@ export class Founding {
   look(replica: Replica): void {
     const { keyspace } = replica;
     if (replica.snapshots.isLoading) return;
-    const state = keyspace.slots === null ? this.#wanted(replica) : null;
+    // A group that has stopped being sharded keeps all slots, whatever it was told at its creation.
+    const isNew = keyspace.slots === null && keyspace.formerSlots === null;
+    const state = isNew ? this.#wanted(replica) : null;
     if (state === null) this.isPending = false;
     if (state === null || this.#isProposed) return;
     const { leader } = this.#store;
@@ -111,7 +113,9 @@ export class Founding {
     else if (refusal !== null) done(refusal);
     else if (leader === null) done(LEADER_CHANGED);
     else if (this.isPending || leader.keyspace.slots !== null) done(NOT_FOUNDED);
-    else
-      this.#store.change({ kind: 'found', state: firstState(leader.clusterId, ALL_SLOTS) }, done);
+    else {
+      const state = wholeState(leader.clusterId, leader.keyspace.formerSlots?.state);
+      this.#store.change({ kind: 'found', state }, done);
+    }
   }
 }

@@ -4,16 +4,11 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { conflict, disputes, isInUse, merge, partnerOf } from '../../slots/directory.ts';
 import { formatRanges } from '../../slots/ranges.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
-import {
-  firstState,
-  type GroupRecord,
-  groupOf,
-  type News,
-  type SlotState,
-} from '../../slots/state.ts';
+import { type GroupRecord, groupOf, type News, type SlotState } from '../../slots/state.ts';
+import { wholeState } from '../../slots/unsharding.ts';
 import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
 import type { CallOptions, Calls } from './calls/calls.ts';
-import { ALL_SLOTS, type Founding } from './founding.ts';
+import type { Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { type NewsMessage, newsText, readNews } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
@@ -264,7 +259,7 @@ export class Gossip {
     let state = decides ? view?.state : undefined;
     if (node.state === 'uninitialized') state = this.#store.becomeGuest().state;
     else if (leader?.keyspace.slots === null && !this.#founding.isPending) {
-      state = firstState(leader.clusterId, ALL_SLOTS);
+      state = wholeState(leader.clusterId, leader.keyspace.formerSlots?.state);
     }
     if (state === undefined) return null;
     const own = this.#announcement(state, true);

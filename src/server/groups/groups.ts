@@ -137,6 +137,7 @@ export class Groups implements LocalGroups {
   }
 
   #warnOfCrossSlot(): void {
+    if (this.store.view === null) this.#hasWarned = false;
     if (this.crossSlotCommand === null || this.#hasWarned || this.store.view === null) return;
     this.#hasWarned = true;
     this.#host.logger.warning(

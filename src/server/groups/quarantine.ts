@@ -84,7 +84,7 @@ function standsInFor(replica: Replica, group: string, map: string): Likeness {
   // Until its log is applied, a node does not know which group it is in.
   if (snapshots.isLoading || raft.termAt(applied) !== raft.term) return 'none';
   if (replica.clusterId === group) return 'none';
-  const own = keyspace.slots?.state;
+  const own = (keyspace.slots ?? keyspace.formerSlots)?.state;
   if (
     own !== undefined &&
     (groupOf(own, group) !== undefined || heldBy(own, own.self).length === 0)

@@ -30,6 +30,7 @@ import { LEADER_CHANGED } from './own-proposal.ts';
 import type { InboundLinks } from './proxy/inbound-links.ts';
 import type { Quarantine } from './quarantine.ts';
 import { EXTERNAL, type SlotStore } from './slot-store.ts';
+import { unshard } from './unsharding.ts';
 
 const SYNTAX = new ErrorReply('ERR unknown subcommand or wrong number of arguments for RAFT.SLOTS');
 const NODES_ONLY = new ErrorReply(
@@ -113,6 +114,7 @@ export class Requests {
       }),
     );
     this.add('FORGET', 'operator', 1, (args, done) => this.#forget(args.string(0), done));
+    this.add('UNSHARD', 'operator', 0, (_args, done) => unshard(host, parts, done));
     this.add('KEEP', 'operator', -1, (args, done) => this.#keep(args.strings(), done));
     this.add('SEIZE', 'operator', -1, (args, done) => this.#seize(args, done));
   }
@@ -189,7 +191,7 @@ export class Requests {
   /** Whether a proxy link asks for this group as its own members do: see `Calls.linkName`. */
   #isFromMember(name: string): boolean {
     const { replica } = this.#host.node;
-    const self = replica?.keyspace.slots?.state.self;
+    const self = (replica?.keyspace.slots ?? replica?.keyspace.formerSlots)?.state.self;
     if (replica === null || self === undefined) return false;
     if (name === replica.clusterId) return true;
     return name === self && [...replica.peers.all()].some(({ level }) => level === SECOND_LEVEL);
@@ -198,7 +200,8 @@ export class Requests {
   #notFor(group: string, isMember: boolean): ErrorReply | null {
     const { view, decides } = this.#parts.store;
     if (!isMember && view?.state.self !== group) return wrongGroup(group);
-    return decides ? null : LEADER_CHANGED;
+    // Members settle what they had sent while the group was sharded.
+    return decides || view === null ? null : LEADER_CHANGED;
   }
 
   #claim(slots: readonly SlotRange[], done: Done): void {

@@ -1,4 +1,5 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { NO_NODE } from '../../base/ids.ts';
 import { standingOf } from '../../commands/definitions/stamps.ts';
 import {
   beforeNews,
@@ -43,6 +44,7 @@ export class SlotStore {
   /** When to write the member's mark again; null: no attempt has failed. */
   #markAt: number | null = null;
   #hasUsers = false;
+  #hasCaughtUp = false;
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];
 
@@ -60,6 +62,19 @@ export class SlotStore {
     const { replica } = this.#host.node;
     if (replica === null) return this.#guestView;
     return replica.keyspace.slots ?? (this.#guest?.intent === 'none' ? null : this.#guestView);
+  }
+
+  /** The same, or else the map with which the group stopped being sharded: for what has begun before that. */
+  get lastView(): SlotView | null {
+    return this.view ?? this.#host.node.replica?.keyspace.formerSlots ?? null;
+  }
+
+  /**
+   * Since its start, this node has applied all that a leader had committed. Until then it may be replaying a
+   * time at which the group was sharded and is no longer, or the reverse.
+   */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp;
   }
 
   /** The group is sharded, but this node has not applied its slot map yet. */
@@ -119,12 +134,18 @@ export class SlotStore {
     } else if (found !== null) this.#setGuest(found);
   }
 
-  #turnEnded({ keyspace }: Replica): void {
+  #turnEnded(replica: Replica): void {
+    const { keyspace } = replica;
+    if (!this.#hasCaughtUp && isCurrent(replica)) {
+      this.#hasCaughtUp = true;
+      if (keyspace.slots !== null || keyspace.formerSlots !== null) this.#host.held.retry();
+    }
     if (keyspace.slots !== null && !this.#isMember) {
       this.#isMember = true;
       this.#setGuest(null);
       this.#mark();
-    } else if (this.#guest?.intent === 'none') this.forgetGuest();
+    } else if (keyspace.formerSlots !== null && this.#hasCaughtUp) this.#unmark();
+    else if (this.#guest?.intent === 'none') this.forgetGuest();
     if (this.#answers.length === 0) return;
     const answers = this.#answers;
     this.#answers = [];
@@ -139,6 +160,14 @@ export class SlotStore {
     const hasFailed = remember(this.#host, 'member') !== null;
     if (hasFailed) remember(this.#host, null);
     this.#markAt = hasFailed ? this.#host.now() + MARK_RETRY : null;
+  }
+
+  /** The group has stopped being sharded. */
+  #unmark(): void {
+    if (!this.#isMember && this.#guest === null) return;
+    this.#isMember = false;
+    this.#markAt = null;
+    this.forgetGuest();
   }
 
   #setGuest(guest: Guest | null): void {
@@ -221,4 +250,10 @@ export class SlotStore {
       ? slotIsBusy(next)
       : this.changeGuest({ state: next, intent: 'found' });
   }
+}
+
+/** The commit index is not stored, so it means little before a leader is known and an entry of its term. */
+function isCurrent({ raft, applied, snapshots }: Replica): boolean {
+  if (snapshots.isLoading || raft.leader === NO_NODE) return false;
+  return applied >= raft.commit && raft.termAt(applied) === raft.term;
 }

@@ -22,7 +22,7 @@ const AUDITED: ReadonlyMap<string, Audited> = new Map<string, Audited>([
   ['raft.node', { only: /^(remove|host|unhost)$/i }],
   ['raft.transfer_leader', {}],
   ['raft.timeout_now', {}],
-  ['raft.slots', { only: /^(link|claim|move|cancel|forget|seize)$/i }],
+  ['raft.slots', { only: /^(link|claim|move|cancel|forget|seize|unshard)$/i }],
   ['raft.shardgroup', { words: 3, only: /^(add|replace|link)$/i }],
   ['cluster|addslots', {}],
   ['cluster|addslotsrange', {}],

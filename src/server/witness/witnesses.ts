@@ -33,7 +33,7 @@ export class Witnesses {
     this.hosted = new Hosting(server);
     const directory = (): Directory | null => server.groups.store.view?.state ?? null;
     new Placement(server, directory);
-    new Leftovers(server, this.hosted, directory);
+    new Leftovers(server, this.hosted, () => server.groups.store.lastView?.state ?? null);
     server.events.memberTick.add((replica) => this.#warnIfFragile(replica));
     server.config.onChange(() => {
       if (server.settings.raftWitness) server.node.member?.reconfigure();

@@ -5,7 +5,15 @@ import { follow } from './actions/following.ts';
 import { halfImport, importFile } from './actions/importing.ts';
 import { join, remove, replace, transfer } from './actions/members.ts';
 import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
-import { addGroup, balance, cancel, claim, move, removeGroup } from './actions/sharding.ts';
+import {
+  addGroup,
+  balance,
+  cancel,
+  claim,
+  move,
+  removeGroup,
+  unshard,
+} from './actions/sharding.ts';
 import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
 import { families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
@@ -33,7 +41,7 @@ export const CLIENTS: readonly Feature[] = [
 
 export const ACTIONS: readonly Feature[] = [
   ...[join, remove, replace, transfer],
-  ...[move, cancel, addGroup, balance, removeGroup, claim],
+  ...[move, cancel, addGroup, balance, removeGroup, claim, unshard],
   ...[importFile, halfImport, follow, backup],
   ...[configSet, raiseLevel, snapshot, status],
 ];
@@ -63,7 +71,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   ],
   sharding: [
     ...[transactions, readers, sweep, locks, families, modelled],
-    ...[move, addGroup, balance, cancel, crash, pause, lag, reset, partition, lostGroup],
+    ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
   ],
   migration: [
     readers,
@@ -78,7 +86,19 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
     crash,
   ],
   members: [
-    ...[local, locks, sweep, join, remove, replace, transfer, addGroup, removeGroup, status],
+    ...[
+      local,
+      locks,
+      sweep,
+      join,
+      remove,
+      replace,
+      transfer,
+      addGroup,
+      removeGroup,
+      unshard,
+      status,
+    ],
     ...[lag, lostDisk, reusedAddress, lostGroup],
   ],
 };

@@ -92,6 +92,8 @@ export class Group {
   readonly clusterId: string;
   /** Null: it is not sharded. */
   slots: SlotView | null = null;
+  /** The same, or the map with which it stopped being sharded. */
+  lastSlots: SlotView | null = null;
   isImporting = false;
   /** All its disks are gone. */
   isLost = false;
@@ -156,7 +158,7 @@ export class Group {
   }
 
   serves(slot: number): boolean {
-    return this.slots?.serves(slot) ?? this.#fleet.groups.length === 1;
+    return this.slots?.serves(slot) ?? (this.lastSlots !== null || this.#fleet.groups.length === 1);
   }
 
   /** False if a node has applied later entries: this one replays or lags. */
@@ -250,7 +252,13 @@ export class Fleet {
       setSlots(state);
       if (!group.isNews(keyspace)) return;
       group.slots = keyspace.slots;
+      group.lastSlots = keyspace.slots;
       this.#events.slotsChanged(group);
+    };
+    const retireSlots = keyspace.retireSlots.bind(keyspace);
+    keyspace.retireSlots = () => {
+      retireSlots();
+      if (group.isNews(keyspace)) group.slots = null;
     };
     let { isImporting } = keyspace;
     const set = (value: boolean): void => {

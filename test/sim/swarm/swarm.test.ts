@@ -45,6 +45,14 @@ t.test('entries that crash nodes are skipped while slots move', async (t) => {
   t.ok(counts['crashes by an entry'] >= 3);
 });
 
+t.test('a cluster stops being sharded under load, and is sharded again', async (t) => {
+  const features = ['pipelines', 'transactions', 'queues', 'unshard', 'add-group', 'crash'];
+  const focus = { features, shape: { groups: [3, 1] }, settings: { 'raft.follower-proxy': 'yes' } };
+  const { problem, counts } = await play(drawScenario(1170002, focus));
+  t.equal(problem, null);
+  t.ok(counts['ends of sharding'] >= 2, JSON.stringify(counts));
+});
+
 t.test('a failure shrinks to what it needs', async (t) => {
   const scenario = drawScenario(5, { features: ['pipelines', 'locks', 'crash', 'pause', 'cut'] });
   const needed = [scenario.steps[1], scenario.steps[3]];

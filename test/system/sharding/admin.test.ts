@@ -196,6 +196,20 @@ t.test('the restored groups have every key once, and know only each other', asyn
   t.same(await values(copies[1]), expected);
   t.same(slotCounts(await status(nodes[5])), [8192, 8192]);
 
+  const [last, ...others] = groups;
+  const seed = last.members[0].address;
+  t.match(
+    (await tool(['cluster', 'unshard', seed])).error,
+    /cannot stop sharding: group \w+ holds/,
+  );
+  for (const { id } of others) await must(['cluster', 'remove', seed, id]);
+  t.match((await must(['cluster', 'unshard', seed, '--dry-run'])).out, /would stop being sharded/);
+  t.match((await must(['cluster', 'unshard', seed])).out, /1 group \(not sharded\).*no problems/);
+  t.match((await must(['cluster', 'unshard', seed])).out, /the cluster is not sharded/);
+  const alone = copies.find((node) => at(node) === seed);
+  t.equal(await alone.call('DBSIZE'), KEYS);
+  t.same(await alone.call('EXISTS', '{a}none', '{b}none'), 0);
+
   rmSync(path.join(backup, 'group-3.bak'));
   t.match(await tool(['verify', backup]), { status: 1, out: /INCOMPLETE/ });
   restore[2] = copies.slice(1).map(at).join(',');

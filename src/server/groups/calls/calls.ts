@@ -39,7 +39,7 @@ export class Calls {
     this.#store = store;
     host.events.tick.add(() => {
       for (const [id, client] of this.#byGroup) {
-        const { view } = store;
+        const view = store.lastView;
         if (view?.group(id)?.status !== 'forgotten') continue;
         if (!client.isIdle && !isAbsorbed(view.state, id)) continue;
         this.#byGroup.delete(id);
@@ -57,7 +57,7 @@ export class Calls {
 
   /** The nodes of a group, its leader first. */
   addresses(group: string): readonly HostPort[] {
-    const { view } = this.#store;
+    const view = this.#store.lastView;
     if (group === view?.state.self) return this.ownAddresses();
     // Just after a restore, the map still has the addresses of the original cluster.
     const cluster = this.#host.node.replica?.clusterId;
@@ -89,7 +89,7 @@ export class Calls {
    */
   linkName(group: string): string {
     const { replica } = this.#host.node;
-    if (replica === null || group !== this.#store.view?.state.self) return group;
+    if (replica === null || group !== this.#store.lastView?.state.self) return group;
     return replica.peers.link(replica.leader)?.level === SECOND_LEVEL ? group : replica.clusterId;
   }
 

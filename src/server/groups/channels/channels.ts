@@ -39,7 +39,8 @@ export class Channels {
     this.#host = host;
     this.#parts = parts;
     parts.requests.add('MESSAGES', 'group', -HEAD_WORDS, (args, done) => done(this.#receive(args)));
-    host.events.turnEnded.add(({ keyspace: { slots } }) => {
+    host.events.turnEnded.add(({ keyspace }) => {
+      const slots = keyspace.slots ?? keyspace.formerSlots;
       if (slots !== this.#seen && slots !== null) this.#mapChanged(slots);
     });
     host.events.closing.add(() => {

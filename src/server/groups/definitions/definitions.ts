@@ -124,6 +124,11 @@ export class Definitions {
     const { node } = this.#host;
     const view = node.replica?.keyspace.slots ?? null;
     const isAwaited = this.#replies.length > 0;
+    // The group has stopped being sharded, so there is no other to wait for.
+    if (view === null && isAwaited && node.replica?.keyspace.formerSlots) {
+      this.#recipients.clear();
+      this.#answer();
+    }
     if (node.replica === null || view === null || !(store.decides || isAwaited)) return;
     const catalog = this.#catalogOf(node.replica.keyspace);
     this.#seen = view;

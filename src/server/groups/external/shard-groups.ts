@@ -22,13 +22,14 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
-import { firstState, groupOf, type SlotState } from '../../../slots/state.ts';
+import { groupOf, type SlotState } from '../../../slots/state.ts';
+import { wholeState } from '../../../slots/unsharding.ts';
 import { JOINING, LOADING, NO_CLUSTER, NO_LEADER } from '../../errors.ts';
 import { redirect } from '../../node/redirect.ts';
 import type { Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import { listIn, type OwnCommands, textIn } from '../calls/own-commands.ts';
-import { ALL_SLOTS, type Founding } from '../founding.ts';
+import type { Founding } from '../founding.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { ownNodes } from '../own-record.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -174,7 +175,7 @@ export class ShardGroups implements LocalShardGroups {
 }
 
 function stateOf({ keyspace, clusterId }: Replica): SlotState {
-  return keyspace.slots?.state ?? firstState(clusterId, ALL_SLOTS);
+  return keyspace.slots?.state ?? wholeState(clusterId, keyspace.formerSlots?.state);
 }
 
 /** The reply of GET. */

@@ -139,7 +139,7 @@ export class GroupProxy {
   #dispose(forward: Forward): boolean {
     const { pending, lane } = forward;
     const { slot, session } = pending;
-    const { view } = this.#store;
+    const view = this.#store.lastView;
     if (view === null || lane.isBackingOff) return false;
     const { self } = view.state;
     let group = slot < 0 ? self : view.destination(slot);
@@ -195,7 +195,7 @@ export class GroupProxy {
     this.#settle(forward);
     if (status === NOT_LEADING || status === NOT_RUN) {
       if (status === NOT_LEADING) this.#links.get(lane.group)?.renew('it no longer leads');
-      else if (lane.group === this.#store.view?.state.self) forward.refusedAt = applied;
+      else if (lane.group === this.#store.lastView?.state.self) forward.refusedAt = applied;
       this.#backOff(lane);
       this.#retry(forward);
     } else {
@@ -346,7 +346,7 @@ export class GroupProxy {
     }
     while (lane.sent === 0 && waiting[0] !== undefined && waiting[0].waitsSince <= limit) {
       const forward = waiting.shift() as Forward;
-      const group = this.#store.view?.destination(forward.pending.slot);
+      const group = this.#store.lastView?.destination(forward.pending.slot);
       const link = this.#links.get(group ?? '');
       const why = link?.isReady === false ? link.failure : 'it is being moved';
       this.#fail(

@@ -163,7 +163,8 @@ export class FoundingGuard {
 
   /** A restored group's id is not its cluster's, so it is also recognized by the member that it calls. */
   #isFromForgottenGroup({ clusterId, to }: PeerHello): boolean {
-    const groups = this.#server.node.replica?.keyspace.slots?.state.groups ?? [];
+    const keyspace = this.#server.node.replica?.keyspace;
+    const groups = (keyspace?.slots ?? keyspace?.formerSlots)?.state.groups ?? [];
     return groups.some(
       ({ id, status, nodes }) =>
         status === 'forgotten' &&

@@ -8,10 +8,10 @@ import type { Translating } from '../../../replica/snapshot/store/snapshot-recor
 import type { SnapshotSource } from '../../../replica/snapshot/transfer/outgoing.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
+import { ALL_SLOTS } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
-import { ALL_SLOTS } from '../../groups/founding.ts';
 import { FreshSnapshot, IDLE_MS } from './fresh-snapshot.ts';
 import { NotExportable, Translation } from './translation.ts';
 

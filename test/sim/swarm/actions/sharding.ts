@@ -138,7 +138,10 @@ export const balance: Feature = {
 async function stopLeftovers(run: Run): Promise<void> {
   const { groups } = run.fleet;
   for (const { id, hasMajority, nodes } of groups) {
-    if (hasMajority || !groups.some(({ slots }) => slots?.group(id)?.status === 'forgotten'))
+    if (
+      hasMajority ||
+      !groups.some(({ lastSlots }) => lastSlots?.group(id)?.status === 'forgotten')
+    )
       continue;
     for (const node of nodes.filter(({ isEmpty }) => !isEmpty)) {
       node.isRetired = true;
@@ -148,22 +151,42 @@ async function stopLeftovers(run: Run): Promise<void> {
   await repairMembers(run);
 }
 
+async function removeOne(run: Run, random: Prng, group: Group | undefined): Promise<void> {
+  const seed = run.fleet.groups.find((other) => other !== group)?.leader;
+  // Servers with raft.peers would form their group again.
+  if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings)) return;
+  if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return;
+  const args = ['cluster', 'remove', seed.at, `${group?.id}`];
+  await removing(run, async () => {
+    const { status } = await admin(run, args, perhapsInterrupted(random));
+    if (status === null) await admin(run, args);
+  });
+}
+
 export const removeGroup: Feature = {
   name: 'remove-group',
   chance: 0.15,
   fits: isSharded,
   repair: stopLeftovers,
+  run: (run, random) => removeOne(run, random, anyGroup(run, random)),
+};
+
+/** The way back to an ordinary cluster. The request is also made when it must be refused. */
+export const unshard: Feature = {
+  name: 'unshard',
+  chance: 0.3,
+  weight: 2,
+  fits: isAboveFirstLevel,
+  repair: stopLeftovers,
   async run(run, random) {
-    const group = anyGroup(run, random);
-    const seed = run.fleet.groups.find((other) => other !== group)?.leader;
-    // Servers with raft.peers would form their group again.
-    if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings)) return;
-    if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return;
-    const args = ['cluster', 'remove', seed.at, `${group?.id}`];
-    await removing(run, async () => {
-      const { status } = await admin(run, args, perhapsInterrupted(random));
-      if (status === null) await admin(run, args);
-    });
+    const [last, ...others] = shuffled(random, run.fleet.groups);
+    if (random.chance(0.8)) for (const group of others) await removeOne(run, random, group);
+    const node = last?.leader;
+    if (node === undefined) return;
+    const wasSharded = last.slots !== null;
+    if (random.chance(0.5)) await run.ask(node, 'RAFT.SLOTS', 'UNSHARD');
+    else await admin(run, ['cluster', 'unshard', node.at], perhapsInterrupted(random));
+    if (wasSharded && last.slots === null) run.count('ends of sharding');
   },
 };
 
