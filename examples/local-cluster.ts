@@ -42,19 +42,20 @@ function table(nodes: readonly LocalNode[], infos: readonly Info[]): string {
 function howToConnect(nodes: readonly LocalNode[]): string {
   const [first] = nodes;
   const folder = first?.certificates ?? null;
-  if (folder !== null) {
-    return `Connect with a certificate of this cluster
+  const tls =
+    folder === null
+      ? ''
+      : ` --tls --cacert ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key`;
+  const scheme = folder === null ? 'redis' : 'rediss';
+  const status =
+    first?.isSharded && folder === null ? `\n\n  balsa-admin cluster status ${first.address}` : '';
+  return `Connect any Redis client to any node${folder === null ? '' : ', with a certificate of this cluster'}
 
-  redis-cli -p ${first?.port} --tls --cacert ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key
+  redis-cli -p ${first?.plainPort}${tls}
 
-Ctrl-C stops the cluster; started again it has its data.`;
-  }
-  const status = first?.isSharded ? `\n  balsa-admin cluster status ${first.address}` : '';
-  return `Connect any Redis client to any node
+  ${nodes.map(({ plainPort }) => `${scheme}://127.0.0.1:${plainPort}`).join('\n  ')}
 
-  redis-cli -p ${first?.port}${status}
-
-  ${nodes.map(({ port }) => `redis://127.0.0.1:${port}`).join('\n  ')}
+Cluster clients and balsa-admin use the main ports, from ${first?.port} on${status}
 
 Ctrl-C stops the cluster; started again it has its data.`;
 }

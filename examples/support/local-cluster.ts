@@ -14,8 +14,11 @@ const ADMIN = fileURLToPath(new URL('../../../bin/balsa-admin', import.meta.url)
 const ANSWER_MS = 20_000;
 const FORM_MS = 30_000;
 const LOG_LINES = 10;
-/** The HTTP ports lie so far above the others; from `HIGH_PORTS` on, so far below. */
-const HTTP_OFFSET = 3000;
+/** By default they lie `offset` above the main ports; from `HIGH_PORTS` on, so far below. */
+const MORE_PORTS = {
+  httpPort: { option: '--http-port', offset: 3000 },
+  standalonePort: { option: '--standalone-port', offset: 1000 },
+} as const;
 const HIGH_PORTS = 60_000;
 
 export type Info = Readonly<Record<string, string>>;
@@ -54,7 +57,8 @@ export class LocalCluster {
         );
       }
     }
-    await this.#chooseHttpPorts();
+    await this.#choosePorts('httpPort');
+    await this.#choosePorts('standalonePort');
     claimFolder(this.#options);
     const [first] = this.nodes;
     if (first !== undefined && first.certificates !== null) {
@@ -81,20 +85,21 @@ export class LocalCluster {
   }
 
   /** Ports that the user has named must be free. Otherwise taken ones are passed over. */
-  async #chooseHttpPorts(): Promise<void> {
-    const { port, httpPort } = this.#options;
-    if (httpPort === 0) return;
+  async #choosePorts(kind: keyof typeof MORE_PORTS): Promise<void> {
+    const { port, [kind]: named } = this.#options;
+    const { option, offset } = MORE_PORTS[kind];
+    if (named === 0) return;
     const isTaken = async (one: number): Promise<boolean> =>
-      this.nodes.some((node) => node.port === one) || (await portIsTaken(one));
-    let next = httpPort ?? (port < HIGH_PORTS ? port + HTTP_OFFSET : port - HTTP_OFFSET);
+      this.nodes.some((node) => [node.port, node.httpPort, node.standalonePort].includes(one)) ||
+      (await portIsTaken(one));
+    let next = named ?? (port < HIGH_PORTS ? port + offset : port - offset);
     for (const node of this.nodes) {
       while (await isTaken(next)) {
-        if (httpPort !== null) {
-          throw new UserError(`Port ${next} is in use: choose others with --http-port`);
-        }
+        if (named !== null)
+          throw new UserError(`Port ${next} is in use: choose others with ${option}`);
         next++;
       }
-      node.httpPort = next++;
+      node[kind] = next++;
     }
   }
 
@@ -259,7 +264,7 @@ export async function removeCluster(folder: string): Promise<string> {
   return `Removed ${folder}`;
 }
 
-type Shape = Omit<LocalOptions, 'command' | 'clean' | 'httpPort'>;
+type Shape = Omit<LocalOptions, 'command' | 'clean' | keyof typeof MORE_PORTS>;
 
 function nodesOf({ port, nodes, groups, folder, tls }: Shape): LocalNode[] {
   const certificates = tls ? path.join(folder, 'tls') : null;

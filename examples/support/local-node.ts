@@ -26,6 +26,8 @@ export class LocalNode {
   readonly certificates: string | null;
   /** 0: none. */
   httpPort = 0;
+  /** 0: none. */
+  standalonePort = 0;
   isSharded = false;
   /** Resolves when the process started by {@link start} has ended. */
   exited: Promise<Exit> = new Promise(() => {});
@@ -40,6 +42,11 @@ export class LocalNode {
 
   get address(): string {
     return `${HOST}:${this.port}`;
+  }
+
+  /** The port for programs that know nothing of clusters. */
+  get plainPort(): number {
+    return this.standalonePort || this.port;
   }
 
   get consoleUrl(): string {
@@ -62,6 +69,7 @@ export class LocalNode {
     const { port, folder, address, certificates } = this;
     const place = ['--dir', folder, '--raft.addr', address, '--raft.follower-proxy', 'yes'];
     if (this.isSharded) place.push('--cluster-enabled', 'yes');
+    if (this.standalonePort > 0) place.push('--raft.standalone-port', String(this.standalonePort));
     if (this.httpPort > 0) place.push('--http-port', String(this.httpPort));
     if (certificates === null) return ['--port', String(port), ...place];
     const at = (name: string): string => path.join(certificates, name);

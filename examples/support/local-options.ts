@@ -6,6 +6,8 @@ export interface LocalOptions {
   readonly port: number;
   /** HTTP port of the first node, likewise; 0: none. Null: the launcher finds free ones. */
   readonly httpPort: number | null;
+  /** Standalone port of the first node, likewise. */
+  readonly standalonePort: number | null;
   /** Of each group. */
   readonly nodes: number;
   readonly groups: number;
@@ -29,6 +31,8 @@ Usage: balsa-cluster [options] [-- command [argument ...]]
 
   --port 5001      port of the first node; the others take the next ones
   --http-port N    the same for console and metrics; 0 for none (default: from --port + 3000)
+  --standalone-port N
+                   the same for programs that want one ordinary Redis (default: from --port + 1000)
   --nodes 3        number of nodes in a group, 1 to 9
   --groups 1       number of groups that share the slots, 1 to 16; raise it to grow a cluster
   --dir .cluster   directory for data and logs; an existing cluster there is started again
@@ -55,9 +59,13 @@ export function readOptions(argv: readonly string[]): LocalOptions | null {
   const nodes = readNumber('nodes', values.nodes, 1, MAX_NODES);
   const groups = readNumber('groups', values.groups, 1, MAX_GROUPS);
   const highest = MAX_PORT - nodes * groups + 1;
-  const http = values['http-port'];
+  const optionalPort = (name: 'http-port' | 'standalone-port'): number | null => {
+    const text = values[name];
+    return text === undefined ? null : readNumber(name, text, 0, highest);
+  };
   return {
-    httpPort: http === undefined ? null : readNumber('http-port', http, 0, highest),
+    httpPort: optionalPort('http-port'),
+    standalonePort: optionalPort('standalone-port'),
     port: readNumber('port', values.port, 1, highest),
     nodes,
     groups,
@@ -72,6 +80,7 @@ interface Parsed {
   readonly values: {
     port: string;
     'http-port'?: string;
+    'standalone-port'?: string;
     nodes: string;
     groups: string;
     dir: string;
@@ -90,6 +99,7 @@ function parse(argv: readonly string[]): Parsed {
       options: {
         port: { type: 'string', default: '5001' },
         'http-port': { type: 'string' },
+        'standalone-port': { type: 'string' },
         nodes: { type: 'string', default: '3' },
         groups: { type: 'string', default: '1' },
         dir: { type: 'string', default: '.cluster' },

@@ -96,6 +96,13 @@ t.test('a local cluster keeps its data from one start to the next', async (t) =>
   t.match(first.output, /leader +1 +6 +6 +6 +127\.0\.0\.1/, 'the table shows the leader');
   const [, url] = /(http:\/\/127\.0\.0\.1:\d+\/)/.exec(first.output) ?? [];
   t.equal((await fetch(`${url}readyz`)).status, 200, 'it prints the URL of the HTTP port');
+  const plain = [...first.output.matchAll(/redis:\/\/127\.0\.0\.1:(\d+)/g)].map(([, one]) =>
+    Number(one),
+  );
+  t.equal(new Set(plain).size, 3);
+  for (const one of plain)
+    t.match(await ask(one, 'ROLE'), ['master'], 'its URLs are standalone ports');
+  t.match(await ask(port, 'CLUSTER', 'INFO'), 'cluster_state:ok');
   t.match(await ask(port, 'SET', 'a', '1'), { text: 'OK' });
   const early = start('--clean', '--dir', folder);
   t.equal(await early.exited, 1);

@@ -9,12 +9,15 @@ import { RealNode } from './real-node.ts';
 export { RealNode, ROOT, SERVER } from './real-node.ts';
 export { eventually };
 
+/** Among the words for a cluster's nodes: each gets a free `raft.standalone-port`. */
+export const OWN_STANDALONE_PORT = '<standalone port>';
+
 /**
  * Below the system's ephemeral ports: no outgoing connection can take the port of a node that is down.
- * The gaps are for the HTTP ports of `balsa-cluster`, which lie 3,000 above its others.
+ * The gaps are for the further ports of `balsa-cluster`, which lie 1,000 and 3,000 above its main ones.
  */
-const PORT_RANGES = [11_000, 17_000, 23_000];
-const BLOCKS_PER_RANGE = 60;
+const PORT_RANGES = Array.from({ length: 9 }, (_, i) => 11_000 + 2000 * i);
+const BLOCKS_PER_RANGE = 20;
 const BLOCK_PORTS = 50;
 /** What is left of this process's last block. */
 let block = { next: 0, end: 0 };
@@ -126,7 +129,12 @@ export class RealCluster {
 
   async #addNode(extra: readonly string[], password: string | null): Promise<RealNode> {
     const port = await freePort();
-    const node = new RealNode(port, path.join(this.folder, `node${this.nodes.length + 1}`), extra);
+    const standalonePort = extra.includes(OWN_STANDALONE_PORT) ? await freePort() : 0;
+    const words = extra.flatMap((word) =>
+      word === OWN_STANDALONE_PORT ? ['--raft.standalone-port', `${standalonePort}`] : [word],
+    );
+    const node = new RealNode(port, path.join(this.folder, `node${this.nodes.length + 1}`), words);
+    node.standalonePort = standalonePort;
     node.password = password;
     this.nodes.push(node);
     return node;
@@ -143,6 +151,10 @@ export class RealCluster {
 
   get ports(): number[] {
     return this.nodes.map((node) => node.port);
+  }
+
+  get standalonePorts(): number[] {
+    return this.nodes.map((node) => node.standalonePort);
   }
 
   /** Waits until the leader counts `count` voters. */

@@ -34,6 +34,8 @@ function guard(): void {
 /** One balsa process. */
 export class RealNode {
   readonly port: number;
+  /** 0: it has none. */
+  standalonePort = 0;
   readonly dir: string;
   /** The server to run; may be that of another release. */
   program: string = SERVER;

@@ -43,7 +43,14 @@ tolerations: []
 priorityClassName: ""
 podAnnotations: {}
 
-# One address for plain clients. Every node proxies to the leader.
+# The Service NAME-standalone, for programs: behind it the cluster is one ordinary Redis. It leads to the
+# nodes' raft.standalone-port, so turn it off for an image of balsa 0.2.
+standaloneService:
+  enabled: true
+  type: ClusterIP
+  port: 6379
+  annotations: {}
+# The Service NAME, for cluster clients and tools. It leads to the nodes' main port, which proxies too.
 service:
   type: ClusterIP
   port: 6379

@@ -8,6 +8,7 @@ import { DEPLOY, Stage, useImagePrograms } from './stage.ts';
 interface Service {
   readonly entrypoint: readonly string[] | null;
   readonly command: readonly string[];
+  readonly ports: readonly { readonly target: number; readonly published: string }[];
 }
 
 const DOCKER = path.join(DEPLOY, 'docker');
@@ -29,14 +30,16 @@ async function up(t: Test, stage: Stage, ...files: string[]): Promise<void> {
   t.equal(error, '');
   const services = Object.entries<Service>(JSON.parse(out).services);
   await stage.addHosts(services.map(([name]) => name));
-  for (const [name, { entrypoint, command }] of services) {
+  for (const [name, { entrypoint, command, ports }] of services) {
+    const standalone = Number(command[command.indexOf('--raft.standalone-port') + 1]);
+    t.match(ports.find(({ target }) => target === standalone)?.published, /^600[1-3]$/);
     stage.start(name, [...(entrypoint ?? ENTRYPOINT), ...command]);
   }
   await stage.probe(HEALTH_PATH);
 }
 
 async function cli(stage: Stage, node: number, ...words: string[]): Promise<string> {
-  const port = `${stage.nodes[node]?.port}`;
+  const port = `${stage.nodes[node]?.standalonePort}`;
   return (await run('balsa-entrypoint', ['redis-cli', '-p', port, ...words])).out.trim();
 }
 
@@ -44,6 +47,8 @@ t.test('one node needs no setting', { skip }, async (t) => {
   const stage = new Stage(t);
   await up(t, stage, 'compose.single.yaml');
   t.equal(await cli(stage, 0, 'PING'), 'PONG');
+  t.match(await cli(stage, 0, 'INFO', 'cluster'), 'cluster_enabled:0');
+  t.match(await stage.nodes[0]?.call('CLUSTER', 'INFO'), 'cluster_state:ok', 'the main port');
   t.equal(await stage.nodes[0]?.stop('SIGTERM'), 0, 'the signal reaches the server');
 });
 

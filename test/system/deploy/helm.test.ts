@@ -47,6 +47,28 @@ t.test('the chart is sound, and refuses bad values', { skip }, async (t) => {
   }
 });
 
+t.test('a Service leads to the standalone ports, unless it is turned off', { skip }, async (t) => {
+  const rendered = async (values: string) => {
+    const all = parseAllDocuments((await render(values)).out).map((document) => document.toJS());
+    const services = all.filter((one) => one?.kind === 'Service');
+    return {
+      ports: Object.fromEntries(
+        services.map(({ metadata, spec }) => [metadata.name, spec.ports[0]]),
+      ),
+      pod: all.find((one) => one?.kind === 'StatefulSet').spec.template.spec.containers[0],
+    };
+  };
+  // The second is what --reuse-values makes of a release without these values.
+  for (const values of ['service.port=1', 'service.port=1,standaloneService=null']) {
+    const { ports, pod } = await rendered(values);
+    t.has(ports['shop-balsa'], { port: 1, targetPort: 'redis' });
+    t.has(ports['shop-balsa-standalone'], { port: 6379, targetPort: 'standalone' });
+    const { containerPort } = pod.ports.find(({ name }) => name === 'standalone');
+    t.match(pod.args.join(' '), `--raft.standalone-port ${containerPort}`);
+  }
+  t.notMatch((await render('standaloneService.enabled=false')).out, /standalone/);
+});
+
 t.test(
   'its pods and jobs, run as processes, form one cluster and back it up',
   { skip },
@@ -98,6 +120,14 @@ t.test(
     const [first, last] = [stage.nodes[0], stage.nodes[5]];
     for (const key of ['a', 'b']) await first?.call('SET', key, key);
     t.same([await last?.call('GET', 'a'), await last?.call('GET', 'b')], ['a', 'b']);
+    const plain = await run('env', [
+      `REDISCLI_AUTH=${password}`,
+      'redis-cli',
+      '-p',
+      `${last?.standalonePort}`,
+      'ROLE',
+    ]);
+    t.match(plain.out, /^master/);
     t.match(await last?.call('INFO', 'keyspace'), 'db0:keys=1,', 'each group has one of them');
     t.same(await last?.call('CONFIG', 'GET', 'maxclients'), ['maxclients', '77']);
     t.same(await first?.call('CONFIG', 'GET', 'raft.slot-config'), ['raft.slot-config', '']);

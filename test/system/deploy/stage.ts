@@ -21,6 +21,8 @@ export function useImagePrograms(): void {
   process.env['RCLONE_CONFIG'] = '/dev/null';
 }
 
+type Ports = Readonly<Record<'data' | 'http' | 'standalone', number>>;
+
 /**
  * Runs the launch lines of containers as processes of this machine. Each host name becomes a loopback
  * port, and each mounted path a temporary directory.
@@ -28,7 +30,7 @@ export function useImagePrograms(): void {
 export class Stage {
   readonly folder: string = temporaryFolder('balsa-deploy-');
   readonly nodes: RealNode[] = [];
-  readonly #ports: Map<string, { readonly data: number; readonly http: number }> = new Map();
+  readonly #ports: Map<string, Ports> = new Map();
 
   constructor(t: Test) {
     t.teardown(async () => {
@@ -39,7 +41,11 @@ export class Stage {
 
   async addHosts(hosts: readonly string[]): Promise<void> {
     for (const host of hosts) {
-      this.#ports.set(host, { data: await freePort(), http: await freePort() });
+      this.#ports.set(host, {
+        data: await freePort(),
+        http: await freePort(),
+        standalone: await freePort(),
+      });
     }
   }
 
@@ -50,17 +56,21 @@ export class Stage {
       .replace(/(^| )\/(tls|etc\/balsa)\//g, `$1${this.folder}/$2/`);
   }
 
-  #portsOf(host: string): { readonly data: number; readonly http: number } {
+  #portsOf(host: string): Ports {
     const ports = this.#ports.get(host);
     if (ports === undefined) throw new Error(`No container is named ${host}`);
     return ports;
   }
 
   start(host: string, [program = '', ...words]: readonly string[]): RealNode {
-    const { data, http } = this.#portsOf(host);
+    const { data, http, standalone } = this.#portsOf(host);
     const node = new RealNode(data, path.join(this.folder, host));
     const port = words.includes('--tls-port') ? '--tls-port' : '--port';
     const place = ['--bind', '127.0.0.1', port, `${data}`, '--http-port', `${http}`];
+    if (words.includes('--raft.standalone-port')) {
+      node.standalonePort = standalone;
+      place.push('--raft.standalone-port', `${standalone}`);
+    }
     node.program = program;
     node.words = [...words.map((word) => this.localize(word)), ...place, '--dir', node.dir];
     mkdirSync(node.dir);

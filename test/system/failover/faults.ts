@@ -1,6 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
-import { eventually, RealCluster, type RealNode } from '../../support/real-cluster.ts';
+import {
+  eventually,
+  OWN_STANDALONE_PORT,
+  RealCluster,
+  type RealNode,
+} from '../../support/real-cluster.ts';
 
 /** How often each scenario kills the leader, and at least how often it transfers leadership. */
 export const FAILOVERS: number = Number(process.env['FAILOVERS'] ?? 2);
@@ -16,7 +21,7 @@ const ELECTION_HOLD = process.env['ELECTION_HOLD'];
 
 /** Three nodes until the end of `t`. */
 export async function threeNodes(t: Test, proxy: 'yes' | 'no'): Promise<RealCluster> {
-  const options = ['--raft.follower-proxy', proxy];
+  const options = ['--raft.follower-proxy', proxy, OWN_STANDALONE_PORT];
   if (ELECTION_HOLD !== undefined) options.push('--raft.election-hold', ELECTION_HOLD);
   // Frequent snapshots keep restarts short, and failovers meet them.
   const cluster = await RealCluster.start(3, [...options, '--raft.log-max-file-size', '256kb']);

@@ -3,7 +3,12 @@ import t, { type Test } from 'tap';
 import { encodeCommand } from '../../../src/resp/command-encoder.ts';
 import type { Reply } from '../../../src/resp/reply.ts';
 import { Load } from '../../support/load.ts';
-import { eventually, freePort, RealCluster } from '../../support/real-cluster.ts';
+import {
+  eventually,
+  freePort,
+  OWN_STANDALONE_PORT,
+  RealCluster,
+} from '../../support/real-cluster.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 import { Faults, PATIENCE, progress, threeNodes } from './faults.ts';
 import { type Example, exampleText, startHaproxy, WITHOUT_HAPROXY } from './haproxy.ts';
@@ -66,8 +71,9 @@ interface Setup {
 }
 
 async function setUp(t: Test, example: Example): Promise<Setup> {
-  const cluster = await threeNodes(t, example === 'any-node' ? 'yes' : 'no');
-  const { port, up } = await startHaproxy(t, exampleText(example), cluster.ports);
+  const cluster = await threeNodes(t, 'no');
+  const ports = example === 'any-node' ? cluster.standalonePorts : cluster.ports;
+  const { port, up } = await startHaproxy(t, exampleText(example), ports);
   if (example === 'leader-only') {
     await eventually('the first checks', () => up().length === 1 || undefined, PATIENCE);
   }
@@ -162,7 +168,8 @@ t.test('leader-only.cfg', options, async (t) => {
 });
 
 t.test('with a password, the checks pass only a node that can serve', options, async (t) => {
-  const cluster = await RealCluster.start(1, ['--requirepass', 'secret'], 'secret');
+  const words = ['--requirepass', 'secret', OWN_STANDALONE_PORT];
+  const cluster = await RealCluster.start(1, words, 'secret');
   t.teardown(() => cluster.stop());
   const member = await cluster.leader();
   for (const example of ['any-node', 'leader-only'] as const) {
@@ -170,9 +177,10 @@ t.test('with a password, the checks pass only a node that can serve', options, a
     const user = /ACL SETUSER (.*)/.exec(text)?.[1]?.split(' ') ?? [];
     await member.call('ACL', 'SETUSER', ...user);
     // It lets the check log in, but belongs to no cluster.
-    const outsider = await cluster.newcomer(['--requirepass', 'secret', '--user', ...user]);
+    const outsider = await cluster.newcomer([...words, '--user', ...user]);
     await outsider.start();
-    const ports = [member.port, outsider.port, await freePort()];
+    const kind = example === 'any-node' ? 'standalonePort' : 'port';
+    const ports = [member[kind], outsider[kind], await freePort()];
     const haproxy = await startHaproxy(t, text, ports);
     // HAProxy checks its servers in order.
     await eventually('the first checks', () => haproxy.up().length < 2 || undefined, PATIENCE);

@@ -37,7 +37,7 @@ export async function startHaproxy(
   const dir = workFolder(t);
   const configuration = text
     .replace('127.0.0.1:6379', `127.0.0.1:${port}`)
-    .replace(/127\.0\.0\.1:500([1-3])$/gm, (_, n) => `127.0.0.1:${nodePorts[n - 1]}`);
+    .replace(/127\.0\.0\.1:[56]00([1-3])$/gm, (_, n) => `127.0.0.1:${nodePorts[n - 1]}`);
   writeFileSync(path.join(dir, 'haproxy.cfg'), configuration);
   // -dW: a warning about the file is an error.
   const daemon = new Daemon(t, [PROGRAM ?? 'haproxy', '-dW', '-f', 'haproxy.cfg'], dir);

@@ -3,6 +3,12 @@
 {{- contains "balsa" .Release.Name | ternary .Release.Name (printf "%s-balsa" .Release.Name) | trunc 44 | trimSuffix "-" -}}
 {{- end }}
 
+{{/* The values of standaloneService, as JSON. An upgrade with --reuse-values may lack them. */}}
+{{- define "balsa.standalone" -}}
+{{- $defaults := dict "enabled" true "type" "ClusterIP" "port" 6379 "annotations" dict -}}
+{{- mergeOverwrite $defaults (.Values.standaloneService | default dict) | toJson -}}
+{{- end }}
+
 {{- define "balsa.selector" -}}
 app.kubernetes.io/name: balsa
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

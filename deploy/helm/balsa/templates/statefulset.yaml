@@ -1,4 +1,5 @@
 {{- $name := include "balsa.name" . }}
+{{- $standalone := include "balsa.standalone" . | fromJson }}
 {{- range $group := until (int .Values.groups) }}
 {{- $selector := printf "%s\nbalsa/group: \"%d\"" (include "balsa.selector" $) $group }}
 {{- with $ }}
@@ -63,6 +64,10 @@ spec:
             - $(POD_NAME).{{ include "balsa.domain" . }}:6379
             - --raft.peers
             - {{ include "balsa.peers" (list . $group) }}
+            {{- if $standalone.enabled }}
+            - --raft.standalone-port
+            - "7379"
+            {{- end }}
             {{- if gt $group 0 }}
             # No group takes slots by itself. A new pod may still see the ConfigMap of one group.
             - --raft.slot-config
@@ -73,6 +78,9 @@ spec:
             {{- end }}
           ports:
             - { name: redis, containerPort: 6379 }
+            {{- if $standalone.enabled }}
+            - { name: standalone, containerPort: 7379 }
+            {{- end }}
             - { name: http, containerPort: 8001 }
           # The Service sends new connections for a moment after the pod is told to stop.
           lifecycle:

@@ -85,7 +85,7 @@ t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY
   const faults = new Faults(cluster);
   const queues = startQueues(
     t,
-    (await startHaproxy(t, exampleText('any-node'), cluster.ports)).port,
+    (await startHaproxy(t, exampleText('any-node'), cluster.standalonePorts)).port,
   );
   await reporting(t, faults, queues, async () => {
     await working(queues);
@@ -107,7 +107,7 @@ t.test('HAProxy, and leaders die under load', { timeout, skip: WITHOUT_HAPROXY }
   const faults = new Faults(cluster);
   const queues = startQueues(
     t,
-    (await startHaproxy(t, exampleText('any-node'), cluster.ports)).port,
+    (await startHaproxy(t, exampleText('any-node'), cluster.standalonePorts)).port,
   );
   const inFlight = new Map(queues.map((queue) => [queue, [] as number[]]));
   // The others take a job with a plain BRPOP or BLPOP, so it is gone if the node dies before it replies.
