@@ -12,6 +12,7 @@ import { setDataLimits } from './limits/stored.ts';
 import { unmove } from './list/move.ts';
 import { loadCommands } from './load/load-entry.ts';
 import { migrateSteps } from './migrate/steps.ts';
+import { setSettings } from './policy/settings.ts';
 import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
@@ -34,6 +35,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     nodeLimits,
     setDataLimits,
     setPolicy,
+    setSettings,
     stored,
     evict,
     slotEntry,

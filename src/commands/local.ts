@@ -13,6 +13,17 @@ export class Deferred {
 
 export const DEFERRED: Deferred = new Deferred();
 
+/** A reply that needs other nodes. Later commands of the connection wait for it, also inside a transaction. */
+export class Postponed extends Deferred {
+  /** Called once. It calls `done` once, perhaps at once. */
+  readonly start: (done: (reply: Reply) => void) => void;
+
+  constructor(start: Postponed['start']) {
+    super();
+    this.start = start;
+  }
+}
+
 /** MULTI and its kin, for the connection that sent the command. */
 export interface LocalTransactions {
   begin(session: LocalSession): Reply;
@@ -26,7 +37,10 @@ export type ReplyMode = 'on' | 'off' | 'skip-next';
 
 /** The connection that sent the command. */
 export interface LocalSession {
+  /** Among the sessions of this process. */
   readonly id: number;
+  /** As CLIENT ID shows it: unique in the cluster. */
+  readonly clientId: number;
   name: string;
   libraryName: string;
   libraryVersion: string;
@@ -91,7 +105,7 @@ export interface TrackingOptions {
 }
 
 export interface LocalTracking {
-  begin(session: LocalSession, options: TrackingOptions): ErrorReply | null;
+  begin(session: LocalSession, options: TrackingOptions): ErrorReply | Postponed | null;
   end(session: LocalSession): void;
 }
 
@@ -406,7 +420,7 @@ export interface LocalNode {
     session: LocalSession,
     patterns: readonly string[],
   ): readonly (readonly [string, string])[];
-  configSet(pairs: readonly (readonly [string, string])[]): ErrorReply | null;
+  configSet(pairs: readonly (readonly [string, string])[]): ErrorReply | Postponed | null;
   configRewrite(): ErrorReply | null;
   resetStatistics(): void;
   legacyConfigGet(session: LocalSession, pattern: string): readonly (readonly [string, string])[];

@@ -64,6 +64,8 @@ export class Config {
   readonly #texts = new Map<string, string>();
   /** Names with an explicitly chosen value, at launch or since. */
   readonly #chosen = new Set<string>();
+  /** Earlier values of those that CONFIG SET has changed. */
+  readonly #atLaunch = new Map<string, string>();
   readonly #listeners: ((name: string) => void)[] = [];
   /** The last word about changes by CONFIG SET: what it accepts comes into force. */
   check: SettingsCheck = () => null;
@@ -150,6 +152,28 @@ export class Config {
 
   /** CONFIG SET: applies all of `pairs`, or none and returns why. */
   set(pairs: readonly NameAndValue[], state: ConfigState): ErrorReply | null {
+    const changes = this.#changes(pairs, state);
+    if (changes instanceof ErrorReply) return changes;
+    for (const { parameter } of changes)
+      this.#atLaunch.set(parameter.name, this.launchText(parameter.name));
+    for (const change of changes) this.#take(change);
+    for (const { parameter } of changes) this.#tell(parameter.name);
+    return null;
+  }
+
+  /** What {@link set} would change, with names and values as CONFIG GET would show them; or its error. */
+  preview(pairs: readonly NameAndValue[], state: ConfigState): NameAndValue[] | ErrorReply {
+    const changes = this.#changes(pairs, state);
+    if (changes instanceof ErrorReply) return changes;
+    return changes.map(({ parameter, reading }) => [parameter.name, reading.text]);
+  }
+
+  /** The value that the node was started with. */
+  launchText(name: string): string {
+    return this.#atLaunch.get(name) ?? this.#text(name);
+  }
+
+  #changes(pairs: readonly NameAndValue[], state: ConfigState): Change[] | ErrorReply {
     const named = new Map<string, [parameter: Parameter, text: string]>();
     for (const [name, text] of pairs) {
       const parameter = findParameter(name);
@@ -168,10 +192,7 @@ export class Config {
       if ('reading' in change) changes.push(change);
     }
     const refusal = this.#refusal(changes);
-    if (refusal !== null) return setFailed(changes[0]?.parameter.name ?? '', refusal);
-    for (const change of changes) this.#take(change);
-    for (const { parameter } of changes) this.#tell(parameter.name);
-    return null;
+    return refusal === null ? changes : setFailed(changes[0]?.parameter.name ?? '', refusal);
   }
 
   /**
@@ -321,7 +342,7 @@ function unknownOption(name: string): ErrorReply {
   return new ErrorReply(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
 }
 
-function setFailed(name: string, reason: string): ErrorReply {
+export function setFailed(name: string, reason: string): ErrorReply {
   const related = `possibly related to argument '${name}'`;
   return new ErrorReply(`ERR CONFIG SET failed (${related}) - ${reason}`);
 }

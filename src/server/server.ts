@@ -38,6 +38,7 @@ import { Node } from './node/node.ts';
 import { PeerDoor } from './node/peer-door.ts';
 import { Announcer } from './policy/announcements.ts';
 import { SaveRules } from './policy/save-rules.ts';
+import { SharedSettings } from './policy/shared-settings.ts';
 import { ProxyClient } from './proxy/client.ts';
 import { ProxyLinks } from './proxy/links.ts';
 import { ProxyObservation } from './proxy/observation.ts';
@@ -45,7 +46,7 @@ import type { ProxyServerHost } from './proxy/server.ts';
 import { Exchange } from './pubsub/exchange.ts';
 import { Replication } from './replication/replication.ts';
 import { Sentinel } from './sentinel/sentinel.ts';
-import { Clients } from './session/clients.ts';
+import { Clients, clientIdBase } from './session/clients.ts';
 import { Complaints } from './session/complaints.ts';
 import type { Connection, ConnectionHost } from './session/connection.ts';
 import { Output } from './session/output.ts';
@@ -79,6 +80,7 @@ export class Server
   readonly table: CommandTable;
   readonly events: ServerEvents = new ServerEvents();
   readonly runId: string;
+  readonly clientIdBase: number;
   readonly startedAt: MonotonicMs;
   readonly statistics: Statistics;
   readonly clients: Clients;
@@ -125,19 +127,21 @@ export class Server
     const { world, logger } = this;
     this.startedAt = world.clock.monotonic();
     this.runId = randomDigits(world.random, 5);
+    this.clientIdBase = clientIdBase(this.runId);
     this.table = wholeTable(world.scripts, undefined, () => this.node.level);
     this.statistics = new Statistics(this);
     this.#complaints = new Complaints(
       () => this.now(),
       (text) => logger.notice(text),
     );
-    this.clients = new Clients((text) => this.complain(text), world);
+    this.clients = new Clients((text) => this.complain(text), world, this.clientIdBase);
     this.#output = new Output(world, () => {
       this.proxy.flush();
       this.groups.proxy.flush();
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();
+    new SharedSettings(this);
     this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));

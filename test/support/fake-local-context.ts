@@ -44,6 +44,10 @@ class FakeSession implements LocalSession {
   isSecure = false;
   knowsCluster = false;
   isStandalone = false;
+
+  get clientId(): number {
+    return this.id;
+  }
   authenticated = true;
   isNode = false;
   readOnly = false;

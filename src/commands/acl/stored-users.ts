@@ -31,8 +31,8 @@ export function storedText({ programs }: Keyspace, key: string): string | undefi
   return value !== undefined && isString(value) ? textOf(value) : undefined;
 }
 
-export function keepText({ programs }: Keyspace, key: string, text: string): void {
-  programs.set(key, text.length > LARGE_STRING_BYTES ? RawString.ofText(text) : text);
+export function keepText({ programs }: Keyspace, key: string, text: string, changes = 1): void {
+  programs.set(key, text.length > LARGE_STRING_BYTES ? RawString.ofText(text) : text, changes);
 }
 
 /** A keyspace with the same users and no data. */

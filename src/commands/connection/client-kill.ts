@@ -53,7 +53,7 @@ function killByAddress({ node, session }: LocalContext, address: string): Reply 
 function killMatching({ node, session }: LocalContext, filters: Filters): number {
   let killed = 0;
   for (const client of node.clients(filters.id === undefined ? undefined : Number(filters.id))) {
-    if (filters.sparesOwn && client.id === session.id) continue;
+    if (filters.sparesOwn && client.id === session.clientId) continue;
     if (matches(client, filters) && node.killClient(client.id, session)) killed++;
   }
   return killed;

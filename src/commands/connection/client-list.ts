@@ -54,7 +54,7 @@ export const clientInfo: LocalCommand = {
   syntax: '',
   tips: ['nondeterministic_output'],
   run({ node, session }) {
-    const [own] = node.clients(session.id);
+    const [own] = node.clients(session.clientId);
     assert(own !== undefined, 'the connection that sends a command is listed');
     // Without the totals: some clients parse this line, and reject fields that 7.4 does not have.
     return new VerbatimReply('txt', `${describe(own)}\n`);

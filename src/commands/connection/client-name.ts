@@ -18,7 +18,7 @@ export const clientId: LocalCommand = {
   summary: 'Returns the id of this connection.',
   complexity: 'O(1)',
   syntax: '',
-  run: ({ session }) => session.id,
+  run: ({ session }) => session.clientId,
 };
 
 export const clientGetName: LocalCommand = {

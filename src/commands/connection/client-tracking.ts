@@ -3,7 +3,7 @@ import { ErrorReply, isError, MapReply, OK, type Reply, SetReply } from '../../r
 import { readNumber } from '../args.ts';
 import type { CommandFlag, LocalCommand } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import type { LocalSession, TrackingOptions } from '../local.ts';
+import type { LocalSession, Postponed, TrackingOptions } from '../local.ts';
 
 const FLAGS: readonly CommandFlag[] = ['noscript', 'loading', 'stale'];
 
@@ -33,7 +33,7 @@ export const clientTracking: LocalCommand = {
   syntax:
     '<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] ' +
     '[BCAST] [OPTIN] [OPTOUT] [NOLOOP]',
-  run({ node, session }, args): Reply {
+  run({ node, session }, args): Reply | Postponed {
     const options = readOptions(args);
     if (isError(options)) return options;
     if (args.is(2, 'ON'))

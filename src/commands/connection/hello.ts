@@ -77,7 +77,7 @@ function greeting({ node, session }: LocalContext): Reply {
     ['server', 'redis'],
     ['version', node.redisVersion],
     ['proto', session.protocol],
-    ['id', session.id],
+    ['id', session.clientId],
     ['mode', node.mode],
     ['role', node.mode === 'sentinel' ? 'sentinel' : roleOf(node)],
     ['modules', []],

@@ -1,7 +1,9 @@
+import { type FeatureLevel, SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { functionKey } from '../../lua/functions.ts';
 import type { Args } from '../../resp/args.ts';
 import { storedText } from '../acl/stored-users.ts';
+import { SETTING } from '../policy/settings.ts';
 import { FUNCTION, LIBRARY, type Library, type StoredFunction } from '../scripting/libraries.ts';
 import { hashOf, LOADED } from '../scripting/programs.ts';
 import {
@@ -28,7 +30,9 @@ export interface Definition {
 
 /** The items that exist here, with or without a stamp. */
 export function presentItems(keyspace: Keyspace): string[] {
-  return [USER, LINE_HISTORY, LIBRARY, LOADED].flatMap((prefix) => namesWith(keyspace, prefix));
+  return [USER, LINE_HISTORY, LIBRARY, LOADED, SETTING].flatMap((prefix) =>
+    namesWith(keyspace, prefix),
+  );
 }
 
 export function functionsOf(keyspace: Keyspace, library: string): StoredFunction[] {
@@ -60,6 +64,7 @@ function isLibrary(name: string, value: string): boolean {
 function isWellFormed({ item, stamp, value }: Definition): boolean {
   if (!isStamp(stamp)) return false;
   if (item.startsWith(USER) || item.startsWith(LINE_HISTORY)) return true;
+  if (item.startsWith(SETTING)) return !isDeletion(stamp);
   if (item.startsWith(LIBRARY))
     return isDeletion(stamp) || isLibrary(item.slice(LIBRARY.length), value);
   return !isDeletion(stamp) && (FLUSHES.includes(item) || item === LOADED + hashOf(value));
@@ -76,4 +81,9 @@ export function readDefinitions(args: Args, from: number): Definition[] | null {
 
 export function wordsOfDefinitions(definitions: readonly Definition[]): string[] {
   return definitions.flatMap(({ item, stamp, value }) => [item, stamp, value]);
+}
+
+/** Whether all members of a group at this level know the item. */
+export function existsAt(level: FeatureLevel, item: string): boolean {
+  return level > SECOND_LEVEL || !item.startsWith(SETTING);
 }

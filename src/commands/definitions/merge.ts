@@ -12,6 +12,7 @@ import {
 } from '../acl/stored-users.ts';
 import { noteFirstUser } from '../acl/user-sources.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { putSetting, SETTING } from '../policy/settings.ts';
 import {
   FUNCTION,
   findFunction,
@@ -99,6 +100,7 @@ function take(keyspace: Keyspace, { item, stamp, value }: Definition): void {
   setStamp(keyspace, item, stamp);
   if (FLUSHES.includes(item)) flush(keyspace, item, stamp);
   else if (item.startsWith(LOADED)) loadScript(keyspace, item.slice(LOADED.length), value);
+  else if (item.startsWith(SETTING)) putSetting(keyspace, item, value);
   else if (item.startsWith(LIBRARY)) putLibrary(keyspace, item.slice(LIBRARY.length), text);
   else putUserItem(keyspace, item, text);
 }

@@ -364,7 +364,7 @@ export class Access implements LocalUsers {
     const isNode = name === raftClusterUser && name !== DEFAULT_USER;
     if (!isNode && !this.#effective.isKnown) {
       // It would stay somebody else for as long as it is connected.
-      this.#host.complain(`client ${session.id} closed: ACL users are still loading`);
+      this.#host.complain(`client ${session.clientId} closed: ACL users are still loading`);
       this.#host.clients.kill(session.id);
       return;
     }

@@ -46,7 +46,7 @@ export class Denials {
   note({ reason, object, context, session, name }: Refused): void {
     const user = name ?? session.user;
     const at = this.#world.clock.monotonic();
-    const client = `id=${session.id} addr=${addressOf(session)} name=${session.name} user=${session.user}`;
+    const client = `id=${session.clientId} addr=${addressOf(session)} name=${session.name} user=${session.user}`;
     const same = this.#lines.find(
       (line) =>
         line.reason === reason &&

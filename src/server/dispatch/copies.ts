@@ -5,9 +5,9 @@ import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { Node } from '../node/node.ts';
 import type { Replicas } from '../replication/feed/replicas.ts';
+import { decoded } from '../session/decoded.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { Session } from '../session/session.ts';
-import { decoded } from '../session/transactions.ts';
 
 /** Milliseconds between two looks, which become rarer while nothing is reached. */
 const MIN_PAUSE = 2;

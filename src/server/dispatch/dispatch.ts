@@ -3,7 +3,7 @@ import type { UnixMs } from '../../base/ids.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { arityError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
-import { Deferred } from '../../commands/local.ts';
+import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
 import { CROSS_SLOT } from '../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
@@ -141,7 +141,7 @@ export class Dispatcher {
     const startedAt = observer.start(command, true);
     let reply: Reply | Deferred;
     try {
-      reply = command.run(context, args);
+      reply = context.run(command, args);
     } catch (error) {
       reply = this.#host.onBug(command.name, error);
       if (context.finishDeferred(reply)) return;
@@ -150,6 +150,7 @@ export class Dispatcher {
     // Outside the `try`: a proposal that fails half way must stop the process.
     if (reply instanceof Explicit) this.#explicit(session, reply, args);
     else if (reply instanceof Internal) this.#internal(session, reply, args);
+    else if (reply instanceof Postponed) reply.start(context.deferAlone());
     else if (!(reply instanceof Deferred)) session.reply(reply);
   }
 

@@ -1,10 +1,12 @@
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
 import { clientPause } from '../../commands/connection/client-pause.ts';
 import type { LocalPause } from '../../commands/local.ts';
+import { setSettings } from '../../commands/policy/settings.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Timer, World } from '../../world/world.ts';
 import type { Holder } from '../session/holder.ts';
+import type { Transport } from '../session/session.ts';
 
 /** Timers cannot wait longer: 24 days. */
 const MAX_MILLISECONDS: number = 2 ** 31 - 1;
@@ -20,6 +22,8 @@ export class Pause implements LocalPause {
   #timer: Timer | null = null;
   #endsAt = 0;
   #holdsReads = false;
+  #holdsProxied = false;
+  #isSparing = false;
 
   constructor(world: Pick<World, 'timers' | 'clock'>) {
     this.#world = world;
@@ -30,16 +34,31 @@ export class Pause implements LocalPause {
     const { timers, clock } = this.#world;
     const endsAt = clock.monotonic() + milliseconds;
     this.#holdsReads ||= holdsReads;
+    this.#holdsProxied ||= !this.#isSparing;
     if (this.isOn && endsAt <= this.#endsAt) return;
     this.#endsAt = endsAt;
     this.#timer?.cancel();
     this.#timer = timers.after(Math.min(milliseconds, MAX_MILLISECONDS), () => this.end());
   }
 
+  /**
+   * A pause that begins within `run` lets commands from other nodes pass. One held command stops its node's
+   * whole link, reads included, so a pause of all nodes first stops clients where they are connected.
+   */
+  sparingProxied<T>(run: () => T): T {
+    this.#isSparing = true;
+    try {
+      return run();
+    } finally {
+      this.#isSparing = false;
+    }
+  }
+
   end(): void {
     this.#timer?.cancel();
     this.#timer = null;
     this.#holdsReads = false;
+    this.#holdsProxied = false;
     const holders = [...this.#holders];
     this.#holders.clear();
     for (const holder of holders) holder.release();
@@ -55,14 +74,16 @@ export class Pause implements LocalPause {
   }
 
   /** True if the command waits, and is kept. */
-  holds(holder: Holder, command: DataCommand | LocalCommand, args: Args): boolean {
+  holds(holder: Transport, command: DataCommand | LocalCommand, args: Args): boolean {
     if (this.#timer === null || !this.#concerns(command)) return false;
+    if (holder.kind === 'proxy' && !this.#holdsProxied) return false;
     holder.hold(args);
     this.#holders.add(holder);
     return true;
   }
 
   #concerns(command: DataCommand | LocalCommand): boolean {
+    if (command.name === setSettings.name) return false;
     if (command.kind !== 'local') return this.#holdsReads || isHeldAsWrite(command);
     if (!this.#holdsReads) return false;
     if (command === clientPause) return true;

@@ -9,10 +9,10 @@ import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
+import { decoded } from '../session/decoded.ts';
 import { Internal } from '../session/internal.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
 import type { PendingReply } from '../session/session.ts';
-import { decoded } from '../session/transactions.ts';
 
 /** Milliseconds before a refused command is tried again. */
 const RETRY_DELAY = 100;

@@ -6,8 +6,7 @@ import type {
   SettingView,
   SlowCommandView,
 } from '../../status/api-types.ts';
-import type { Answer, Question } from '../status/questions.ts';
-import type { Answerer } from '../status/status.ts';
+import type { Answer, Answerer, Question } from '../status/questions.ts';
 import { type History, INTERVALS } from './history.ts';
 import type { HttpHost } from './host.ts';
 import { denial, readable } from './permissions.ts';

@@ -1,6 +1,7 @@
 import { addressText } from '../../base/address.ts';
 import type { Permission, StatsView } from '../../status/api-types.ts';
 import { pointOf, type Sample } from '../../status/samples.ts';
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import { ClusterHealth } from './cluster-health.ts';
 import { ClusterStats } from './cluster-stats.ts';
@@ -8,7 +9,6 @@ import { EventArchive } from './event-archive.ts';
 import { INTERVALS } from './history.ts';
 import type { HttpHost } from './host.ts';
 import { OtherGroups } from './other-groups.ts';
-import type { PeerQuestions } from './peer-questions.ts';
 import { denial } from './permissions.ts';
 
 /** Milliseconds to wait for all members, and for one that was named. */

@@ -5,9 +5,9 @@ import { type GroupRecord, heldBy, type SlotState } from '../../slots/state.ts';
 import type { ClusterView, GroupView, NodeView, Problem } from '../../status/api-types.ts';
 import { groupView } from '../../status/health.ts';
 import type { GroupReports, NodeStatus } from '../../status/types.ts';
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';
-import type { PeerQuestions } from './peer-questions.ts';
 
 /** Milliseconds to wait for the members of this group. */
 const GATHER_MS = 300;

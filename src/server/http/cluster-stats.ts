@@ -1,9 +1,10 @@
 import type { ClusterStatsView } from '../../status/api-types.ts';
 import { byDatabase, ofCluster, ofGroup, pointOf, type Sample } from '../../status/samples.ts';
+import { fanOut } from '../groups/calls/fan-out.ts';
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';
-import type { PeerQuestions } from './peer-questions.ts';
 
 /** Milliseconds to wait for the members of this group. */
 const GATHER_MS = 300;
@@ -36,16 +37,12 @@ export class ClusterStats {
     const all = [...new Set([self, ...active.map(({ id }) => id)])].sort();
     const { group, db } = parameters;
     const ids = all.filter((id) => group === undefined || id === group);
-    if (ids.length === 0) done({ status: 404, error: `Group ${group} is not in this cluster` });
-    const results = new Map<string, Result>();
-    for (const id of ids) {
-      const take = (result: Result): void => {
-        if (results.set(id, result).size < ids.length) return;
-        done({ status: 200, value: viewOf(ids, results, db) });
-      };
+    const ask = (id: string, take: (result: Result) => void): void => {
       if (id === self) this.#ownGroup(parameters, take);
       else this.#others.samples(id, parameters, take);
-    }
+    };
+    if (ids.length === 0) done({ status: 404, error: `Group ${group} is not in this cluster` });
+    else fanOut(ids, ask, (results) => done({ status: 200, value: viewOf(ids, results, db) }));
   }
 
   #ownGroup(parameters: Parameters, done: (samples: Sample[]) => void): void {

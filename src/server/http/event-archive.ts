@@ -1,6 +1,6 @@
 import type { ClusterEvent } from '../../status/types.ts';
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { HttpHost } from './host.ts';
-import type { PeerQuestions } from './peer-questions.ts';
 
 /** Milliseconds between copies of the other members' events, and to wait for them. */
 const COPY_INTERVAL = 5000;

@@ -8,6 +8,7 @@ import {
   jsonResponse,
   textResponse,
 } from '../../world/http/http.ts';
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import { addAnswerers } from './answerers.ts';
 import { Api, type Call, parameterProblem } from './api.ts';
 import { Durations } from './durations.ts';
@@ -16,7 +17,6 @@ import { History } from './history.ts';
 import type { HttpHost } from './host.ts';
 import { Logins } from './logins.ts';
 import { metricFamilies } from './metrics.ts';
-import { PeerQuestions } from './peer-questions.ts';
 import { denial, permissionsOf, readable } from './permissions.ts';
 import { probeReadiness } from './ready-probe.ts';
 
@@ -38,7 +38,7 @@ export class HttpPort {
   constructor(server: HttpHost) {
     this.#server = server;
     this.#durations = new Durations(server);
-    this.#peers = new PeerQuestions(server);
+    this.#peers = server.status.peers;
     this.#logins = new Logins(server);
     this.#api = new Api(server, this.#peers);
     addAnswerers(server, new History(server, this.#durations));

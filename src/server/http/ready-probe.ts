@@ -1,5 +1,5 @@
+import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { HttpHost } from './host.ts';
-import type { PeerQuestions } from './peer-questions.ts';
 
 /** Milliseconds for the leader's answer, and then to apply what it names; within a probe's time. */
 const ASK_MS = 250;

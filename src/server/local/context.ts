@@ -7,6 +7,7 @@ import {
   Deferred,
   type LoginOutcome,
   type NamedLogin,
+  Postponed,
 } from '../../commands/local.ts';
 import type { Args } from '../../resp/args.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
@@ -31,26 +32,44 @@ export interface ContextHost {
   onBug(command: string, error: unknown): ErrorReply;
 }
 
+type RunLocal = (command: LocalCommand, context: LocalContext, args: Args) => Reply | Deferred;
+
+const AS_IT_IS: RunLocal = (command, context, args) => command.run(context, args);
+
 /** What all local commands see of this node. */
 export class LocalServices {
   readonly table: CommandTable;
   readonly node: LocalView;
   readonly transactions: Transactions;
   readonly server: ContextHost;
+  /** How the port runs a local command. */
+  readonly runLocal: RunLocal;
 
-  constructor(server: ContextHost, table: CommandTable, node: LocalView) {
+  constructor(
+    server: ContextHost,
+    table: CommandTable,
+    node: LocalView,
+    runLocal: RunLocal = AS_IT_IS,
+  ) {
+    this.runLocal = runLocal;
     this.server = server;
     this.table = table;
     this.node = node;
     this.transactions = new Transactions({
       table,
-      runHere: (session, queued) => this.run(session, queued),
+      runHere: (session, queued) => this.runQueued(session, queued),
       databases: () => node.databases,
     });
   }
 
   /** Runs a connection command whose place among other replies is kept. */
-  run(session: Session, { command, args }: Queued): Reply {
+  run(session: Session, queued: Queued): Reply {
+    const reply = this.runQueued(session, queued);
+    return reply instanceof Postponed ? NO_REPLY_OF_ITS_OWN : reply;
+  }
+
+  /** The same in a transaction, which can wait for other nodes. */
+  runQueued(session: Session, { command, args }: Queued): Reply | Postponed {
     if (command.kind !== 'local' || session.gone) return null;
     if (command.immediate === true) return NO_REPLY_OF_ITS_OWN;
     const { observer } = this.server.statistics;
@@ -60,12 +79,12 @@ export class LocalServices {
     return reply;
   }
 
-  #runInside(session: Session, command: LocalCommand, args: Args): Reply {
+  #runInside(session: Session, command: LocalCommand, args: Args): Reply | Postponed {
     const confirmations = command.group === 'pubsub' ? new ReplyWriter() : null;
     session.confirmations = confirmations;
     try {
-      const reply = command.run(new ServerContext(this, session, true), args);
-      if (!(reply instanceof Deferred)) return reply;
+      const reply = new ServerContext(this, session, true).run(command, args);
+      if (reply instanceof Postponed || !(reply instanceof Deferred)) return reply;
       return confirmations === null ? NO_REPLY_OF_ITS_OWN : new EncodedReply(confirmations.view());
     } catch (error) {
       return this.server.onBug(command.name, error);
@@ -100,6 +119,10 @@ export class ServerContext implements LocalContext {
 
   get transactions(): Transactions {
     return this.#services.transactions;
+  }
+
+  run(command: LocalCommand, args: Args): Reply | Deferred {
+    return this.#services.runLocal(command, this, args);
   }
 
   defer(): (reply: Reply) => void {

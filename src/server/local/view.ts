@@ -12,6 +12,7 @@ import type {
   LocalTracking,
   LocalUsers,
   MemoryFacts,
+  Postponed,
   ShutdownMode,
 } from '../../commands/local.ts';
 import type { LocalObserver } from '../../commands/observer.ts';
@@ -210,16 +211,18 @@ export class LocalView implements LocalNode {
   }
 
   killClient(id: number, self: LocalSession): boolean {
-    if (id === self.id) {
+    if (id === self.clientId) {
       self.closeAfterReply();
       return true;
     }
-    return this.#server.clients.kill(id);
+    const connection = this.#server.clients.find(id);
+    connection?.close();
+    return connection !== undefined;
   }
 
   unblockClient(id: number, how: 'timeout' | 'error'): boolean {
     const { clients, node } = this.#server;
-    const session = clients.get(id)?.session;
+    const session = clients.find(id)?.session;
     const blocked = session?.blockedOn ?? null;
     if (session === undefined || blocked === null) return false;
     if (this.copies.end(session, how)) return true;
@@ -239,7 +242,7 @@ export class LocalView implements LocalNode {
     );
   }
 
-  configSet(pairs: readonly (readonly [string, string])[]): ErrorReply | null {
+  configSet(pairs: readonly (readonly [string, string])[]): ErrorReply | Postponed | null {
     return this.#server.config.set(pairs, this.#configState());
   }
 

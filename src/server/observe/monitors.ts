@@ -93,7 +93,9 @@ export class Monitors {
     const unread = monitor.unread + monitor.out.length + monitor.pushed;
     if (hard === 0 || unread <= hard) return;
     this.remove(monitor);
-    monitor.host.complain(`client ${monitor.id} closed: ${unread} bytes of MONITOR output unread`);
+    monitor.host.complain(
+      `client ${monitor.clientId} closed: ${unread} bytes of MONITOR output unread`,
+    );
     monitor.transport.close();
   }
 }

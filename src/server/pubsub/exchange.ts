@@ -57,6 +57,7 @@ export class Exchange implements PubSubEvents {
     this.#server = server;
     this.tracking = new Tracking({
       client: (id) => server.clients.get(id)?.session,
+      find: (clientId) => server.clients.find(clientId)?.session,
       mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
       maxKeys: () => server.config.settings.trackingTableMaxKeys,
       maxBytes: () => trackingBytesFor(server.world.process.limits.heap),

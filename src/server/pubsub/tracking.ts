@@ -1,13 +1,14 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { getKeys } from '../../commands/key-positions.ts';
-import type { LocalTracking, TrackingOptions } from '../../commands/local.ts';
+import { type LocalTracking, Postponed, type TrackingOptions } from '../../commands/local.ts';
 import type { KeyChange, KeyObserver } from '../../keyspace/observer.ts';
 import type { Args } from '../../resp/args.ts';
-import { ErrorReply, PushReply } from '../../resp/reply.ts';
+import { ErrorReply, OK, PushReply } from '../../resp/reply.ts';
 import type { Execution } from '../observe/execution.ts';
 import { ClientTracking } from '../session/client-tracking.ts';
 import { NO_LOOP } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
+import type { RemoteChanges, RemoteRedirects } from './tracking-across.ts';
 import { TrackingTable } from './tracking-table.ts';
 
 /** Where RESP2 clients hear of invalid keys. */
@@ -47,6 +48,8 @@ export interface TrackingCounts {
 interface TrackingHost {
   /** A client of this node. */
   client(id: number): Session | undefined;
+  /** The same by the id that clients know. */
+  find(clientId: number): Session | undefined;
   mayRead(session: Session, key: string): boolean;
   /** Most keys that are remembered for clients; 0: no limit. */
   maxKeys(): number;
@@ -78,12 +81,29 @@ export class Tracking implements LocalTracking, KeyObserver {
   readonly #news: Map<Session, Set<string>> = new Map();
   /** Whole databases have gone in this turn. */
   #isReplaced = false;
+  redirects: RemoteRedirects | null = null;
+  changes: RemoteChanges | null = null;
 
   constructor(host: TrackingHost) {
     this.#host = host;
   }
 
-  begin(session: Session, options: TrackingOptions): ErrorReply | null {
+  begin(session: Session, options: TrackingOptions): ErrorReply | Postponed | null {
+    const { redirect } = options;
+    const { redirects } = this;
+    if (redirect === 0 || this.#host.find(redirect) !== undefined)
+      return this.#begin(session, options);
+    if (redirects === null) return NO_SUCH_CLIENT;
+    return new Postponed((done) =>
+      redirects.locate(redirect, (exists) => {
+        const outcome = exists && !session.gone ? this.#begin(session, options) : NO_SUCH_CLIENT;
+        if (outcome instanceof Postponed) outcome.start(done);
+        else done(outcome ?? OK);
+      }),
+    );
+  }
+
+  #begin(session: Session, options: TrackingOptions): ErrorReply | Postponed | null {
     const refusal = this.#refuse(session, options);
     if (refusal !== null) return refusal;
     const before = session.tracking;
@@ -94,12 +114,19 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#clients.add(session);
     if (options.isBroadcast) this.#broadcast.add(session);
     this.#host.observe(true);
-    return null;
+    const { changes } = this;
+    if (!options.isBroadcast || !session.isStandalone || changes?.isNeeded !== true) return null;
+    return new Postponed((done) =>
+      changes.follow((failure) => {
+        if (failure !== null && before === null) this.end(session);
+        else if (failure !== null && session.tracking !== null) session.tracking = before;
+        done(failure ?? OK);
+      }),
+    );
   }
 
   #refuse(session: Session, options: TrackingOptions): ErrorReply | null {
-    const { redirect, prefixes, isBroadcast, isOptIn, isOptOut } = options;
-    if (redirect !== 0 && this.#host.client(redirect) === undefined) return NO_SUCH_CLIENT;
+    const { prefixes, isBroadcast, isOptIn, isOptOut } = options;
     const before = session.tracking?.options;
     if (before === undefined) return null;
     if (before.isBroadcast !== isBroadcast) return OTHER_BROADCAST;
@@ -258,17 +285,32 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   #push(session: Session, tracking: ClientTracking, keys: Invalidation['keys']): void {
     const { redirect } = tracking.options;
-    const target = redirect === 0 ? session : this.#host.client(redirect);
-    if (target === undefined || (redirect !== 0 && target.closing)) {
+    if (redirect === 0) {
+      if (session.protocol === 3) session.pushEarly(new PushReply(['invalidate', keys]));
+    } else if (
+      this.deliver(redirect, keys, session) ||
+      this.redirects?.send(redirect, keys) === true
+    ) {
+      tracking.isRedirectBroken = false;
+    } else {
       tracking.isRedirectBroken = true;
       if (session.protocol === 3) session.push(new PushReply(['tracking-redir-broken', redirect]));
-    } else if (target.protocol === 3) {
-      const message = new PushReply(['invalidate', keys]);
-      if (target === session) target.pushEarly(message);
-      else target.push(message);
-    } else if (redirect !== 0 && target.subscriptions !== null) {
-      target.push(['message', CHANNEL, keys]);
     }
+  }
+
+  /** Sends an invalidation to a client that others redirect to. False: this node has no such client. */
+  deliver(clientId: number, keys: Invalidation['keys'], from?: Session): boolean {
+    const target = this.#host.find(clientId);
+    if (target === undefined || target.closing) return false;
+    if (target.protocol === 2) {
+      if (target.subscriptions !== null) target.push(['message', CHANNEL, keys]);
+    } else if (target === from) target.pushEarly(new PushReply(['invalidate', keys]));
+    else target.push(new PushReply(['invalidate', keys]));
+    return true;
+  }
+
+  redirectTargets(): ReadonlySet<number> {
+    return new Set([...this.#clients].map(({ tracking }) => tracking?.options.redirect ?? 0));
   }
 
   counts(): TrackingCounts {

@@ -22,6 +22,15 @@ const IDLE_CHECK_INTERVAL = 1000;
 export type Place = 'regular' | 'reserved' | 'none';
 
 /**
+ * Where the client ids of a process begin. Processes start at random among 2^48 numbers, so two connections
+ * in a cluster share an id about as often as two random 48-bit numbers are equal. That needs no agreement,
+ * and holds before a node joins, across groups and after restarts. The ids stay exact as doubles.
+ */
+export function clientIdBase(runId: string): number {
+  return Number.parseInt(runId.slice(0, 12), 16);
+}
+
+/**
  * The open client connections of this node.
  *
  * Guests have no right to their place yet: they have not logged in, or are beyond `maxclients`.
@@ -31,6 +40,7 @@ export type Place = 'regular' | 'reserved' | 'none';
 export class Clients {
   readonly #notice: (text: string) => void;
   readonly #world: Pick<World, 'clock' | 'process'>;
+  readonly #idBase: number;
   /** Most clients the system allows, whatever `maxclients` says. */
   readonly possible: number;
   readonly #connections: Map<number, Connection> = new Map();
@@ -45,7 +55,12 @@ export class Clients {
   /** Clients closed because of `maxmemory-clients`. */
   evicted = 0;
 
-  constructor(notice: (text: string) => void, world: Pick<World, 'clock' | 'process'>) {
+  constructor(
+    notice: (text: string) => void,
+    world: Pick<World, 'clock' | 'process'>,
+    idBase: number,
+  ) {
+    this.#idBase = idBase;
     this.#notice = notice;
     this.#world = world;
     const { maxOpenFiles } = world.process;
@@ -91,6 +106,11 @@ export class Clients {
 
   get(id: number): Connection | undefined {
     return this.#connections.get(id);
+  }
+
+  /** By the id that clients know. */
+  find(clientId: number): Connection | undefined {
+    return this.#connections.get(clientId - this.#idBase);
   }
 
   all(): IterableIterator<Connection> {
@@ -184,7 +204,7 @@ export class Clients {
     const { session, socket } = connection;
     const what = connection.isStranger ? 'has not logged in' : 'exceeds maxclients';
     const { host, port } = socket.remote;
-    this.#notice(`client ${session.id} (${host}:${port}) closed: it ${what}, and ${why}`);
+    this.#notice(`client ${session.clientId} (${host}:${port}) closed: it ${what}, and ${why}`);
     this.remove(connection);
     connection.close();
   }
@@ -216,7 +236,7 @@ export class Clients {
       total -= heldBytes;
       this.evicted++;
       this.#notice(
-        `client ${session.id} (${connection.socket.remote.host}) closed: client buffers exceed ` +
+        `client ${session.clientId} (${connection.socket.remote.host}) closed: client buffers exceed ` +
           `${Math.floor(limit)} bytes in total, ${heldBytes} for this client; see maxmemory-clients`,
       );
       connection.close();
@@ -226,11 +246,11 @@ export class Clients {
   /** Of all connections, or only of the one with this id. */
   facts(id?: number): ClientFacts[] {
     const now = this.#world.clock.monotonic();
-    const chosen = id === undefined ? [...this.all()] : [this.get(id) ?? []].flat();
+    const chosen = id === undefined ? [...this.all()] : [this.find(id) ?? []].flat();
     return chosen.map((connection): ClientFacts => {
       const { session, socket } = connection;
       return {
-        id: session.id,
+        id: session.clientId,
         address: `${socket.remote.host}:${socket.remote.port}`,
         localAddress: `${socket.local.host}:${socket.local.port}`,
         name: session.name,

@@ -318,7 +318,7 @@ export class Connection implements Transport, SocketEvents {
 
   #complain(problem: string): void {
     const { host, port } = this.socket.remote;
-    this.#host.complain(`client ${this.session.id} (${host}:${port}) closed: ${problem}`);
+    this.#host.complain(`client ${this.session.clientId} (${host}:${port}) closed: ${problem}`);
   }
 
   /** The input is not what clients send: says so, and runs nothing behind it. */

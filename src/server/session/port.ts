@@ -1,11 +1,13 @@
-import type { Command, LocalContext } from '../../commands/command.ts';
+import type { Command, LocalCommand, LocalContext } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import type { LocalSession } from '../../commands/local.ts';
+import type { Deferred, LocalSession } from '../../commands/local.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
+import type { Args } from '../../resp/args.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 
 /** The context of one local command. */
 export interface CommandContext extends LocalContext {
+  run(command: LocalCommand, args: Args): Reply | Deferred;
   /** The command has failed: if it has deferred its reply, `reply` takes that place. */
   finishDeferred(reply: Reply): boolean;
 }

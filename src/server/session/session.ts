@@ -21,12 +21,12 @@ import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { FlowState } from './flow-state.ts';
-import type { Holder } from './holder.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
-import { kindOf, type ReplyKind, type ReplyRoom } from './reply-room.ts';
+import { kindOf, type ReplyKind } from './reply-room.ts';
 import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
+import type { HostOf, TransportOf } from './session-host.ts';
 import { standaloneError } from './standalone-errors.ts';
 
 /**
@@ -71,6 +71,10 @@ export class Session extends FlowState implements LocalSession {
     this.port = setup.port;
     this.authenticated = setup.authenticated;
     this.isStandalone = setup.port.isStandalone === true;
+  }
+
+  get clientId(): number {
+    return this.host.clientIdBase + this.id;
   }
 
   keepReplyEnds(): void {
@@ -246,7 +250,7 @@ export class Session extends FlowState implements LocalSession {
     this.gone = true;
     this.closing = true;
     this.host.complain(
-      `client ${this.id} closed: the reply to ${this.lastCommand} is too large: ${error.message}`,
+      `client ${this.clientId} closed: the reply to ${this.lastCommand} is too large: ${error.message}`,
     );
     this.transport.close();
   }
@@ -464,36 +468,5 @@ export class PendingReply implements Proposal {
   }
 }
 
-/** What a session needs of its server. */
-export interface SessionHost {
-  /** Runs a read now. */
-  runRead(pending: PendingReply): Reply;
-  /** Whether the read's barrier is confirmed and everything it must see is applied. */
-  readIsReady(pending: PendingReply): boolean;
-  /** Runs a connection command that was sent through the log. */
-  runForced(pending: PendingReply): Reply;
-  /** Replies were written that must be sent at the end of the turn. */
-  dirty(session: Session): void;
-  countError(reply: Reply): void;
-  /** Undoes a command that took an element for a client that can no longer get it. */
-  putBack(pending: PendingReply, reply: Reply): void;
-  complain(text: string): void;
-  readonly facts: { readonly replyRoom: ReplyRoom };
-  readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
-  /** Answers a command that has changed users. */
-  readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
-  /** Sees the reply of each applied entry first. True: it answers the command itself, later. */
-  readonly replyHook: ((pending: PendingReply, reply: Reply) => boolean) | null;
-  /** No password is required. */
-  readonly isOpen: boolean;
-}
-
-/** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
-export interface Transport extends Holder {
-  flush(session: Session): void;
-  /** Output has grown that cannot be flushed yet. */
-  activate?(): void;
-  close(): void;
-  /** `own`: not a client's, but for this node's own commands. */
-  readonly kind: 'socket' | 'proxy' | 'own';
-}
+export type SessionHost = HostOf<Session, PendingReply>;
+export type Transport = TransportOf<Session>;

@@ -1,5 +1,4 @@
 import { readStrings } from '../../commands/args.ts';
-import { Budget, refusalOf } from '../../commands/budget.ts';
 import type { LocalCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { DEFERRED, type Deferred, type LocalTransactions } from '../../commands/local.ts';
@@ -14,20 +13,18 @@ import {
 import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
-import { replyBytes } from '../../resp/encoder.ts';
-import { EncodedReply, ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { ReplyParser } from '../../resp/reply-parser.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import { BAD_REPLY, decoded } from './decoded.ts';
+import { ExecReceiver, type Place, type RunQueued } from './exec-receiver.ts';
 import { Internal } from './internal.ts';
 import type { Receiver } from './receiver.ts';
 import type { Session } from './session.ts';
-import { type Queued, Transaction } from './transaction.ts';
+import { Transaction } from './transaction.ts';
 import { MAX_WATCHED_BYTES, Watches } from './watches.ts';
 
 const TOO_MANY = new ErrorReply(
   `ERR the keys watched may not take more than ${MAX_WATCHED_BYTES} bytes`,
 );
-
-const BAD_REPLY: ErrorReply = new ErrorReply('ERR bad reply from leader');
 
 /** Receives the versions that one WATCH asked for. */
 class WatchReceiver implements Receiver {
@@ -67,86 +64,16 @@ class WatchReceiver implements Receiver {
   }
 }
 
-/** A reply as a value, whether or not it is encoded. */
-export function decoded(reply: Reply): Reply {
-  if (!(reply instanceof EncodedReply)) return reply;
-  const parser = new ReplyParser();
-  parser.push(Buffer.from(reply.bytes));
-  const parsed = parser.next();
-  return parsed.kind === 'reply' ? parsed.reply : BAD_REPLY;
-}
-
-/** Bytes that local commands may answer in one transaction. */
-const MAX_LOCAL_REPLY_BYTES: number = 16 * 1024 * 1024;
-
-/** Cost of a local command: see {@link Budget}. */
-const LOCAL_STEPS = 10_000;
-
-const LOCAL_STEPS_PER_BYTE = 50;
 const NESTED = new ErrorReply('ERR MULTI calls can not be nested');
 const EXEC_WITHOUT_MULTI = new ErrorReply('ERR EXEC without MULTI');
 const DISCARD_WITHOUT_MULTI = new ErrorReply('ERR DISCARD without MULTI');
 const WATCH_INSIDE_MULTI = new ErrorReply('ERR WATCH inside MULTI is not allowed');
 const ABORTED = new ErrorReply('EXECABORT Transaction discarded because of previous errors.');
 
-/** One element of EXEC's array: the reply of the next step, a reply known before, or a local command. */
-type Place = 'step' | ErrorReply | Queued;
-
-/** Assembles EXEC's reply from what the leader ran and what this node runs itself. */
-class ExecReceiver implements Receiver {
-  readonly #session: Session;
-  readonly #places: readonly Place[];
-  readonly #runHere: (session: Session, queued: Queued) => Reply;
-
-  constructor(
-    session: Session,
-    places: readonly Place[],
-    runHere: (session: Session, queued: Queued) => Reply,
-  ) {
-    this.#session = session;
-    this.#places = places;
-    this.#runHere = runHere;
-    session.isExecuting = true;
-  }
-
-  receive(reply: Reply): Reply {
-    this.#session.isExecuting = false;
-    this.#session.resumes = true;
-    const replies = decoded(reply);
-    return Array.isArray(replies) ? this.merge(replies) : replies;
-  }
-
-  merge(replies: readonly Reply[]): Reply {
-    let next = 0;
-    // None of this is in the log, but it still blocks this node's other clients.
-    const budget = new Budget(MAX_LOCAL_REPLY_BYTES);
-    return this.#places.map((place) => {
-      if (place === 'step') {
-        const reply = replies[next++];
-        return reply === undefined ? BAD_REPLY : reply;
-      }
-      return isError(place) ? place : this.#runWithin(budget, place);
-    });
-  }
-
-  #runWithin(budget: Budget, queued: Queued): Reply {
-    try {
-      budget.spendSteps(LOCAL_STEPS);
-      const reply = this.#runHere(this.#session, queued);
-      const bytes = replyBytes(reply);
-      budget.spendSteps(bytes * LOCAL_STEPS_PER_BYTE);
-      budget.spendBytes(bytes);
-      return reply;
-    } catch (error) {
-      return refusalOf(error);
-    }
-  }
-}
-
 export interface TransactionsSetup {
   readonly table: CommandTable;
   /** Runs a queued local command. */
-  readonly runHere: (session: Session, queued: Queued) => Reply;
+  readonly runHere: RunQueued;
   /** Number of databases. */
   readonly databases: () => number;
 }

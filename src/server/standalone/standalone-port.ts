@@ -1,28 +1,62 @@
-import type { CommandTable } from '../../commands/command-table.ts';
+import { arityError, type CommandTable } from '../../commands/command-table.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
-import type { ErrorReply } from '../../resp/reply.ts';
+import type { Args } from '../../resp/args.ts';
+import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import type { GroupsHost } from '../groups/host.ts';
 import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
+import { OwnSession } from '../session/own-session.ts';
 import type { CommandContext, PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
+import { AllNodes } from './all-nodes.ts';
+import { ConfigSet } from './config-set.ts';
+import { Promotion } from './promotion.ts';
+import { Redirects } from './redirects.ts';
+import { SpreadCommands } from './spread-commands.ts';
 import { StandaloneView } from './view.ts';
 
+type StandaloneHost = ViewHost & ContextHost & GroupsHost;
+
 /**
- * `raft.standalone-port`: the commands, users and limits of the main port, with local commands that describe
- * one standalone master. A connection that has sent `CLIENT CAPA balsa` is served as on the main port.
+ * `raft.standalone-port`: the commands, users and limits of the main port, with local commands that treat the
+ * cluster as one master. A connection that has sent `CLIENT CAPA balsa` is served as on the main port.
+ * A node without this port still answers for the clients of those that have it.
  */
 export class StandalonePort implements PortHandler {
   readonly role = 'client';
   readonly isStandalone = true;
   readonly answersStrangers = false;
   readonly table: CommandTable;
+  readonly #host: StandaloneHost;
   readonly #main: PortHandler;
   readonly #services: LocalServices;
+  /** Stands for the clients of other nodes. */
+  #absent: Session | null = null;
 
-  constructor(host: ViewHost & ContextHost, main: PortHandler) {
-    this.table = main.table;
+  constructor(host: StandaloneHost, main: PortHandler) {
+    const nodes = new AllNodes(host);
+    const spread = new SpreadCommands(host, nodes, (args, names) => this.#runHere(args, names));
+    const promotion = new Promotion(host, nodes);
+    const { tracking } = host.pubsub;
+    tracking.redirects = new Redirects(host, nodes, tracking);
+    this.#host = host;
     this.#main = main;
-    this.#services = new LocalServices(host, main.table, new StandaloneView(host));
+    const view = new StandaloneView(host, new ConfigSet(host, nodes));
+    this.table = main.table;
+    this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
+      const isOwn = context.session !== this.#absent;
+      const variant = isOwn
+        ? (spread.variantOf(command) ?? promotion.variantOf(command))
+        : undefined;
+      return variant === undefined ? command.run(context, args) : variant(context, args);
+    });
+  }
+
+  #runHere(args: Args, names: Pick<ReadonlySet<string>, 'has'>): Reply | undefined {
+    const command = this.#host.table.resolve(args);
+    if (isError(command) || !names.has(command.name)) return undefined;
+    this.#absent ??= this.#host.newSession(new OwnSession(this.#host, () => {}));
+    return arityError(command, args) ?? this.#services.run(this.#absent, { command, args });
   }
 
   get renames(): Renames | null {

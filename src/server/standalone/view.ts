@@ -1,18 +1,24 @@
-import type { ClusterFacts } from '../../commands/local.ts';
+import type { ClientFacts, ClusterFacts, Postponed } from '../../commands/local.ts';
 import type { NameAndValue } from '../../config/config.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
 import { infoText } from '../local/info.ts';
 import { LocalView, type ViewHost } from '../local/view.ts';
 import type { Session } from '../session/session.ts';
 import { standaloneRole } from '../status/role-status.ts';
+import type { ConfigSet } from './config-set.ts';
 import { standaloneSections } from './info.ts';
 import { fixedParameters } from './parameters.ts';
+
+const OF_NODES: ReadonlySet<string> = new Set(['raft.slots', 'raft.peer']);
 
 /** This node as clients of the standalone port see it: a master, and the only server. */
 export class StandaloneView extends LocalView {
   readonly #server: ViewHost;
+  readonly #configSet: ConfigSet;
 
-  constructor(server: ViewHost) {
+  constructor(server: ViewHost, configSet: ConfigSet) {
     super(server, server.admin);
+    this.#configSet = configSet;
     this.#server = server;
   }
 
@@ -41,6 +47,16 @@ export class StandaloneView extends LocalView {
 
   override info(sections: readonly string[]): string {
     return infoText(this.#server, sections, standaloneSections);
+  }
+
+  /** Without the connections over which other groups call this node: CLIENT KILL must not cut its own way. */
+  override clients(id?: number): readonly ClientFacts[] {
+    const all = super.clients(id);
+    return id === undefined ? all.filter(({ lastCommand }) => !OF_NODES.has(lastCommand)) : all;
+  }
+
+  override configSet(pairs: readonly NameAndValue[]): ErrorReply | Postponed | null {
+    return this.#configSet.run(pairs);
   }
 
   override configGet(session: Session, patterns: readonly string[]): NameAndValue[] {

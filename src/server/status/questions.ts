@@ -6,7 +6,7 @@ import { frameHead } from '../../replica/links/frame.ts';
  */
 export const FRAME_STATUS = 64;
 
-/** What one node asks another for the HTTP API. */
+/** What one node asks another, for the HTTP API or for a client of the standalone port. */
 export interface Question {
   readonly kind: string;
   readonly parameters: Readonly<Record<string, string>>;
@@ -19,6 +19,8 @@ export interface Question {
 export type Answer =
   | { readonly status: 200; readonly value: unknown }
   | { readonly status: 400 | 403 | 404 | 409 | 500 | 503; readonly error: string };
+
+export type Answerer = (question: Question, done: (answer: Answer) => void) => void;
 
 export function statusFrame(id: number, message: Question | Answer): Buffer {
   return frameHead(FRAME_STATUS, Buffer.from(JSON.stringify([id, message]), 'utf8'), 0);

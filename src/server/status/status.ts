@@ -7,8 +7,10 @@ import type { Socket } from '../../world/world.ts';
 import type { Done } from '../groups/host.ts';
 import { REDACTED } from '../observe/words.ts';
 import type { Upgraded } from '../session/connection.ts';
+import { PeerQuestions } from './peer-questions.ts';
 import {
   type Answer,
+  type Answerer,
   FRAME_STATUS,
   type Question,
   readStatusFrame,
@@ -32,8 +34,6 @@ import { Timeline } from './timeline.ts';
 /** A peer that leaves more bytes of answers unread loses its link. */
 const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
 
-export type Answerer = (question: Question, done: (answer: Answer) => void) => void;
-
 /** This node's status, for its own views and for other nodes. */
 export class Status {
   readonly #source: StatusSource;
@@ -41,6 +41,7 @@ export class Status {
   readonly startedAt: number;
   readonly timeline: Timeline;
   readonly readiness: Readiness;
+  readonly peers: PeerQuestions;
   /** By kind of question. With `http-port` there are more. */
   readonly answerers: Map<string, Answerer>;
 
@@ -49,6 +50,7 @@ export class Status {
     this.startedAt = source.world.clock.wall();
     this.timeline = new Timeline(source);
     this.readiness = new Readiness(source);
+    this.peers = new PeerQuestions(source, (question, done) => this.answer(question, done));
     // This keeps the reading of the disk's space current, however seldom it is asked for.
     source.events.tick.add(() => diskSpace(source));
     const tells = (read: (parameters: Question['parameters']) => unknown): Answerer => {

@@ -1,8 +1,8 @@
 import type { Words } from '../../../client/connection.ts';
 import { Args } from '../../../resp/args.ts';
 import type { Reply } from '../../../resp/reply.ts';
+import { decoded } from '../../session/decoded.ts';
 import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
-import { decoded } from '../../session/transactions.ts';
 import type { Done } from '../host.ts';
 
 interface OwnCommandsHost extends OwnSessionHost {

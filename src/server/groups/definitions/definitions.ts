@@ -1,6 +1,10 @@
 import { asLogIndex } from '../../../base/ids.ts';
 import { hasUsers } from '../../../commands/acl/stored-users.ts';
-import { readDefinitions, wordsOfDefinitions } from '../../../commands/definitions/items.ts';
+import {
+  existsAt,
+  readDefinitions,
+  wordsOfDefinitions,
+} from '../../../commands/definitions/items.ts';
 import { DEFINITIONS, isNews, MALFORMED_DEFINITIONS } from '../../../commands/definitions/merge.ts';
 import {
   hasJustDefined,
@@ -184,7 +188,12 @@ export class Definitions {
     if (keyspace === undefined) return LEADER_CHANGED;
     const catalog = this.#catalogOf(keyspace);
     const stamps = catalog.digest === digest ? null : [...catalog.stamps].flat();
-    return [standingOf(keyspace), catalog.isComplete ? '' : this.#rank(keyspace), stamps];
+    return [
+      standingOf(keyspace),
+      catalog.isComplete ? '' : this.#rank(keyspace),
+      stamps,
+      keyspace.level,
+    ];
   }
 
   #define(args: Args, done: Done): void {
@@ -200,7 +209,10 @@ export class Definitions {
       if (isError(reply)) done(reply);
       else whenAllKnow(this.#host.world, leader, index, () => done(OK));
     };
-    const news = definitions.filter((one) => isNews(leader.keyspace, one));
+    const { keyspace } = leader;
+    const news = definitions.filter(
+      (one) => existsAt(keyspace.level, one.item) && isNews(keyspace, one),
+    );
     if (news.length === 0 && (action === 'merge' || this.isComplete)) answer(OK);
     else this.#parts.own.run([DEFINITIONS, action, ...wordsOfDefinitions(news)], 0, answer);
   }

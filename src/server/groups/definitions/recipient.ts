@@ -1,6 +1,8 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { sha1 } from '../../../base/sha1.ts';
 import {
   type Definition,
+  existsAt,
   valueOfItem,
   wordsOfDefinitions,
 } from '../../../commands/definitions/items.ts';
@@ -50,6 +52,7 @@ export class Recipient {
   readonly #roundEnded: () => void;
   /** Its stamps, as far as known. */
   #known: Map<string, string> = new Map();
+  #level: number = SECOND_LEVEL;
   #offerAt = 0;
   #isBusy = false;
   #hasFailed = false;
@@ -86,7 +89,8 @@ export class Recipient {
   #offer(catalog: Catalog): void {
     this.#isBusy = true;
     this.#call(['OFFER', this.#group, catalog.digest], (reply) => {
-      const [standing, rank, words] = Array.isArray(reply) ? reply : [];
+      const [standing, rank, words, level = SECOND_LEVEL] = Array.isArray(reply) ? reply : [];
+      this.#level = Number(level);
       const isComplete = standing === 'complete';
       this.answer = { isComplete, rank: textIn(rank) };
       this.#offerAt = this.#host.now() + this.#host.settings.raftShardgroupUpdateInterval;
@@ -104,7 +108,9 @@ export class Recipient {
   /** The latest first, since they are sent from the end. */
   #lacking({ stamps }: Catalog): [item: string, stamp: string][] {
     return [...stamps]
-      .filter(([item, stamp]) => stamp > (this.#known.get(item) ?? ''))
+      .filter(
+        ([item, stamp]) => existsAt(this.#level, item) && stamp > (this.#known.get(item) ?? ''),
+      )
       .sort(([, a], [, b]) => Number(a < b) - Number(a > b));
   }
 

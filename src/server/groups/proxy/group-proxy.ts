@@ -17,9 +17,9 @@ import {
   type UnblockWhy,
 } from '../../proxy/protocol.ts';
 import { resumedAt, unblockedReply } from '../../proxy/resending.ts';
+import { decoded } from '../../session/decoded.ts';
 import { REPLY_FROM_ELSEWHERE } from '../../session/reply-state.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
-import { decoded } from '../../session/transactions.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';

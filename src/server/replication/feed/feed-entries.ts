@@ -10,8 +10,8 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { randomDigits } from '../../../world/random-digits.ts';
 import type { Shared } from '../../node/shared.ts';
+import { decoded } from '../../session/decoded.ts';
 import { OwnSession, type OwnSessionHost } from '../../session/own-session.ts';
-import { decoded } from '../../session/transactions.ts';
 
 /** After an entry of this node has failed, the next waits so long. */
 const RETRY_MS = 200;

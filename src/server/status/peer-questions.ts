@@ -2,17 +2,24 @@ import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { asNodeId } from '../../base/ids.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { type Answer, type Question, readStatusFrame, statusFrame } from '../status/questions.ts';
-import type { HttpHost } from './host.ts';
+import { fanOut } from '../groups/calls/fan-out.ts';
+import type { Shared } from '../node/shared.ts';
+import {
+  type Answer,
+  type Answerer,
+  type Question,
+  readStatusFrame,
+  statusFrame,
+} from './questions.ts';
 
 /** A link that nobody has used for so many ms is closed. */
 const IDLE_MS = 60_000;
 /** A node that leaves more bytes of questions unread is asked no more. */
 const MAX_UNSENT_BYTES: number = 64 * 1024;
 
-const UNREACHABLE: Answer = { status: 503, error: 'That node is unreachable' };
+export const UNREACHABLE: Answer = { status: 503, error: 'That node is unreachable' };
 const SILENT: Answer = { status: 503, error: 'That node has not answered in time' };
-const WITNESS: Answer = { status: 409, error: 'That node is a witness, and has no dataset' };
+export const WITNESS: Answer = { status: 409, error: 'That node is a witness, and has no dataset' };
 const TOO_OLD: Answer = { status: 409, error: 'That node runs an older release' };
 
 interface Line {
@@ -24,11 +31,14 @@ interface Line {
 
 /** Asks the members of this node's group, over links of their own that open on demand. */
 export class PeerQuestions {
-  readonly #server: HttpHost;
+  readonly #server: Shared;
   readonly #lines: Map<number, Line> = new Map();
+  readonly #answer: Answerer;
   #nextId = 0;
 
-  constructor(server: HttpHost) {
+  /** `answer`: for the questions to this node. */
+  constructor(server: Shared, answer: Answerer) {
+    this.#answer = answer;
     this.#server = server;
     server.events.tick.add(() => {
       for (const [id, { usedAt }] of this.#lines) {
@@ -54,9 +64,9 @@ export class PeerQuestions {
 
   /** `done` is called once; for another node, within `timeout` ms. */
   ask(id: number, question: Question, timeout: number, done: (answer: Answer) => void): void {
-    const { node, status, world } = this.#server;
+    const { node, world } = this.#server;
     if (id === this.self || node.member === null) {
-      status.answer(question, done);
+      this.#answer(question, done);
       return;
     }
     const line = this.#lines.get(id) ?? this.#open(node.member, id);
@@ -84,15 +94,7 @@ export class PeerQuestions {
     timeout: number,
     done: (answers: ReadonlyMap<number, Answer>) => void,
   ): void {
-    const answers = new Map(ids.map((id) => [id, SILENT]));
-    let left = ids.length;
-    if (left === 0) done(answers);
-    for (const id of ids) {
-      this.ask(id, question, timeout, (answer) => {
-        answers.set(id, answer);
-        if (--left === 0) done(answers);
-      });
-    }
+    fanOut<number, Answer>(ids, (id, answer) => this.ask(id, question, timeout, answer), done);
   }
 
   #open(replica: Replica, id: number): Line | Answer {

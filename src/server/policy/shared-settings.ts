@@ -1,0 +1,112 @@
+import { NO_NODE } from '../../base/ids.ts';
+import { sha1 } from '../../base/sha1.ts';
+import {
+  type StoredSetting,
+  settingsVersion,
+  storedSettings,
+} from '../../commands/policy/settings.ts';
+import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
+import { quoteWord } from '../../config/words.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Args } from '../../resp/args.ts';
+import type { Shared } from '../node/shared.ts';
+import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
+
+interface SharedSettingsHost extends Shared, OwnSessionHost {
+  readonly reads: { readonly isCaughtUp: boolean };
+}
+
+/**
+ * Puts the parameters into force that CONFIG SET has stored for all nodes. They outlast a restart, but an
+ * edit of a node's configuration must count too. So for each stored value a node records in the log what it
+ * had been launched with. If that differs at a later start, the edit is the newer wish, and holds on that
+ * node until the next CONFIG SET.
+ */
+export class SharedSettings {
+  readonly #host: SharedSettingsHost;
+  readonly #session: OwnSession;
+  /** By parameter: which value was last put into force. A CONFIG SET on the main port holds until it changes. */
+  readonly #inForce: Map<string, string> = new Map();
+  #settings: readonly StoredSetting[] = [];
+  #version = 0;
+  #isRecording = false;
+  /** It has applied the records of its earlier starts. */
+  #hasCaughtUp = false;
+
+  constructor(host: SharedSettingsHost) {
+    this.#host = host;
+    this.#session = new OwnSession(host, () => {
+      this.#isRecording = false;
+    });
+    host.events.turnEnded.add((replica) => this.#refresh(replica));
+    host.events.memberTick.add((replica) => {
+      if (this.#version > 0 && this.#hasCaughtUp) this.#record(replica);
+    });
+  }
+
+  #refresh(replica: Replica): void {
+    const version = settingsVersion(replica.keyspace);
+    if ((version === this.#version && this.#hasCaughtUp) || replica.snapshots.isLoading) return;
+    if (version !== this.#version) this.#settings = storedSettings(replica.keyspace);
+    this.#version = version;
+    for (const setting of this.#settings) this.#enforce(setting, this.#isEdited(replica, setting));
+    if (this.#hasCaughtUp || !this.#host.reads.isCaughtUp) return;
+    this.#hasCaughtUp = true;
+    for (const setting of this.#settings) this.#report(setting, this.#isEdited(replica, setting));
+  }
+
+  /** The record that this process would make: the version of the stored value, and its own launch value. */
+  #recordOf({ name, version }: StoredSetting): string {
+    return `${version} ${sha1(this.#host.config.launchText(name))}`;
+  }
+
+  /** The record in the log; empty if there is none for this version of the value. */
+  #recorded({ keyspace, self }: Replica, { name, version }: StoredSetting): string {
+    const record = storedPolicy(keyspace, recordName(self, name));
+    return record.startsWith(`${version} `) ? record : '';
+  }
+
+  #isEdited(replica: Replica, setting: StoredSetting): boolean {
+    const recorded = this.#recorded(replica, setting);
+    return recorded !== '' && recorded !== this.#recordOf(setting);
+  }
+
+  #enforce({ name, value, version }: StoredSetting, isEdited: boolean): void {
+    const { config, logger } = this.#host;
+    if (this.#inForce.get(name) === `${version} ${isEdited}`) return;
+    this.#inForce.set(name, `${version} ${isEdited}`);
+    const text = isEdited ? config.launchText(name) : value;
+    const refusal = config.set([[name, text]], { initialized: true });
+    if (refusal === null) return;
+    logger.warning(
+      `The cluster's setting ${name} ${quoteWord(value)} does not hold on this node: ${refusal.text}. ` +
+        'Set a value that all nodes accept',
+    );
+  }
+
+  /** One entry at a time. */
+  #record(replica: Replica): void {
+    if (this.#isRecording || replica.leader === NO_NODE || replica.snapshots.isLoading) return;
+    const setting = this.#settings.find((each) => this.#recorded(replica, each) === '');
+    if (setting === undefined) return;
+    this.#isRecording = true;
+    const name = recordName(replica.self, setting.name);
+    this.#session.run(Args.of([setPolicy.name, name, this.#recordOf(setting)]));
+    this.#host.touch();
+  }
+
+  #report({ name, value }: StoredSetting, isEdited: boolean): void {
+    const { config, logger } = this.#host;
+    if (config.launchText(name) === value) return;
+    const own = `${quoteWord(config.launchText(name))} from this node's configuration`;
+    const shared = `${quoteWord(value)} from CONFIG SET`;
+    logger.notice(
+      `${name} is ${isEdited ? `${own}, edited after ${shared}` : `${shared}, and not ${own}`}. ` +
+        'CONFIG SET on the standalone port changes it on all nodes',
+    );
+  }
+}
+
+function recordName(node: number, parameter: string): PolicyName {
+  return `launched:${node}:${parameter}`;
+}

@@ -1,0 +1,42 @@
+import type { Reply } from '../../resp/reply.ts';
+import type { Holder } from './holder.ts';
+import type { ReplyRoom } from './reply-room.ts';
+
+// The classes of session.ts are type parameters here, so that the two files do not import each other.
+
+/** What a session needs of its server. */
+export interface HostOf<Session, PendingReply> {
+  /** Runs a read now. */
+  runRead(pending: PendingReply): Reply;
+  /** Whether the read's barrier is confirmed and everything it must see is applied. */
+  readIsReady(pending: PendingReply): boolean;
+  /** Runs a connection command that was sent through the log. */
+  runForced(pending: PendingReply): Reply;
+  /** Replies were written that must be sent at the end of the turn. */
+  dirty(session: Session): void;
+  countError(reply: Reply): void;
+  /** Undoes a command that took an element for a client that can no longer get it. */
+  putBack(pending: PendingReply, reply: Reply): void;
+  complain(text: string): void;
+  later(callback: () => void): void;
+  /** Added to the id of a session to make it unique in the cluster. */
+  readonly clientIdBase: number;
+  readonly facts: { readonly replyRoom: ReplyRoom };
+  readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
+  /** Answers a command that has changed users. */
+  readonly access: { acknowledge(pending: PendingReply, reply: Reply): void };
+  /** Sees the reply of each applied entry first. True: it answers the command itself, later. */
+  readonly replyHook: ((pending: PendingReply, reply: Reply) => boolean) | null;
+  /** No password is required. */
+  readonly isOpen: boolean;
+}
+
+/** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
+export interface TransportOf<Session> extends Holder {
+  flush(session: Session): void;
+  /** Output has grown that cannot be flushed yet. */
+  activate?(): void;
+  close(): void;
+  /** `own`: not a client's, but for this node's own commands. */
+  readonly kind: 'socket' | 'proxy' | 'own';
+}

@@ -1,0 +1,170 @@
+import type { GroupClient } from '../../client/group-client.ts';
+import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { fanOut } from '../groups/calls/fan-out.ts';
+import { textIn } from '../groups/calls/own-commands.ts';
+import { otherGroups } from '../groups/definitions/definitions.ts';
+import type { Groups } from '../groups/groups.ts';
+import type { Shared } from '../node/shared.ts';
+import { UNREACHABLE, WITNESS } from '../status/peer-questions.ts';
+import type { Answer } from '../status/questions.ts';
+import type { Status } from '../status/status.ts';
+
+const KIND = 'standalone';
+const MALFORMED = new ErrorReply('ERR malformed request for the nodes of a group');
+const TOO_OLD = 'it runs an older release. Upgrade all nodes';
+
+export interface AllNodesHost extends Shared {
+  readonly groups: Groups;
+  readonly status: Status;
+}
+
+/** A node of the cluster. */
+export interface NodeRef {
+  /** Null: it is in this node's group. */
+  readonly group: string | null;
+  readonly id: number;
+}
+
+/** What a node is asked. It travels as JSON. */
+export interface NodeRequest {
+  readonly kind: string;
+  readonly body: unknown;
+}
+
+/** The answers of the nodes that could be reached; an error if one of them, or a whole group, has failed. */
+export type Gathered = readonly { readonly node: NodeRef; readonly value: unknown }[] | ErrorReply;
+
+type Serve = (body: unknown, done: (value: unknown) => void) => void;
+
+/**
+ * Sends a request to other nodes: to members of this group over their status links, and to those of other
+ * groups through their leaders. A node whose link is down is left out: it cannot serve its clients either.
+ */
+export class AllNodes {
+  readonly #host: AllNodesHost;
+  readonly #servers: Map<string, Serve> = new Map();
+  /** Not those of `groups.calls`: slot moves must not wait behind these requests. */
+  readonly #clients: Map<string, GroupClient> = new Map();
+
+  constructor(host: AllNodesHost) {
+    this.#host = host;
+    host.status.answerers.set(KIND, ({ parameters }, done) => {
+      const { kind, body }: NodeRequest = JSON.parse(parameters.request ?? '');
+      const serve = this.#servers.get(kind);
+      if (serve === undefined) done({ status: 409, error: TOO_OLD });
+      else serve(body, (value) => done({ status: 200, value }));
+    });
+    host.groups.requests.add('NODES', 'group', 3, (args, done) => {
+      const only = Number(args.string(1));
+      const request = Buffer.from(args.string(2), 'latin1').toString('utf8');
+      this.#askMembers(only === 0 ? host.status.peers.members : [only], request, (answers) =>
+        done(answers instanceof ErrorReply ? answers : Buffer.from(JSON.stringify(answers))),
+      );
+    });
+    host.events.tick.add(() => {
+      if (this.#clients.size > 0) this.#closeAllBut(this.otherGroups);
+    });
+    host.events.closing.add(() => this.#closeAllBut([]));
+  }
+
+  /** Says how this node answers requests of a kind. */
+  serve(kind: string, serve: Serve): void {
+    this.#servers.set(kind, serve);
+  }
+
+  /** Those that share users with this one. */
+  get otherGroups(): string[] {
+    const { view, isApart } = this.#host.groups.store;
+    return view === null || isApart ? [] : otherGroups(view.state).map(({ id }) => id);
+  }
+
+  get isAlone(): boolean {
+    return this.#host.status.peers.members.length === 1 && this.otherGroups.length === 0;
+  }
+
+  /** Asks every node but this one. */
+  ask(request: NodeRequest, done: (answers: Gathered) => void): void {
+    this.askGroups([null, ...this.otherGroups], request, done);
+  }
+
+  /** The same in some groups; null stands for this one. */
+  askGroups(
+    groups: readonly (string | null)[],
+    request: NodeRequest,
+    done: (answers: Gathered) => void,
+  ): void {
+    const text = JSON.stringify(request);
+    const ask = (group: string | null, answer: (answers: Gathered) => void): void => {
+      if (group !== null) this.#askGroup(group, 0, text, answer);
+      else this.#askMembers(this.#host.status.peers.members.slice(1), text, answer);
+    };
+    fanOut(groups, ask, (results) => {
+      const all = [...results.values()];
+      const failure = all.find((result) => result instanceof ErrorReply);
+      done(failure ?? all.flatMap((result) => (result instanceof ErrorReply ? [] : result)));
+    });
+  }
+
+  askOne({ group, id }: NodeRef, request: NodeRequest, done: (answers: Gathered) => void): void {
+    if (group === null) this.#askMembers([id], JSON.stringify(request), done);
+    else if (this.otherGroups.includes(group))
+      this.#askGroup(group, id, JSON.stringify(request), done);
+    else done([]);
+  }
+
+  #askMembers(ids: readonly number[], request: string, done: (answers: Gathered) => void): void {
+    const { status, groups } = this.#host;
+    const question = { kind: KIND, parameters: { request }, user: '', from: '' };
+    // Less than another group waits for this node's answer.
+    status.peers.askAll(ids, question, groups.calls.timeout / 4, (answers) => {
+      done(gathered(answers));
+      this.#host.touch();
+    });
+  }
+
+  /** `only`: the id of one member, or 0 for all. */
+  #askGroup(group: string, only: number, request: string, done: (answers: Gathered) => void): void {
+    const { calls } = this.#host.groups;
+    const client = this.#clients.get(group) ?? calls.client(() => calls.addresses(group));
+    this.#clients.set(group, client);
+    const words = ['RAFT.SLOTS', 'NODES', group, `${only}`, Buffer.from(request, 'utf8')];
+    client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) =>
+      done(answersIn(group, reply)),
+    );
+  }
+
+  #closeAllBut(groups: readonly string[]): void {
+    for (const [group, client] of this.#clients) {
+      if (groups.includes(group)) continue;
+      this.#clients.delete(group);
+      client.close();
+    }
+  }
+}
+
+function gathered(answers: ReadonlyMap<number, Answer>): Gathered {
+  const values: { node: NodeRef; value: unknown }[] = [];
+  for (const [id, answer] of answers) {
+    if (answer.status === 200) values.push({ node: { group: null, id }, value: answer.value });
+    else if (answer !== UNREACHABLE && answer !== WITNESS) {
+      const why = answer.status === 409 ? TOO_OLD : answer.error;
+      return new ErrorReply(`ERR the command has not reached node ${id}: ${why}`);
+    }
+  }
+  return values;
+}
+
+function answersIn(group: string, reply: Reply): Gathered {
+  if (isError(reply)) {
+    const why = reply.text.startsWith('ERR unknown subcommand') ? TOO_OLD : reply.text;
+    return new ErrorReply(`ERR the command has not reached group ${group}: ${why}`);
+  }
+  try {
+    const answers: Exclude<Gathered, ErrorReply> = JSON.parse(
+      Buffer.from(textIn(reply), 'latin1').toString('utf8'),
+    );
+    return answers.map(({ node: { id }, value }) => ({ node: { group, id }, value }));
+  } catch {
+    return MALFORMED;
+  }
+}

@@ -1,0 +1,51 @@
+import type { LocalCommand } from '../../commands/command.ts';
+import type { LocalFollowing } from '../../commands/follow/local-following.ts';
+import { Postponed } from '../../commands/local.ts';
+import { ErrorReply, isError, OK } from '../../resp/reply.ts';
+import { NO_LEADER } from '../errors.ts';
+import type { Shared } from '../node/shared.ts';
+import type { AllNodes } from './all-nodes.ts';
+
+const KIND = 'promote';
+const UNKNOWN = new ErrorReply('TIMEOUT no reply from the leader');
+
+export interface PromotionHost extends Shared {
+  readonly replication: { readonly following: Pick<LocalFollowing, 'promote'> };
+}
+
+/** REPLICAOF NO ONE on the standalone port: a follower passes it to the leader, which has the link. */
+export class Promotion {
+  readonly #host: PromotionHost;
+  readonly #nodes: AllNodes;
+
+  constructor(host: PromotionHost, nodes: AllNodes) {
+    this.#host = host;
+    this.#nodes = nodes;
+    nodes.serve(KIND, (isForced, done) => {
+      if (host.node.replica?.isLeader !== true) done(NO_LEADER.text);
+      else
+        host.replication.following.promote(isForced === true, (reply) =>
+          done(isError(reply) ? reply.text : null),
+        );
+    });
+  }
+
+  /** The command as the standalone port runs it; undefined: as it is. */
+  variantOf(command: LocalCommand): LocalCommand['run'] | undefined {
+    if (command.name !== 'replicaof' && command.name !== 'slaveof') return undefined;
+    return (context, args) => {
+      const reply = command.run(context, args);
+      const id = this.#host.node.replica?.leader;
+      const isForLeader = reply instanceof ErrorReply && reply.text.startsWith('MOVED ');
+      if (!isForLeader || id === undefined) return reply;
+      const request = { kind: KIND, body: args.count === 4 };
+      return new Postponed((done) =>
+        this.#nodes.askOne({ group: null, id }, request, (answers) => {
+          const [answer] = answers instanceof ErrorReply ? [] : answers;
+          if (answer === undefined) done(UNKNOWN);
+          else done(answer.value === null ? OK : new ErrorReply(`${answer.value}`));
+        }),
+      );
+    };
+  }
+}

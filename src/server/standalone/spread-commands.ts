@@ -1,0 +1,142 @@
+import type { LocalCommand, LocalContext } from '../../commands/command.ts';
+import { Deferred, Postponed } from '../../commands/local.ts';
+import { Args } from '../../resp/args.ts';
+import { ReplyWriter } from '../../resp/encoder.ts';
+import {
+  EncodedReply,
+  ErrorReply,
+  isError,
+  OK,
+  type Reply,
+  VerbatimReply,
+} from '../../resp/reply.ts';
+import type { Pause } from '../dispatch/pause.ts';
+import { NO_LEADER } from '../errors.ts';
+import { textIn } from '../groups/calls/own-commands.ts';
+import type { Shared } from '../node/shared.ts';
+import { decoded } from '../session/decoded.ts';
+import type { AllNodes } from './all-nodes.ts';
+
+const KIND = 'command';
+const NO_SUCH_CLIENT = 'ERR No such client';
+const NOT_SPREAD = new ErrorReply('ERR this node does not run that command for another node');
+
+/** Makes one reply of those of all nodes, none of which is an error. */
+type Merge = (replies: readonly Reply[]) => Reply;
+
+const sum: Merge = (replies) => replies.reduce<number>((total, one) => total + Number(one), 0);
+const ok: Merge = () => OK;
+const lines: Merge = (replies) => {
+  const texts = replies.map((one) => (one instanceof VerbatimReply ? one.text : textIn(one)));
+  return new VerbatimReply('txt', texts.join(''));
+};
+
+/** The local commands that every node runs. */
+const MERGES: ReadonlyMap<string, Merge> = new Map([
+  ['client|list', lines],
+  // The form with only an address answers OK.
+  ['client|kill', (replies) => (typeof replies[0] === 'number' ? sum(replies) : OK)],
+  ['client|unblock', sum],
+  ['client|pause', ok],
+  ['client|unpause', ok],
+  ['config|resetstat', ok],
+  ['config|rewrite', ok],
+  ['slowlog|reset', ok],
+]);
+
+interface CommandRequest {
+  readonly words: readonly string[];
+  /** The first round of CLIENT PAUSE: see {@link Pause.sparingProxied}. */
+  readonly sparesProxied: boolean;
+}
+
+export interface SpreadHost extends Shared {
+  readonly facts: { readonly clusterIsHealthy: boolean };
+  readonly dispatcher: { readonly pause: Pause };
+}
+
+/** Runs commands about clients on all nodes, so that a program's connections share one server. */
+export class SpreadCommands {
+  readonly #host: SpreadHost;
+  readonly #nodes: AllNodes;
+
+  /** `runHere` runs a local command for no client of this node; undefined: it is not one of `names`. */
+  constructor(
+    host: SpreadHost,
+    nodes: AllNodes,
+    runHere: (args: Args, names: Pick<ReadonlySet<string>, 'has'>) => Reply | undefined,
+  ) {
+    this.#host = host;
+    this.#nodes = nodes;
+    nodes.serve(KIND, (body, done) => {
+      const { words, sparesProxied } = body as CommandRequest;
+      const run = (): Reply => runHere(Args.of(words), MERGES) ?? NOT_SPREAD;
+      const writer = new ReplyWriter();
+      writer.write(sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run(), 2);
+      done(Buffer.from(writer.view()).latin1Slice());
+      host.touch();
+    });
+  }
+
+  /** The command as the standalone port runs it; undefined: as it is. */
+  variantOf(command: LocalCommand): LocalCommand['run'] | undefined {
+    const merge = MERGES.get(command.name);
+    if (merge === undefined) return undefined;
+    return (context, args) => {
+      if (this.#nodes.isAlone || this.#namesOwnClient(command, args))
+        return command.run(context, args);
+      // A node that is cut off would answer for itself alone.
+      if (!this.#host.facts.clusterIsHealthy && command.name !== 'client|unpause') return NO_LEADER;
+      return command.name === 'client|pause'
+        ? this.#pause(command, context, args.copy())
+        : this.#spread(command.run(context, args), args.strings(), merge);
+    };
+  }
+
+  #namesOwnClient({ name }: LocalCommand, args: Args): boolean {
+    const isById = args.count === 4 && args.is(2, 'ID');
+    const at = name === 'client|unblock' ? 2 : isById ? 3 : 0;
+    return at > 0 && this.#host.clients.find(Number(args.string(at))) !== undefined;
+  }
+
+  #spread(own: Reply | Deferred, words: readonly string[], merge: Merge): Reply | Deferred {
+    if (own instanceof Deferred || isFailure(own)) return own;
+    return new Postponed((done) =>
+      this.#ask({ words, sparesProxied: false }, (others) => {
+        if (isError(others)) done(others);
+        else done(merged([own, ...(others as Reply[])], merge));
+      }),
+    );
+  }
+
+  #pause(command: LocalCommand, context: LocalContext, args: Args): Reply | Deferred {
+    const words = args.strings();
+    const own = this.#host.dispatcher.pause.sparingProxied(() => command.run(context, args));
+    if (own !== OK) return own;
+    return new Postponed((done) =>
+      this.#ask({ words, sparesProxied: true }, (first) => {
+        const second = isError(first) ? first : this.#spread(command.run(context, args), words, ok);
+        if (second instanceof Postponed) second.start(done);
+        else done(second as Reply);
+      }),
+    );
+  }
+
+  #ask(body: CommandRequest, done: (replies: Reply[] | ErrorReply) => void): void {
+    const replyIn = (text: unknown): Reply =>
+      decoded(new EncodedReply(Buffer.from(`${text}`, 'latin1')));
+    this.#nodes.ask({ kind: KIND, body }, (answers) =>
+      done(answers instanceof ErrorReply ? answers : answers.map(({ value }) => replyIn(value))),
+    );
+  }
+}
+
+/** A client that one node lacks may be at another. */
+function isFailure(reply: Reply): boolean {
+  return isError(reply) && reply.text !== NO_SUCH_CLIENT;
+}
+
+function merged(replies: readonly Reply[], merge: Merge): Reply {
+  const found = replies.filter((reply) => !isError(reply));
+  return replies.find(isFailure) ?? (found.length === 0 ? (replies[0] as Reply) : merge(found));
+}

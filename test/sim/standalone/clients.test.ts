@@ -1,0 +1,148 @@
+import t from 'tap';
+import { sharded } from '../groups/sharded-cluster.ts';
+import { group, PlainClient, STANDALONE } from './plain-client.ts';
+
+const CHANNEL = '__redis__:invalidate';
+
+/** Two nodes that do not lead, in one group or in two. */
+function layouts(seed: number) {
+  return {
+    'one group': () => {
+      const { followers, leader, connect, pass } = group(seed);
+      return { here: followers[0], there: followers[1], leader, connect, pass };
+    },
+    'two groups': () => {
+      const s = sharded(seed, [3, 3], STANDALONE);
+      const [here, there] = [0, 1].map((i) => s.groups[i].nodes.find((n) => n !== s.leader(i)));
+      const connect = (node, port) => new PlainClient(s.simulation, node, port);
+      return { here, there, leader: s.leader(1), connect, pass: (ms) => s.pass(ms) };
+    },
+  };
+}
+
+for (const [name, start] of Object.entries(layouts(1))) {
+  t.test(`${name}: clients are listed, unblocked, paused and killed at any node`, async (t) => {
+    const { here, there, leader, connect, pass } = start();
+    const [admin, worker, third] = [connect(here), connect(there), connect(leader)];
+    const ids = [admin, worker, third].map((client) => client.call('CLIENT', 'ID'));
+    t.equal(new Set(ids).size, 3);
+    worker.call('CLIENT', 'SETNAME', 'worker');
+    const listed = (text) => [...text.matchAll(/^id=(\d+)/gm)].map(([, id]) => Number(id)).sort();
+    t.same(listed(admin.call('CLIENT', 'LIST')), [...ids].sort());
+    t.match(admin.call('CLIENT', 'LIST', 'ID', ids[1]), /^id=\d+ .* name=worker .*\n$/);
+    t.notMatch(connect(here, 6379).call('CLIENT', 'LIST'), 'worker', 'not on the main port');
+    for (const words of [['MULTI'], ['CLIENT', 'LIST'], ['INCR', 'n'], ['CLIENT', 'LIST']])
+      admin.call(...words);
+    admin.send('EXEC');
+    admin.send('ECHO', 'behind');
+    t.match(admin.next(), [/name=worker/, 1, /name=worker/]);
+    t.equal(admin.next(), 'behind');
+
+    worker.send('BLPOP', 'jobs', 0);
+    pass(200);
+    t.equal(admin.call('CLIENT', 'UNBLOCK', ids[1], 'ERROR'), 1);
+    t.match(worker.next(), /^-UNBLOCKED/);
+    t.equal(admin.call('CLIENT', 'UNBLOCK', ids[1]), 0);
+
+    t.equal(admin.call('CLIENT', 'PAUSE', 5000, 'WRITE'), 'OK');
+    worker.send('SET', 'a', 1);
+    pass(500);
+    t.same(worker.heard, []);
+    t.equal(connect(there).call('GET', 'a'), null, 'reads go on');
+    t.equal(third.call('CLIENT', 'UNPAUSE'), 'OK');
+    pass(100);
+    t.same(worker.heard.splice(0), ['OK']);
+
+    t.equal(admin.call('CLIENT', 'KILL', '1.2.3.4:5'), '-ERR No such client');
+    const [, address] = /addr=(\S+)/.exec(third.call('CLIENT', 'INFO'));
+    t.equal(admin.call('CLIENT', 'KILL', address), 'OK');
+    t.equal(admin.call('CLIENT', 'KILL', 'ID', ids[1]), 1);
+    t.equal(admin.call('CLIENT', 'KILL', 'TYPE', 'normal'), 2);
+    pass(100);
+    t.same([admin.isClosed, worker.isClosed, third.isClosed], [false, true, true]);
+
+    there.crash('kill');
+    t.same(listed(admin.call('CLIENT', 'LIST')), [ids[0]], 'a dead node has no clients');
+  });
+
+  t.test(`${name}: invalidations are redirected to another node`, async (t) => {
+    const { here, there, leader, connect, pass } = start();
+    const [cache, listener, writer] = [connect(here), connect(there), connect(leader)];
+    const id = listener.call('CLIENT', 'ID');
+    listener.call('SUBSCRIBE', CHANNEL);
+    t.match(cache.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id + 1000), /does not exist/);
+    t.equal(cache.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id), 'OK');
+    t.equal(cache.call('CLIENT', 'GETREDIR'), id);
+    for (const key of ['a', 'b']) {
+      t.equal(cache.call('GET', key), null);
+      pass(5000);
+      writer.call('SET', key, 1);
+      t.same(listener.next(), ['message', CHANNEL, [key]]);
+    }
+    here.crash('kill');
+    t.same(listener.next(), ['message', CHANNEL, null], 'nobody tracks its keys any more');
+  });
+
+  t.test(`${name}: CONFIG SET holds everywhere, also on a node that returns`, async (t) => {
+    const { here, there, leader, connect, pass } = start();
+    const admin = connect(here);
+    const get = (node, parameter) => connect(node).call('CONFIG', 'GET', parameter)[1];
+    t.equal(admin.call('CONFIG', 'SET', 'notify-keyspace-events', 'Ex', 'maxclients', 77), 'OK');
+    for (const node of [here, there, leader]) t.equal(get(node, 'maxclients'), '77');
+    const subscriber = connect(there);
+    subscriber.call('SUBSCRIBE', '__keyevent@0__:expired');
+    for (const key of ['a', 'b']) {
+      admin.call('SET', key, 1, 'PX', 100);
+      t.same(subscriber.next(), ['message', '__keyevent@0__:expired', key]);
+    }
+    there.crash('kill');
+    for (const words of [
+      ['MULTI'],
+      ['CONFIG', 'SET', 'maxmemory', '1gb'],
+      ['CONFIG', 'GET', 'maxmemory'],
+    ])
+      admin.call(...words);
+    t.same(admin.call('EXEC'), ['OK', ['maxmemory', '1073741824']]);
+    there.restart();
+    pass(2000);
+    t.same([get(there, 'maxmemory'), get(there, 'maxclients')], ['1073741824', '77']);
+  });
+}
+
+t.test(
+  'CONFIG SET refuses what it cannot do for all nodes, and then changes nothing',
+  async (t) => {
+    const { followers, connect } = group(2);
+    const admin = connect(followers[0]);
+    const set = (...words) => admin.call('CONFIG', 'SET', 'timeout', 9, ...words);
+    t.match(set('maxmemory-policy', 'none'), /^-ERR CONFIG SET failed/);
+    t.match(set('raft.election-hold', 1), /belongs to one node/);
+    t.match(set('requirepass', 'secret'), /ACL SETUSER default/);
+    t.match(set('appendonly', 'no'), /is fixed/);
+    t.same(admin.call('CONFIG', 'GET', 'timeout'), ['timeout', '0']);
+    t.equal(set('appendonly', 'yes', 'requirepass', '', 'port', 6400), 'OK');
+    const early = group(2, [...STANDALONE, '--raft.max-feature-level', '2']);
+    t.match(early.connect(early.leader).call('CONFIG', 'SET', 'timeout', 9), /feature level 3/);
+  },
+);
+
+t.test('an edited configuration is newer than an earlier CONFIG SET', async (t) => {
+  const { leader, followers, connect, pass } = group(3);
+  const [node] = followers;
+  const restart = () => {
+    pass(1000);
+    node.crash('kill');
+    node.restart();
+    pass(2000);
+  };
+  const timeoutAt = (at) => connect(at).call('CONFIG', 'GET', 'timeout')[1];
+  connect(leader).call('CONFIG', 'SET', 'timeout', 100);
+  restart();
+  t.equal(timeoutAt(node), '100');
+  node.options = [...STANDALONE, '--timeout', '200'];
+  restart();
+  t.same([timeoutAt(node), timeoutAt(leader)], ['200', '100']);
+  connect(leader).call('CONFIG', 'SET', 'timeout', 300);
+  restart();
+  t.equal(timeoutAt(node), '300');
+});
