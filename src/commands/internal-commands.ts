@@ -17,7 +17,9 @@ import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { debugPopulate } from './server/debug-populate.ts';
+import { servedSlots } from './slots/served.ts';
 import { slotEntry } from './slots/slot-entry.ts';
+import { slotScan } from './slots/slot-scan.ts';
 import { nodeLimits } from './stream/node-limits.ts';
 import { execCommands, version } from './transactions/exec.ts';
 import { sparing } from './transactions/sparing.ts';
@@ -39,6 +41,8 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     stored,
     evict,
     slotEntry,
+    servedSlots,
+    slotScan,
     mergeDefinitions,
     ...externalEntries,
     ...migrateSteps,

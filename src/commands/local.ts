@@ -13,7 +13,7 @@ export class Deferred {
 
 export const DEFERRED: Deferred = new Deferred();
 
-/** A reply that needs other nodes. Later commands of the connection wait for it, also inside a transaction. */
+/** A reply that needs other nodes. Later commands of the connection wait for it, also in a transaction. */
 export class Postponed extends Deferred {
   /** Called once. It calls `done` once, perhaps at once. */
   readonly start: (done: (reply: Reply) => void) => void;

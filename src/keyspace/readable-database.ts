@@ -222,6 +222,12 @@ export abstract class ReadableDatabase {
     for (let id = 0; id < this.size; id++) this.#visit(id, visit);
   }
 
+  /** The same for one slot. */
+  forEachNameIn(slot: number, visit: NameVisit): void {
+    const index = this.#bySlot();
+    for (let id = index.first(slot); id !== -1; id = index.next(id)) this.#visit(id, visit);
+  }
+
   /**
    * Visits some keys from `position` on and returns where to continue, 0 at the end. A key that
    * exists from the first call (position 0) to the last is visited exactly once, whatever changes

@@ -17,7 +17,12 @@ const DONE_KEY = 'load:done';
 /** The large value whose parts are arriving. Here it is neither evicted nor seen. */
 export const PARTIAL_KEY = 'load:value';
 /** Internal commands without keys that act for a client. */
-const OF_CLIENTS: ReadonlySet<string> = new Set(['raft.answers', 'raft.sparing', 'raft.unmove']);
+const OF_CLIENTS: ReadonlySet<string> = new Set([
+  'raft.answers',
+  'raft.slotscan',
+  'raft.sparing',
+  'raft.unmove',
+]);
 
 const LOADING: ErrorReply = new ErrorReply(
   'LOADING balsa is importing a dataset. If the import was interrupted, run balsa-admin import ' +

@@ -237,6 +237,9 @@ export class Dispatcher {
       case 'by-slot':
         this.#proxyBySlot(session, task);
         break;
+      case 'all-groups':
+        this.#toAllGroups(session, task);
+        break;
       case 'bounce':
         session.remote?.bounce();
         break;
@@ -342,6 +345,12 @@ export class Dispatcher {
     const pending = this.#pending(session, task);
     session.enqueueRelayed(pending);
     this.#host.groups.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
+  }
+
+  #toAllGroups(session: Session, task: Task): void {
+    const pending = this.#pending(session, task);
+    session.enqueue(pending);
+    this.#host.groups.runInAll(pending, task.args);
   }
 
   #redirect(session: Session, task: Task): void {

@@ -9,11 +9,22 @@ import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
+import { policyOf } from '../groups/keyspace/merging.ts';
 import type { Session } from '../session/session.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import type { Task } from './task.ts';
 
 const BY_SLOT: Route = { kind: 'by-slot' };
+const ALL_GROUPS: Route = { kind: 'all-groups' };
+const REFUSE_APART: Route = {
+  kind: 'refuse',
+  reply: new ErrorReply(
+    "ERR this node cannot reach the keys of the other shard groups. Send the command to each group's main port",
+  ),
+};
+const ALL_KEYS_IN_TRANSACTION = new ErrorReply(
+  'CROSSSLOT a transaction runs in one group, and this command concerns all. Send it outside MULTI',
+);
 const BOUNCE: Route = { kind: 'bounce' };
 const HOLD_UNTIL_IDLE: Route = { kind: 'hold-until-idle' };
 const REFUSE_CROSS_SLOT: Route = { kind: 'refuse', reply: CROSS_SLOT };
@@ -39,7 +50,8 @@ export function routeBySlot(
   if (session.groupLane?.isIdle === false) {
     return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
   }
-  if (slot === NO_SLOT) return null;
+  if (slot === NO_SLOT)
+    return session.isStandalone ? toAllGroups(groups, slots, session, command) : null;
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // Holding it would hold all clients of the other node.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
@@ -58,6 +70,18 @@ export function routeBySlot(
     return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
   }
   return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
+}
+
+/** Null: the command is not about all keys, or needs no other group. */
+function toAllGroups(
+  groups: Groups,
+  slots: SlotView,
+  session: Session,
+  command: DataCommand | LocalCommand,
+): Route | null {
+  if (policyOf(command) === null) return null;
+  if (groups.store.isApart) return slots.servesAll ? null : REFUSE_APART;
+  return session.pending > 0 ? HOLD_UNTIL_IDLE : ALL_GROUPS;
 }
 
 /** After MOVED the client would not repeat ASKING. */
@@ -102,6 +126,8 @@ export function refuseQueued(
 ): ErrorReply | null {
   const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
   if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? CROSS_SLOT : null;
+  if (session.isStandalone && policyOf(command) !== null && !slots.servesAll)
+    return ALL_KEYS_IN_TRANSACTION;
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||

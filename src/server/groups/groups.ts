@@ -1,13 +1,15 @@
+import { assert } from '../../base/assert.ts';
 import type { Command } from '../../commands/command.ts';
 import type { Deferred, LocalSession } from '../../commands/local.ts';
 import type { LocalGroups } from '../../commands/slots/local-groups.ts';
 import { commonSlot, slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
-import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Alarm } from '../../status/types.ts';
-import type { Session } from '../session/session.ts';
+import { LoginReceiver } from '../session/internal.ts';
+import type { PendingReply, Session } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
 import { OwnCommands } from './calls/own-commands.ts';
 import { Channels } from './channels/channels.ts';
@@ -18,6 +20,10 @@ import { ShardGroups } from './external/shard-groups.ts';
 import { Founding } from './founding.ts';
 import { Gossip } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
+import { AllGroupsCommand } from './keyspace/all-groups.ts';
+import { ChangeSender } from './keyspace/change-sender.ts';
+import { ChangeWatch } from './keyspace/change-watch.ts';
+import { policyOf } from './keyspace/merging.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
@@ -39,6 +45,7 @@ export class Groups implements LocalGroups {
   readonly requests: Requests;
   readonly admin: GroupAdmin;
   readonly proxy: GroupProxy;
+  readonly changes: ChangeWatch;
   readonly definitions: Definitions;
   readonly shardGroups: ShardGroups;
   readonly migrations: Migrations;
@@ -57,7 +64,7 @@ export class Groups implements LocalGroups {
     const gossip = new Gossip(host, store, calls, founding);
     const moves = new Moves(host, store, calls);
     const intake = new Intake(host, store);
-    const inbound = new InboundLinks(host, store);
+    const inbound = new InboundLinks(host, store, new ChangeSender(host));
     this.quarantine = new Quarantine(host);
     const describe = (): string => this.#describe();
     const requests = new Requests(host, {
@@ -79,6 +86,7 @@ export class Groups implements LocalGroups {
     this.requests = requests;
     this.admin = new GroupAdmin(host, { store, founding, moves, calls, requests, waits });
     this.proxy = new GroupProxy(host, store, calls);
+    this.changes = new ChangeWatch(host, store, this.proxy);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
     this.definitions = definitions;
@@ -112,6 +120,24 @@ export class Groups implements LocalGroups {
 
   isUnreachable(group: string): boolean {
     return this.#gossip.isUnreachable(group);
+  }
+
+  /** Runs a command about all keys in all groups. Later commands of its client wait for it. */
+  runInAll(pending: PendingReply, args: Args): void {
+    const { command, session } = pending;
+    const policy = policyOf(command);
+    assert(
+      policy !== null && command.kind !== 'local',
+      'only commands about all keys go to all groups',
+    );
+    const request = command.parse(args);
+    if (isError(request)) {
+      session.finish(pending, request);
+      return;
+    }
+    pending.receiver = new LoginReceiver(session);
+    const parts = { host: this.#host, store: this.store, proxy: this.proxy };
+    new AllGroupsCommand(parts, pending, this.calls.timeout).start(policy, args);
   }
 
   request(session: LocalSession, args: Args, defer: () => Done): Reply | Deferred {

@@ -35,6 +35,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };
   readonly proxyLinks: ProxyLinks;
   connectionOf(session: Session): Connection | undefined;
+  sessionClosed(session: Session): void;
   forgetClient(connection: Connection): void;
   /** This node is no longer a member: it archives its files, and stops or restarts empty. */
   removed(): void;

@@ -1,4 +1,5 @@
 import { toByteString } from '../../config/words.ts';
+import type { DatabaseStatus } from '../../status/types.ts';
 import type { Reads } from '../dispatch/reads.ts';
 import {
   clientsStatus,
@@ -132,8 +133,11 @@ export function cluster(): Fields {
   return [['cluster_enabled', 1]];
 }
 
-export function keyspace(source: InfoSource): Fields {
-  return databasesStatus(source).map(({ index, keys, expiring }) => [
+export function keyspace(
+  source: InfoSource,
+  databases: readonly DatabaseStatus[] = databasesStatus(source),
+): Fields {
+  return databases.map(({ index, keys, expiring }) => [
     `db${index}`,
     `keys=${keys},expires=${expiring},avg_ttl=0`,
   ]);

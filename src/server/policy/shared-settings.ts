@@ -25,7 +25,7 @@ interface SharedSettingsHost extends Shared, OwnSessionHost {
 export class SharedSettings {
   readonly #host: SharedSettingsHost;
   readonly #session: OwnSession;
-  /** By parameter: which value was last put into force. A CONFIG SET on the main port holds until it changes. */
+  /** By parameter: what was last put into force. A CONFIG SET on the main port holds until that changes. */
   readonly #inForce: Map<string, string> = new Map();
   #settings: readonly StoredSetting[] = [];
   #version = 0;

@@ -13,7 +13,7 @@ import type { Relay, Way } from './lane.ts';
 import { packNumbers } from './protocol.ts';
 
 /** A slow log threshold that nothing reaches: half an hour. */
-const NEVER_SLOW: number = 2 ** 31 - 1;
+export const NEVER_SLOW: number = 2 ** 31 - 1;
 
 interface ObservationHost {
   readonly settings: Settings;

@@ -20,10 +20,12 @@ import {
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
   FRAME_PROXY_USER,
+  type Frame,
   FrameReader,
   frameHead,
 } from '../../replica/links/frame.ts';
 import { COPIED_BYTES, FrameWriter } from '../../replica/links/frame-writer.ts';
+import { FIRST_FOREIGN_NODE } from '../../replica/outcomes/outcomes.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
@@ -120,6 +122,10 @@ class ProxiedClient implements Transport, RemoteClient {
     this.session = host.newSession(this);
     this.session.authenticated = true;
     this.session.remote = this;
+  }
+
+  get isOfAnyGroup(): boolean {
+    return this.#link.from >= FIRST_FOREIGN_NODE;
   }
 
   get isAbandoned(): boolean {
@@ -248,6 +254,8 @@ export class ProxyServer implements ProxyLink {
   readonly writer: FrameWriter = new FrameWriter();
   isClosed = false;
   isReplaced = false;
+  /** Gets the frames that are not about commands. */
+  onOtherFrame: ((frame: Frame) => void) | null = null;
   readonly #onClosed: () => void;
   #paused = false;
   /** Data has arrived that the other side does not know to have arrived. */
@@ -342,6 +350,7 @@ export class ProxyServer implements ProxyLink {
       else if (frame.type === FRAME_PROXY_CLOSE)
         this.#forget(unpackNumbers(frame.header, 1)?.[0] ?? 0);
       else if (frame.type === FRAME_PROXY_UNBLOCK) this.#unblock(frame.header);
+      else this.onOtherFrame?.(frame);
     }
   }
 

@@ -47,6 +47,8 @@ export class Exchange implements PubSubEvents {
 
   /** Takes messages to other groups; null: there are none. */
   passOn: ((messages: readonly Message[]) => void) | null = null;
+  /** Sees the messages of each entry, and with index 0 those of reads; null: the group is not sharded. */
+  notified: ((messages: readonly Message[], index: number) => void) | null = null;
 
   /** The last entry that published something, as far as this node has applied. */
   #lastPublishing: LogIndex = NO_INDEX;
@@ -83,6 +85,7 @@ export class Exchange implements PubSubEvents {
   publish(messages: readonly Message[]): void {
     this.publishInGroup(messages);
     this.passOn?.(messages);
+    this.notified?.(messages, 0);
   }
 
   publishInGroup(messages: readonly Message[]): void {
@@ -96,6 +99,7 @@ export class Exchange implements PubSubEvents {
     this.#release(previousIndex(index));
     for (const message of messages) this.subscriptions.deliver(message);
     this.#lastPublishing = index;
+    this.notified?.(messages, index);
     if (this.passOn === null) return;
     // Only the leader that appended the entry, since a successor cannot know whether it has.
     const raft = this.#server.node.replica?.raft;

@@ -185,10 +185,42 @@ export class Tracking implements LocalTracking, KeyObserver {
   changed(_db: number, key: string, how: KeyChange): void {
     const writer = NOT_BY_CLIENT.includes(how) ? undefined : this.#silentWriter();
     this.#invalidate(key, writer);
+    for (const session of this.#broadcast) if (session !== writer) this.#note(session, key);
+  }
+
+  #note(session: Session, key: string): void {
+    if (session.tracking?.options.prefixes.some((prefix) => key.startsWith(prefix)) !== true)
+      return;
+    this.#news.set(session, (this.#news.get(session) ?? new Set<string>()).add(key));
+  }
+
+  /** Keys of another group have changed; null: any may have. */
+  changedElsewhere(keys: readonly string[] | null): void {
     for (const session of this.#broadcast) {
-      const prefixes = session.tracking?.options.prefixes ?? [];
-      if (session === writer || !prefixes.some((prefix) => key.startsWith(prefix))) continue;
-      this.#news.set(session, (this.#news.get(session) ?? new Set<string>()).add(key));
+      if (!session.isStandalone) continue;
+      if (keys === null) this.#tell(session, null);
+      for (const key of keys ?? []) this.#note(session, key);
+    }
+    this.#sendNews();
+  }
+
+  /** The prefixes that clients of the standalone port track. */
+  standalonePrefixes(): string[] {
+    const sessions = [...this.#broadcast].filter(({ isStandalone }) => isStandalone);
+    return [
+      ...new Set(sessions.flatMap(({ tracking }) => tracking?.options.prefixes ?? [])),
+    ].sort();
+  }
+
+  /** Clients that read in any group may keep keys whose changes they would not hear of. */
+  forgetAcrossGroups(): void {
+    this.#tellOtherGroups();
+    for (const session of this.#clients) if (session.isStandalone) this.#tell(session, null);
+  }
+
+  #tellOtherGroups(): void {
+    for (const [session, keys] of this.#table.clients) {
+      if (session.remote?.isOfAnyGroup === true && keys.size > 0) this.#tell(session, null);
     }
   }
 
@@ -229,9 +261,10 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#isReplaced = true;
   }
 
-  /** Proxied clients hear of a flush from their own node, which applies it too. */
+  /** Proxied clients hear of a flush from their own node, if that applies it too. */
   #flushed(): void {
     this.#isReplaced = false;
+    this.#tellOtherGroups();
     this.#table.clearKeys();
     this.#news.clear();
     for (const session of this.#clients) this.#tell(session, null);
@@ -240,7 +273,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   /** All that clients keep may be out of date. */
   forgetAll(): void {
     for (const [session, keys] of this.#table.clients) {
-      if (session.remote !== null && keys.size > 0) this.#tell(session, null);
+      if (session.remote?.isOfAnyGroup === false && keys.size > 0) this.#tell(session, null);
     }
     this.#flushed();
   }
@@ -250,7 +283,10 @@ export class Tracking implements LocalTracking, KeyObserver {
     if (this.#isReplaced) this.#flushed();
     if (this.#table.size > 0) this.trim();
     this.sendDeferred();
-    if (this.#news.size === 0) return;
+    if (this.#news.size > 0) this.#sendNews();
+  }
+
+  #sendNews(): void {
     for (const [session, keys] of this.#news) {
       const readable = [...keys].filter((key) => this.#host.mayRead(session, key));
       for (const prefix of session.tracking?.options.prefixes ?? []) {

@@ -37,6 +37,8 @@ export interface RemoteClient {
   readonly slowFrom: number;
   /** For the entry of the command that is being dispatched; null: it names no origin. */
   readonly header: EntryHeader | null;
+  /** It came over a link between groups, so its node may not apply this group's log. */
+  readonly isOfAnyGroup: boolean;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */
   readonly isAbandoned: boolean;
   /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */

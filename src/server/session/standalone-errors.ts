@@ -12,5 +12,5 @@ export function standaloneError(error: ErrorReply, command: string): ErrorReply 
   if (code === undefined || command.startsWith('raft.')) return error;
   if (code !== 'MOVED' && code !== 'ASK') return new ErrorReply(`TRYAGAIN ${rest}`);
   const node = rest.slice(rest.indexOf(' ') + 1);
-  return new ErrorReply(`ERR this node cannot proxy the command. Send it to ${node}`);
+  return new ErrorReply(`TRYAGAIN this node cannot proxy the command. Send it to ${node}`);
 }

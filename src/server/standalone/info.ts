@@ -1,8 +1,10 @@
+import type { DatabaseStatus } from '../../status/types.ts';
 import type { SectionFields } from '../local/info.ts';
 import { replication } from '../local/info-replication.ts';
-import { type Fields, type InfoSource, server } from '../local/info-sections.ts';
+import { type Fields, type InfoSource, keyspace, server } from '../local/info-sections.ts';
 import { persistence } from '../local/info-snapshots.ts';
 import { standaloneRole } from '../status/role-status.ts';
+import { databasesStatus } from '../status/server-status.ts';
 
 /** The sections of INFO that differ on the standalone port. */
 export const standaloneSections: SectionFields = {
@@ -14,6 +16,7 @@ export const standaloneSections: SectionFields = {
   persistence: durable,
   replication: (source) => replication(source, standaloneRole(source)),
   modules: () => [],
+  keyspace: (source) => keyspace(source, allDatabases(source)),
   cluster: () => [['cluster_enabled', 0]],
 };
 
@@ -24,6 +27,19 @@ function durable(source: InfoSource): Fields {
     aof_enabled: 1,
     aof_last_write_status: isStuck ? 'err' : 'ok',
   });
+}
+
+/** Of all groups. The others report ten times a second, so that INFO never waits for one. */
+function allDatabases(source: InfoSource): DatabaseStatus[] {
+  const sums = new Map<number, DatabaseStatus>();
+  for (const { index, keys, expiring } of [
+    ...databasesStatus(source),
+    ...source.groups.changes.databases,
+  ]) {
+    const sum = sums.get(index) ?? { keys: 0, expiring: 0 };
+    sums.set(index, { index, keys: sum.keys + keys, expiring: sum.expiring + expiring });
+  }
+  return [...sums.values()].filter(({ keys }) => keys > 0).sort((a, b) => a.index - b.index);
 }
 
 function replaced(fields: Fields, values: Readonly<Record<string, string | number>>): Fields {

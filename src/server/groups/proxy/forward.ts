@@ -12,6 +12,8 @@ export class Forward {
   body: Buffer;
   /** It becomes an entry, and must not run twice. */
   readonly isWrite: boolean;
+  /** For a command without keys: the group that runs it; undefined: this node's. */
+  readonly group: string | undefined;
   /** Of its present attempt; 0 while it waits. */
   sequence = 0;
   /** When it was last sent, or began to wait for a group. */
@@ -23,7 +25,8 @@ export class Forward {
   /** Set once its client wants a blocking command to end. */
   unblocked: UnblockWhy | null = null;
 
-  constructor(pending: PendingReply, body: Buffer, now: number) {
+  constructor(pending: PendingReply, body: Buffer, now: number, group?: string) {
+    this.group = group;
     const { command, session, isPatient } = pending;
     this.pending = pending;
     this.lane = groupLaneOf(session);

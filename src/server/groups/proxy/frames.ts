@@ -9,3 +9,19 @@ export const FRAME_OUTCOME = 40;
 export const FRAME_READY = 41;
 /** Header: an index. The replies of all entries up to there precede this frame. */
 export const FRAME_SETTLED = 42;
+
+// A node with a standalone port watches the other groups. Bodies are lists of words, encoded like a command.
+
+/**
+ * To the leader. Header: a serial number, and the index after which notifications are missing, or 0. Body:
+ * the prefixes of the keys whose changes are wanted. It replaces the last such frame.
+ */
+export const FRAME_WATCH = 43;
+/** Header: that serial number, and the applied index. All later changes follow. */
+export const FRAME_WATCHING = 44;
+/** Header: an index, or 0 for those of reads. Body: channel and text of each keyspace notification. */
+export const FRAME_NOTIFICATIONS = 45;
+/** Body: changed keys. Without any, all may have changed. */
+export const FRAME_CHANGED_KEYS = 46;
+/** Body: number, keys and keys with a deadline of each database that is not empty. */
+export const FRAME_SIZES = 47;

@@ -16,6 +16,7 @@ import {
   FRAME_ALIVE,
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_COMMAND,
+  FRAME_PROXY_OBSERVE,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_USER,
   type Frame,
@@ -28,7 +29,9 @@ import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
 import { ErrorReply, isError, SimpleString } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
+import { NEVER_SLOW } from '../../proxy/observation.ts';
 import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
+import { NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Forward } from './forward.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
@@ -38,6 +41,8 @@ const RETRY_DELAY = 30;
 const REDIRECT_DELAY = 2;
 /** Election timeouts of silence after which the connection is replaced. */
 const SILENT_ELECTIONS = 1.5;
+/** The modes of a client that the leader is told. */
+const OF_CLIENT: number = TRACK | NO_LOOP | NO_TOUCH;
 const MALFORMED = new ErrorReply('malformed greeting');
 
 /** What a new connection tells of the commands that earlier ones left unanswered. */
@@ -51,6 +56,10 @@ export interface Recovery {
 export interface GroupLinkEvents {
   ready(link: GroupLink, recovery: Recovery): void;
   reply(forward: Forward, head: ProxyReplyHead, body: Buffer): void;
+  /** Any other frame. */
+  frame(frame: Frame): void;
+  /** A connection that was ready has ended. */
+  lost(hasTracked: boolean): void;
 }
 
 /**
@@ -67,6 +76,9 @@ export class GroupLink {
   /** Sent over this connection or an earlier one, by sequence number. */
   readonly unanswered: Map<number, Forward> = new Map();
   isReady = false;
+  /** The leader remembers keys for clients of this node, as long as the connection lasts. */
+  hasTracked = false;
+  #observation = 0;
   /** Why it was last closed. */
   failure = 'no address is known';
   /** When it last sent a command or was ready. */
@@ -111,6 +123,7 @@ export class GroupLink {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
     }
+    this.#observe(session.isStandalone ? pending.observation & OF_CLIENT : 0);
     const request = ++this.#sequence;
     const deadline = Math.max(
       0,
@@ -142,10 +155,18 @@ export class GroupLink {
     this.#host.touch();
   }
 
+  #observe(observation: number): void {
+    if (observation === this.#observation) return;
+    this.#observation = observation;
+    this.hasTracked ||= (observation & TRACK) !== 0;
+    this.#writer.head(FRAME_PROXY_OBSERVE, [observation, NEVER_SLOW], 0);
+  }
+
   /** Sent at once, if the link is ready. */
-  tell(type: number, numbers: readonly number[]): void {
+  tell(type: number, numbers: readonly number[], body?: Buffer): void {
     if (!this.isReady) return;
-    this.#writer.head(type, numbers, 0);
+    this.#writer.head(type, numbers, body?.length ?? 0);
+    if (body !== undefined) this.#writer.add(body);
     this.flush();
   }
 
@@ -171,12 +192,16 @@ export class GroupLink {
 
   close(): void {
     const connection = this.#connection;
+    const { isReady, hasTracked } = this;
     this.#connection = null;
     this.isReady = false;
+    this.hasTracked = false;
+    this.#observation = 0;
     this.#timer?.cancel();
     // What it has not delivered yet must not arrive later.
     if (connection?.isOpen === true) connection.socket.reset();
     connection?.close();
+    if (isReady) this.#events.lost(hasTracked);
   }
 
   #connect(): void {
@@ -224,7 +249,8 @@ export class GroupLink {
     this.renew(error.text, this.#locator.refused(error) ? REDIRECT_DELAY : delay);
   }
 
-  #receive({ type, header, body }: Frame): void {
+  #receive(frame: Frame): void {
+    const { type, header, body } = frame;
     if (type === FRAME_PROXY_REPLY) {
       const head = unpackReplyHead(header);
       const forward = head === null ? undefined : this.unanswered.get(head.request);
@@ -243,6 +269,6 @@ export class GroupLink {
       this.isReady = true;
       this.readyAt = this.#host.now();
       this.#events.ready(this, recovery);
-    }
+    } else this.#events.frame(frame);
   }
 }

@@ -2,7 +2,11 @@ import { assert } from '../../../base/assert.ts';
 import { NO_NODE } from '../../../base/ids.ts';
 import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
-import { FRAME_PROXY_CLOSE, FRAME_PROXY_UNBLOCK } from '../../../replica/links/frame.ts';
+import {
+  FRAME_PROXY_CLOSE,
+  FRAME_PROXY_UNBLOCK,
+  type Frame,
+} from '../../../replica/links/frame.ts';
 import { interruptedAt, interruption } from '../../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
@@ -37,6 +41,14 @@ const IDLE_LINK = 60_000;
 /** The first byte of an encoded error. */
 const MINUS = 45;
 
+/** Hears what happens on the links besides replies. */
+export interface LinkWatcher {
+  /** Ahead of all commands on this connection. */
+  ready(group: string, link: GroupLink): void;
+  frame(group: string, frame: Frame): void;
+  lost(group: string, hasTracked: boolean): void;
+}
+
 /** Sends the commands of plain clients to the groups that serve their slots, in order and exactly once. */
 export class GroupProxy {
   readonly #host: GroupsHost;
@@ -45,6 +57,7 @@ export class GroupProxy {
   readonly #links: Map<string, GroupLink> = new Map();
   /** Lanes with commands that wait to be sent. */
   readonly #lanes: Set<GroupLane> = new Set();
+  watcher: LinkWatcher | null = null;
   readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
     requests: 0,
     resent: 0,
@@ -61,11 +74,11 @@ export class GroupProxy {
     host.events.closing.add(() => this.#close());
   }
 
-  /** Whether the client expects every key at this node. Invalidations do not cross groups. */
+  /** Whether the client expects every key at this node. Only the standalone port tracks across groups. */
   isPlain({ transport, knowsCluster, readOnly, tracking, isStandalone }: Session): boolean {
     if (transport.kind !== 'socket') return transport.kind === 'own';
     if (this.#store.isApart) return false;
-    if (isStandalone && tracking === null) return true;
+    if (isStandalone) return true;
     return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
   }
 
@@ -96,12 +109,12 @@ export class GroupProxy {
   }
 
   /** Its reply always comes, sooner or later. All earlier commands of its session are here or answered. */
-  forward(pending: PendingReply, body: Buffer): void {
+  forward(pending: PendingReply, body: Buffer, group?: string): void {
     this.stats.requests++;
     pending.state = REPLY_FROM_ELSEWHERE;
     pending.header = null;
     pending.record = null;
-    const forward = new Forward(pending, body, this.#host.now());
+    const forward = new Forward(pending, body, this.#host.now(), group);
     const { lane } = forward;
     lane.count(body.length);
     lane.wait(forward);
@@ -142,7 +155,7 @@ export class GroupProxy {
     const view = this.#store.lastView;
     if (view === null || lane.isBackingOff) return false;
     const { self } = view.state;
-    let group = slot < 0 ? self : view.destination(slot);
+    let group = slot < 0 ? (forward.group ?? self) : view.destination(slot);
     const replica = group === undefined ? this.#followed : null;
     // A follower's map may be old: it calls a slot unserved only once it knows as much as its leader.
     if (replica !== null) {
@@ -159,7 +172,7 @@ export class GroupProxy {
       return true;
     }
     if (!lane.mayTake(forward, group)) return false;
-    const link = this.#linkTo(group);
+    const link = this.linkTo(group);
     if (!link.isReady) return false;
     lane.waiting.shift();
     lane.take(forward, group);
@@ -167,12 +180,18 @@ export class GroupProxy {
     return true;
   }
 
-  #linkTo(group: string): GroupLink {
+  /** Opens it if there is none, and keeps it from being closed as idle. */
+  linkTo(group: string): GroupLink {
     let link = this.#links.get(group);
     if (link === undefined) {
       const name = (): string => this.#calls.linkName(group);
       link = new GroupLink(this.#host, name, () => this.#calls.addresses(group), {
-        ready: (ready, recovery) => this.#recover(ready, recovery),
+        ready: (ready, recovery) => {
+          this.watcher?.ready(group, ready);
+          this.#recover(ready, recovery);
+        },
+        frame: (frame) => this.watcher?.frame(group, frame),
+        lost: (hasTracked) => this.watcher?.lost(group, hasTracked),
         reply: (forward, head, body) => this.#reply(forward, head, body),
       });
       this.#links.set(group, link);
@@ -316,7 +335,8 @@ export class GroupProxy {
       // By then the leader would refuse it as late.
       const limit = now - Math.max(holdTime, raftProxyResponseTimeout);
       this.#expireUnanswered(link, limit);
-      if (link.unanswered.size > 0 || now - link.usedAt < IDLE_LINK) continue;
+      const isTracking = link.hasTracked && this.#host.pubsub.tracking.counts().clients > 0;
+      if (link.unanswered.size > 0 || now - link.usedAt < IDLE_LINK || isTracking) continue;
       this.#links.delete(group);
       link.close();
     }
@@ -346,13 +366,12 @@ export class GroupProxy {
     }
     while (lane.sent === 0 && waiting[0] !== undefined && waiting[0].waitsSince <= limit) {
       const forward = waiting.shift() as Forward;
-      const group = this.#store.lastView?.destination(forward.pending.slot);
+      const group = forward.group ?? this.#store.lastView?.destination(forward.pending.slot);
       const link = this.#links.get(group ?? '');
       const why = link?.isReady === false ? link.failure : 'it is being moved';
-      this.#fail(
-        forward,
-        new ErrorReply(`CLUSTERDOWN Hash slot ${forward.pending.slot} is not available: ${why}`),
-      );
+      const what =
+        forward.group === undefined ? `Hash slot ${forward.pending.slot}` : `Group ${group}`;
+      this.#fail(forward, new ErrorReply(`CLUSTERDOWN ${what} is not available: ${why}`));
     }
     this.#send(lane);
   }

@@ -8,6 +8,7 @@ import { ErrorReply, type Reply } from '../../../resp/reply.ts';
 import type { ProxyServer } from '../../proxy/server.ts';
 import type { Session } from '../../session/session.ts';
 import type { GroupsHost } from '../host.ts';
+import type { ChangeSender } from '../keyspace/change-sender.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
@@ -34,11 +35,13 @@ interface Inbound {
 export class InboundLinks {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
+  readonly #changes: ChangeSender;
   readonly #links: Map<NodeId, Inbound> = new Map();
   /** Those that have not been told the outcomes yet. */
   readonly #opening: Set<Inbound> = new Set();
 
-  constructor(host: GroupsHost, store: SlotStore) {
+  constructor(host: GroupsHost, store: SlotStore, changes: ChangeSender) {
+    this.#changes = changes;
     this.#host = host;
     this.#store = store;
     host.events.turnEnded.add((replica) => {
@@ -70,6 +73,7 @@ export class InboundLinks {
     connection.flush(session);
     this.#host.forgetClient(connection);
     const link = this.#host.proxyLinks.open(connection.socket, node);
+    link.onOtherFrame = (frame) => this.#changes.receive(link, frame);
     const fence = leader.appender.own(
       slotEntryArgs({ operation: { kind: 'fence' }, keys: Buffer.alloc(0) }),
       header,

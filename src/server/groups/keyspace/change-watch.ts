@@ -1,0 +1,189 @@
+import { FRAME_PROXY_EVENT, type Frame } from '../../../replica/links/frame.ts';
+import { readNumbers } from '../../../replica/links/packed-numbers.ts';
+import { encodeCommand } from '../../../resp/command-encoder.ts';
+import { ErrorReply } from '../../../resp/reply.ts';
+import type { DatabaseStatus } from '../../../status/types.ts';
+import { unpackEvent } from '../../proxy/events.ts';
+import type { RemoteChanges } from '../../pubsub/tracking-across.ts';
+import type { Session } from '../../session/session.ts';
+import { otherGroups } from '../definitions/definitions.ts';
+import type { GroupsHost } from '../host.ts';
+import {
+  FRAME_CHANGED_KEYS,
+  FRAME_NOTIFICATIONS,
+  FRAME_SIZES,
+  FRAME_WATCH,
+  FRAME_WATCHING,
+} from '../proxy/frames.ts';
+import type { GroupLink } from '../proxy/group-link.ts';
+import type { GroupProxy, LinkWatcher } from '../proxy/group-proxy.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { wordsIn } from './change-sender.ts';
+
+/** Election timeouts for which CLIENT TRACKING waits for a group. */
+const ELECTIONS = 10;
+
+/** What this node knows of one other group. */
+class Watched {
+  /** The serial number of the last watch that it has confirmed on this connection; 0: none. */
+  confirmed = 0;
+  /** Its notifications have arrived up to this index; 0: it has never been watched. */
+  position = 0;
+  /** It was asked for the missing notifications on this connection. */
+  hasAsked = false;
+  sizes: readonly number[] = [];
+}
+
+interface Waiter {
+  readonly serial: number;
+  readonly deadline: number;
+  readonly done: (failure: ErrorReply | null) => void;
+}
+
+const isStandalone = (session: Session): boolean => session.isStandalone;
+
+/**
+ * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its
+ * clients would hear from a single server: keyspace notifications, invalidations, and the number of keys.
+ */
+export class ChangeWatch implements LinkWatcher, RemoteChanges {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #proxy: GroupProxy;
+  readonly #groups: Map<string, Watched> = new Map();
+  /** At most one for each client, which waits for it. */
+  #waiters: Waiter[] = [];
+  #prefixes: readonly string[] = [];
+  #serial = 1;
+
+  constructor(host: GroupsHost, store: SlotStore, proxy: GroupProxy) {
+    this.#host = host;
+    this.#store = store;
+    this.#proxy = proxy;
+    if (host.settings.raftStandalonePort === 0) return;
+    proxy.watcher = this;
+    host.events.started.add(() => {
+      host.pubsub.tracking.changes = this;
+    });
+    host.events.tick.add(() => this.#refresh());
+  }
+
+  get #others(): string[] {
+    const { view, isApart } = this.#store;
+    if (view === null || isApart || this.#host.node.replica === null) return [];
+    return otherGroups(view.state).map(({ id }) => id);
+  }
+
+  get isNeeded(): boolean {
+    return this.#others.length > 0;
+  }
+
+  /** Of the other groups, as they last told. */
+  get databases(): DatabaseStatus[] {
+    const all: DatabaseStatus[] = [];
+    for (const { sizes } of this.#groups.values()) {
+      for (let i = 0; i < sizes.length; i += 3) {
+        const [index = 0, keys = 0, expiring = 0] = sizes.slice(i, i + 3);
+        all.push({ index, keys, expiring });
+      }
+    }
+    return all;
+  }
+
+  follow(done: Waiter['done']): void {
+    this.#refresh();
+    const deadline = this.#host.now() + ELECTIONS * this.#host.settings.raftElectionTimeout;
+    this.#waiters.push({ serial: this.#serial, deadline, done });
+    this.#settle();
+  }
+
+  #refresh(): void {
+    const others = this.#others;
+    if (others.length + this.#groups.size === 0) return;
+    const prefixes = this.#host.pubsub.tracking.standalonePrefixes();
+    const isChanged = JSON.stringify(prefixes) !== JSON.stringify(this.#prefixes);
+    this.#prefixes = prefixes;
+    if (isChanged) this.#serial++;
+    for (const group of this.#groups.keys())
+      if (!others.includes(group)) this.#groups.delete(group);
+    for (const group of others) {
+      const isNew = !this.#groups.has(group);
+      if (isNew) this.#groups.set(group, new Watched());
+      const link = this.#proxy.linkTo(group);
+      if (isNew || isChanged) this.ready(group, link);
+    }
+    this.#settle();
+  }
+
+  #settle(): void {
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const waiter of waiters) {
+      const [late] = [...this.#groups].find(([, { confirmed }]) => confirmed < waiter.serial) ?? [];
+      if (late === undefined) waiter.done(null);
+      else if (this.#host.now() < waiter.deadline) this.#waiters.push(waiter);
+      else {
+        const why = 'it cannot be reached, or runs an older release';
+        waiter.done(
+          new ErrorReply(`CLUSTERDOWN Group ${late} does not report its changes: ${why}`),
+        );
+      }
+    }
+  }
+
+  ready(group: string, link: GroupLink): void {
+    const watched = this.#groups.get(group);
+    if (watched === undefined) return;
+    const body = this.#prefixes.length === 0 ? undefined : encodeCommand(this.#prefixes);
+    link.tell(FRAME_WATCH, [this.#serial, watched.hasAsked ? 0 : watched.position], body);
+    watched.hasAsked = link.isReady;
+  }
+
+  lost(group: string, hasTracked: boolean): void {
+    const watched = this.#groups.get(group);
+    if (watched !== undefined) Object.assign(watched, { confirmed: 0, hasAsked: false });
+    const { tracking } = this.#host.pubsub;
+    if (hasTracked) tracking.forgetAcrossGroups();
+    else if (watched !== undefined) tracking.changedElsewhere(null);
+  }
+
+  frame(group: string, frame: Frame): void {
+    if (frame.type === FRAME_PROXY_EVENT) this.#event(group, frame);
+    const watched = this.#groups.get(group);
+    if (watched === undefined) return;
+    const { tracking } = this.#host.pubsub;
+    const { type, header, body } = frame;
+    const [first = 0, applied = 0] = readNumbers(header) ?? [];
+    if (type === FRAME_NOTIFICATIONS) this.#notifications(watched, first, wordsIn(body));
+    else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
+    else if (type === FRAME_CHANGED_KEYS)
+      tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body));
+    else if (type === FRAME_WATCHING) {
+      // Clients that were tracking before may have missed changes.
+      if (watched.confirmed === 0) tracking.changedElsewhere(null);
+      watched.confirmed = first;
+      watched.position = Math.max(watched.position, applied);
+      this.#settle();
+    }
+  }
+
+  #notifications(watched: Watched, index: number, words: readonly string[]): void {
+    const { subscriptions } = this.#host.pubsub;
+    watched.position = Math.max(watched.position, index);
+    for (let i = 0; i < words.length; i += 2) {
+      const [channel = '', text = ''] = words.slice(i, i + 2);
+      // Cluster clients subscribe in each group, and would hear it twice.
+      subscriptions.deliver({ kind: 'channel', channel, text }, isStandalone);
+    }
+  }
+
+  #event(group: string, frame: Frame): void {
+    const { clients, pubsub } = this.#host;
+    const { client = 0, event } = unpackEvent(frame) ?? {};
+    const session = clients.get(client)?.session;
+    if (session === undefined) return;
+    if (event?.kind === 'invalidation') pubsub.tracking.invalidated(session, event.words);
+    else if (event?.kind === 'proposed' && group === this.#store.view?.state.self)
+      pubsub.tracking.proposed(session, event.index, event.term);
+  }
+}
