@@ -22,7 +22,7 @@ export class DataFolder {
     this.isTemporary = dir === undefined;
     try {
       this.path = path.resolve(dir ?? mkdtempSync(path.join(tmpdir(), 'balsa-')));
-      this.#created = mkdirSync(this.path, { recursive: true, mode: 0o700 });
+      this.#created = createFolder(this.path);
       checkLayout(this.path, count);
     } catch (cause) {
       const { code = 'BAD_CONFIG' } = cause as NodeJS.ErrnoException;
@@ -47,6 +47,23 @@ export class DataFolder {
       rmdirSync(up);
     }
   }
+}
+
+/**
+ * Returns the outermost directory that it has created. Node's own `recursive` loops for ever where the
+ * system refuses with ENOENT, as in /proc.
+ */
+function createFolder(folder: string): string | undefined {
+  if (existsSync(folder)) return undefined;
+  const outer = createFolder(path.dirname(folder));
+  try {
+    mkdirSync(folder, { mode: 0o700 });
+  } catch (error) {
+    // Another program may be creating the same one.
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return undefined;
+    throw error;
+  }
+  return outer ?? folder;
 }
 
 function removeFolder(folder: string): void {

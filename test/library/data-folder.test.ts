@@ -32,3 +32,7 @@ t.test('a failed start removes only directories that are new and hold no data', 
   used.removeIfTemporary();
   t.ok(existsSync(used.path));
 });
+
+t.test('a directory that cannot be created is refused with the code of the system', async (t) => {
+  t.throws(() => new DataFolder('/proc/balsa', 1), { code: /^E/, message: /Cannot use \/proc/ });
+});
