@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import path from 'node:path';
 import type { PortName, StartOptions } from './api.ts';
 import { Failure } from './failure.ts';
@@ -33,6 +34,8 @@ export interface Plan {
   readonly ports: ReadonlyMap<PortName, number | 'auto'>;
   /** The port that URLs name. */
   readonly urlPort: PortName;
+  /** Parameters that an included file may override. */
+  readonly defaults: ReadonlyMap<string, Value>;
   /** All other parameters, as in redis.conf. */
   readonly parameters: ReadonlyMap<string, Value>;
 }
@@ -58,7 +61,12 @@ export function readOptions(options: StartOptions): Plan {
   if (count > 1) checkShared(parameters);
   const ports = takePorts(parameters);
   const urlPort = (['raft.standalone-port', 'port'] as const).find((name) => ports.has(name));
-  return { count, dir, log, timeout, ports, urlPort: urlPort ?? 'tls-port', parameters };
+  const defaults = new Map<string, Value>();
+  // With ACL users, nodes cannot log in to each other by `requirepass`.
+  if (count > 1 && ['user', 'aclfile', 'include'].some((name) => parameters.has(name)))
+    defaults.set('raft.cluster-password', randomUUID());
+  if (!mayBeKnown({ parameters, ports, dir })) defaults.set('raft.founding-delay', '0');
+  return { count, dir, log, timeout, ports, urlPort: urlPort ?? 'tls-port', defaults, parameters };
 }
 
 function checkFixed(parameters: ReadonlyMap<string, Value>): void {
@@ -121,15 +129,13 @@ export function commandLine(plan: Plan, dir: string, own: Ports, all: readonly P
   const { parameters } = plan;
   const addressOf = (ports: Ports): string => `${LOOPBACK}:${ports.port ?? ports['tls-port']}`;
   // Later lines win.
-  const lines = new Map<string, Value>([['include', parameters.get('include') ?? []]]);
-  if (!mayBeKnown(plan)) lines.set('raft.founding-delay', '0');
-  for (const [name, value] of parameters) lines.set(name, value);
+  const lines = new Map<string, Value>([['include', []], ...parameters]);
   lines.set('standalone', 'yes').set('dir', dir);
   for (const name of PORT_NAMES) lines.set(name, String(own[name] ?? 0));
   lines.set('raft.standalone-port', String(own[plan.urlPort]));
   if (all.length > 1)
     lines.set('raft.addr', addressOf(own)).set('raft.peers', all.map(addressOf).join(','));
-  return [...lines].flatMap(([name, value]) => {
+  return [...plan.defaults, ...lines].flatMap(([name, value]) => {
     const values = [value].flat();
     if (LINES.includes(name)) return values.map((line) => `--${name} ${line}`);
     const joined = name === 'include' ? values : [values.join(' ')];
@@ -141,7 +147,11 @@ export function commandLine(plan: Plan, dir: string, own: Ports, all: readonly P
  * A new node waits a second for calls from a cluster whose member it was before it lost its files. That
  * is needed only if it has an address that nodes elsewhere may know.
  */
-function mayBeKnown({ parameters, ports, dir }: Plan): boolean {
+function mayBeKnown({
+  parameters,
+  ports,
+  dir,
+}: Pick<Plan, 'parameters' | 'ports' | 'dir'>): boolean {
   const isLasting = dir !== undefined && (ports.get('port') ?? ports.get('tls-port')) !== 'auto';
   return parameters.has('raft.peers') || (isLasting && parameters.has('bind'));
 }

@@ -42,6 +42,17 @@ t.test('several nodes get ports of their own, and each other as peers', async (t
   t.has(configs[1].settings, { port: 7002, raftStandalonePort: 7002, httpPort: 8001, raftPeers });
 });
 
+t.test('several nodes with ACL users share a password, unless one is given', async (t) => {
+  const passwordsOf = async (options: StartOptions) =>
+    (await configsOf({ nodes: 2, user: 'default off', ...options })).map(
+      ({ settings }) => settings.raftClusterPassword,
+    );
+  const [first, second] = await passwordsOf({});
+  t.match(first, /^.{32,}$/);
+  t.equal(second, first);
+  t.same(await passwordsOf({ 'raft.cluster-password': 'own' }), ['own', 'own']);
+});
+
 t.test('only a node that other machines may know waits for their calls', async (t) => {
   const delayOf = async (options: StartOptions) =>
     (await configsOf(options))[0].settings.raftFoundingDelay;
