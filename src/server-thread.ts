@@ -46,7 +46,7 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
       return;
     case 'fatal':
       writeText(STANDARD_ERROR, `${asked.lines.join('\n')}\n`);
-      failStart('BAD_CONFIG');
+      failStart('BAD_CONFIG', '');
   }
   for (const [name, text] of start.changes) asked.config.assign(name, text);
   const { settings } = asked.config;
@@ -151,13 +151,14 @@ async function openHttpPort(server: Server): Promise<void> {
 
 function exitOn(error: Error | null, logger: Logger): void {
   if (error === null) return;
-  logger.warning(`Cannot start: ${error.message}`);
-  failStart((error as NodeJS.ErrnoException).code);
+  const text = `Cannot start: ${error.message}`;
+  logger.warning(text);
+  failStart((error as NodeJS.ErrnoException).code ?? 'EXITED', text);
 }
 
-/** `code` is for a program that has called `start()`. */
-function failStart(code: string | undefined): never {
-  if (code !== undefined) tell({ kind: 'report', report: { kind: 'failed', code } });
+/** A program that has called `start()` learns the reason, whatever the log level is. */
+function failStart(code: string, text: string): never {
+  tell({ kind: 'report', report: { kind: 'failed', code, text } });
   process.exit(1);
 }
 
@@ -246,8 +247,9 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
   const log = path.resolve(dir, raftLogFilename);
   const problem = await holdFolder(path.join(path.dirname(log), `.${path.basename(log)}.lock`));
   if (problem?.code === 'LOCKED') {
-    logger.warning(`Cannot start: another server is running on ${log}`);
-    failStart(problem.code);
+    const text = `Cannot start: another server is running on ${log}`;
+    logger.warning(text);
+    failStart(problem.code, text);
   }
   // Where nothing can be written, there is nothing to protect.
   if (problem !== null)

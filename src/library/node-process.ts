@@ -112,8 +112,11 @@ export class NodeProcess {
 
   #receive(report: DaemonReport): void {
     if (report.kind === 'warning') this.warning = report.text;
-    else if (report.kind === 'failed') this.#code = report.code;
     else if (report.kind === 'access') this.access = report.access;
     else if (report.kind === 'role') this.role = report.role;
+    else if (report.kind === 'failed') {
+      this.#code = report.code;
+      this.warning = report.text;
+    }
   }
 }

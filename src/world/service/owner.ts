@@ -24,8 +24,8 @@ export interface NodeRole {
 }
 
 export type OwnerReport =
-  /** The start has failed; the reason is in a warning or on standard error. */
-  | { readonly kind: 'failed'; readonly code: string }
+  /** The start has failed. `text` is empty if the reason is on standard error. */
+  | { readonly kind: 'failed'; readonly code: string; readonly text: string }
   /** The ports are open. */
   | { readonly kind: 'access'; readonly access: Access }
   | { readonly kind: 'role'; readonly role: NodeRole };

@@ -65,7 +65,10 @@ t.test('a start that fails rejects with the cause, and leaves nothing behind', a
   const port = await freePort();
   const taken = await listenOn(port);
   t.teardown(() => taken?.close());
-  await t.rejects(start({ port, dir: path.join(temporary, 'a/b') }), { code: 'EADDRINUSE' });
+  await t.rejects(start({ port, dir: path.join(temporary, 'a/b'), loglevel: 'nothing' }), {
+    code: 'EADDRINUSE',
+    message: new RegExp(`:${port}`),
+  });
   await t.rejects(start({ startTimeout: 1 }), { code: 'TIMEOUT' });
   t.same(readdirSync(temporary), []);
 });
