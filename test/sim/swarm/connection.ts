@@ -1,5 +1,5 @@
 import type { Prng } from '../../../src/base/prng.ts';
-import { isError, type Reply } from '../../../src/resp/reply.ts';
+import { isError, type PushReply, type Reply } from '../../../src/resp/reply.ts';
 import type { SimMachine } from '../machine/sim-machine.ts';
 import { plain } from '../scene.ts';
 import { type Outcome, type Place, SimClient } from '../sim-client.ts';
@@ -27,11 +27,16 @@ export interface Result {
   readonly end: number;
   readonly place: Place;
   readonly node: Node;
+  /** Its connection saw the cluster as one standalone master. */
+  readonly isStandalone: boolean;
 }
 
 export interface ConnectionOptions {
   /** It goes to this node only. */
   readonly node?: Node;
+  /** Whether it uses the standalone port, if there is one. Default: mostly, unless it has a `node`. */
+  readonly isStandalone?: boolean;
+  readonly push?: (message: PushReply) => void;
   readonly timeout?: number;
   /** Sent on each new connection, after the login. */
   readonly greeting?: () => readonly Words[];
@@ -49,6 +54,7 @@ export class Connection {
   #node: Node | null = null;
   #redirect: Node | null = null;
   #hasFailed = false;
+  #isStandalone = false;
   /** Counts its connections. */
   number = 0;
 
@@ -99,16 +105,21 @@ export class Connection {
   /** Returns the command of the greeting that has failed. */
   async #open(): Promise<Result | undefined> {
     const node = this.#options.node ?? this.#redirect ?? this.#anyNode();
-    const { timeout = TIMEOUT, greeting } = this.#options;
-    const addresses = [node.address];
+    const { timeout = TIMEOUT, greeting, push, isStandalone } = this.#options;
+    const port = Number(node.settings['raft.standalone-port'] ?? 0);
+    this.#isStandalone =
+      port > 0 && (isStandalone ?? (this.#options.node === undefined && this.#random.chance(0.8)));
+    const addresses = [this.#isStandalone ? { ...node.address, port } : node.address];
+    const asTool =
+      !this.#isStandalone && port === node.address.port ? [['CLIENT', 'CAPA', 'balsa']] : [];
     const { world } = this.#machine;
-    this.#client = new SimClient({ world, addresses, timeout, followMoved: false });
+    this.#client = new SimClient({ world, addresses, timeout, followMoved: false, push });
     this.#node = node;
     this.#redirect = null;
     this.number++;
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
-    const results = await this.#exchange([login, ...(greeting?.() ?? [])]);
+    const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])]);
     // While it was connecting, another cluster may have taken the address.
     const failed = this.isOpen
       ? results.find(({ error }) => error !== '')
@@ -132,13 +143,14 @@ export class Connection {
     const run = this.#run;
     const [client, node, start] = [this.#client as SimClient, this.#node as Node, run.now];
     const wasVoter = node.isVoter;
+    const isStandalone = this.#isStandalone;
     const one = (words: Words): Promise<Result> =>
       run.tasks.wait((done) => {
         const place = { connection: this.number, order: 0 };
         const sent = client.send(words, (outcome) => {
           // Otherwise it would connect again, without its greeting.
           if (outcome.kind !== 'reply') client.close();
-          done({ words, start, end: run.now, place, node, ...read(outcome) });
+          done({ words, start, end: run.now, place, node, isStandalone, ...read(outcome) });
         });
         place.order = sent.order;
       });

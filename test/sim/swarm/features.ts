@@ -22,6 +22,7 @@ import { locks } from './clients/locks.ts';
 import { modelled } from './clients/modelled.ts';
 import { queues } from './clients/queues.ts';
 import { scripts } from './clients/scripts.ts';
+import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
@@ -37,6 +38,7 @@ export { SETTINGS } from './settings.ts';
 export const CLIENTS: readonly Feature[] = [
   ...[pipelines, readers, sweep, transactions, watchers],
   ...[locks, queues, families, modelled, scripts, local, flood],
+  ...[standaloneKeys, standaloneCache, standaloneSettings],
 ];
 
 export const ACTIONS: readonly Feature[] = [
@@ -70,7 +72,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
     failingSnapshots,
   ],
   sharding: [
-    ...[transactions, readers, sweep, locks, families, modelled],
+    ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
     ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
   ],
   migration: [

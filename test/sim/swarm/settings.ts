@@ -85,4 +85,8 @@ export const SETTINGS: readonly Setting[] = [
     chance: ({ features }) => (features.includes('small-volumes') ? 1 : 0),
     draw: () => ({ 'raft.append-req-max-size': '100000' }),
   },
+  {
+    chance: ({ features }) => (features.some((name) => name.startsWith('standalone')) ? 1 : 0.2),
+    draw: (random) => ({ 'raft.standalone-port': pick(random, ['6379', '6400', '6400']) }),
+  },
 ];

@@ -54,7 +54,16 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   const held = (conditions: readonly Condition[]): boolean =>
     run.conditions.held(conditions, start, end);
   const isMember = context.wasVoter && node.isVoter;
-  const redirects = !isMember || node.server?.settings.raftFollowerProxy !== true;
+  const redirects =
+    !result.isStandalone && (!isMember || node.server?.settings.raftFollowerProxy !== true);
+  if (result.isStandalone && /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) /.test(text)) return false;
+  // There it stands for those of a cluster.
+  if (
+    result.isStandalone &&
+    text.startsWith('TRYAGAIN ') &&
+    (!isMember || held(['outage', 'no-holder']))
+  )
+    return true;
   // Without proxying, a former leader disconnects its clients, so that they look for the new one.
   if (text === 'connection closed' && redirects && node.hasLed && !node.leads) return true;
   if (!isAnswered) return text === 'client closed' || !isMember || held(['outage', 'no-holder']);

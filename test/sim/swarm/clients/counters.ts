@@ -90,7 +90,11 @@ export const pipelines: Feature = {
     const greeting = (): Words[] => (readsOld ? [['READONLY']] : []);
     // READONLY marks a cluster client, which is redirected rather than proxied.
     const expects = readsOld ? new RegExp(`^MOVED |${ELSEWHERE.source}`) : ELSEWHERE;
-    const connection = new Connection(run, random, { greeting, expects });
+    const connection = new Connection(run, random, {
+      greeting,
+      expects,
+      isStandalone: readsOld ? false : undefined,
+    });
     const tags = someTags(random);
     return repeat(run, random, 120, async () => {
       const count = random.chance(0.3) ? between(random, 2, 6) : 1;
