@@ -17,6 +17,7 @@ import { randomDigits } from '../world/random-digits.ts';
 import type { World } from '../world/world.ts';
 import { Access } from './access/access.ts';
 import { DataPort } from './data-port.ts';
+import { CatchUp } from './dispatch/catch-up.ts';
 import { Demotion } from './dispatch/demotion.ts';
 import { Dispatcher, type DispatchHost } from './dispatch/dispatch.ts';
 import { ElectionHold } from './dispatch/election-hold.ts';
@@ -94,6 +95,7 @@ export class Server
   readonly held: ElectionHold;
   readonly access: Access;
   readonly pubsub: Exchange;
+  readonly catchUp: CatchUp;
   readonly dispatcher: Dispatcher;
   readonly proxyLinks: ProxyLinks;
   readonly peerDoor: PeerDoor;
@@ -154,6 +156,7 @@ export class Server
     this.held = new ElectionHold(this);
     this.access = new Access(this);
     this.pubsub = new Exchange(this);
+    this.catchUp = new CatchUp(this);
     this.dispatcher = new Dispatcher(this);
     this.#returns = new Returns(this);
     this.proxyLinks = new ProxyLinks(this);

@@ -24,6 +24,7 @@ import { BlockReceiver, Explicit, Internal, LoginReceiver } from '../session/int
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
+import type { CatchUp } from './catch-up.ts';
 import type { Demotion } from './demotion.ts';
 import type { ElectionHold } from './election-hold.ts';
 import type { NodeFacts } from './facts.ts';
@@ -38,6 +39,7 @@ import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
+  readonly catchUp: CatchUp;
   readonly events: ServerEvents;
   readonly reads: Reads;
   readonly proxy: ProxyClient;
@@ -136,6 +138,7 @@ export class Dispatcher {
       session.holdUntilIdle(args);
       return;
     }
+    if (session.isStandalone && this.#host.catchUp.holds(session, command, args)) return;
     const context = session.port.localContext(session);
     const { observer } = this.#host.statistics;
     const startedAt = observer.start(command, true);

@@ -90,6 +90,8 @@ export class ProxyClient {
   readonly #lanes: Set<Lane> = new Set();
   #waiting = 0;
   #isClosed = false;
+  /** What the leader had applied when it sent its last reply. */
+  leaderApplied = 0;
   readonly stats: ProxyStats = {
     requests: 0,
     failedRequests: 0,
@@ -313,6 +315,7 @@ export class ProxyClient {
     } else {
       pending.hasWaited = head.status === ANSWERED_LATE;
       pending.session.hasSeen(head.applied);
+      this.leaderApplied = head.applied;
       if (frame.body.length === 0) this.stats.failedResponses++;
       this.#answer(relay, frame.body.length === 0 ? BAD_REPLY : new EncodedReply(frame.body));
     }

@@ -55,6 +55,26 @@ t.test('clients stay connected and lose nothing when the leader changes', async 
   t.same(subscriber.next(), ['message', 'news', 'hello']);
 });
 
+t.test(
+  'a follower shows the writes that it has answered, and no later subscriber hears of them',
+  async (t) => {
+    const { followers, connect, pass } = group(6, [
+      ...STANDALONE,
+      '--notify-keyspace-events',
+      'KA',
+    ]);
+    const [writer, other] = [connect(followers[0]), connect(followers[0])];
+    for (let i = 1; i <= 20; i++) {
+      writer.call('SET', `k${i}`, 1);
+      t.match(other.info('keyspace').db0, `keys=${i},`);
+      writer.call('INCR', `k${i}`);
+      other.call('SUBSCRIBE', `__keyspace@0__:k${i}`);
+      pass(200);
+      t.same(other.call('UNSUBSCRIBE'), ['unsubscribe', `__keyspace@0__:k${i}`, 0]);
+    }
+  },
+);
+
 t.test('without a majority the error is not that of a cluster', async (t) => {
   const { leader, followers, connect, pass } = group(3);
   const client = connect(followers[0]);

@@ -57,6 +57,8 @@ export class GroupProxy {
   readonly #links: Map<string, GroupLink> = new Map();
   /** Lanes with commands that wait to be sent. */
   readonly #lanes: Set<GroupLane> = new Set();
+  /** What the leader of this node's group had applied when it sent its last reply. */
+  leaderApplied = 0;
   watcher: LinkWatcher | null = null;
   readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
     requests: 0,
@@ -219,6 +221,7 @@ export class GroupProxy {
       this.#retry(forward);
     } else {
       lane.backoff = 0;
+      if (lane.group === this.#store.lastView?.state.self) this.leaderApplied = applied;
       pending.hasWaited = status === ANSWERED_LATE;
       this.#answer(forward, new EncodedReply(body));
     }
