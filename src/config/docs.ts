@@ -11,7 +11,8 @@ Set parameters on the command line, in a file in the form of \`redis.conf\`, or 
     balsa-server /etc/balsa.conf --port 5001 --raft.addr 10.0.0.1:5001
     echo 'maxmemory 128mb' | balsa-server -
 
-\`CONFIG GET\` and \`CONFIG SET\` read and change parameters of a running node. They act on the node they are sent to.
+\`CONFIG GET\` and \`CONFIG SET\` read and change parameters of a running node. They act on the node they are sent to,
+but on the standalone port \`CONFIG SET\` [changes all nodes](clients.md#config-set-for-all-nodes).
 \`CONFIG SET\` takes several pairs, and sets all of them or none. \`CONFIG REWRITE\` saves the changes to the file.
 
 \`aclfile\`, \`unixsocket\` and \`raft.log-filename\` are relative to \`dir\`. Other paths are relative to the working directory;

@@ -14,7 +14,7 @@ export const clientPause: LocalCommand = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   group: 'connection',
   since: '2.9.50',
-  summary: 'Pauses data commands; on the leader, those of all nodes.',
+  summary: 'Pauses data commands; on the leader or the standalone port, those of all nodes.',
   complexity: 'O(1)',
   syntax: 'timeout [WRITE | ALL]',
   run({ node }, args): Reply {

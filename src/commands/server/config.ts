@@ -27,7 +27,7 @@ const configSet: LocalCommand = {
   flags: FLAGS,
   group: 'server',
   since: '2.0.0',
-  summary: 'Changes parameters of this node.',
+  summary: 'Changes parameters of this node; on the standalone port, of all nodes.',
   complexity: 'O(N) with N parameters',
   syntax: 'parameter value [parameter value ...]',
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
