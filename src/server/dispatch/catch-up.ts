@@ -1,7 +1,9 @@
 import type { LocalCommand } from '../../commands/command.ts';
+import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Session } from '../session/session.ts';
+import { awaitsEarlier } from './gates.ts';
 
 /** Milliseconds after which a node that lags answers all the same. */
 const MAX_WAIT = 250;
@@ -13,7 +15,7 @@ export interface CatchUpHost extends Shared {
 
 /**
  * A follower passes the leader's reply on before it has applied the write itself. On the standalone port that
- * must not show: INFO has to count the write, and a later SUBSCRIBE must not hear of it. So local commands
+ * must not show: INFO has to count the write, and a later SUBSCRIBE must not hear of it. So such commands
  * wait until this node has applied all that it has answered.
  */
 export class CatchUp {
@@ -29,14 +31,13 @@ export class CatchUp {
     host.events.sessionClosed.add((session) => this.#waiting.delete(session));
   }
 
-  /** True if the command waits, and is kept. Those that only concern their connection are `fast`, or logins. */
-  holds(session: Session, { flags, group }: LocalCommand, args: Args): boolean {
+  /** True if the command waits, and is kept. */
+  holds(session: Session, command: LocalCommand, args: Args): boolean {
     const { node, proxy, groups } = this.#host;
     const index = Math.max(proxy.leaderApplied, groups.proxy.leaderApplied);
     if (node.replica === null || node.replica.applied >= index || session === this.#released)
       return false;
-    if (flags.includes('fast') || flags.includes('no_multi') || group === 'transactions')
-      return false;
+    if (!observesWrites(command)) return false;
     session.transport.hold(args);
     this.#waiting.set(session, { index, deadline: this.#host.now() + MAX_WAIT });
     return true;
@@ -53,4 +54,8 @@ export class CatchUp {
       this.#released = null;
     }
   }
+}
+
+function observesWrites(command: LocalCommand): boolean {
+  return awaitsEarlier(command) || command.group === 'pubsub' || command === clientTracking;
 }

@@ -179,8 +179,8 @@ export class Router {
     const { groups, node } = this.#host;
     const { replica, state } = node;
     const { transaction } = session;
-    const slots = replica?.keyspace.slots ?? null;
-    if (slots !== null) return refuseQueued(groups, slots, session, command, args);
+    if (replica?.keyspace.slots)
+      return refuseQueued(groups, replica.keyspace, session, command, args);
     if (transaction !== null) transaction.slot = groups.noteQueued(command, args, transaction.slot);
     // A node that is opening its files holds the EXEC.
     return command.kind === 'local' || replica !== null || state === 'loading'

@@ -1,7 +1,9 @@
+import { assert } from '../../base/assert.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfKeys } from '../../commands/slots/slot-of.ts';
 import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
@@ -10,6 +12,7 @@ import type { SlotView } from '../../slots/slot-view.ts';
 import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
+import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
 import type { Session } from '../session/session.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import type { Task } from './task.ts';
@@ -39,8 +42,9 @@ export function routeBySlot(
   replica: Replica,
   slots: SlotView,
   session: Session,
-  { slot, command }: Task,
+  task: Task,
 ): Route | null {
+  const { slot, command } = task;
   // A node that replays its log may yet learn that the group has stopped being sharded.
   if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
@@ -51,7 +55,7 @@ export function routeBySlot(
     return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
   }
   if (slot === NO_SLOT)
-    return session.isStandalone ? toAllGroups(groups, slots, session, command) : null;
+    return session.isStandalone ? toAllGroups(groups, replica, session, task) : null;
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // Holding it would hold all clients of the other node.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
@@ -75,12 +79,16 @@ export function routeBySlot(
 /** Null: the command is not about all keys, or needs no other group. */
 function toAllGroups(
   groups: Groups,
-  slots: SlotView,
+  { keyspace }: Replica,
   session: Session,
-  command: DataCommand | LocalCommand,
+  { command, args }: Task,
 ): Route | null {
-  if (policyOf(command) === null) return null;
-  if (groups.store.isApart) return slots.servesAll ? null : REFUSE_APART;
+  const isWhole = (): boolean => keyspace.slots?.servesAll === true;
+  if (policyOf(command) === null) {
+    const reply = keylessScriptRefusal(keyspace, command, args);
+    return reply === null || isWhole() ? null : { kind: 'refuse', reply };
+  }
+  if (groups.store.isApart) return isWhole() ? null : REFUSE_APART;
   return session.pending > 0 ? HOLD_UNTIL_IDLE : ALL_GROUPS;
 }
 
@@ -119,15 +127,19 @@ export function replyOfGuest(
 /** Why MULTI cannot queue a command because of its keys; null if it can. */
 export function refuseQueued(
   groups: Groups,
-  slots: SlotView,
+  keyspace: Keyspace,
   session: Session,
   command: DataCommand | LocalCommand,
   args: Args,
 ): ErrorReply | null {
+  const { slots } = keyspace;
+  assert(slots !== null, 'only a sharded group refuses a command for its slot');
   const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
   if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? CROSS_SLOT : null;
-  if (session.isStandalone && policyOf(command) !== null && !slots.servesAll)
-    return ALL_KEYS_IN_TRANSACTION;
+  if (session.isStandalone && slot === NO_SLOT && !slots.servesAll) {
+    if (policyOf(command) !== null) return ALL_KEYS_IN_TRANSACTION;
+    return keylessScriptRefusal(keyspace, command, args);
+  }
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||

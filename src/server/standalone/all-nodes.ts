@@ -34,7 +34,20 @@ export interface NodeRequest {
 /** The answers of the nodes that could be reached; an error if one of them, or a whole group, has failed. */
 export type Gathered = readonly { readonly node: NodeRef; readonly value: unknown }[] | ErrorReply;
 
-type Serve = (body: unknown, done: (value: unknown) => void) => void;
+/** How a node answers the requests of one kind. */
+interface RequestServer<Body> {
+  /** An administrator can send requests too, so their form is checked. */
+  accepts(body: unknown): body is Body;
+  serve(body: Body, done: (value: unknown) => void): void;
+}
+
+export function isListOf<T>(value: unknown, isItem: (item: unknown) => boolean): value is T[] {
+  return Array.isArray(value) && value.every(isItem);
+}
+
+export function isText(value: unknown): value is string {
+  return typeof value === 'string';
+}
 
 /**
  * Sends a request to other nodes: to members of this group over their status links, and to those of other
@@ -42,22 +55,24 @@ type Serve = (body: unknown, done: (value: unknown) => void) => void;
  */
 export class AllNodes {
   readonly #host: AllNodesHost;
-  readonly #servers: Map<string, Serve> = new Map();
+  readonly #servers: Map<string, RequestServer<unknown>> = new Map();
   /** Not those of `groups.calls`: slot moves must not wait behind these requests. */
   readonly #clients: Map<string, GroupClient> = new Map();
 
   constructor(host: AllNodesHost) {
     this.#host = host;
     host.status.answerers.set(KIND, ({ parameters }, done) => {
-      const { kind, body }: NodeRequest = JSON.parse(parameters.request ?? '');
-      const serve = this.#servers.get(kind);
-      if (serve === undefined) done({ status: 409, error: TOO_OLD });
-      else serve(body, (value) => done({ status: 200, value }));
+      const { kind = '', body } = requestIn(parameters.request ?? '');
+      const server = this.#servers.get(kind);
+      if (server === undefined) done({ status: 409, error: TOO_OLD });
+      else if (!server.accepts(body)) done({ status: 400, error: 'the request is malformed' });
+      else server.serve(body, (value) => done({ status: 200, value }));
     });
     host.groups.requests.add('NODES', 'group', 3, (args, done) => {
       const only = Number(args.string(1));
       const request = Buffer.from(args.string(2), 'latin1').toString('utf8');
-      this.#askMembers(only === 0 ? host.status.peers.members : [only], request, (answers) =>
+      const ids = host.status.peers.members.filter((id) => only === 0 || id === only);
+      this.#askMembers(ids, request, (answers) =>
         done(answers instanceof ErrorReply ? answers : Buffer.from(JSON.stringify(answers))),
       );
     });
@@ -67,9 +82,8 @@ export class AllNodes {
     host.events.closing.add(() => this.#closeAllBut([]));
   }
 
-  /** Says how this node answers requests of a kind. */
-  serve(kind: string, serve: Serve): void {
-    this.#servers.set(kind, serve);
+  serve<Body>(kind: string, server: RequestServer<Body>): void {
+    this.#servers.set(kind, server);
   }
 
   /** Those that share users with this one. */
@@ -166,5 +180,13 @@ function answersIn(group: string, reply: Reply): Gathered {
     return answers.map(({ node: { id }, value }) => ({ node: { group, id }, value }));
   } catch {
     return MALFORMED;
+  }
+}
+
+function requestIn(text: string): Partial<NodeRequest> {
+  try {
+    return JSON.parse(text) ?? {};
+  } catch {
+    return {};
   }
 }

@@ -21,13 +21,14 @@ export class Promotion {
   constructor(host: PromotionHost, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
-    nodes.serve(KIND, (isForced, done) => {
+    const serve = (isForced: boolean, done: (error: string | null) => void): void => {
       if (host.node.replica?.isLeader !== true) done(NO_LEADER.text);
       else
-        host.replication.following.promote(isForced === true, (reply) =>
+        host.replication.following.promote(isForced, (reply) =>
           done(isError(reply) ? reply.text : null),
         );
-    });
+    };
+    nodes.serve(KIND, { accepts: (body) => typeof body === 'boolean', serve });
   }
 
   /** The command as the standalone port runs it; undefined: as it is. */

@@ -15,7 +15,7 @@ import { NO_LEADER } from '../errors.ts';
 import { textIn } from '../groups/calls/own-commands.ts';
 import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
-import type { AllNodes } from './all-nodes.ts';
+import { type AllNodes, isListOf, isText } from './all-nodes.ts';
 
 const KIND = 'command';
 const NO_SUCH_CLIENT = 'ERR No such client';
@@ -50,6 +50,11 @@ interface CommandRequest {
   readonly sparesProxied: boolean;
 }
 
+function isCommandRequest(body: unknown): body is CommandRequest {
+  const { words } = (body ?? {}) as Partial<CommandRequest>;
+  return isListOf(words, isText) && words.length > 0;
+}
+
 export interface SpreadHost extends Shared {
   readonly facts: { readonly clusterIsHealthy: boolean };
   readonly dispatcher: { readonly pause: Pause };
@@ -68,14 +73,17 @@ export class SpreadCommands {
   ) {
     this.#host = host;
     this.#nodes = nodes;
-    nodes.serve(KIND, (body, done) => {
-      const { words, sparesProxied } = body as CommandRequest;
+    const serve = (
+      { words, sparesProxied }: CommandRequest,
+      done: (text: string) => void,
+    ): void => {
       const run = (): Reply => runHere(Args.of(words), MERGES) ?? NOT_SPREAD;
       const writer = new ReplyWriter();
       writer.write(sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run(), 2);
       done(Buffer.from(writer.view()).latin1Slice());
       host.touch();
-    });
+    };
+    nodes.serve(KIND, { accepts: isCommandRequest, serve });
   }
 
   /** The command as the standalone port runs it; undefined: as it is. */

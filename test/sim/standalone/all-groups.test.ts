@@ -56,6 +56,8 @@ t.test('commands about all keys reach all groups, as the client', async (t) => {
   client.call('MULTI');
   t.match(client.call('FLUSHDB'), /^-CROSSSLOT/);
   client.call('DISCARD');
+  t.match(client.call('EVAL', "return redis.call('FLUSHDB')", 0), /^-CROSSSLOT .* FLUSHDB/);
+  t.same(client.call('EVAL', "return redis.call('keys', KEYS[1])", 1, 'a'), ['a']);
   for (const words of [['SET', 'd', 1], ['FLUSHDB'], ['SET', 'a', 2], ['DBSIZE']])
     client.send(...words);
   t.same(

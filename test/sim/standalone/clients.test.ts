@@ -1,4 +1,5 @@
 import t from 'tap';
+import { Prng } from '../../../src/base/prng.ts';
 import { sharded } from '../groups/sharded-cluster.ts';
 import { group, PlainClient, STANDALONE } from './plain-client.ts';
 
@@ -145,4 +146,30 @@ t.test('an edited configuration is newer than an earlier CONFIG SET', async (t) 
   connect(leader).call('CONFIG', 'SET', 'timeout', 300);
   restart();
   t.equal(timeoutAt(node), '300');
+});
+
+t.test('malformed requests for the nodes of a group get an answer, and end no node', async (t) => {
+  const s = sharded(4, [2], STANDALONE);
+  const [admin, listener] = [0, 1].map(() => new PlainClient(s.simulation, s.leader(0)));
+  listener.call('HELLO', 3);
+  const id = listener.call('CLIENT', 'ID');
+  const random = new Prng(7, 1);
+  const pick = (list) => list[random.below(list.length)];
+  const atoms = [null, true, id, -1, 0.5, '', '\u20ac', 'CLIENT', 'LIST', 'SHUTDOWN', {}];
+  const any = (depth = 3) =>
+    depth === 0 || random.chance(0.3)
+      ? pick(atoms)
+      : Array.from({ length: random.below(3) }, () => any(depth - 1));
+  const answers = new Set();
+  for (let i = 0; i < 400; i++) {
+    const body = { words: any(1), from: 'x', clients: any(1), news: pick([any(), [[id, any(1)]]]) };
+    const kind = pick(['command', 'invalidations', 'promote', any()]);
+    const text = JSON.stringify({ kind, body: pick([body, body, any()]) });
+    const request = random.chance(0.1) ? text.slice(0, random.below(text.length)) : text;
+    answers.add(
+      admin.call('RAFT.SLOTS', 'NODES', s.id(0), pick([0, 0, 'x', -3]), request).slice(0, 4),
+    );
+  }
+  t.same([...answers].sort(), ['-ERR', '[]', '[{"n']);
+  for (const node of s.nodes) t.equal(s.call(node, 'PING'), 'PONG');
 });
