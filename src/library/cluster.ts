@@ -6,6 +6,7 @@ import { Janitor } from './janitor.ts';
 import { NodeProcess } from './node-process.ts';
 import { choosePorts, commandLine, type Plan, type Ports } from './options.ts';
 import { LOOPBACK, ReservedPorts } from './ports.ts';
+import { clearRealTimeout, setRealTimeout } from './timers.ts';
 
 /** A node across its restarts. */
 interface Member {
@@ -174,7 +175,7 @@ export class Cluster {
   #until<T>(what: string, probe: () => T | undefined): Promise<T> {
     return new Promise((resolve, reject) => {
       const settle = (how: () => void): void => {
-        clearTimeout(timer);
+        clearRealTimeout(timer);
         this.#waits.delete(check);
         how();
       };
@@ -189,7 +190,7 @@ export class Cluster {
           settle(() => reject(error));
         }
       };
-      const timer = setTimeout(
+      const timer = setRealTimeout(
         () => settle(() => reject(this.#timedOut(what))),
         this.#plan.timeout,
       );

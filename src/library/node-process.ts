@@ -11,6 +11,7 @@ import {
 import type { Exit } from './api.ts';
 import { Child } from './child.ts';
 import { Failure } from './failure.ts';
+import { clearRealTimeout, setRealTimeout } from './timers.ts';
 
 /** Characters of standard error that are kept to explain an exit. */
 const MAX_OUTPUT = 16_384;
@@ -105,9 +106,9 @@ export class NodeProcess {
   async stop(): Promise<void> {
     this.isEnding = true;
     this.#child.send({ kind: 'stop' } satisfies OwnerOrder);
-    const timer = setTimeout(() => void this.kill(), STOP_TIMEOUT);
+    const timer = setRealTimeout(() => void this.kill(), STOP_TIMEOUT);
     await this.exited();
-    clearTimeout(timer);
+    clearRealTimeout(timer);
   }
 
   #receive(report: DaemonReport): void {

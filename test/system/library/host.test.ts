@@ -26,7 +26,11 @@ async function runHost(program: string) {
 }
 
 t.test('a host that never calls stop() ends by itself, with its own status', async (t) => {
-  const ended = await runHost(`const tell = console.log; process.exitCode = 7; ${START}`);
+  // Only a real timer keeps it alive until the server has started.
+  const fakeTimers = `require('balsa'); setTimeout = require('timers').setTimeout = () => {}`;
+  const ended = await runHost(
+    `const tell = console.log; process.exitCode = 7; ${fakeTimers}; ${START}`,
+  );
   t.same(ended, { code: 7, signal: null, listeners: [0, 0, 0] });
 });
 
