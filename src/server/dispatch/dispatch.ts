@@ -34,6 +34,7 @@ import { firstKeySlot, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
 import { Router, type RouterHost } from './router.ts';
+import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
 import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
@@ -52,6 +53,8 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   /** The client does not speak the protocol: closes the connection. */
   notClient(session: Session): void;
 }
+
+const NOW_SHARDED = new ErrorReply('TRYAGAIN the cluster has become sharded');
 
 /** Never sent through the log: they answer later, or not at all. */
 const NEVER_FORCED: readonly CommandFlag[] = ['admin', 'module', 'no_auth', 'write'];
@@ -376,8 +379,9 @@ export class Dispatcher {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
     this.#renewSlot(pending, args);
-    const refusal =
-      pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : this.#host.access.refuseLate(pending, args);
+    const { access, groups } = this.#host;
+    let refusal = pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : access.refuseLate(pending, args);
+    if (needsAllGroups(groups, session, command)) refusal ??= NOW_SHARDED;
     if (refusal !== null) {
       session.finish(pending, refusal);
       return;

@@ -16,7 +16,7 @@ import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
-import { refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
+import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
 
 const HERE: Route = { kind: 'here' };
@@ -71,7 +71,8 @@ export class Router {
     if (slots !== null) {
       const route = routeBySlot(groups, replica, slots, session, task);
       if (route !== null) return route;
-    } else if (groups.founding.isPending) {
+    } else if (needsAllGroups(groups, session, task.command)) return holdForChange(LOADING);
+    else if (groups.founding.isPending) {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);
     } else if (session.groupLane?.isIdle === false) return HOLD_FOR_SESSION;

@@ -13,6 +13,7 @@ import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
 import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
+import { STANDALONE } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import type { Task } from './task.ts';
@@ -54,8 +55,13 @@ export function routeBySlot(
   if (session.groupLane?.isIdle === false) {
     return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
   }
-  if (slot === NO_SLOT)
-    return session.isStandalone ? toAllGroups(groups, replica, session, task) : null;
+  if (slot === NO_SLOT) {
+    if (session.isStandalone) return toAllGroups(groups, replica, session, task);
+    // Its node has yet to learn that the group is sharded.
+    const isMisled =
+      ((session.remote?.observation ?? 0) & STANDALONE) !== 0 && policyOf(command) !== null;
+    return isMisled && !slots.servesAll ? BOUNCE : null;
+  }
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // Holding it would hold all clients of the other node.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
@@ -90,6 +96,16 @@ function toAllGroups(
   }
   if (groups.store.isApart) return isWhole() ? null : REFUSE_APART;
   return session.pending > 0 ? HOLD_UNTIL_IDLE : ALL_GROUPS;
+}
+
+/** Whether a command about all keys would miss the other groups, if it went the way of an unsharded one. */
+export function needsAllGroups(
+  { store }: Groups,
+  session: Session,
+  command: DataCommand | LocalCommand,
+): boolean {
+  if (!session.isStandalone || policyOf(command) === null) return false;
+  return store.isAwaited || store.view?.servesAll === false;
 }
 
 /** After MOVED the client would not repeat ASKING. */

@@ -13,6 +13,8 @@ export const NO_TOUCH = 4;
 export const MONITOR = 8;
 /** Even a fast command may enter the slow log. */
 export const MEASURE = 16;
+/** The client is one of the standalone port, so a command about all keys means all groups. */
+export const STANDALONE = 32;
 
 /** What the leader tells a follower about a client whose commands the follower proxies. */
 export type ClientEvent =

@@ -167,3 +167,16 @@ t.test('a cache hears of changes in any group, or is told to drop everything', a
   fill(writer, ['a', 'a2', 'a3']);
   t.same([heard(cache), heard(all)], [['a'], ['a', 'a2', 'a3']]);
 });
+
+t.test(
+  'a node that has yet to apply its slot map does not answer for its group alone',
+  async (t) => {
+    const { s, connect } = start(6, [3, 1]);
+    const keys = fill(connect(), names('k', 20));
+    for (const node of s.groups[0].nodes) node.crash('kill');
+    for (const node of s.groups[0].nodes) node.restart();
+    const clients = s.groups[0].nodes.map((node) => connect(node));
+    for (const client of clients) client.send('DBSIZE');
+    for (const client of clients) t.equal(client.next(), keys.length);
+  },
+);
