@@ -316,6 +316,7 @@ export class ProxyClient {
       pending.hasWaited = head.status === ANSWERED_LATE;
       pending.session.hasSeen(head.applied);
       this.leaderApplied = head.applied;
+      this.#observation.answered(relay);
       if (frame.body.length === 0) this.stats.failedResponses++;
       this.#answer(relay, frame.body.length === 0 ? BAD_REPLY : new EncodedReply(frame.body));
     }

@@ -62,6 +62,11 @@ export class ProxyObservation {
     }
   }
 
+  /** The leader has run the command. */
+  answered({ pending, body }: Relay): void {
+    this.#host.pubsub.tracking.hasReadElsewhere(pending, this.#host.table, body);
+  }
+
   received(frame: Frame): void {
     const unpacked = unpackEvent(frame);
     if (unpacked === null) return;

@@ -54,14 +54,17 @@ export class TrackingTable<Client extends object> {
     return readers;
   }
 
+  delete(client: Client, key: string): void {
+    if (this.#keys.get(client)?.delete(key) !== true) return;
+    const readers = this.#readers.get(key);
+    if (readers instanceof Set && readers.size > 1) readers.delete(client);
+    else this.#readers.delete(key);
+    this.#count(key, -1);
+  }
+
   /** Returns whether the client was there. */
   remove(client: Client): boolean {
-    for (const key of this.#keys.get(client) ?? []) {
-      const readers = this.#readers.get(key);
-      if (readers instanceof Set && readers.size > 1) readers.delete(client);
-      else this.#readers.delete(key);
-      this.#count(key, -1);
-    }
+    for (const key of this.#keys.get(client) ?? []) this.delete(client, key);
     return this.#keys.delete(client);
   }
 

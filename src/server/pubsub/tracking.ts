@@ -1,4 +1,5 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import type { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { type LocalTracking, Postponed, type TrackingOptions } from '../../commands/local.ts';
 import type { KeyChange, KeyObserver } from '../../keyspace/observer.ts';
@@ -6,8 +7,9 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, OK, PushReply } from '../../resp/reply.ts';
 import type { Execution } from '../observe/execution.ts';
 import { ClientTracking } from '../session/client-tracking.ts';
-import { NO_LOOP } from '../session/observation.ts';
-import type { Session } from '../session/session.ts';
+import { NO_LOOP, TRACK } from '../session/observation.ts';
+import type { PendingReply, Session } from '../session/session.ts';
+import { CachedKeys } from './cached-keys.ts';
 import type { RemoteChanges, RemoteRedirects } from './tracking-across.ts';
 import { TrackingTable } from './tracking-table.ts';
 
@@ -70,6 +72,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   readonly #host: TrackingHost;
   /** Proxied clients included. */
   readonly #table: TrackingTable<Session> = new TrackingTable();
+  readonly #cached: CachedKeys = new CachedKeys();
   /** By the index of their entries. */
   #proxiedWrites: Map<number, { readonly client: number; readonly term: number }> = new Map();
   #deferred: Invalidation[] = [];
@@ -143,6 +146,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   end(session: Session): void {
+    this.#cached.take(session);
     const hadKeys = this.#table.remove(session);
     if (!this.#clients.delete(session) && !hadKeys) return;
     this.#broadcast.delete(session);
@@ -164,8 +168,24 @@ export class Tracking implements LocalTracking, KeyObserver {
     if (this.#isReplaced) this.#flushed();
     for (const i of getKeys(command, args)) {
       if (!this.#table.clients.has(session)) this.#host.observe(true);
-      this.#table.add(session, args.string(i));
+      const key = args.string(i);
+      this.#table.add(session, key);
+      this.#cached.add(session, key);
     }
+  }
+
+  /** The reply to a proxied command has come. The node that has run it tracks its keys. */
+  hasReadElsewhere(
+    { session, observation }: PendingReply,
+    table: CommandTable,
+    body: Buffer,
+  ): void {
+    if ((observation & TRACK) !== 0) this.#cached.addProxied(session, table, body);
+  }
+
+  /** Goes before the order to drop everything, unless a flush is the reason. */
+  #invalidateByName(session: Session): void {
+    for (const key of this.#cached.take(session)) this.#tell(session, [key]);
   }
 
   /** Invalidates the oldest keys beyond `tracking-table-max-keys`, or beyond the table's memory. */
@@ -215,7 +235,10 @@ export class Tracking implements LocalTracking, KeyObserver {
   /** Clients that read in any group may keep keys whose changes they would not hear of. */
   forgetAcrossGroups(): void {
     this.#tellOtherGroups();
-    for (const session of this.#clients) if (session.isStandalone) this.#tell(session, null);
+    for (const session of this.#clients) {
+      this.#invalidateByName(session);
+      if (session.isStandalone) this.#tell(session, null);
+    }
   }
 
   #tellOtherGroups(): void {
@@ -253,6 +276,7 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   /** The leader has invalidated keys that it tracked for a client of this node; none: all. */
   invalidated(session: Session, keys: readonly string[]): void {
+    if (keys.length === 0) this.#invalidateByName(session);
     if (!this.#broadcast.has(session)) this.#tell(session, keys.length === 0 ? null : keys);
   }
 
@@ -267,7 +291,10 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#tellOtherGroups();
     this.#table.clearKeys();
     this.#news.clear();
-    for (const session of this.#clients) this.#tell(session, null);
+    for (const session of this.#clients) {
+      this.#cached.take(session);
+      this.#tell(session, null);
+    }
   }
 
   /** All that clients keep may be out of date. */
@@ -275,6 +302,7 @@ export class Tracking implements LocalTracking, KeyObserver {
     for (const [session, keys] of this.#table.clients) {
       if (session.remote?.isOfAnyGroup === false && keys.size > 0) this.#tell(session, null);
     }
+    for (const session of this.#clients) this.#invalidateByName(session);
     this.#flushed();
   }
 
@@ -307,6 +335,7 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   #tell(session: Session, keys: Invalidation['keys']): void {
     const { tracking, remote } = session;
+    if (keys !== null) this.#cached.invalidated(session, keys);
     if (remote !== null) remote.report({ kind: 'invalidation', words: keys ?? [] });
     else if (this.#mustWait(session)) this.#deferred.push({ session, keys });
     else if (tracking !== null) this.#push(session, tracking, keys);

@@ -84,6 +84,25 @@ for (const [name, start] of Object.entries(layouts(1))) {
     t.same(listener.next(), ['message', CHANNEL, null], 'nobody tracks its keys any more');
   });
 
+  t.test(`${name}: a change of leader invalidates redirected keys by name`, async (t) => {
+    const { here, there, leader, connect, pass } = start();
+    const [cache, listener] = [connect(here), connect(there)];
+    cache.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', listener.call('CLIENT', 'ID'));
+    listener.call('SUBSCRIBE', CHANNEL);
+    const heard = () => {
+      pass(5000);
+      return listener.heard.splice(0).map(([, , keys]) => keys);
+    };
+    cache.call('GET', '{a}flushed');
+    cache.call('FLUSHALL');
+    t.same(heard().at(-1), null);
+    cache.call('MGET', '{a}kept', '{a}changed', '{a}too');
+    cache.call('SET', '{a}changed', 1);
+    t.same(heard(), [['{a}changed']]);
+    leader.crash('kill');
+    t.same(heard().slice(0, 3), [['{a}kept'], ['{a}too'], null]);
+  });
+
   t.test(`${name}: CONFIG SET holds everywhere, also on a node that returns`, async (t) => {
     const { here, there, leader, connect, pass } = start();
     const admin = connect(here);

@@ -223,6 +223,7 @@ export class GroupProxy {
       lane.backoff = 0;
       if (lane.group === this.#store.lastView?.state.self) this.leaderApplied = applied;
       pending.hasWaited = status === ANSWERED_LATE;
+      this.#host.pubsub.tracking.hasReadElsewhere(pending, this.#host.table, forward.body);
       this.#answer(forward, new EncodedReply(body));
     }
     this.#send(lane);
