@@ -37,7 +37,8 @@ export class CatchUp {
     const index = Math.max(proxy.leaderApplied, groups.proxy.leaderApplied);
     if (node.replica === null || node.replica.applied >= index || session === this.#released)
       return false;
-    if (!observesWrites(command)) return false;
+    // Its own node finds the invalidations for prefixes, and they must precede the reply.
+    if (!observesWrites(command) && session.tracking?.options.isBroadcast !== true) return false;
     session.transport.hold(args);
     this.#waiting.set(session, { index, deadline: this.#host.now() + MAX_WAIT });
     return true;

@@ -13,6 +13,7 @@ export function packEvent(client: number, event: ClientEvent): Buffer {
   if (event.kind === 'slow') numbers = [event.microseconds, event.index];
   else if (event.kind === 'script-call') numbers = [event.db, 0];
   else if (event.kind === 'proposed') numbers = [event.index, event.term];
+  else if (event.isEarly) numbers = [1, 0];
   const body = encodeCommand([event.kind, ...('words' in event ? event.words : [])]);
   const head = frameHead(FRAME_PROXY_EVENT, packNumbers([client, ...numbers]), body.length);
   return Buffer.concat([head, body]);
@@ -24,7 +25,7 @@ export function unpackEvent(frame: Frame): { client: number; event: ClientEvent 
   const [kind, ...words] = decodeCommand(frame.body).strings();
   switch (kind) {
     case 'invalidation':
-      return { client, event: { kind, words } };
+      return { client, event: { kind, words, isEarly: first === 1 } };
     case 'script-call':
       return { client, event: { kind, words, db: first } };
     case 'proposed':

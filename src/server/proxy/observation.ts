@@ -75,7 +75,7 @@ export class ProxyObservation {
     const { event } = unpacked;
     const { observer } = this.#host.statistics;
     const { tracking } = this.#host.pubsub;
-    if (event.kind === 'invalidation') tracking.invalidated(session, event.words);
+    if (event.kind === 'invalidation') tracking.invalidated(session, event.words, event.isEarly);
     else if (event.kind === 'proposed') tracking.proposed(session, event.index, event.term);
     else if (event.kind === 'slow') observer.wasSlow(session, event);
     else observer.monitors.showLine(event.db, 'lua', event.words);

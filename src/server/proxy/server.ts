@@ -100,8 +100,8 @@ class ProxiedClient implements Transport, RemoteClient {
   /** Frames that leave before the next replies, and their bytes. */
   #reports: Uint8Array[] = [];
   #reportBytes = 0;
-  /** Frames that leave after them. */
-  readonly #invalidations: Uint8Array[] = [];
+  /** Frames that leave between them: each behind the replies in the first `after` bytes of the output. */
+  #invalidations: { readonly frame: Uint8Array; readonly after: number }[] = [];
   readonly #host: ProxyServerHost;
   readonly #link: ProxyLink;
   /** Requests in the order of the commands, which is the order of the replies. */
@@ -149,8 +149,10 @@ class ProxiedClient implements Transport, RemoteClient {
   }
 
   report(event: ClientEvent): void {
-    if (event.kind === 'invalidation') this.#invalidations.push(packEvent(this.#id, event));
-    else if (this.#reportBytes + this.#link.socket.buffered < MAX_REPORT_BYTES) {
+    if (event.kind === 'invalidation') {
+      const after = event.isEarly ? this.session.out.length : Number.POSITIVE_INFINITY;
+      this.#invalidations.push({ frame: packEvent(this.#id, event), after });
+    } else if (this.#reportBytes + this.#link.socket.buffered < MAX_REPORT_BYTES) {
       const frame = packEvent(this.#id, event);
       this.#reports.push(frame);
       this.#reportBytes += frame.length;
@@ -221,6 +223,7 @@ class ProxiedClient implements Transport, RemoteClient {
       const request = this.#requests.shift();
       if (request === undefined) break;
       this.#arrivals.shift();
+      if (this.#invalidations.length > 0) this.#sendInvalidations(start);
       // NOT_RUN_HERE has no bytes.
       const answered = session.hasWaited ? ANSWERED_LATE : ANSWERED;
       const status = end === start ? NOT_LEADING : answered;
@@ -230,7 +233,7 @@ class ProxiedClient implements Transport, RemoteClient {
       writer.addPart(out.buffer, start, end);
       start = end;
     }
-    if (this.#invalidations.length > 0) writer.add(Buffer.concat(this.#invalidations.splice(0)));
+    if (this.#invalidations.length > 0) this.#sendInvalidations(Number.POSITIVE_INFINITY);
     if (length <= COPIED_BYTES) out.reset();
     else {
       out.release();
@@ -239,6 +242,13 @@ class ProxiedClient implements Transport, RemoteClient {
     session.unread = this.#link.socket.buffered;
     session.unsent = null;
     if (length > MAX_UNREAD_REPLY_BYTES) session.drain();
+  }
+
+  #sendInvalidations(upTo: number): void {
+    const due = this.#invalidations.filter(({ after }) => after <= upTo);
+    if (due.length === 0) return;
+    this.#invalidations = this.#invalidations.filter(({ after }) => after > upTo);
+    this.#link.writer.add(Buffer.concat(due.map(({ frame }) => frame)));
   }
 
   close(): void {

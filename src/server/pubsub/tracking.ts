@@ -275,9 +275,10 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   /** The leader has invalidated keys that it tracked for a client of this node; none: all. */
-  invalidated(session: Session, keys: readonly string[]): void {
+  invalidated(session: Session, keys: readonly string[], isEarly = false): void {
     if (keys.length === 0) this.#invalidateByName(session);
-    if (!this.#broadcast.has(session)) this.#tell(session, keys.length === 0 ? null : keys);
+    if (!this.#broadcast.has(session))
+      this.#tell(session, keys.length === 0 ? null : keys, isEarly);
   }
 
   replaced(_db: number): void {
@@ -333,12 +334,16 @@ export class Tracking implements LocalTracking, KeyObserver {
     for (const { session, keys } of deferred) this.#tell(session, keys);
   }
 
-  #tell(session: Session, keys: Invalidation['keys']): void {
+  #tell(session: Session, keys: Invalidation['keys'], isEarly = false): void {
     const { tracking, remote } = session;
-    if (keys !== null) this.#cached.invalidated(session, keys);
-    if (remote !== null) remote.report({ kind: 'invalidation', words: keys ?? [] });
-    else if (this.#mustWait(session)) this.#deferred.push({ session, keys });
-    else if (tracking !== null) this.#push(session, tracking, keys);
+    if (remote !== null) {
+      const isRunning = session === this.#host.execution().pending?.session || session.isApplying;
+      const mayPass = !isRunning && session.blockedOn === null && session.mayPushEarly;
+      remote.report({ kind: 'invalidation', words: keys ?? [], isEarly: mayPass });
+    } else if (this.#mustWait(session)) this.#deferred.push({ session, keys });
+    else if (tracking?.options.redirect === 0) {
+      if (session.protocol === 3) session.pushEarly(new PushReply(['invalidate', keys]), isEarly);
+    } else if (tracking !== null) this.#redirect(session, tracking, keys);
   }
 
   /** Its command is running, or a push would pass replies that precede its blocking command. */
@@ -348,19 +353,13 @@ export class Tracking implements LocalTracking, KeyObserver {
     return session.blockedOn !== null && session.pending > 1;
   }
 
-  #push(session: Session, tracking: ClientTracking, keys: Invalidation['keys']): void {
+  #redirect(session: Session, tracking: ClientTracking, keys: Invalidation['keys']): void {
     const { redirect } = tracking.options;
-    if (redirect === 0) {
-      if (session.protocol === 3) session.pushEarly(new PushReply(['invalidate', keys]));
-    } else if (
-      this.deliver(redirect, keys, session) ||
-      this.redirects?.send(redirect, keys) === true
-    ) {
-      tracking.isRedirectBroken = false;
-    } else {
-      tracking.isRedirectBroken = true;
-      if (session.protocol === 3) session.push(new PushReply(['tracking-redir-broken', redirect]));
-    }
+    const isSent =
+      this.deliver(redirect, keys, session) || this.redirects?.send(redirect, keys) === true;
+    tracking.isRedirectBroken = !isSent;
+    if (!isSent && session.protocol === 3)
+      session.push(new PushReply(['tracking-redir-broken', redirect]));
   }
 
   /** Sends an invalidation to a client that others redirect to. False: this node has no such client. */

@@ -25,7 +25,13 @@ import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
 import { kindOf, type ReplyKind } from './reply-room.ts';
-import { PUSHED, REPLY_OF_READ, REPLY_OF_WRITE, REPLY_READY } from './reply-state.ts';
+import {
+  PUSHED,
+  REPLY_FROM_ELSEWHERE,
+  REPLY_OF_READ,
+  REPLY_OF_WRITE,
+  REPLY_READY,
+} from './reply-state.ts';
 import type { HostOf, TransportOf } from './session-host.ts';
 import { standaloneError } from './standalone-errors.ts';
 
@@ -203,15 +209,23 @@ export class Session extends FlowState implements LocalSession {
     } else this.#write(reply, this.protocol, 'push');
   }
 
-  /** Like {@link push}, but ahead of the replies of commands that have not run yet. */
-  pushEarly(reply: Reply): void {
+  /** No command that is still unanswered has run, so a push may pass them all. */
+  get mayPushEarly(): boolean {
+    const state = this.#queue.first?.state;
+    return state === undefined || state === REPLY_OF_READ || state === REPLY_OF_WRITE;
+  }
+
+  /**
+   * Like {@link push}, but ahead of the replies of commands that have not run yet. `isVouched`: the leader
+   * has said that of the proxied ones.
+   */
+  pushEarly(reply: Reply, isVouched = false): void {
     const first = this.#queue.first;
-    const hasNotRun = first?.state === REPLY_OF_READ || first?.state === REPLY_OF_WRITE;
+    const hasNotRun = isVouched
+      ? first?.state === REPLY_FROM_ELSEWHERE
+      : this.mayPushEarly && this.lane === null;
     const isInOrder =
-      this.lane === null &&
-      this.groupLane === null &&
-      this.pushed === 0 &&
-      first?.protocol === this.protocol;
+      this.groupLane === null && this.pushed === 0 && first?.protocol === this.protocol;
     if (hasNotRun && isInOrder) this.#write(reply, this.protocol, 'push');
     else this.push(reply);
   }

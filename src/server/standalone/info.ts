@@ -1,13 +1,26 @@
 import type { DatabaseStatus } from '../../status/types.ts';
 import type { SectionFields } from '../local/info.ts';
-import { replication } from '../local/info-replication.ts';
-import { type Fields, type InfoSource, keyspace, server } from '../local/info-sections.ts';
+import { replication, syncCounts } from '../local/info-replication.ts';
+import { type Fields, type InfoSource, keyspace, server, stats } from '../local/info-sections.ts';
 import { persistence } from '../local/info-snapshots.ts';
+import type { TrackingCounts } from '../pubsub/tracking.ts';
 import { standaloneRole } from '../status/role-status.ts';
 import { databasesStatus } from '../status/server-status.ts';
 
-/** The sections of INFO that differ on the standalone port. */
-export const standaloneSections: SectionFields = {
+/** The sections of INFO that differ on the standalone port. `ofLeader`: what it tracks for this node too. */
+export function standaloneSections(ofLeader: TrackingCounts | null): SectionFields {
+  if (ofLeader === null) return SECTIONS;
+  const withLeader = (source: InfoSource): Fields => {
+    const { keys, items } = source.pubsub.tracking.counts();
+    return replaced([...stats(source), ...syncCounts(source)], {
+      tracking_total_keys: keys + ofLeader.keys,
+      tracking_total_items: items + ofLeader.items,
+    });
+  };
+  return { ...SECTIONS, stats: withLeader };
+}
+
+const SECTIONS: SectionFields = {
   server: (source) =>
     replaced(server(source), {
       redis_mode: 'standalone',

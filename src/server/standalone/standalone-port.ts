@@ -10,6 +10,7 @@ import type { CommandContext, PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
 import { AllNodes } from './all-nodes.ts';
 import { ConfigSet } from './config-set.ts';
+import { LeaderEffects } from './leader-effects.ts';
 import { Promotion } from './promotion.ts';
 import { Redirects } from './redirects.ts';
 import { SpreadCommands } from './spread-commands.ts';
@@ -41,14 +42,15 @@ export class StandalonePort implements PortHandler {
     tracking.redirects = new Redirects(host, nodes, tracking);
     this.#host = host;
     this.#main = main;
-    const view = new StandaloneView(host, new ConfigSet(host, nodes));
+    const effects = new LeaderEffects(host, nodes);
+    const view = new StandaloneView(host, new ConfigSet(host, nodes), effects);
     this.table = main.table;
     this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
-      const isOwn = context.session !== this.#absent;
-      const variant = isOwn
-        ? (spread.variantOf(command) ?? promotion.variantOf(command))
-        : undefined;
-      return variant === undefined ? command.run(context, args) : variant(context, args);
+      if (context.session === this.#absent) return command.run(context, args);
+      const run = spread.variantOf(command) ?? promotion.variantOf(command) ?? command.run;
+      // The arguments may be needed after their buffer is reused.
+      const kept = command.name === 'info' ? args.copy() : args;
+      return effects.around(command, kept, () => run(context, kept));
     });
   }
 

@@ -7,6 +7,7 @@ import type { Session } from '../session/session.ts';
 import { standaloneRole } from '../status/role-status.ts';
 import type { ConfigSet } from './config-set.ts';
 import { standaloneSections } from './info.ts';
+import type { LeaderEffects } from './leader-effects.ts';
 import { fixedParameters } from './parameters.ts';
 
 const OF_NODES: ReadonlySet<string> = new Set(['raft.slots', 'raft.peer']);
@@ -15,10 +16,12 @@ const OF_NODES: ReadonlySet<string> = new Set(['raft.slots', 'raft.peer']);
 export class StandaloneView extends LocalView {
   readonly #server: ViewHost;
   readonly #configSet: ConfigSet;
+  readonly #effects: LeaderEffects;
 
-  constructor(server: ViewHost, configSet: ConfigSet) {
+  constructor(server: ViewHost, configSet: ConfigSet, effects: LeaderEffects) {
     super(server, server.admin);
     this.#configSet = configSet;
+    this.#effects = effects;
     this.#server = server;
   }
 
@@ -46,7 +49,7 @@ export class StandaloneView extends LocalView {
   }
 
   override info(sections: readonly string[]): string {
-    return infoText(this.#server, sections, standaloneSections);
+    return infoText(this.#server, sections, standaloneSections(this.#effects.tracked));
   }
 
   /** Without the connections over which other groups call this node: CLIENT KILL must not cut its own way. */

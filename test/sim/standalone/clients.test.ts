@@ -192,3 +192,21 @@ t.test('malformed requests for the nodes of a group get an answer, and end no no
   t.same([...answers].sort(), ['-ERR', '[]', '[{"n']);
   for (const node of s.nodes) t.equal(s.call(node, 'PING'), 'PONG');
 });
+
+t.test('at a follower an invalidation precedes the replies that know of the change', async (t) => {
+  const { followers, connect } = group(5);
+  const [cache, writer] = [connect(followers[0]), connect(followers[0])];
+  cache.call('HELLO', 3);
+  for (const [options, probe] of [
+    [[], ['GET', 'a']],
+    [['BCAST'], ['PING']],
+  ]) {
+    cache.call('CLIENT', 'TRACKING', 'OFF');
+    cache.call('CLIENT', 'TRACKING', 'ON', ...options);
+    cache.call('GET', 'a');
+    t.equal(cache.info('stats').tracking_total_keys, '1');
+    writer.call('INCR', 'a');
+    cache.call(...probe);
+    t.same(cache.pushes.splice(0), [['invalidate', ['a']]]);
+  }
+});
