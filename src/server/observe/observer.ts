@@ -294,6 +294,14 @@ export class Observer implements Stopwatch, LocalObserver {
     });
   }
 
+  /** Another node has run the command for a client here, and this node never will. `took`: in ms. */
+  ranElsewhere(command: Runnable, took: number, hasFailed: boolean): void {
+    const time = this.#of(command);
+    time.calls++;
+    if (hasFailed) time.failed++;
+    time.measured(Math.round(took * 1000), this.#isDistributed);
+  }
+
   /** The leader reports a slow command of a client of this node. */
   wasSlow(session: Session, event: Extract<ClientEvent, { kind: 'slow' }>): void {
     if (event.index > 0) this.slowLog.supersede(event.index);

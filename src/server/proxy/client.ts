@@ -335,6 +335,7 @@ export class ProxyClient {
     }
     const isEncodedError = reply instanceof EncodedReply && reply.bytes[0] === MINUS;
     if (isEncodedError) pending.session.host.countError(decoded(reply));
+    if (pending.session.isStandalone) this.#observation.count(relay, isEncodedError);
     pending.session.finish(pending, reply);
   }
 

@@ -19,6 +19,7 @@ interface ObservationHost {
   readonly settings: Settings;
   readonly table: CommandTable;
   readonly clients: Clients;
+  now(): number;
   readonly node: { readonly level: FeatureLevel };
   readonly statistics: { readonly observer: Observer };
   readonly pubsub: { readonly tracking: Tracking };
@@ -65,6 +66,16 @@ export class ProxyObservation {
   /** The leader has run the command. */
   answered({ pending, body }: Relay): void {
     this.#host.pubsub.tracking.hasReadElsewhere(pending, this.#host.table, body);
+  }
+
+  /** On the standalone port, proxied reads count in the statistics. Entries do when they are applied. */
+  count({ pending, effect, since }: Relay, hasFailed: boolean): void {
+    if (effect !== 'none') return;
+    this.#host.statistics.observer.ranElsewhere(
+      pending.command,
+      this.#host.now() - since,
+      hasFailed,
+    );
   }
 
   received(frame: Frame): void {

@@ -67,6 +67,8 @@ t.test(
     for (let i = 1; i <= 20; i++) {
       writer.call('SET', `k${i}`, 1);
       t.match(other.info('keyspace').db0, `keys=${i},`);
+      writer.call('GET', `k${i}`);
+      t.match(other.info('commandstats').cmdstat_get, `calls=${i},`);
       writer.call('INCR', `k${i}`);
       other.call('SUBSCRIBE', `__keyspace@0__:k${i}`);
       pass(200);

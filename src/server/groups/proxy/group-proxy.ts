@@ -251,7 +251,14 @@ export class GroupProxy {
       this.#retry(forward);
       return;
     }
-    if (reply.bytes[0] === MINUS) pending.session.host.countError(decoded(reply));
+    const hasFailed = reply.bytes[0] === MINUS;
+    if (hasFailed) pending.session.host.countError(decoded(reply));
+    const isAppliedHere =
+      forward.isWrite && forward.lane.group === this.#store.lastView?.state.self;
+    if (pending.session.isStandalone && !isAppliedHere) {
+      const took = this.#host.now() - forward.since;
+      this.#host.statistics.observer.ranElsewhere(pending.command, took, hasFailed);
+    }
     pending.session.finish(pending, reply);
   }
 
