@@ -6,13 +6,12 @@ import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
 import { CROSS_SLOT } from '../../commands/slots/errors.ts';
-import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isForeignCommand } from '../../resp/foreign.ts';
 import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
-import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
+import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { ServerEvents } from '../node/events.ts';
 import { redirect } from '../node/redirect.ts';
 import { decodeCommand } from '../observe/carried.ts';
@@ -20,9 +19,8 @@ import type { ProxyClient } from '../proxy/client.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
-import { BlockReceiver, Explicit, Internal, LoginReceiver } from '../session/internal.ts';
-import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
-import { PendingReply, type Session } from '../session/session.ts';
+import { Explicit, Internal } from '../session/internal.ts';
+import type { PendingReply, Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
 import type { CatchUp } from './catch-up.ts';
 import type { Demotion } from './demotion.ts';
@@ -36,6 +34,7 @@ import { ownCommand } from './returns.ts';
 import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
+import { TaskMaker } from './task-maker.ts';
 import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
 
@@ -66,10 +65,12 @@ export class Dispatcher {
   readonly #planner: ScriptPlanner;
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
+  readonly #tasks: TaskMaker;
   readonly pause: Pause;
 
   constructor(host: DispatchHost) {
     this.#host = host;
+    this.#tasks = new TaskMaker(host);
     this.#router = new Router(host);
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
@@ -108,7 +109,7 @@ export class Dispatcher {
     } else if (command.kind === 'local') {
       this.#local(session, command, args);
     } else {
-      this.#data(session, this.#task(session, command, args, args, null));
+      this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
   }
 
@@ -162,7 +163,7 @@ export class Dispatcher {
 
   /** Dispatches the dataset command that a local one stands for. */
   #internal(session: Session, internal: Internal, sent: Args): void {
-    this.#data(session, this.#task(session, internal.command, internal.args, sent, internal));
+    this.#data(session, this.#tasks.task(session, internal.command, internal.args, sent, internal));
   }
 
   /** Explicit form `RAFT <cmd>`: reads as reads, everything else through the log. */
@@ -179,48 +180,7 @@ export class Dispatcher {
     else if (session.transaction !== null) this.#refused(session, NOT_IN_TRANSACTION);
     else if (!mayBeForced(command)) {
       session.reply(new ErrorReply(`ERR '${command.name}' cannot be sent through the log`));
-    } else this.#data(session, this.#task(session, command, args, whole, null));
-  }
-
-  #task(
-    { remote }: Session,
-    command: Task['command'],
-    args: Args,
-    sent: Args,
-    internal: Internal | null,
-  ): Task {
-    let waits = false;
-    if (command.kind !== 'local' && command.blocking !== undefined && internal === null) {
-      const request = this.#parse(command, args);
-      waits = !isError(request) && command.blocking.waits(request);
-    }
-    // With an origin a message is an entry, so that the log tells whether it was published.
-    const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
-    const slot = this.#slotOf(command, args);
-    return { command, args, sent, internal, waits, isRead: isRead && !this.#isOpen(slot), slot };
-  }
-
-  /** In a slot that moves key by key, reads are entries too: the log decides where a key is. */
-  #isOpen(slot: number): boolean {
-    return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
-  }
-
-  #slotOf(command: Task['command'], args: Args): number {
-    const { node, table, groups } = this.#host;
-    if (command.kind === 'local' || node.replica === null) return NO_SLOT;
-    if (node.replica.keyspace.slots !== null) return slotOfCommand(table, command, args);
-    if (command.hasSeveralKeys === true) groups.noteKeys(command, args);
-    return NO_SLOT;
-  }
-
-  get #isUnsharded(): boolean {
-    return this.#host.node.replica?.keyspace.slots === null;
-  }
-
-  /** For a command that has been away: the group may have become sharded meanwhile. */
-  #renewSlot(pending: PendingReply, args: Args): void {
-    pending.slot = this.#slotOf(pending.command, args);
-    pending.predatesSlots = this.#isUnsharded;
+    } else this.#data(session, this.#tasks.task(session, command, args, whole, null));
   }
 
   /** Sends a dataset command along its route. */
@@ -290,7 +250,7 @@ export class Dispatcher {
   #isPaused({ transport }: Session, { command, args, sent, internal }: Task): boolean {
     const keyspace = this.#host.node.replica?.keyspace;
     if (command.kind !== 'local' && command.runsOthers === true && keyspace !== undefined) {
-      const request = internal?.request ?? this.#parse(command, args);
+      const request = internal?.request ?? this.#tasks.parse(command, args);
       if (!isError(request) && onlyReads(keyspace, command, request)) {
         return this.pause.holds(transport, { ...command, kind: 'read' }, sent);
       }
@@ -312,49 +272,20 @@ export class Dispatcher {
     session.reply(internal?.receiver?.().receive(reply) ?? reply);
   }
 
-  /** The place of a command's reply, which arrives later. */
-  #pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
-    const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
-    pending.slot = slot;
-    pending.predatesSlots = this.#isUnsharded;
-    this.#host.statistics.observer.prepare(pending, args);
-    if (internal !== null) {
-      internal.sent();
-      pending.receiver = internal.receiver?.() ?? null;
-    } else if (waits) {
-      pending.isPatient = true;
-      pending.arrivedAt = this.#host.now();
-      pending.receiver = new BlockReceiver(session, pending);
-      pending.sent = encodeArgs(args);
-    } else if (command.kind !== 'local' && command.changesUsersFor !== undefined) {
-      if (session.transport.kind === 'socket') pending.receiver = new LoginReceiver(session);
-    }
-    return pending;
-  }
-
-  #parse(command: Task['command'], args: Args): unknown {
-    if (command.kind === 'local') return args.copy();
-    try {
-      return command.parse(args);
-    } catch (error) {
-      return this.#host.onBug(command.name, error);
-    }
-  }
-
   #proxy(session: Session, task: Task): void {
-    const pending = this.#pending(session, task);
+    const pending = this.#tasks.pending(session, task);
     session.enqueueRelayed(pending);
     this.#host.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
   }
 
   #proxyBySlot(session: Session, task: Task): void {
-    const pending = this.#pending(session, task);
+    const pending = this.#tasks.pending(session, task);
     session.enqueueRelayed(pending);
     this.#host.groups.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
   }
 
   #toAllGroups(session: Session, task: Task): void {
-    const pending = this.#pending(session, task);
+    const pending = this.#tasks.pending(session, task);
     session.enqueue(pending);
     this.#host.groups.runInAll(pending, task.args);
   }
@@ -367,10 +298,10 @@ export class Dispatcher {
   }
 
   #here(session: Session, task: Task): void {
-    const pending = this.#pending(session, task);
+    const pending = this.#tasks.pending(session, task);
     session.enqueue(pending);
     session.isServed = true;
-    pending.request = task.internal?.request ?? this.#parse(task.command, task.args);
+    pending.request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     this.#run(pending, task.args, task.isRead);
   }
 
@@ -378,7 +309,7 @@ export class Dispatcher {
   runHere(pending: PendingReply, body: Buffer): void {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
-    this.#renewSlot(pending, args);
+    this.#tasks.renewSlot(pending, args);
     const { access, groups } = this.#host;
     let refusal = pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : access.refuseLate(pending, args);
     if (needsAllGroups(groups, session, command)) refusal ??= NOW_SHARDED;
@@ -386,8 +317,12 @@ export class Dispatcher {
       session.finish(pending, refusal);
       return;
     }
-    pending.request = this.#parse(command, args);
-    this.#run(pending, args, command.kind === 'read' && !isPatient && !this.#isOpen(pending.slot));
+    pending.request = this.#tasks.parse(command, args);
+    this.#run(
+      pending,
+      args,
+      command.kind === 'read' && !isPatient && !this.#tasks.isOpen(pending.slot),
+    );
   }
 
   /** Runs a proxied read just before the write behind it is applied. Undefined: its keys have left. */
@@ -395,12 +330,12 @@ export class Dispatcher {
     const { command } = pending;
     const { access, reads } = this.#host;
     const args = decodeCommand(body);
-    pending.request = access.refuseLate(pending, args) ?? this.#parse(command, args);
+    pending.request = access.refuseLate(pending, args) ?? this.#tasks.parse(command, args);
     if (isError(pending.request)) return pending.request;
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
-    this.#renewSlot(pending, args);
+    this.#tasks.renewSlot(pending, args);
     const { slots } = this.#replica.keyspace;
     const hasLeft = slots !== null && slotRefusal(this.#host.table, slots, pending) !== null;
     return hasLeft ? undefined : reads.run(pending);
@@ -439,9 +374,9 @@ export class Dispatcher {
 
   #readOnFollower(session: Session, task: Task): void {
     const { reads, statistics } = this.#host;
-    const pending = this.#pending(session, task);
+    const pending = this.#tasks.pending(session, task);
     session.enqueue(pending);
-    pending.request = task.internal?.request ?? this.#parse(task.command, task.args);
+    pending.request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     if (isError(pending.request)) {
       statistics.observer.refuse(task.command, true);
       session.finish(pending, pending.request);
@@ -458,12 +393,12 @@ export class Dispatcher {
     const { command, args } = task;
     const { reads, access, statistics } = this.#host;
     assert(command.kind !== 'local', 'a stale read is a dataset command');
-    const request = this.#parse(command, args);
+    const request = this.#tasks.parse(command, args);
     const isRestricted = command.runsOthers === true && access.rights(session) !== null;
     const { slots } = this.#replica.keyspace;
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
-    else if (this.#isOpen(task.slot)) return false;
+    else if (this.#tasks.isOpen(task.slot)) return false;
     else if (session.pending === 0 && this.#replica.applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);
@@ -471,7 +406,7 @@ export class Dispatcher {
       if (command.kind === 'write' && isForLeader(reply)) return false;
       session.reply(reply);
     } else {
-      const pending = this.#pending(session, task);
+      const pending = this.#tasks.pending(session, task);
       pending.request = request;
       pending.isRestricted = isRestricted;
       reads.prepareStale(pending, command, args);

@@ -1,0 +1,99 @@
+import type { CommandTable } from '../../commands/command-table.ts';
+import { slotOfCommand } from '../../commands/slots/slot-of.ts';
+import type { Args } from '../../resp/args.ts';
+import { encodeArgs } from '../../resp/command-encoder.ts';
+import { type ErrorReply, isError } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
+import type { Groups } from '../groups/groups.ts';
+import type { Shared } from '../node/shared.ts';
+import { BlockReceiver, type Internal, LoginReceiver } from '../session/internal.ts';
+import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
+import { PendingReply, type Session } from '../session/session.ts';
+import type { Task } from './task.ts';
+
+interface TaskMakerHost extends Pick<Shared, 'node'> {
+  now(): number;
+  readonly statistics: Pick<Shared['statistics'], 'observer'>;
+  readonly table: CommandTable;
+  readonly groups: Pick<Groups, 'noteKeys'>;
+  onBug(command: string, error: unknown): ErrorReply;
+}
+
+/** Describes a dataset command for the router, and makes the place of its reply. */
+export class TaskMaker {
+  readonly #host: TaskMakerHost;
+
+  constructor(host: TaskMakerHost) {
+    this.#host = host;
+  }
+
+  task(
+    { remote }: Session,
+    command: Task['command'],
+    args: Args,
+    sent: Args,
+    internal: Internal | null,
+  ): Task {
+    let waits = false;
+    if (command.kind !== 'local' && command.blocking !== undefined && internal === null) {
+      const request = this.parse(command, args);
+      waits = !isError(request) && command.blocking.waits(request);
+    }
+    // With an origin a message is an entry, so that the log tells whether it was published.
+    const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
+    const slot = this.#slotOf(command, args);
+    return { command, args, sent, internal, waits, isRead: isRead && !this.isOpen(slot), slot };
+  }
+
+  /** In a slot that moves key by key, reads are entries too: the log decides where a key is. */
+  isOpen(slot: number): boolean {
+    return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
+  }
+
+  #slotOf(command: Task['command'], args: Args): number {
+    const { node, table, groups } = this.#host;
+    if (command.kind === 'local' || node.replica === null) return NO_SLOT;
+    if (node.replica.keyspace.slots !== null) return slotOfCommand(table, command, args);
+    if (command.hasSeveralKeys === true) groups.noteKeys(command, args);
+    return NO_SLOT;
+  }
+
+  get #isUnsharded(): boolean {
+    return this.#host.node.replica?.keyspace.slots === null;
+  }
+
+  /** For a command that has been away: the group may have become sharded meanwhile. */
+  renewSlot(pending: PendingReply, args: Args): void {
+    pending.slot = this.#slotOf(pending.command, args);
+    pending.predatesSlots = this.#isUnsharded;
+  }
+
+  /** The place of a command's reply, which arrives later. */
+  pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
+    const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
+    pending.slot = slot;
+    pending.predatesSlots = this.#isUnsharded;
+    this.#host.statistics.observer.prepare(pending, args);
+    if (internal !== null) {
+      internal.sent();
+      pending.receiver = internal.receiver?.() ?? null;
+    } else if (waits) {
+      pending.isPatient = true;
+      pending.arrivedAt = this.#host.now();
+      pending.receiver = new BlockReceiver(session, pending);
+      pending.sent = encodeArgs(args);
+    } else if (command.kind !== 'local' && command.changesUsersFor !== undefined) {
+      if (session.transport.kind === 'socket') pending.receiver = new LoginReceiver(session);
+    }
+    return pending;
+  }
+
+  parse(command: Task['command'], args: Args): unknown {
+    if (command.kind === 'local') return args.copy();
+    try {
+      return command.parse(args);
+    } catch (error) {
+      return this.#host.onBug(command.name, error);
+    }
+  }
+}
