@@ -2,6 +2,7 @@ import type { LocalCommand } from '../../commands/command.ts';
 import { clientTracking } from '../../commands/connection/client-tracking.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
+import { laneOf, type Relay } from '../proxy/lane.ts';
 import type { Session } from '../session/session.ts';
 import { awaitsEarlier } from './gates.ts';
 
@@ -13,6 +14,13 @@ export interface CatchUpHost extends Shared {
   readonly groups: { readonly proxy: { readonly leaderApplied: number } };
 }
 
+interface Goal {
+  readonly index: number;
+  /** Blocking commands have no reply that names their index. */
+  readonly blocking: readonly Relay[];
+  readonly deadline: number;
+}
+
 /**
  * A follower passes the leader's reply on before it has applied the write itself. On the standalone port that
  * must not show: INFO has to count the write, and a later SUBSCRIBE must not hear of it. So such commands
@@ -20,8 +28,7 @@ export interface CatchUpHost extends Shared {
  */
 export class CatchUp {
   readonly #host: CatchUpHost;
-  readonly #waiting: Map<Session, { readonly index: number; readonly deadline: number }> =
-    new Map();
+  readonly #waiting: Map<Session, Goal> = new Map();
   #released: Session | null = null;
 
   constructor(host: CatchUpHost) {
@@ -34,21 +41,35 @@ export class CatchUp {
   /** True if the command waits, and is kept. */
   holds(session: Session, command: LocalCommand, args: Args): boolean {
     const { node, proxy, groups } = this.#host;
-    const index = Math.max(proxy.leaderApplied, groups.proxy.leaderApplied);
-    if (node.replica === null || node.replica.applied >= index || session === this.#released)
-      return false;
+    if (node.replica?.isLeader !== false || session === this.#released) return false;
     // Its own node finds the invalidations for prefixes, and they must precede the reply.
     if (!observesWrites(command) && session.tracking?.options.isBroadcast !== true) return false;
+    const goal = {
+      index: Math.max(proxy.leaderApplied, groups.proxy.leaderApplied),
+      blocking: command.name === 'info' ? this.#blocking() : [],
+      deadline: this.#host.now() + MAX_WAIT,
+    };
+    if (this.#isReached(goal)) return false;
     session.transport.hold(args);
-    this.#waiting.set(session, { index, deadline: this.#host.now() + MAX_WAIT });
+    this.#waiting.set(session, goal);
     return true;
+  }
+
+  #blocking(): Relay[] {
+    return [...this.#host.clients.engaged()].flatMap(({ session }) => {
+      const relay = session.lane === null ? null : laneOf(session).blocked;
+      return relay !== null && isUnseen(relay) ? [relay] : [];
+    });
+  }
+
+  #isReached({ index, blocking }: Goal): boolean {
+    return (this.#host.node.replica?.applied ?? index) >= index && !blocking.some(isUnseen);
   }
 
   #release(): void {
     if (this.#waiting.size === 0) return;
-    const applied = this.#host.node.replica?.applied ?? Number.POSITIVE_INFINITY;
-    for (const [session, { index, deadline }] of [...this.#waiting]) {
-      if (applied < index && this.#host.now() < deadline) continue;
+    for (const [session, goal] of [...this.#waiting]) {
+      if (!this.#isReached(goal) && this.#host.now() < goal.deadline) continue;
       this.#waiting.delete(session);
       this.#released = session;
       session.transport.release();
@@ -59,4 +80,9 @@ export class CatchUp {
 
 function observesWrites(command: LocalCommand): boolean {
   return awaitsEarlier(command) || command.group === 'pubsub' || command === clientTracking;
+}
+
+/** It is with the leader, and this node has not applied its entry. */
+function isUnseen({ sequence, effect, fate }: Relay): boolean {
+  return sequence !== 0 && effect === 'traced' && fate === 'unseen';
 }
