@@ -5,7 +5,11 @@ import { ProgramMemo } from '../program-memo.ts';
 import { type Rename, Renames } from './renames.ts';
 
 /** Settings of one node that all nodes must know. They are empty by default, and always at level 1. */
-export type PolicyName = 'renames' | 'no-replicas' | `announce:${number}` | `launched:${number}:${string}`;
+export type PolicyName =
+  | 'renames'
+  | 'no-replicas'
+  | `announce:${number}`
+  | `launched:${number}:${string}`;
 
 export const NO_REPLICAS: ErrorReply = new ErrorReply(
   'NOREPLICAS Not enough good replicas to write.',

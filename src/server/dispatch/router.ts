@@ -71,7 +71,8 @@ export class Router {
     if (slots !== null) {
       const route = routeBySlot(groups, replica, slots, session, task);
       if (route !== null) return route;
-    } else if (needsAllGroups(groups, session, task.command)) return holdForChange(LOADING);
+    } else if (session.isStandalone && needsAllGroups(groups, session, task.command))
+      return holdForChange(LOADING);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);

@@ -55,27 +55,23 @@ t.test('clients stay connected and lose nothing when the leader changes', async 
   t.same(subscriber.next(), ['message', 'news', 'hello']);
 });
 
-t.test(
-  'a follower shows the writes that it has answered, and no later subscriber hears of them',
-  async (t) => {
-    const { followers, connect, pass } = group(6, [
-      ...STANDALONE,
-      '--notify-keyspace-events',
-      'KA',
-    ]);
-    const [writer, other] = [connect(followers[0]), connect(followers[0])];
-    for (let i = 1; i <= 20; i++) {
-      writer.call('SET', `k${i}`, 1);
-      t.match(other.info('keyspace').db0, `keys=${i},`);
-      writer.call('GET', `k${i}`);
-      t.match(other.info('commandstats').cmdstat_get, `calls=${i},`);
-      writer.call('INCR', `k${i}`);
-      other.call('SUBSCRIBE', `__keyspace@0__:k${i}`);
-      pass(200);
-      t.same(other.call('UNSUBSCRIBE'), ['unsubscribe', `__keyspace@0__:k${i}`, 0]);
-    }
-  },
-);
+t.test('a follower has applied the writes that it has answered', async (t) => {
+  const { followers, connect, pass } = group(6, [...STANDALONE, '--notify-keyspace-events', 'KA']);
+  const [writer, other] = [connect(followers[0]), connect(followers[0])];
+  for (let i = 1; i <= 20; i++) {
+    writer.call('SET', `k${i}`, 1);
+    t.match(other.info('keyspace').db0, `keys=${i},`);
+    writer.call('GET', `k${i}`);
+    t.match(other.info('commandstats').cmdstat_get, `calls=${i},`);
+    writer.call('INCR', `k${i}`);
+    other.call('SUBSCRIBE', `__keyspace@0__:k${i}`);
+    pass(200);
+    t.same(other.call('UNSUBSCRIBE'), ['unsubscribe', `__keyspace@0__:k${i}`, 0]);
+  }
+  writer.send('BLPOP', 'jobs', 0);
+  pass(2);
+  t.has(other.info('clients'), { blocked_clients: '1', total_blocking_keys: '1' });
+});
 
 t.test('without a majority the error is not that of a cluster', async (t) => {
   const { leader, followers, connect, pass } = group(3);
