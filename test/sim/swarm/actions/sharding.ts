@@ -171,6 +171,18 @@ export const removeGroup: Feature = {
   run: (run, random) => removeOne(run, random, anyGroup(run, random)),
 };
 
+/** The shortest way to a sharded cluster of one group: it meets an empty server, and forgets it. */
+async function shardAlone(run: Run, random: Prng, group: Group): Promise<void> {
+  const [guest] = await emptyNodes(run, 1);
+  if (guest === undefined || group.leader === undefined) return;
+  await run.ask(group.leader, 'RAFT.SLOTS', 'LINK', guest.at);
+  await run.sleep(anyScale(random, 1, 1500));
+  await run.ask(guest, 'CLUSTER', 'RESET');
+  for (const { id, status } of group.slots?.state.groups ?? []) {
+    if (status === 'guest' && group.leader) await run.ask(group.leader, 'RAFT.SLOTS', 'FORGET', id);
+  }
+}
+
 /** The way back to an ordinary cluster. The request is also made when it must be refused. */
 export const unshard: Feature = {
   name: 'unshard',
@@ -180,6 +192,7 @@ export const unshard: Feature = {
   repair: stopLeftovers,
   async run(run, random) {
     const [last, ...others] = shuffled(random, run.fleet.groups);
+    if (last?.slots === null && others.length === 0) await shardAlone(run, random, last);
     if (random.chance(0.8)) for (const group of others) await removeOne(run, random, group);
     const node = last?.leader;
     if (node === undefined) return;
