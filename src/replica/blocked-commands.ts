@@ -37,9 +37,9 @@ export class BlockedCommands {
   }
 
   /** What INFO reports about this node's waiting clients. */
-  facts(): BlockedFacts {
+  facts(ofWholeGroup = false): BlockedFacts {
     const { proposals, waiters } = this.#setup;
-    const ids = proposals.waiting();
+    const ids = ofWholeGroup ? [...waiters.all()].map(({ id }) => id) : proposals.waiting();
     const keys = new Set<string>();
     const noticing = new Set<string>();
     let withTimeout = 0;

@@ -71,6 +71,7 @@ export const EFFECTS: ReadonlyMap<string, Effect | null> = new Map([
     raft.slot-entry raft.shardgroup-entry raft.lock-keys script|load script|flush raft.subscribers
     raft.script-keep raft.scripts-used
     raft.stream-node raft.data-limits raft.policy raft.user-set raft.user-password raft.user-delete
-    raft.user-replace raft.user-first raft.user-source raft.user-of-directory raft.feed`,
+    raft.user-replace raft.user-first raft.user-source raft.user-of-directory raft.feed
+    raft.settings`,
   ),
 ]);

@@ -55,9 +55,9 @@ export function server(source: InfoSource): Fields {
   ];
 }
 
-export function clients(source: InfoSource): Fields {
+export function clients(source: InfoSource, ofWholeGroup = false): Fields {
   const status = clientsStatus(source);
-  const blocked = source.node.replica?.blocked.facts();
+  const blocked = source.node.replica?.blocked.facts(ofWholeGroup);
   let watching = 0;
   const watched = new Set<string>();
   for (const { session } of source.clients.engaged()) {

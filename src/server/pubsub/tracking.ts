@@ -355,6 +355,7 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   #redirect(session: Session, tracking: ClientTracking, keys: Invalidation['keys']): void {
     const { redirect } = tracking.options;
+    if (keys !== null) this.#cached.invalidated(session, keys);
     const isSent =
       this.deliver(redirect, keys, session) || this.redirects?.send(redirect, keys) === true;
     tracking.isRedirectBroken = !isSent;

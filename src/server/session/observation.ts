@@ -18,7 +18,7 @@ export const STANDALONE = 32;
 
 /** What the leader tells a follower about a client whose commands the follower proxies. */
 export type ClientEvent =
-  /** `words`: the keys; none: all keys. `isEarly`: the replies that follow it are of commands that ran later. */
+  /** `words`: the keys; none: all keys. `isEarly`: the replies behind it are of commands that ran later. */
   | { readonly kind: 'invalidation'; readonly words: readonly string[]; readonly isEarly: boolean }
   /** A write with NO_LOOP has become this entry. */
   | { readonly kind: 'proposed'; readonly index: number; readonly term: number }

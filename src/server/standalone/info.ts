@@ -1,7 +1,14 @@
 import type { DatabaseStatus } from '../../status/types.ts';
 import type { SectionFields } from '../local/info.ts';
 import { replication, syncCounts } from '../local/info-replication.ts';
-import { type Fields, type InfoSource, keyspace, server, stats } from '../local/info-sections.ts';
+import {
+  clients,
+  type Fields,
+  type InfoSource,
+  keyspace,
+  server,
+  stats,
+} from '../local/info-sections.ts';
 import { persistence } from '../local/info-snapshots.ts';
 import type { TrackingCounts } from '../pubsub/tracking.ts';
 import { standaloneRole } from '../status/role-status.ts';
@@ -26,6 +33,8 @@ const SECTIONS: SectionFields = {
       redis_mode: 'standalone',
       tcp_port: source.settings.raftStandalonePort,
     }),
+  // The keys that clients wait for are in the log, wherever the clients are.
+  clients: (source) => clients(source, true),
   persistence: durable,
   replication: (source) => replication(source, standaloneRole(source)),
   modules: () => [],

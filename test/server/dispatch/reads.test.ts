@@ -20,7 +20,13 @@ t.test('reads whose client has gone are not kept, nor what it left unread', asyn
   cluster.form();
   const server = cluster.node(0).server;
   if (server === null) throw new Error('the node runs');
-  const session = new Session({ id: 99, host: server, transport: NOWHERE, authenticated: true });
+  const session = new Session({
+    id: 99,
+    host: server,
+    transport: NOWHERE,
+    port: server.dataPort,
+    authenticated: true,
+  });
   const pending = new PendingReply(session, REPLY_OF_READ);
   pending.barrier = Number.POSITIVE_INFINITY;
   session.enqueue(pending);
@@ -45,7 +51,13 @@ t.test('a command behind reads that are given up goes on', async (t) => {
       session.resumes = false;
     },
   };
-  const session = new Session({ id: 99, host: server, transport, authenticated: true });
+  const session = new Session({
+    id: 99,
+    host: server,
+    transport,
+    port: server.dataPort,
+    authenticated: true,
+  });
   const pending = new PendingReply(session, REPLY_OF_READ);
   session.enqueue(pending);
   server.reads.wait(session);

@@ -51,7 +51,7 @@ function session(): { host: Host; session: Session } {
     hold: () => {},
     release: () => {},
   };
-  return { host, session: new Session({ id: 1, host, transport, authenticated: true }) };
+  return { host, session: new Session({ id: 1, host, transport, port: {}, authenticated: true }) };
 }
 
 t.test('reads before an applied write run, those behind it wait', async (t) => {

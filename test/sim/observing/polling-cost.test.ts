@@ -8,7 +8,7 @@ t.test('ticks, INFO, CLIENT INFO and ACL SETUSER leave an idle connection alone'
   const { simulation, leader, node, other } = oneNode(1);
   const id = Number(other.ask('CLIENT ID'));
   simulation.run(simulation.now + 500);
-  const connection = leader.server?.clients.get(id);
+  const connection = leader.server?.clients.find(id);
   if (connection === undefined) throw new Error('it is connected');
   const touches = t.intercept(connection, 'session');
   simulation.run(simulation.now + 2000);

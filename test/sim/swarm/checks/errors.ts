@@ -57,6 +57,8 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   const redirects =
     !result.isStandalone && (!isMember || node.server?.settings.raftFollowerProxy !== true);
   if (result.isStandalone && /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) /.test(text)) return false;
+  if (result.isStandalone && /^CROSSSLOT a (transaction|script) runs in one group/.test(text))
+    return context.expects?.test('ERR ') === true;
   // There it stands for those of a cluster.
   if (
     result.isStandalone &&
