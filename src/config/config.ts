@@ -168,7 +168,12 @@ export class Config {
     return changes.map(({ parameter, reading }) => [parameter.name, reading.text]);
   }
 
-  /** The value that the node was started with. */
+  /** CONFIG REWRITE has written the file: the next start has the present values. */
+  rewritten(): void {
+    this.#atLaunch.clear();
+  }
+
+  /** The value that the node was started with, or has written to its file since. */
   launchText(name: string): string {
     return this.#atLaunch.get(name) ?? this.#text(name);
   }

@@ -295,6 +295,7 @@ function rewriteConfig({ config, world }: ViewHost): ErrorReply | null {
   if (file === null) return new ErrorReply('ERR The server is running without a config file');
   try {
     rewriteFile(world.files, file, (old) => config.rewrite(old));
+    config.rewritten();
   } catch (error) {
     return new ErrorReply(`ERR Rewriting config file: ${String(error)}`);
   }

@@ -165,6 +165,11 @@ t.test('an edited configuration is newer than an earlier CONFIG SET', async (t) 
   connect(leader).call('CONFIG', 'SET', 'timeout', 300);
   restart();
   t.equal(timeoutAt(node), '300');
+  node.server.config.rewritten();
+  node.options = [...STANDALONE, '--timeout', '300'];
+  connect(leader).call('CONFIG', 'SET', 'timeout', 400);
+  restart();
+  t.equal(timeoutAt(node), '400', 'what CONFIG REWRITE has written is no edit');
 });
 
 t.test('malformed requests for the nodes of a group get an answer, and end no node', async (t) => {
