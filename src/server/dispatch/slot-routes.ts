@@ -135,7 +135,7 @@ export function replyOfGuest(
   const view = groups.shownView();
   if (view === null || command.kind === 'local') return undefined;
   const slot = slotOfKeys(command, args);
-  if (slot === NO_SLOT) return EMPTY_SERVER.get(command.name);
+  if (slot === NO_SLOT) return session.isStandalone ? undefined : EMPTY_SERVER.get(command.name);
   if (view.state.groups.length === 1) return undefined;
   return slot === SEVERAL_SLOTS ? CROSS_SLOT : movedTo(view, slot, session.isSecure);
 }

@@ -19,7 +19,8 @@ const NEEDS_LEVEL_3 = new ErrorReply(
     "raft.max-feature-level. Until then, send it to each node's main port",
 );
 const FIXED = 'it is fixed on the standalone port: every write goes to the Raft log';
-const OF_ONE_NODE = "it belongs to one node. Send it to each node's main port";
+const OF_ONE_NODE =
+  "it belongs to one node. Send it to each node's main port, or after CLIENT CAPA balsa";
 const PASSWORD_HINT =
   ', or set the password for all nodes: ACL SETUSER default resetpass >password';
 
@@ -66,7 +67,9 @@ export class ConfigSet {
   #refusal([name, text]: NameAndValue, fixed: ReadonlyMap<string, string>): ErrorReply | null {
     const { config, settings } = this.#host;
     if (fixed.has(name)) return setFailed(name, FIXED);
-    if (!isOfOneNode(name) || sharesMainPort(settings) || this.#nodes.isAlone) return null;
+    // Operators need the others on a shared port, but a password must not depend on the node that is reached.
+    const isAllowed = sharesMainPort(settings) && name !== 'requirepass';
+    if (!isOfOneNode(name) || isAllowed || this.#nodes.isAlone) return null;
     if (config.get([name])[0]?.[1] === text) return null;
     return setFailed(name, OF_ONE_NODE + (name === 'requirepass' ? PASSWORD_HINT : ''));
   }

@@ -11,6 +11,7 @@ import type { Session } from '../session/session.ts';
 import { AllNodes } from './all-nodes.ts';
 import { ConfigSet } from './config-set.ts';
 import { LeaderEffects } from './leader-effects.ts';
+import { oneGroupRefusal } from './one-group.ts';
 import { Promotion } from './promotion.ts';
 import { Redirects } from './redirects.ts';
 import { SpreadCommands } from './spread-commands.ts';
@@ -47,6 +48,8 @@ export class StandalonePort implements PortHandler {
     this.table = main.table;
     this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
       if (context.session === this.#absent) return command.run(context, args);
+      const refusal = oneGroupRefusal(host, command);
+      if (refusal !== null) return refusal;
       const run = spread.variantOf(command) ?? promotion.variantOf(command) ?? command.run;
       // The arguments may be needed after their buffer is reused.
       const kept = command.name === 'info' ? args.copy() : args;

@@ -180,3 +180,16 @@ t.test(
     for (const client of clients) t.equal(client.next(), keys.length);
   },
 );
+
+t.test('what covers only some groups is refused, or says so', async (t) => {
+  const { s, connect } = start(7, [2, 1]);
+  const client = connect();
+  fill(client, ['a', 'b']);
+  for (const command of ['SYNC', 'PSYNC ? -1', 'REPLICAOF NO ONE', 'SLAVEOF 10.9.9.9 1'])
+    t.match(client.call(...command.split(' ')), /^-ERR .* covers one group/);
+  s.must(s.leader(1), 'CONFIG', 'SET', 'min-replicas-to-write', 1);
+  t.match(client.call('FLUSHALL'), /^-TIMEOUT the command has run in only some groups: NOREPLICAS/);
+  s.must(s.leader(0), 'CONFIG', 'SET', 'min-replicas-to-write', 5);
+  t.match(client.call('FLUSHALL'), /^-NOREPLICAS/);
+  t.equal(client.call('EVAL', "-- redis.call('keys')\nreturn 1", 0), 1);
+});

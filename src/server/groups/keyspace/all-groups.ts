@@ -1,3 +1,4 @@
+import { outcomeOf } from '../../../client/errors.ts';
 import { readCursor } from '../../../commands/scan-options.ts';
 import { servedSlots } from '../../../commands/slots/served.ts';
 import { slotOfCursor, slotScan } from '../../../commands/slots/slot-scan.ts';
@@ -87,7 +88,6 @@ export class AllGroupsCommand {
     const again = (missing: readonly SlotRange[]): void =>
       this.#retry(missing, () => this.#attempt(policy, step));
     const run = (): void => {
-      this.#hasWritten = step.command.kind === 'write';
       this.#ask([SERVED, step, SERVED], (answers, missing) => {
         const isOverlapping = countSlots(answers.flatMap(({ slots }) => slots)) > SLOTS;
         if (policy.isExact && (missing.length > 0 || isOverlapping)) return again(missing);
@@ -109,6 +109,12 @@ export class AllGroupsCommand {
     const ask = (group: string, answer: (replies: readonly Reply[]) => void): void =>
       runInGroup(this.#parts, this.#pending, { group, steps }, answer);
     fanOut(this.#holders(this.#missing), ask, (results) => {
+      const isWrite = steps[1]?.command.kind === 'write';
+      this.#hasWritten ||=
+        isWrite && [...results.values()].some(([, reply = null]) => !isError(reply));
+      // One group's refusal must not hide that another may have run it.
+      const unknown = [...results.values()].flat().find(isUnknownOutcome);
+      if (isWrite && unknown !== undefined) return this.#finish(unknown);
       const answers: Answer[] = [];
       let missing = this.#missing;
       for (const [group, replies] of results) {
@@ -152,12 +158,15 @@ export class AllGroupsCommand {
     this.#parts.host.touch();
   };
 
-  /** Other errors promise that nothing has run, which may be untrue of some groups. */
+  /** Other errors promise that nothing has run. */
   #inPart(reply: Reply): Reply {
-    if (!this.#hasWritten || !isError(reply) || !/^(CLUSTERDOWN|NOTLEADER) /.test(reply.text))
-      return reply;
-    return new ErrorReply(`TIMEOUT the command may have run in only some groups: ${reply.text}`);
+    if (!this.#hasWritten || !isError(reply) || isUnknownOutcome(reply)) return reply;
+    return new ErrorReply(`TIMEOUT the command has run in only some groups: ${reply.text}`);
   }
+}
+
+function isUnknownOutcome(reply: Reply): boolean {
+  return isError(reply) && outcomeOf(reply) === 'unknown';
 }
 
 function answerIn(replies: readonly Reply[]): Answer {

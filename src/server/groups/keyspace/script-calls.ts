@@ -18,7 +18,7 @@ export function keylessScriptRefusal(
   if (command.kind === 'local' || !command.name.startsWith('eval')) return null;
   const request = command.parse(args);
   const source = isError(request) ? undefined : programOf(keyspace, { command, request })?.source;
-  const name = ABOUT_ALL_KEYS.exec(source ?? '')?.[2];
+  const name = ABOUT_ALL_KEYS.exec(source?.replace(/--.*/g, '') ?? '')?.[2];
   if (name === undefined) return null;
   return new ErrorReply(
     `CROSSSLOT a script runs in one group, and ${name.toUpperCase()} concerns all. Send it outside the ` +
