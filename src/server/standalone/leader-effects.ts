@@ -4,11 +4,12 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Tracking, TrackingCounts } from '../pubsub/tracking.ts';
+import type { PendingReply } from '../session/session.ts';
 import type { AllNodes } from './all-nodes.ts';
 
 const KIND = 'tracked';
 const WITH_STATS = /^(stats|default|all|everything)$/i;
-/** In ms: how long, and how often, CLIENT UNBLOCK looks whether the wait has ended. */
+/** In ms: how long, and how often, a command looks whether the waits that it interrupts have ended. */
 const UNBLOCK_TIMEOUT = 250;
 const UNBLOCK_POLL = 1;
 
@@ -20,6 +21,8 @@ export interface LeaderEffectsHost extends Shared {
 export class LeaderEffects {
   readonly #host: LeaderEffectsHost;
   readonly #nodes: AllNodes;
+  /** By the command that runs now. */
+  readonly #interrupted: PendingReply[] = [];
   /** While INFO runs: the table in which the leader tracks the keys of proxied reads. */
   tracked: TrackingCounts | null = null;
 
@@ -54,17 +57,23 @@ export class LeaderEffects {
     );
   }
 
-  /** CLIENT UNBLOCK of a client of this node. The wait ends through the log, and is over when it answers. */
-  #unblock(clientId: number, run: () => Reply | Deferred): Reply | Deferred {
-    const { clients, world } = this.#host;
-    const session = clients.find(clientId)?.session;
-    const wait = session?.blockedOn;
-    const reply = run();
-    if (reply !== 1 || session === undefined) return reply;
+  /** CLIENT KILL or UNBLOCK is ending this client's blocking command, if it has one. */
+  interrupts(clientId: number): void {
+    const wait = this.#host.clients.find(clientId)?.session.blockedOn ?? null;
+    if (wait !== null) this.#interrupted.push(wait);
+  }
+
+  /** A wait ends through the log. The reply comes after that, so that no later element goes to its client. */
+  #afterInterruptions(reply: Reply | Deferred): Reply | Deferred {
+    const waits = this.#interrupted.splice(0);
+    if (waits.length === 0) return reply;
     const deadline = this.#host.now() + UNBLOCK_TIMEOUT;
     const look = (done: (reply: Reply) => void): void => {
-      if (session.blockedOn !== wait || this.#host.now() >= deadline) done(reply);
-      else world.timers.after(UNBLOCK_POLL, () => look(done));
+      const isWaiting = waits.some((wait) => wait.session.blockedOn === wait);
+      if (isWaiting && this.#host.now() < deadline)
+        this.#host.world.timers.after(UNBLOCK_POLL, () => look(done));
+      else if (reply instanceof Postponed) reply.start(done);
+      else done(reply as Reply);
     };
     return new Postponed(look);
   }
@@ -72,6 +81,6 @@ export class LeaderEffects {
   /** `run` as the standalone port does it. */
   around(command: LocalCommand, args: Args, run: () => Reply | Deferred): Reply | Deferred {
     if (command.name === 'info') return this.#info(args.strings().slice(1), run);
-    return command.name === 'client|unblock' ? this.#unblock(Number(args.string(2)), run) : run();
+    return this.#afterInterruptions(run());
   }
 }

@@ -69,7 +69,7 @@ export class SpreadCommands {
   constructor(
     host: SpreadHost,
     nodes: AllNodes,
-    runHere: (args: Args, names: Pick<ReadonlySet<string>, 'has'>) => Reply | undefined,
+    runHere: (args: Args, names: Pick<ReadonlySet<string>, 'has'>) => Reply | Postponed | undefined,
   ) {
     this.#host = host;
     this.#nodes = nodes;
@@ -77,10 +77,15 @@ export class SpreadCommands {
       { words, sparesProxied }: CommandRequest,
       done: (text: string) => void,
     ): void => {
-      const run = (): Reply => runHere(Args.of(words), MERGES) ?? NOT_SPREAD;
-      const writer = new ReplyWriter();
-      writer.write(sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run(), 2);
-      done(Buffer.from(writer.view()).latin1Slice());
+      const run = (): Reply | Postponed => runHere(Args.of(words), MERGES) ?? NOT_SPREAD;
+      const answer = (reply: Reply): void => {
+        const writer = new ReplyWriter();
+        writer.write(reply, 2);
+        done(Buffer.from(writer.view()).latin1Slice());
+      };
+      const reply = sparesProxied ? host.dispatcher.pause.sparingProxied(run) : run();
+      if (reply instanceof Postponed) reply.start(answer);
+      else answer(reply);
       host.touch();
     };
     nodes.serve(KIND, { accepts: isCommandRequest, serve });

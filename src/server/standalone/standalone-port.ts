@@ -1,4 +1,5 @@
 import { arityError, type CommandTable } from '../../commands/command-table.ts';
+import type { Postponed } from '../../commands/local.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -47,7 +48,8 @@ export class StandalonePort implements PortHandler {
     const view = new StandaloneView(host, new ConfigSet(host, nodes), effects);
     this.table = main.table;
     this.#services = new LocalServices(host, main.table, view, (command, context, args) => {
-      if (context.session === this.#absent) return command.run(context, args);
+      if (context.session === this.#absent)
+        return effects.around(command, args, () => command.run(context, args));
       const refusal = oneGroupRefusal(host, command);
       if (refusal !== null) return refusal;
       const run = spread.variantOf(command) ?? promotion.variantOf(command) ?? command.run;
@@ -57,11 +59,11 @@ export class StandalonePort implements PortHandler {
     });
   }
 
-  #runHere(args: Args, names: Pick<ReadonlySet<string>, 'has'>): Reply | undefined {
+  #runHere(args: Args, names: Pick<ReadonlySet<string>, 'has'>): Reply | Postponed | undefined {
     const command = this.#host.table.resolve(args);
     if (isError(command) || !names.has(command.name)) return undefined;
     this.#absent ??= this.#host.newSession(new OwnSession(this.#host, () => {}));
-    return arityError(command, args) ?? this.#services.run(this.#absent, { command, args });
+    return arityError(command, args) ?? this.#services.runQueued(this.#absent, { command, args });
   }
 
   get renames(): Renames | null {

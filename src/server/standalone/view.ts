@@ -1,4 +1,4 @@
-import type { ClientFacts, ClusterFacts, Postponed } from '../../commands/local.ts';
+import type { ClientFacts, ClusterFacts, LocalSession, Postponed } from '../../commands/local.ts';
 import type { NameAndValue } from '../../config/config.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { infoText } from '../local/info.ts';
@@ -56,6 +56,16 @@ export class StandaloneView extends LocalView {
   override clients(id?: number): readonly ClientFacts[] {
     const all = super.clients(id);
     return id === undefined ? all.filter(({ lastCommand }) => !OF_NODES.has(lastCommand)) : all;
+  }
+
+  override killClient(id: number, self: LocalSession): boolean {
+    this.#effects.interrupts(id);
+    return super.killClient(id, self);
+  }
+
+  override unblockClient(id: number, how: 'timeout' | 'error'): boolean {
+    this.#effects.interrupts(id);
+    return super.unblockClient(id, how);
   }
 
   override configSet(pairs: readonly NameAndValue[]): ErrorReply | Postponed | null {

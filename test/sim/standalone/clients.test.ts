@@ -66,6 +66,32 @@ for (const [name, start] of Object.entries(layouts(1))) {
     t.same(listed(admin.call('CLIENT', 'LIST')), [ids[0]], 'a dead node has no clients');
   });
 
+  t.test(`${name}: a killed client is not served any more`, async (t) => {
+    const { here, there, leader, connect, pass } = start();
+    for (const [at, from] of [
+      [here, here],
+      [there, leader],
+      [leader, here],
+      [leader, leader],
+    ]) {
+      const [victim, admin] = [connect(at), connect(from)];
+      const id = victim.call('CLIENT', 'ID');
+      victim.send('BLPOP', 'a', 0);
+      pass(200);
+      const commands = [
+        ['CLIENT', 'KILL', 'ID', id],
+        ['RPUSH', 'a', 'x'],
+        ['RPUSH', 'a', 'y'],
+        ['LPOP', 'a', 2],
+      ];
+      for (const words of commands) admin.send(...words);
+      t.same(
+        commands.map(() => admin.next()),
+        [1, 1, 2, ['x', 'y']],
+      );
+    }
+  });
+
   t.test(`${name}: invalidations are redirected to another node`, async (t) => {
     const { here, there, leader, connect, pass } = start();
     const [cache, listener, writer] = [connect(here), connect(there), connect(leader)];
