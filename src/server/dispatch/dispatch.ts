@@ -310,9 +310,9 @@ export class Dispatcher {
     const { command, session, isPatient } = pending;
     const args = decodeCommand(body);
     this.#tasks.renewSlot(pending, args);
-    const { access, groups } = this.#host;
+    const { access } = this.#host;
     let refusal = pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : access.refuseLate(pending, args);
-    if (needsAllGroups(groups, session, command)) refusal ??= NOW_SHARDED;
+    if (needsAllGroups(this.#host, session, command)) refusal ??= NOW_SHARDED;
     if (refusal !== null) {
       session.finish(pending, refusal);
       return;

@@ -71,7 +71,7 @@ export class Router {
     if (slots !== null) {
       const route = routeBySlot(groups, replica, slots, session, task);
       if (route !== null) return route;
-    } else if (session.isStandalone && needsAllGroups(groups, session, task.command))
+    } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
       return holdForChange(LOADING);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);

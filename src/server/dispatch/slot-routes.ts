@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfKeys } from '../../commands/slots/slot-of.ts';
@@ -13,6 +14,7 @@ import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
 import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
+import type { Node } from '../node/node.ts';
 import { STANDALONE } from '../session/observation.ts';
 import type { Session } from '../session/session.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
@@ -100,12 +102,14 @@ function toAllGroups(
 
 /** Whether a command about all keys would miss the other groups, if it went the way of an unsharded one. */
 export function needsAllGroups(
-  { store }: Groups,
+  { groups: { store }, node }: { readonly groups: Groups; readonly node: Node },
   session: Session,
   command: DataCommand | LocalCommand,
 ): boolean {
   if (!session.isStandalone || policyOf(command) === null) return false;
-  return store.isAwaited || store.view?.servesAll === false;
+  // A new member is at level 1 until it applies the log, and cannot tell its leader the client's port.
+  const isNew = !store.hasCaughtUp && node.level === FIRST_LEVEL;
+  return isNew || store.isAwaited || store.view?.servesAll === false;
 }
 
 /** After MOVED the client would not repeat ASKING. */

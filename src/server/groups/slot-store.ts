@@ -138,7 +138,8 @@ export class SlotStore {
     const { keyspace } = replica;
     if (!this.#hasCaughtUp && isCurrent(replica)) {
       this.#hasCaughtUp = true;
-      if (keyspace.slots !== null || keyspace.formerSlots !== null) this.#host.held.retry();
+      const wasSharded = keyspace.slots !== null || keyspace.formerSlots !== null;
+      if (wasSharded || this.#host.settings.raftStandalonePort > 0) this.#host.held.retry();
     }
     if (keyspace.slots !== null && !this.#isMember) {
       this.#isMember = true;

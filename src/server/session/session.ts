@@ -16,7 +16,7 @@ import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
 import type { Args } from '../../resp/args.ts';
 import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
-import { isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
+import { EncodedReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
@@ -33,7 +33,7 @@ import {
   REPLY_READY,
 } from './reply-state.ts';
 import type { HostOf, TransportOf } from './session-host.ts';
-import { standaloneError } from './standalone-errors.ts';
+import { standaloneError, standaloneReply } from './standalone-errors.ts';
 
 /**
  * One client's conversation: its settings, and its queue of unanswered commands. Replies leave in the
@@ -244,7 +244,8 @@ export class Session extends FlowState implements LocalSession {
     if (typeof reply === 'object' && isError(reply)) {
       if (this.isStandalone) reply = standaloneError(reply, this.lastCommand);
       this.host.countError(reply);
-    }
+    } else if (this.isStandalone && reply instanceof EncodedReply)
+      reply = standaloneReply(reply, this.lastCommand);
     const { length } = this.out;
     try {
       if (!this.out.fits(reply, protocol))

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { sharded } from '../groups/sharded-cluster.ts';
+import { addressOf, sharded } from '../groups/sharded-cluster.ts';
 import { PlainClient, STANDALONE } from './plain-client.ts';
 
 function start(seed: number, sizes = [3, 1, 1]) {
@@ -192,4 +192,14 @@ t.test('what covers only some groups is refused, or says so', async (t) => {
   s.must(s.leader(0), 'CONFIG', 'SET', 'min-replicas-to-write', 5);
   t.match(client.call('FLUSHALL'), /^-NOREPLICAS/);
   t.equal(client.call('EVAL', "-- redis.call('keys')\nreturn 1", 0), 1);
+});
+
+t.test('a member that has just joined does not answer for its group alone', async (t) => {
+  const { s, connect } = start(8, [2, 1]);
+  const keys = fill(connect(), names('k', 20));
+  const newcomer = s.start(1).node(0);
+  const client = connect(newcomer);
+  client.send('RAFT.CLUSTER', 'JOIN', addressOf(s.leader(0)));
+  t.equal(client.next(), 'OK');
+  t.equal(client.call('DBSIZE'), keys.length);
 });

@@ -7,6 +7,9 @@ import { isAboveFirstLevel } from '../settings.ts';
 
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
+/** A flush that one group has refused. That refusal needs its excuse. */
+const IN_PART = /^TIMEOUT the command has run in only some groups: (?!CLUSTERDOWN|NOTLEADER)/;
+
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
   /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|MISCONF|TRYAGAIN|EXECABORT|ERR leader transfer)/;
@@ -35,7 +38,7 @@ export function judge(run: Run, result: Result, context: Context): void {
   const { words, node, start, error, isAnswered } = result;
   const errors = isAnswered ? errorsIn(result.reply) : [error];
   for (const text of errors) {
-    const cause = text.replace(`${ABORTED}: `, '');
+    const cause = text.replace(`${ABORTED}: `, '').replace(IN_PART, '');
     if (isExcused(run, result, cause, context)) continue;
     run.observer.look();
     if (isExcused(run, result, cause, context)) continue;
