@@ -392,7 +392,11 @@ export class GroupProxy {
       link.close();
       for (const forward of link.unanswered.values()) {
         this.#settle(forward);
-        this.#fail(forward, UNKNOWN);
+        // Another group runs a write until its deadline. After an error the client would take it for over.
+        const { pending, lane, isWrite } = forward;
+        const mayStillRun = isWrite && lane.group !== this.#store.lastView?.state.self;
+        if (mayStillRun && !pending.isPatient) pending.session.drop(pending);
+        else this.#fail(forward, UNKNOWN);
       }
     }
     for (const { waiting } of this.#lanes)
