@@ -34,7 +34,8 @@ function leaderIsUnreachable(raft: RaftState): void {
   raft.leaderLost = true;
   raft.leader = NO_NODE;
   if (raft.isWitness) return;
-  const wait = raft.options.electionTimeout * LEADER_LOST_FRACTION;
+  const { electionTimeout, isHasty } = raft.options;
+  const wait = (electionTimeout * LEADER_LOST_FRACTION) / (isHasty === true ? 4 : 1);
   const soon = after(raft.now, wait / 2 + raft.random.float() * wait);
   if (soon < raft.electionDeadline) raft.electionDeadline = soon;
 }

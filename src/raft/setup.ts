@@ -19,6 +19,8 @@ export interface RaftOptions {
   gathers: boolean;
   /** This node does not wait for its disk: a power failure may lose what it has acknowledged. */
   mayForget: boolean;
+  /** After a broken link to the leader, a follower waits a quarter as long as otherwise (SPEC, V5). */
+  isHasty?: boolean;
 }
 
 /** The core's only access to entry sizes: how far an append of `maxBytes` reaches. */

@@ -40,6 +40,7 @@ export interface ReplicaSettings
   readonly raftLogFsync: boolean;
   readonly stopWritesOnBgsaveError: boolean;
   readonly raftQuorumReads: 'yes' | 'no' | 'lease';
+  readonly raftStandalonePort?: number;
   readonly raftLogDisableApply: boolean;
   /** Test hook: microseconds before each entry is applied. */
   readonly raftLogDelayApply: number;
@@ -55,6 +56,8 @@ export function raftOptions(settings: ReplicaSettings): RaftOptions {
     leases: settings.raftQuorumReads === 'lease',
     gathers: true,
     mayForget: !settings.raftLogFsync,
+    // Libraries for one Redis expect no elections: some give a request up after 250 ms.
+    isHasty: (settings.raftStandalonePort ?? 0) > 0,
   };
 }
 

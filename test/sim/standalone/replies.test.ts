@@ -73,6 +73,31 @@ t.test('a follower has applied the writes that it has answered', async (t) => {
   t.has(other.info('clients'), { blocked_clients: '1', total_blocking_keys: '1' });
 });
 
+t.test(
+  'a killed leader is replaced within 150 ms, and a link that breaks deposes none',
+  async (t) => {
+    const { cluster, connect, pass } = group(7);
+    for (let round = 1; round <= 8; round++) {
+      const leader = cluster.leader();
+      const follower = cluster.nodes.find((node) => node !== leader);
+      const { replica } = follower.server.node;
+      const { term } = replica.raft;
+      const id = replica.leader;
+      replica.raft.peerUnreachable(id);
+      replica.raft.peerConnected(id);
+      pass(500);
+      t.equal(cluster.leader().server.node.replica.raft.term, term);
+      const client = connect(follower);
+      const killedAt = cluster.simulation.now;
+      leader.crash('kill');
+      t.equal(client.call('INCR', 'n'), round);
+      t.ok(cluster.simulation.now - killedAt < 150, `${cluster.simulation.now - killedAt} ms`);
+      leader.restart();
+      pass(2000);
+    }
+  },
+);
+
 t.test('without a majority the error is not that of a cluster', async (t) => {
   const { leader, followers, connect, pass } = group(3);
   const client = connect(followers[0]);
