@@ -65,7 +65,7 @@ t.test('S1: neither: the node belongs to no cluster', async (t) => {
   compact(trial);
   stop(trial);
   put(trial, NOTHING, [...LOG, ...SNAPSHOT]);
-  t.equal(start(trial), 'uninitialized');
+  t.match(start(trial), /^uninitialized; [^;]* answers NOCLUSTER\. [^;]*--standalone[^;]*$/);
 });
 
 t.test(
