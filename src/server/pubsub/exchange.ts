@@ -24,6 +24,7 @@ const MAX_INDEX: LogIndex = asLogIndex(Number.MAX_SAFE_INTEGER);
 const MAX_EARLY_MESSAGES = 10_000;
 
 interface ExchangeHost {
+  now(): number;
   readonly world: World;
   readonly config: Config;
   readonly node: Node;
@@ -63,6 +64,7 @@ export class Exchange implements PubSubEvents {
       mayRead: (session, key) => server.access.rights(session)?.readsKey(key) ?? true,
       maxKeys: () => server.config.settings.trackingTableMaxKeys,
       maxBytes: () => trackingBytesFor(server.world.process.limits.heap),
+      now: () => server.now(),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
       observe: (isWanted) => this.observers.set(this.tracking, isWanted),
@@ -70,6 +72,7 @@ export class Exchange implements PubSubEvents {
     const { events } = server;
     events.turnEnded.add(() => this.#turnEnded());
     events.memberTick.add(() => this.#sendElsewhere());
+    events.tick.add(() => this.tracking.tick());
     events.leadershipChanged.add(() => this.tracking.forgetAll());
     events.loaded.add(() => this.tracking.forgetAll());
     events.sessionClosed.add((session) => this.forget(session));

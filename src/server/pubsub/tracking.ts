@@ -57,6 +57,7 @@ interface TrackingHost {
   maxKeys(): number;
   /** The memory that they may take, whatever their number. */
   maxBytes(): number;
+  now(): number;
   execution(): Execution;
   termAt(index: number): number | undefined;
   /** The first client begins, or the last one ends. */
@@ -72,7 +73,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   readonly #host: TrackingHost;
   /** Proxied clients included. */
   readonly #table: TrackingTable<Session> = new TrackingTable();
-  readonly #cached: CachedKeys = new CachedKeys();
+  readonly #cached: CachedKeys;
   /** By the index of their entries. */
   #proxiedWrites: Map<number, { readonly client: number; readonly term: number }> = new Map();
   #deferred: Invalidation[] = [];
@@ -89,6 +90,7 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   constructor(host: TrackingHost) {
     this.#host = host;
+    this.#cached = new CachedKeys(host.now);
   }
 
   begin(session: Session, options: TrackingOptions): ErrorReply | Postponed | null {
@@ -146,7 +148,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   end(session: Session): void {
-    this.#cached.take(session);
+    this.#cached.remove(session);
     const hadKeys = this.#table.remove(session);
     if (!this.#clients.delete(session) && !hadKeys) return;
     this.#broadcast.delete(session);
@@ -185,7 +187,11 @@ export class Tracking implements LocalTracking, KeyObserver {
 
   /** Goes before the order to drop everything, unless a flush is the reason. */
   #invalidateByName(session: Session): void {
-    for (const key of this.#cached.take(session)) this.#tell(session, [key]);
+    for (const key of this.#cached.lost(session)) this.#tell(session, [key]);
+  }
+
+  tick(): void {
+    for (const [session, key] of this.#cached.repeats()) this.#tell(session, [key]);
   }
 
   /** Invalidates the oldest keys beyond `tracking-table-max-keys`, or beyond the table's memory. */
@@ -205,6 +211,8 @@ export class Tracking implements LocalTracking, KeyObserver {
   changed(_db: number, key: string, how: KeyChange): void {
     const writer = NOT_BY_CLIENT.includes(how) ? undefined : this.#silentWriter();
     this.#invalidate(key, writer);
+    const untracked = this.#cached.changed(key);
+    if (untracked !== undefined) for (const session of untracked) this.#tell(session, [key]);
     for (const session of this.#broadcast) if (session !== writer) this.#note(session, key);
   }
 
@@ -292,10 +300,8 @@ export class Tracking implements LocalTracking, KeyObserver {
     this.#tellOtherGroups();
     this.#table.clearKeys();
     this.#news.clear();
-    for (const session of this.#clients) {
-      this.#cached.take(session);
-      this.#tell(session, null);
-    }
+    this.#cached.flushed();
+    for (const session of this.#clients) this.#tell(session, null);
   }
 
   /** All that clients keep may be out of date. */

@@ -122,11 +122,15 @@ for (const [name, start] of Object.entries(layouts(1))) {
     cache.call('GET', '{a}flushed');
     cache.call('FLUSHALL');
     t.same(heard().at(-1), null);
-    cache.call('MGET', '{a}kept', '{a}changed', '{a}too');
-    cache.call('SET', '{a}changed', 1);
-    t.same(heard(), [['{a}changed']]);
+    cache.call('MGET', '{a}kept', '{a}changed', '{a}too', '{a}flushed');
+    cache.call('MSET', '{a}changed', 1, '{a}flushed', 1);
+    t.same(heard(), [['{a}changed'], ['{a}flushed']]);
     leader.crash('kill');
     t.same(heard().slice(0, 3), [['{a}kept'], ['{a}too'], null]);
+    // As if the lookup went on, and its result were cached only now.
+    cache.call('GET', '{a}too');
+    t.same(heard(), [['{a}kept']], 'again, unless the new leader tracks it');
+    t.same(heard(), []);
   });
 
   t.test(`${name}: CONFIG SET holds everywhere, also on a node that returns`, async (t) => {
@@ -240,4 +244,21 @@ t.test('at a follower an invalidation precedes the replies that know of the chan
     cache.call(...probe);
     t.same(cache.pushes.splice(0), [['invalidate', ['a']]]);
   }
+});
+
+t.test('a key that was read before a change of leader is still invalidated', async (t) => {
+  const { followers, leader, connect, pass } = group(1);
+  const caches = followers.map((node) => {
+    const [cache, listener] = [connect(node), connect(node)];
+    cache.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', listener.call('CLIENT', 'ID'));
+    listener.call('SUBSCRIBE', CHANNEL);
+    cache.call('GET', 'metadata');
+    return listener;
+  });
+  leader.crash('kill');
+  pass(5000);
+  for (const { heard } of caches) heard.length = 0;
+  connect(followers[0]).call('SET', 'metadata', 1);
+  pass(200);
+  for (const { heard } of caches) t.same(heard, [['message', CHANNEL, ['metadata']]]);
 });
