@@ -49,7 +49,7 @@ export const setSettings: DataCommand = dataCommand<readonly string[]>({
   name: 'raft.settings',
   kind: 'write',
   arity: -3,
-  flags: ['write'],
+  flags: ['write', 'skip_slowlog'],
   group: 'raft',
   since: '0.3.0',
   summary: 'Sets parameters for all nodes.',

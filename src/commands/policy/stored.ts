@@ -56,7 +56,7 @@ export const setPolicy: DataCommand = dataCommand<readonly [key: string, value: 
   name: 'raft.policy',
   kind: 'write',
   arity: 3,
-  flags: ['write'],
+  flags: ['write', 'skip_slowlog'],
   group: 'raft',
   since: '0.2.0',
   summary: 'Replicates a setting of one node.',
