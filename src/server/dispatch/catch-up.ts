@@ -40,13 +40,18 @@ export class CatchUp {
 
   /** True if the command waits, and is kept. */
   holds(session: Session, command: LocalCommand, args: Args): boolean {
-    const { node, proxy, groups } = this.#host;
-    if (node.replica?.isLeader !== false || session === this.#released) return false;
     // Its own node finds the invalidations for prefixes, and they must precede the reply.
     if (!observesWrites(command) && session.tracking?.options.isBroadcast !== true) return false;
+    return this.holdsWhileBehind(session, args, command.name === 'info');
+  }
+
+  /** The same for any command. `awaitsBlocking`: other clients' blocking commands must be applied too. */
+  holdsWhileBehind(session: Session, args: Args, awaitsBlocking = false): boolean {
+    const { node, proxy, groups } = this.#host;
+    if (node.replica?.isLeader !== false || session === this.#released) return false;
     const goal = {
       index: Math.max(proxy.leaderApplied, groups.proxy.leaderApplied),
-      blocking: command.name === 'info' ? this.#blocking() : [],
+      blocking: awaitsBlocking ? this.#blocking() : [],
       deadline: this.#host.now() + MAX_WAIT,
     };
     if (this.#isReached(goal)) return false;

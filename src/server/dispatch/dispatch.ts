@@ -247,13 +247,16 @@ export class Dispatcher {
   }
 
   /** A script with the flag `no-writes` counts as a read. */
-  #isPaused({ transport }: Session, { command, args, sent, internal }: Task): boolean {
+  #isPaused(session: Session, { command, args, sent, internal }: Task): boolean {
+    const { transport } = session;
     const keyspace = this.#host.node.replica?.keyspace;
     if (command.kind !== 'local' && command.runsOthers === true && keyspace !== undefined) {
       const request = internal?.request ?? this.#tasks.parse(command, args);
       if (!isError(request) && onlyReads(keyspace, command, request)) {
         return this.pause.holds(transport, { ...command, kind: 'read' }, sent);
       }
+      // This node may not have applied the SCRIPT LOAD that it has just answered.
+      if (this.#host.catchUp.holdsWhileBehind(session, sent)) return true;
     }
     return this.pause.holds(transport, command, sent);
   }

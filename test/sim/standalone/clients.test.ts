@@ -262,3 +262,27 @@ t.test('a key that was read before a change of leader is still invalidated', asy
   pass(200);
   for (const { heard } of caches) t.same(heard, [['message', CHANNEL, ['metadata']]]);
 });
+
+t.test('a pause of writes lets a read-only script run right after it is loaded', async (t) => {
+  const { followers, connect } = group(1);
+  for (const client of followers.map((node) => connect(node))) {
+    client.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+    for (let i = 0; i < 10; i++) {
+      // Too long for the cache of recent scripts, which simulated nodes share.
+      const comment = `${client.call('CLIENT', 'ID')}`.padEnd(70_000);
+      const source = `#!lua flags=no-writes\nreturn ${i} -- ${comment}`;
+      t.equal(client.call('EVALSHA', client.call('SCRIPT', 'LOAD', source), 0), i);
+    }
+    client.call('CLIENT', 'UNPAUSE');
+  }
+});
+
+t.test('the entries behind CONFIG SET stay out of the slow log', async (t) => {
+  const { followers, connect, pass } = group(1);
+  const client = connect(followers[0]);
+  client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+  client.call('CONFIG', 'SET', 'maxmemory', '1gb');
+  pass(1000);
+  const names = client.call('SLOWLOG', 'GET').map(([, , , [name]]) => name);
+  t.same(new Set(names), new Set(['CONFIG']));
+});
