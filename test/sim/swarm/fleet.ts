@@ -198,6 +198,10 @@ export class Fleet {
     return [...this.#groups.values()].filter(({ isLost, isGone }) => !isLost && !isGone);
   }
 
+  get hasHadSeveralGroups(): boolean {
+    return this.#groups.size > 1;
+  }
+
   /** Those that have not been restored. */
   get lostGroups(): Group[] {
     const { groups } = this;

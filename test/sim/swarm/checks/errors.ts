@@ -60,7 +60,10 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   const redirects =
     !result.isStandalone && (!isMember || node.server?.settings.raftFollowerProxy !== true);
   if (result.isStandalone && /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) /.test(text)) return false;
-  if (result.isStandalone && /^CROSSSLOT a (transaction|script) runs in one group/.test(text))
+  // A script without keys that looks at all keys, once there are several groups.
+  if (result.isStandalone && text.startsWith('CROSSSLOT a script runs in one group'))
+    return result.words[2] === '0' && run.fleet.hasHadSeveralGroups;
+  if (result.isStandalone && text.startsWith('CROSSSLOT a transaction runs in one group'))
     return context.expects?.test('ERR ') === true;
   // There it stands for those of a cluster.
   if (
