@@ -195,7 +195,7 @@ function checkLogFile(file: string): void {
     appendFileSync(file, '');
   } catch (error) {
     writeText(STANDARD_ERROR, `Can't open the log file: ${String(error)}\n`);
-    process.exit(1);
+    failStart((error as NodeJS.ErrnoException).code ?? 'EXITED', '');
   }
 }
 

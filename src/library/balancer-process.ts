@@ -25,9 +25,11 @@ export class BalancerProcess {
   constructor(port: number, changed: () => void) {
     this.port = port;
     const env = { NODE_EXTRA_CA_CERTS: undefined };
-    this.#child = new Child('library/balancer', ['ignore', 'ignore', 'ignore', 'ipc'], env, [
-      `${port}`,
-    ]);
+    this.#child = new Child('library/balancer', {
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      env,
+      args: [`${port}`],
+    });
     this.#child.process.on('message', (report: BalancerReport) => {
       if (report.kind === 'listening') this.#isListening = true;
       else if (report.kind === 'routing') this.#unconfirmed--;

@@ -9,6 +9,14 @@ const OF_THE_HOST = /^(NODE_(?!PATH$|EXTRA_CA_CERTS$|USE_SYSTEM_CA$)|WATCH_REPOR
 /** From dist/src/library, and from this library's own bundles in dist/bundle/library. */
 const BUNDLES = '../../bundle';
 
+interface ChildSetup {
+  readonly stdio: StdioOptions;
+  /** Added to the host's environment; `undefined` removes a variable. */
+  readonly env: NodeJS.ProcessEnv;
+  readonly args?: string[];
+  readonly cwd?: string | undefined;
+}
+
 /** A process of one of balsa's bundles. It keeps the host alive only while somebody waits for it. */
 export class Child {
   readonly process: ChildProcess;
@@ -17,14 +25,14 @@ export class Child {
   /** Why the process could not be created. */
   error: (Error & { readonly code?: string }) | null = null;
 
-  /** `env` is added to the host's environment; `undefined` removes a variable. */
-  constructor(program: string, stdio: StdioOptions, env: NodeJS.ProcessEnv, args: string[] = []) {
+  constructor(program: string, { stdio, env, args = [], cwd }: ChildSetup) {
     const inherited = Object.entries(process.env).filter(([name]) => !OF_THE_HOST.test(name));
     this.process = fork(
       fileURLToPath(new URL(`${BUNDLES}/${program}.cjs`, import.meta.url)),
       args,
       {
         stdio,
+        cwd,
         execArgv: [],
         // Node.js passes NODE_V8_COVERAGE on unless it is named.
         env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },

@@ -26,6 +26,8 @@ interface Endpoint {
 export class Cluster {
   readonly folder: DataFolder;
   readonly #plan: Plan;
+  /** The host may change its working directory before a restart. */
+  readonly #cwd: string = workingDirectory();
   readonly #ports = new ReservedPorts();
   readonly #members: Member[] = [];
   /** Conditions that are checked whenever a process reports or ends. */
@@ -134,6 +136,7 @@ export class Cluster {
     const { log } = this.#plan;
     member.process = new NodeProcess({
       args: member.args,
+      cwd: this.#cwd,
       lifeline: this.#janitor?.lifeline ?? null,
       log: log === undefined ? null : (line) => log(line, member.handle),
       changed: () => this.#changed(),
@@ -208,6 +211,15 @@ export class Cluster {
   #endpointAt(port: number): Endpoint {
     const host = this.#host;
     return { host, port, url: `${this.#prefix}${host.includes(':') ? `[${host}]` : host}:${port}` };
+  }
+}
+
+/** Empty if it has been deleted. */
+function workingDirectory(): string {
+  try {
+    return process.cwd();
+  } catch {
+    return '';
   }
 }
 

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { MALLOC_SETTINGS } from '../world/service/malloc.ts';
@@ -22,6 +23,8 @@ const MAY_USE_TLS = /^--(include|ldap\.|tls-(?!port "0")|raft\.tls-)/;
 
 interface NodeSetup {
   readonly args: readonly string[];
+  /** Where relative paths among `args` begin. */
+  readonly cwd: string;
   /** See `janitor.ts`. */
   readonly lifeline: Writable | null;
   readonly log: ((line: string) => void) | null;
@@ -44,7 +47,7 @@ export class NodeProcess {
   #output = '';
   #code = 'EXITED';
 
-  constructor({ args, lifeline, log, changed }: NodeSetup) {
+  constructor({ args, cwd, lifeline, log, changed }: NodeSetup) {
     const env: NodeJS.ProcessEnv = { ...OWNED_ENV };
     for (const [name, value] of Object.entries(MALLOC_SETTINGS))
       env[name] = process.env[name] ?? value;
@@ -53,7 +56,11 @@ export class NodeProcess {
     // With this variable, Node.js parses all its root certificates before it runs any code.
     if (!args.some((arg) => MAY_USE_TLS.test(arg))) env['NODE_EXTRA_CA_CERTS'] = undefined;
     const output = log === null ? 'ignore' : 'pipe';
-    this.#child = new Child('main', ['ignore', output, 'pipe', 'ipc', lifeline ?? 'ignore'], env);
+    this.#child = new Child('main', {
+      stdio: ['ignore', output, 'pipe', 'ipc', lifeline ?? 'ignore'],
+      env,
+      cwd: existsSync(cwd) ? cwd : undefined,
+    });
     const { process: child } = this.#child;
     if (log !== null && child.stdout) createInterface(child.stdout).on('line', log);
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {

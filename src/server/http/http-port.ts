@@ -61,7 +61,8 @@ export class HttpPort {
       {
         ready: (error) => {
           if (error === null) logger.notice(`Serving HTTP on port ${port}`);
-          ready(error && new Error(`http-port ${port} cannot be used: ${error.message}`));
+          else error.message = `http-port ${port} cannot be used: ${error.message}`;
+          ready(error);
         },
         request: (request, respond) =>
           this.#safely(request, respond, () => this.#handle(request, respond)),

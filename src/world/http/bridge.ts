@@ -23,7 +23,7 @@ export type ToFront =
   | { readonly kind: 'tls'; readonly settings: TlsSettings };
 
 export type FromFront =
-  | { readonly kind: 'ready'; readonly problem: string | null }
+  | { readonly kind: 'ready'; readonly problem: string | null; readonly code: string | undefined }
   | { readonly kind: 'request'; readonly id: number; readonly request: HttpRequest };
 
 /** The server thread's end of the HTTP server, which runs in the main thread (`real-http.ts`). */
@@ -34,7 +34,8 @@ export class HttpBridge implements Http {
     const packer = new MetricsPacker();
     near.on('message', (message: FromFront) => {
       if (message.kind === 'ready') {
-        events.ready(message.problem === null ? null : new Error(message.problem));
+        const { problem, code } = message;
+        events.ready(problem === null ? null : Object.assign(new Error(problem), { code }));
         return;
       }
       const { id, request } = message;

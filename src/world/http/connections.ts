@@ -41,10 +41,10 @@ export class HttpConnections {
   }
 
   /** Resolves with why it cannot listen, or null. */
-  async listen({ port, hosts }: HttpEndpoint): Promise<string | null> {
+  async listen({ port, hosts }: HttpEndpoint): Promise<NodeJS.ErrnoException | null> {
     const errors = await Promise.all(hosts.map(({ host }) => this.#listenOn(host, port)));
     const needed = errors.find((error, i) => error !== null && hosts[i]?.isOptional === false);
-    return (needed ?? (errors.includes(null) ? null : errors[0]))?.message ?? null;
+    return needed ?? (errors.includes(null) ? null : errors[0]) ?? null;
   }
 
   #listenOn(host: string, port: number): Promise<Error | null> {

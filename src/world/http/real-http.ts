@@ -50,7 +50,9 @@ export class RealHttp {
     this.#connections.useTls(at.tls);
     channel.on('message', (message: ToFront) => this.#heard(message));
     channel.on('close', () => this.#connections.close());
-    void this.#connections.listen(at).then((problem) => tell({ kind: 'ready', problem }));
+    void this.#connections
+      .listen(at)
+      .then((error) => tell({ kind: 'ready', problem: error?.message ?? null, code: error?.code }));
   }
 
   #heard(message: ToFront): void {

@@ -69,6 +69,21 @@ t.test('a start that fails rejects with the cause, and leaves nothing behind', a
     code: 'EADDRINUSE',
     message: new RegExp(`:${port}`),
   });
+  await t.rejects(start({ 'http-port': port }), { code: 'EADDRINUSE', message: /http-port/ });
+  await t.rejects(start({ logfile: path.join(base, 'no/log') }), {
+    code: 'ENOENT',
+    message: /no.log/,
+  });
   await t.rejects(start({ startTimeout: 1 }), { code: 'TIMEOUT' });
   t.same(readdirSync(temporary), []);
+});
+
+t.test('relative paths keep their meaning when the host changes its directory', async (t) => {
+  const before = process.cwd();
+  writeFileSync(path.join(base, 'relative.conf'), 'timeout 33\n');
+  process.chdir(base);
+  const server = await start({ include: 'relative.conf' }).finally(() => process.chdir(before));
+  t.teardown(() => server.stop());
+  await server.nodes[0].restart();
+  t.same(await call(server, 'CONFIG', 'GET', 'timeout'), ['timeout', '33']);
 });
