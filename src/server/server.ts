@@ -96,6 +96,7 @@ export class Server
   readonly access: Access;
   readonly pubsub: Exchange;
   readonly catchUp: CatchUp;
+  readonly sharedSettings: SharedSettings;
   readonly dispatcher: Dispatcher;
   readonly proxyLinks: ProxyLinks;
   readonly peerDoor: PeerDoor;
@@ -143,7 +144,7 @@ export class Server
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();
-    new SharedSettings(this);
+    this.sharedSettings = new SharedSettings(this);
     this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);
     this.proxy = new ProxyClient(this, new ProxyObservation(this));

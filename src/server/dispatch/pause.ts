@@ -2,6 +2,7 @@ import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/comm
 import { clientPause } from '../../commands/connection/client-pause.ts';
 import type { LocalPause } from '../../commands/local.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
+import { setPolicy } from '../../commands/policy/stored.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Timer, World } from '../../world/world.ts';
@@ -83,7 +84,7 @@ export class Pause implements LocalPause {
   }
 
   #concerns(command: DataCommand | LocalCommand): boolean {
-    if (command.name === setSettings.name) return false;
+    if (command.name === setSettings.name || command.name === setPolicy.name) return false;
     if (command.kind !== 'local') return this.#holdsReads || isHeldAsWrite(command);
     if (!this.#holdsReads) return false;
     if (command === clientPause) return true;

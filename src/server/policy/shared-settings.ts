@@ -6,11 +6,22 @@ import {
   storedSettings,
 } from '../../commands/policy/settings.ts';
 import { type PolicyName, setPolicy, storedPolicy } from '../../commands/policy/stored.ts';
+import type { NameAndValue } from '../../config/config.ts';
 import { quoteWord } from '../../config/words.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
+import { isError } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
 import { OwnSession, type OwnSessionHost } from '../session/own-session.ts';
+
+/** Milliseconds that CONFIG SET waits for this node's records. */
+const RECORD_TIMEOUT = 500;
+
+interface Waiter {
+  readonly changes: readonly NameAndValue[];
+  readonly deadline: number;
+  readonly done: () => void;
+}
 
 interface SharedSettingsHost extends Shared, OwnSessionHost {
   readonly reads: { readonly isCaughtUp: boolean };
@@ -32,22 +43,58 @@ export class SharedSettings {
   #isRecording = false;
   /** It has applied the records of its earlier starts. */
   #hasCaughtUp = false;
+  /** Records may be missing, and the next one need not wait for a tick. */
+  #isUrgent = false;
+  /** By parameter: the version whose record was sent last. */
+  readonly #sent: Map<string, number> = new Map();
+  readonly #waiters: Set<Waiter> = new Set();
 
   constructor(host: SharedSettingsHost) {
     this.#host = host;
-    this.#session = new OwnSession(host, () => {
+    this.#session = new OwnSession(host, (reply) => {
       this.#isRecording = false;
+      if (isError(reply)) this.#isUrgent = false;
     });
-    host.events.turnEnded.add((replica) => this.#refresh(replica));
+    host.events.turnEnded.add((replica) => {
+      this.#refresh(replica);
+      if (this.#isUrgent && this.#hasCaughtUp) this.#record(replica);
+      if (this.#waiters.size > 0) this.#release();
+    });
     host.events.memberTick.add((replica) => {
       if (this.#version > 0 && this.#hasCaughtUp) this.#record(replica);
     });
+    host.events.tick.add(() => this.#release());
+  }
+
+  /**
+   * Calls back once this node has made its records for `changes`, which are stored, so that an edit
+   * counts even if the node is stopped right after the reply to CONFIG SET.
+   */
+  afterRecords(changes: readonly NameAndValue[], done: () => void): void {
+    this.#waiters.add({ changes, deadline: this.#host.now() + RECORD_TIMEOUT, done });
+    this.#host.node.replica?.turns.request();
+  }
+
+  #release(): void {
+    for (const waiter of this.#waiters) {
+      const isDone = !this.#isUrgent && waiter.changes.every((change) => this.#hasApplied(change));
+      if (!isDone && this.#host.now() < waiter.deadline) continue;
+      this.#waiters.delete(waiter);
+      waiter.done();
+    }
+  }
+
+  #hasApplied([name, value]: NameAndValue): boolean {
+    return this.#settings.some((stored) => stored.name === name && stored.value === value);
   }
 
   #refresh(replica: Replica): void {
     const version = settingsVersion(replica.keyspace);
     if ((version === this.#version && this.#hasCaughtUp) || replica.snapshots.isLoading) return;
-    if (version !== this.#version) this.#settings = storedSettings(replica.keyspace);
+    if (version !== this.#version) {
+      this.#settings = storedSettings(replica.keyspace);
+      this.#isUrgent = true;
+    }
     this.#version = version;
     for (const setting of this.#settings) this.#enforce(setting, this.#isEdited(replica, setting));
     if (this.#hasCaughtUp || !this.#host.reads.isCaughtUp) return;
@@ -87,9 +134,18 @@ export class SharedSettings {
   /** One entry at a time. */
   #record(replica: Replica): void {
     if (this.#isRecording || replica.leader === NO_NODE || replica.snapshots.isLoading) return;
-    const setting = this.#settings.find((each) => this.#recorded(replica, each) === '');
-    if (setting === undefined) return;
+    // A follower has the reply before it applies the entry, and must not send that record again at once.
+    const isSent = ({ name, version }: StoredSetting): boolean =>
+      this.#isUrgent && this.#sent.get(name) === version;
+    const setting = this.#settings.find(
+      (each) => this.#recorded(replica, each) === '' && !isSent(each),
+    );
+    if (setting === undefined) {
+      this.#isUrgent = false;
+      return;
+    }
     this.#isRecording = true;
+    this.#sent.set(setting.name, setting.version);
     const name = recordName(replica.self, setting.name);
     this.#session.run(Args.of([setPolicy.name, name, this.#recordOf(setting)]));
     this.#host.touch();

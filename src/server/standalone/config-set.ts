@@ -7,6 +7,7 @@ import { ErrorReply, isError, OK } from '../../resp/reply.ts';
 import { LOADING } from '../errors.ts';
 import { OwnCommands } from '../groups/calls/own-commands.ts';
 import type { Done, GroupsHost } from '../groups/host.ts';
+import type { SharedSettings } from '../policy/shared-settings.ts';
 import type { AllNodes } from './all-nodes.ts';
 import { fixedParameters, isOfOneNode } from './parameters.ts';
 
@@ -24,13 +25,17 @@ const OF_ONE_NODE =
 const PASSWORD_HINT =
   ', or set the password for all nodes: ACL SETUSER default resetpass >password';
 
+export interface ConfigSetHost extends GroupsHost {
+  readonly sharedSettings: SharedSettings;
+}
+
 /** CONFIG SET on the standalone port: it changes all nodes through the log, or is refused. */
 export class ConfigSet {
-  readonly #host: GroupsHost;
+  readonly #host: ConfigSetHost;
   readonly #nodes: AllNodes;
   readonly #own: OwnCommands;
 
-  constructor(host: GroupsHost, nodes: AllNodes) {
+  constructor(host: ConfigSetHost, nodes: AllNodes) {
     this.#host = host;
     this.#nodes = nodes;
     this.#own = new OwnCommands(host);
@@ -58,7 +63,8 @@ export class ConfigSet {
         if (isError(reply)) done(this.#nodes.isAlone ? (config.set(pairs, state) ?? OK) : reply);
         else {
           const lags = (node.replica?.applied ?? 0) < Number(reply);
-          done(config.set(lags ? changes : own, state) ?? OK);
+          const outcome = config.set(lags ? changes : own, state) ?? OK;
+          this.#host.sharedSettings.afterRecords(shared, () => done(outcome));
         }
       }),
     );

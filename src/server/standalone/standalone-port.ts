@@ -3,14 +3,13 @@ import type { Postponed } from '../../commands/local.ts';
 import type { Renames } from '../../commands/policy/renames.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import type { GroupsHost } from '../groups/host.ts';
 import { type ContextHost, LocalServices, ServerContext } from '../local/context.ts';
 import type { ViewHost } from '../local/view.ts';
 import { OwnSession } from '../session/own-session.ts';
 import type { CommandContext, PortHandler } from '../session/port.ts';
 import type { Session } from '../session/session.ts';
 import { AllNodes } from './all-nodes.ts';
-import { ConfigSet } from './config-set.ts';
+import { ConfigSet, type ConfigSetHost } from './config-set.ts';
 import { LeaderEffects } from './leader-effects.ts';
 import { oneGroupRefusal } from './one-group.ts';
 import { Promotion } from './promotion.ts';
@@ -18,7 +17,7 @@ import { Redirects } from './redirects.ts';
 import { SpreadCommands } from './spread-commands.ts';
 import { StandaloneView } from './view.ts';
 
-type StandaloneHost = ViewHost & ContextHost & GroupsHost;
+type StandaloneHost = ViewHost & ContextHost & ConfigSetHost;
 
 /**
  * `raft.standalone-port`: the commands, users and limits of the main port, with local commands that treat the

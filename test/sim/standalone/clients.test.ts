@@ -202,6 +202,22 @@ t.test('an edited configuration is newer than an earlier CONFIG SET', async (t) 
   t.equal(timeoutAt(node), '400', 'what CONFIG REWRITE has written is no edit');
 });
 
+t.test('an edit counts although its node was stopped right after CONFIG SET', async (t) => {
+  for (const role of ['leader', 'follower']) {
+    const { leader, followers, connect, pass } = group(3);
+    const node = role === 'leader' ? leader : followers[0];
+    const client = connect(node);
+    client.call('CLIENT', 'PAUSE', 60_000, 'WRITE');
+    t.equal(client.call('CONFIG', 'SET', 'timeout', 100, 'maxclients', 100), 'OK');
+    node.crash('kill');
+    node.options = [...STANDALONE, '--timeout', '200', '--maxclients', '200'];
+    node.restart();
+    pass(5000);
+    const get = (name) => connect(node).call('CONFIG', 'GET', name)[1];
+    t.same(['timeout', 'maxclients'].map(get), ['200', '200'], role);
+  }
+});
+
 t.test('malformed requests for the nodes of a group get an answer, and end no node', async (t) => {
   const s = sharded(4, [2], STANDALONE);
   const [admin, listener] = [0, 1].map(() => new PlainClient(s.simulation, s.leader(0)));
