@@ -35,6 +35,7 @@ import {
   unpackReplyHead,
 } from './protocol.ts';
 import { reclaim, resumedAt, unblockedReply } from './resending.ts';
+import { WaitingLanes } from './waiting-lanes.ts';
 
 const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
 const NO_REPLY_FROM_LEADER = new ErrorReply('TIMEOUT no reply from leader');
@@ -86,9 +87,7 @@ export class ProxyClient {
   readonly fates: Fates;
   /** Sent and not settled, by sequence number, in the order in which they were sent. */
   readonly #unanswered: Map<number, Relay> = new Map();
-  /** Lanes with commands that wait to be sent. */
-  readonly #lanes: Set<Lane> = new Set();
-  #waiting = 0;
+  readonly #waiting: WaitingLanes = new WaitingLanes();
   #isClosed = false;
   /** What the leader had applied when it sent its last reply. */
   leaderApplied = 0;
@@ -142,13 +141,14 @@ export class ProxyClient {
 
   #turnEnded(replica: Replica): void {
     if (!this.#inDoubt.isEmpty) this.#inDoubt.resolve(replica);
-    if (replica.isLeader && (this.#waiting > 0 || this.#link.hasOldWays)) this.#follow(replica);
+    if (replica.isLeader && (this.#waiting.count > 0 || this.#link.hasOldWays))
+      this.#follow(replica);
   }
 
   /** Whether the session's next command must wait until its proxied ones are answered. */
   isFullFor(session: Session): boolean {
     if (session.lane?.isIdle !== false) return false;
-    const count = this.#unanswered.size + this.#waiting;
+    const count = this.#unanswered.size + this.#waiting.count;
     return count >= MAX_PROXY_OUTSTANDING || laneOf(session).isFull;
   }
 
@@ -162,7 +162,7 @@ export class ProxyClient {
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
     if (this.#link.way === null && !mayWait) this.#refuse(relay);
     else if (lane.waiting.length > 0 || this.#goesBySlot(relay) || !this.#trySend(relay)) {
-      this.#wait(relay, relay.since);
+      this.#waiting.add(relay, relay.since);
       this.#send(lane);
     }
   }
@@ -202,15 +202,8 @@ export class ProxyClient {
     }
   }
 
-  #wait(relay: Relay, since: number): void {
-    relay.since = since;
-    relay.lane.wait(relay);
-    this.#lanes.add(relay.lane);
-    this.#waiting++;
-  }
-
   #sendAll(): void {
-    for (const lane of this.#lanes) this.#send(lane);
+    for (const lane of this.#waiting.lanes) this.#send(lane);
   }
 
   /** Sends what may be sent now, or runs it here. */
@@ -220,13 +213,13 @@ export class ProxyClient {
     for (let relay = waiting[0]; relay !== undefined; relay = waiting[0]) {
       if (this.#goesBySlot(relay)) {
         if (lane.sent > 0) return;
-        this.#unwait(lane);
+        this.#waiting.removeFirst(lane);
         groups.proxy.forward(relay.pending, relay.body);
       } else if (node.replica?.servesReads === true && node.replica.raft.acceptsProposals) {
         if (lane.sent > 0 || this.#isClosed) return;
-        this.#unwait(lane);
+        this.#waiting.removeFirst(lane);
         dispatcher.runHere(relay.pending, relay.body);
-      } else if (this.#trySend(relay)) this.#unwait(lane);
+      } else if (this.#trySend(relay)) this.#waiting.removeFirst(lane);
       else return;
     }
     if (lane.sent > 0) return;
@@ -239,14 +232,6 @@ export class ProxyClient {
   #goesBySlot({ pending, body, attempts }: Relay): boolean {
     const followsOthers = pending.session.groupLane?.isIdle === false;
     return this.#host.groups.proxy.wants(pending, body, attempts > 0) || followsOthers;
-  }
-
-  /** Removes the first waiting command of a lane. */
-  #unwait(lane: Lane): void {
-    assert(lane.waiting.length > 0 && this.#waiting > 0, 'waiting commands are counted');
-    lane.waiting.shift();
-    this.#waiting--;
-    if (lane.waiting.length === 0) this.#lanes.delete(lane);
   }
 
   #trySend(relay: Relay): boolean {
@@ -346,7 +331,7 @@ export class ProxyClient {
     if (unblocked !== null) pending.session.finish(pending, unblockedReply(pending, unblocked));
     // The next leader would never learn that its client has gone.
     else if (pending.isGone || relay.attempts >= MAX_ATTEMPTS) this.#refuse(relay);
-    else this.#wait(relay, since);
+    else this.#waiting.add(relay, since);
   }
 
   /** No node has run it. A blocked client is disconnected instead, since workers exit on errors. */
@@ -399,7 +384,7 @@ export class ProxyClient {
   #sessionClosed(session: Session): void {
     if (session.lane === null) return;
     const lane = laneOf(session);
-    while (lane.waiting.length > 0) this.#unwait(lane);
+    while (lane.waiting.length > 0) this.#waiting.removeFirst(lane);
     // What a blocking command has taken is put back from here, so its reply must still come.
     if (lane.blocked?.effect === 'traced' && lane.blocked.sequence !== 0) {
       this.unblock(session, 'hung-up');
@@ -418,9 +403,7 @@ export class ProxyClient {
       // Without a link it ends when it would be sent again.
       this.#tell(lane, FRAME_PROXY_UNBLOCK, [session.id, UNBLOCK_WHYS.indexOf(why)]);
     } else if (lane.waiting.at(-1) === relay) {
-      lane.waiting.pop();
-      this.#waiting--;
-      if (lane.waiting.length === 0) this.#lanes.delete(lane);
+      this.#waiting.removeLast(lane);
       session.finish(relay.pending, unblockedReply(relay.pending, why));
     }
     return true;
@@ -473,14 +456,14 @@ export class ProxyClient {
 
   /** Gives up commands that no node has run, unless they only wait for earlier ones to be settled. */
   #refuseWaiting(isOver: (relay: Relay) => boolean): void {
-    for (const lane of this.#lanes) {
+    for (const lane of this.#waiting.lanes) {
       if (lane.sent > 0) continue;
       for (
         let relay = lane.waiting[0];
         relay !== undefined && isOver(relay);
         relay = lane.waiting[0]
       ) {
-        this.#unwait(lane);
+        this.#waiting.removeFirst(lane);
         this.#refuse(relay);
       }
       this.#send(lane);
