@@ -119,7 +119,8 @@ t.test('GLIDE and undici-cache-redis', { timeout, skip: WITHOUT_HAPROXY }, async
     t.same([...reported, ...cache.errors].map(String), [], cache.name);
     t.same(patient.errors.map(String), [], patient.name);
   }
-  // By default it waits 250 ms for a reply, which is less than an election takes.
+  // By default it waits 250 ms for a reply, which a node's first script, or a transfer to a node that
+  // has just restarted, can exceed.
   t.same(
     hasty.errors.filter((error) => !(error instanceof TimeoutError)).map(String),
     [],
