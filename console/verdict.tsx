@@ -43,6 +43,10 @@ export function verdictOf(cluster: ClusterView): Verdict {
     return say('At risk', 'Acknowledged writes are at risk', 'See the problems below.', worrying);
   }
   if (!isAvailable) return say('Electing', 'Your data is safe. Electing a leader', ON_A_MAJORITY);
+  if (!cluster.acceptsWrites) {
+    const label = level === 'critical' ? 'Writes fail' : 'Read-only';
+    return say(label, 'Writes are refused or held', 'See the problems below.');
+  }
   if (groups.some(({ voters }) => voters === 1)) {
     const detail =
       'Writes are synced, but that disk is the only copy. Three nodes survive a failure.';

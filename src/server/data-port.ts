@@ -1,3 +1,4 @@
+import { clusterInfoText } from '../commands/cluster/cluster-info.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import type { Config } from '../config/config.ts';
@@ -37,6 +38,14 @@ export class DataPort implements PortHandler {
 
   isPublic(): boolean {
     return false;
+  }
+
+  /** The lines of these sections of INFO, and those of CLUSTER INFO. A witness has none of the latter. */
+  infoFields(sections: readonly string[]): string {
+    const { node } = this.#services;
+    return (
+      node.info(sections) + (this.#host.config.settings.raftWitness ? '' : clusterInfoText(node))
+    );
   }
 
   localContext(session: Session): ServerContext {

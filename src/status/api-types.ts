@@ -1,4 +1,5 @@
 /** The responses of `/api/v1`, besides those in `status/types.ts`. The console imports them too. */
+import type { Problem } from './problems.ts';
 import type {
   DatabaseStatus,
   MoveStatus,
@@ -24,11 +25,6 @@ export interface SessionView {
 /** `critical`: commands fail, or data is at risk now. */
 export type Level = 'ok' | 'warning' | 'critical';
 
-export interface Problem {
-  readonly level: Exclude<Level, 'ok'>;
-  readonly text: string;
-}
-
 export interface ClusterView {
   readonly time: number;
   /** Address of the node that answers. */
@@ -38,6 +34,8 @@ export interface ClusterView {
   readonly isDurable: boolean;
   /** Every group has a leader and a majority. */
   readonly isAvailable: boolean;
+  /** No problem refuses or holds writes. */
+  readonly acceptsWrites: boolean;
   /** Further nodes that may fail, whichever they are. Null: a group is down, or its state unknown. */
   readonly failuresTolerated: number | null;
   readonly problems: readonly Problem[];

@@ -1,37 +1,43 @@
 import { addressText } from '../base/address.ts';
-import type { GroupView, NodeDetails, NodeView, Problem, ReplicaView } from './api-types.ts';
+import type { GroupView, NodeDetails, NodeView, ReplicaView } from './api-types.ts';
 import { brokenLinks, isHeard } from './links.ts';
+import { nodeProblems } from './node-problems.ts';
+import { type Problem, problem } from './problems.ts';
+import { IMPORTING } from './readiness.ts';
+import { differencesInGroup } from './settings.ts';
 import type { GroupReports, MemberStatus, NodeStatus } from './types.ts';
-
-const MAX_SKEW_MS = 1000;
-const MEMORY_WARNING = 0.8;
-const CERTIFICATE_WARNING_DAYS = 14;
-const DAY_MS = 86_400_000;
-
-/** A reason in {@link NodeStatus.notReady}. Nodes of all releases use these words. */
-export const IMPORTING = 'importing a dataset';
 
 export const ONE_DATA_MEMBER: string =
   'Only one member holds data. Witnesses can neither serve nor admit a replacement, so the group stops ' +
   'when that member fails. Join a second data member';
 
-const critical = (text: string): Problem => ({ level: 'critical', text });
-const warning = (text: string): Problem => ({ level: 'warning', text });
+const NO_WITNESS: string =
+  'The group has two members and no witness, so it stops when either fails. Join a third server, or ' +
+  'name one in balsa-admin cluster repair';
+const BRING_BACK = 'Start it. If it has moved or lost its files, run balsa-admin cluster repair';
+
+function leaderOf(reports: readonly NodeStatus[]): NodeStatus | undefined {
+  const term = Math.max(...reports.map(({ raft }) => raft.term));
+  return reports.find(({ raft }) => raft.term === term && raft.role === 'leader');
+}
+
+/** The report that knows the group best. */
+export function informedOf(reports: GroupReports['reports']): NodeStatus {
+  return leaderOf(reports) ?? reports[0];
+}
 
 /** Judges a group by the reports of its members. Its slots are those of a cluster of one group. */
-export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
+export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports): GroupView {
   const [first] = reports;
   const term = Math.max(...reports.map(({ raft }) => raft.term));
   const current = reports.filter(({ raft }) => raft.term === term);
-  const leader = current.find(({ raft }) => raft.role === 'leader');
+  const leader = leaderOf(reports);
   const informed = leader ?? first;
   const { members } = informed.raft;
   const reportOf = (id: number): NodeStatus | undefined =>
     reports.find(({ raft }) => raft.nodeId === id);
   const isLinked = (id: number | null): boolean =>
-    reports.some(({ raft }) =>
-      raft.members.some((m) => m.id === id && m.link?.state === 'connected'),
-    );
+    id !== null && absences[id] === undefined && reports.some((one) => hasLinkTo(one, id));
   // Followers name a dead leader until their election timeout.
   const named = current
     .map(({ raft }) => raft.leaderId)
@@ -45,8 +51,8 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
   const works = ({ id, progress, isWitness }: MemberStatus): boolean => {
     const report = reportOf(id);
     if (report !== undefined) return isHeard(progress) && canStore(report);
-    const isWatched = progress !== null || isWitness;
-    return isLinked(id) && (id === leaderId || (isWatched && isHeard(progress)));
+    // Without the leader's report, a link is all that is known. That will do while there is a leader.
+    return isLinked(id) && isHeard(progress) && (leaderId !== null || isWitness);
   };
   const voters = members.filter(({ voting }) => voting);
   const working = voters.filter(works);
@@ -66,8 +72,8 @@ export function groupView({ reports, hasAskedAll }: GroupReports): GroupView {
     failuresTolerated: spare < 0 ? null : spare,
     problems: [
       ...quorumProblems(first, { voters: voters.length, workingVoters, leaderId }),
-      ...nodes.flatMap(stateProblems),
-      ...brokenLinks(informed, reports).map(warning),
+      ...nodes.flatMap((node) => stateProblems(node, absences[node.id])),
+      ...brokenLinks(informed, reports).map((text) => problem('link-down', text)),
       ...reportedProblems(informed, reports),
     ],
     nodes,
@@ -85,16 +91,22 @@ export function reportedProblems(informed: NodeStatus, all: readonly NodeStatus[
     ...sourceProblems(informed),
     ...shapeProblems(informed),
     ...all.flatMap(nodeProblems),
-    ...all.flatMap(alarmsOf),
+    ...differencesInGroup(all),
   ];
 }
 
 function shapeProblems({ raft: { members } }: NodeStatus): Problem[] {
   const withData = members.filter(({ isWitness }) => !isWitness).length;
-  return withData === 1 && members.length > 1 ? [warning(ONE_DATA_MEMBER)] : [];
+  const voters = members.filter(({ voting }) => voting).length;
+  if (voters === 2 && withData === members.length) return [problem('no-witness', NO_WITNESS)];
+  return withData === 1 && members.length > 1 ? [problem('one-data-member', ONE_DATA_MEMBER)] : [];
 }
 
-const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+function hasLinkTo({ raft }: NodeStatus, id: number): boolean {
+  return raft.members.some((member) => member.id === id && member.link?.state === 'connected');
+}
+
+export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 function replicasOf({ server, feed }: NodeStatus): ReplicaView[] {
   return feed.replicas.map((replica) => ({ ...replica, node: server.address }));
@@ -160,27 +172,27 @@ function quorumProblems(
   { server, notReady }: NodeStatus,
   { voters, workingVoters, leaderId }: Pick<GroupView, 'voters' | 'workingVoters' | 'leaderId'>,
 ): Problem[] {
-  if (voters === 0) return [critical(`Node ${server.address} is not ready: ${notReady}`)];
+  if (voters === 0)
+    return [problem('no-cluster', `Node ${server.address} is not ready: ${notReady}`)];
   const missing = majorityOf(voters) - workingVoters;
   if (missing > 0) {
     return [
-      critical(
+      problem(
+        'no-majority',
         `No majority: ${workingVoters} of ${voters} voters can be reached and can store writes. ` +
           `Bring back ${missing} more, or check the network of ${server.address}`,
       ),
     ];
   }
-  return leaderId === null ? [critical('No leader: an election is under way')] : [];
+  return leaderId === null ? [problem('no-leader', 'No leader: an election is under way')] : [];
 }
 
-function alarmsOf({ server, alarms = [] }: NodeStatus): Problem[] {
-  return alarms.map(({ level, text }) => ({ level, text: `Node ${server.address} ${text}` }));
-}
-
-function importProblems({ notReady, replication }: NodeStatus): Problem[] {
-  if (notReady !== IMPORTING || replication) return [];
+function importProblems({ notReady, serving, replication }: NodeStatus): Problem[] {
+  const isImporting = serving?.isImporting ?? notReady === IMPORTING;
+  if (!isImporting || replication) return [];
   return [
-    critical(
+    problem(
+      'importing',
       'An import has not ended, so no keys are served. If it was interrupted, run balsa-admin import ' +
         'with --replace or --abort',
     ),
@@ -191,57 +203,23 @@ function sourceProblems({ replication }: NodeStatus): Problem[] {
   if (!replication) return [];
   const source = addressText(replication);
   if (replication.state === 'halted') {
-    return [critical(`Following ${source} has halted: ${replication.problem}`)];
+    return [problem('source-halted', `Following ${source} has halted: ${replication.problem}`)];
   }
   const link = replication.link?.isUp === false ? ', which is not in sync' : '';
-  return [warning(`Writes are refused while the cluster follows ${source}${link}`)];
+  return [problem('following', `Writes are refused while the cluster follows ${source}${link}`)];
 }
 
-export const STALLED_REPAIR = 'has lost entries, and reaches no copy of them. Start all members';
-
-function stateProblems({ address, state, role }: NodeView): Problem[] {
-  if (state === 'down') return [warning(`Node ${address} is down or unreachable`)];
-  if (state === 'loading') return [warning(`Node ${address} is loading its dataset`)];
+/** Of a member without a report. `absence`: why a client got none. */
+function stateProblems({ address, state, role, details }: NodeView, absence?: string): Problem[] {
+  const node = `${role === 'witness' ? 'Witness' : 'Node'} ${address}`;
+  if (absence !== undefined) return [problem('node-down', absence)];
+  if (state === 'down')
+    return [problem('node-down', `${node} is down or unreachable. ${BRING_BACK}`)];
   if (state === 'silent') {
-    return [warning(`Node ${address} does not report: it is busy, or runs an older release`)];
+    return [
+      problem('node-silent', `${node} does not report: it is busy, or runs an older release`),
+    ];
   }
-  return role === 'learner' ? [warning(`Node ${address} is catching up, and has no vote yet`)] : [];
-}
-
-function nodeProblems({ time, server, log, memory, snapshot }: NodeStatus): Problem[] {
-  const node = `Node ${server.address}`;
-  const share = memory.max === 0 ? 0 : memory.used / memory.max;
-  const isFilling = share >= MEMORY_WARNING && memory.policy === 'noeviction';
-  // The log and the snapshot each exist twice for a while.
-  const isTight = log.disk === 'ok' && (log.space?.free ?? Infinity) < log.bytes + snapshot.bytes;
-  const found = [
-    log.disk === 'full' && critical(`${node} has a full disk. Free some space`),
-    log.disk === 'hangs' && critical(`${node} has a disk that does not answer`),
-    log.room?.state === 'low' &&
-      critical(`${node} is down to its disk reserve. Delete keys, or free some space`),
-    log.room?.state === 'failing' &&
-      critical(`${node} takes no writes: its log is full, and snapshots fail`),
-    isTight && warning(`${node} has less free disk space than its log and snapshot take`),
-    log.isFull && warning(`${node} slows writes down until a snapshot makes room in its log`),
-    log.checksum === 'disputed' &&
-      critical(`${node} has a checksum that no majority confirms. Start any stopped voter`),
-    log.checksum === 'diverged' && warning(`${node} has diverged, and is replacing its dataset`),
-    log.storage?.state === 'repairing' && warning(`${node} is repairing damaged files`),
-    log.storage?.state === 'stalled' && critical(`${node} ${STALLED_REPAIR}`),
-    log.durability === 'no-fsync' &&
-      warning(`${node} runs with raft.log-fsync no: a power failure can lose writes`),
-    log.durability === 'memory' && warning(`${node} keeps its log in memory: a restart loses it`),
-    memory.refusesWrites && critical(`${node} is out of memory and refuses writes`),
-    isFilling && warning(`${node} uses ${Math.round(share * 100)} % of maxmemory`),
-    snapshot.failure !== null && warning(`${node} cannot take snapshots: ${snapshot.failure}`),
-    Math.abs(log.clockSkewMs) > MAX_SKEW_MS &&
-      warning(`${node} has a clock that is off by ${Math.round(log.clockSkewMs / 1000)} s`),
-    ...server.certificates.map(({ use, expiresAt }) => {
-      const days = Math.ceil((expiresAt - time) / DAY_MS);
-      if (days <= 0) return critical(`${node} has an expired ${use} certificate`);
-      const text = `${node} has a ${use} certificate that expires within ${days} d`;
-      return days <= CERTIFICATE_WARNING_DAYS && warning(text);
-    }),
-  ];
-  return found.filter((problem) => problem !== false);
+  if (role !== 'learner' || details !== null) return [];
+  return [problem('catching-up', `${node} is catching up, and has no vote yet`)];
 }

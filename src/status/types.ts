@@ -1,3 +1,5 @@
+import type { ProblemCode } from './problems.ts';
+
 /**
  * What a node reports about itself. INFO, the metrics, the probes, the JSON API and balsa-admin are
  * views of these types, and nodes of different releases exchange them: add fields, never change
@@ -21,13 +23,50 @@ export interface NodeStatus {
   readonly feed: FeedStatus;
   /** Why the node should get no traffic; null: it is ready. */
   readonly notReady: string | null;
-  /** Absent in reports of 0.2. */
+  /** This and the following are absent in reports of 0.2. */
   readonly alarms?: readonly Alarm[];
+  readonly serving?: ServingStatus;
+  readonly admission?: AdmissionStatus;
+  /** By name, those that should agree between nodes. A witness has none. */
+  readonly settings?: Readonly<Record<string, string>>;
+}
+
+/** What readiness depends on, besides the state of Raft and of the log. */
+export interface ServingStatus {
+  readonly isStopping: boolean;
+  /** Its log was damaged, and it waits for a leader to send the entries again. */
+  readonly hasLostEntries: boolean;
+  readonly isQuarantined: boolean;
+  readonly isLedByWitness: boolean;
+  /** It is short of space, and the leader commits without it. */
+  readonly isLeftBehind: boolean;
+  readonly isImporting: boolean;
+  readonly isVoter: boolean;
+  /** It has a slot map in which no group holds a slot. */
+  readonly knowsNoSlots: boolean;
+  /** A moment ago it had applied all that was committed. */
+  readonly keepsUp: boolean;
+  /** Its commit index is that of the current term. */
+  readonly knowsCommit: boolean;
+}
+
+/** Why the node refuses or holds commands, besides its memory, its disk and the lack of a leader. */
+export interface AdmissionStatus {
+  /** `min-replicas-to-write`, if it leads with fewer followers. */
+  readonly unmetMinReplicas: number | null;
+  readonly pause: { readonly holdsReads: boolean; readonly remainingMs: number } | null;
+  /** The error that scripts get because of `rename-command`. */
+  readonly scriptRefusal: string | null;
+  /** Its group is new, and lacks the users of the cluster. */
+  readonly awaitsUsers: boolean;
+  /** On the leader: a group that does not take the slots released to it, and those that do not answer. */
+  readonly stuckMoveTo: string | null;
+  readonly unreachableGroups: readonly string[];
 }
 
 /** A problem that only the node itself can see. The text continues "Node host:port". */
 export interface Alarm {
-  readonly level: 'warning' | 'critical';
+  readonly code: ProblemCode;
   readonly text: string;
 }
 
@@ -293,6 +332,10 @@ export interface GroupReports {
   readonly reports: readonly [NodeStatus, ...NodeStatus[]];
   /** A node without `http-port` asks nobody. */
   readonly hasAskedAll: boolean;
+  /** By id, why members have not answered a client. They count as down, whatever their peers say. */
+  readonly absences?: Readonly<Record<number, string>>;
+  /** By address, the zones of witnesses, which send no report. */
+  readonly witnessZones?: Readonly<Record<string, string>>;
 }
 
 /** A line of the timeline. */

@@ -8,7 +8,7 @@ import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist
 import { onLeader, resurvey, working } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
 import { planMoves } from './plans.ts';
-import { awaitsWitness, crossSlotWarnings, problemsOf } from './problems.ts';
+import { awaitsWitness, crossSlotWarnings, obstaclesOf } from './problems.ts';
 import { atRest, moveText, runMoves, spreadLeaders } from './rebalance.ts';
 import { showStatus } from './status.ts';
 import {
@@ -128,7 +128,7 @@ async function complete(nodes: Nodes, anchor: string, count: number): Promise<Cl
 async function finish(nodes: Nodes, before: Cluster, staysSharded = true): Promise<number> {
   const end = nodes.now + FINISH_MS;
   const isSettled = (cluster: Cluster): boolean =>
-    !problemsOf(cluster).some(({ isGrave }) => isGrave) &&
+    obstaclesOf(cluster).length === 0 &&
     (cluster.groups.length === 1 || !cluster.groups.some(awaitsWitness)) &&
     cluster.groups.flatMap(serversOf).every(({ state }) => {
       if (state === null || !staysSharded) return !cluster.isSharded;

@@ -3,7 +3,7 @@ import { isError } from '../../resp/reply.ts';
 import { Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
-import { problemsOf } from './problems.ts';
+import { obstaclesOf } from './problems.ts';
 import { type Cluster, type Group, serversOf, shortId, slotFacts, survey } from './survey.ts';
 
 const MAX_REFUSALS = 200;
@@ -64,10 +64,9 @@ export function resurvey(nodes: Nodes, { groups }: Cluster): Promise<Cluster> {
 export async function working(nodes: Nodes, first: Cluster): Promise<Cluster> {
   const end = nodes.now + SETTLE_MS;
   for (let cluster = first; ; cluster = await resurvey(nodes, cluster)) {
-    const grave = problemsOf(cluster).filter(({ isGrave }) => isGrave);
+    const grave = obstaclesOf(cluster);
     if (grave.length === 0) return cluster;
-    if (nodes.now >= end)
-      throw new AdminError(`the cluster is not ready: ${grave.map(({ text }) => text).join('; ')}`);
+    if (nodes.now >= end) throw new AdminError(`the cluster is not ready: ${grave.join('; ')}`);
     await nodes.pause();
   }
 }

@@ -1,16 +1,9 @@
 import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { formatRanges, normalized, without } from '../../slots/ranges.ts';
-import { reportedProblems } from '../../status/health.ts';
-import { brokenLinks } from '../../status/links.ts';
-import { countText } from '../sizes.ts';
+import { normalized, type SlotRange, without } from '../../slots/ranges.ts';
+import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
+import type { Problem } from '../../status/problems.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
-
-export interface Problem {
-  readonly text: string;
-  /** Slots are not served, or a group cannot take part in a move. */
-  readonly isGrave: boolean;
-}
 
 export interface Witness {
   readonly address: string;
@@ -41,63 +34,46 @@ export function awaitsWitness(group: Group): boolean {
   return lacksWitness(group) || !witnessesOf(group).every(works);
 }
 
-/** What the nodes themselves report at this level, in the console's words. */
-export function reportedTexts({ groups }: Cluster, level: 'warning' | 'critical'): string[] {
-  return groups.flatMap((group) => {
-    const reports = serversOf(group).map(({ status }) => status);
-    const informed = group.leader?.status ?? reports[0];
-    return (informed === undefined ? [] : reportedProblems(informed, reports))
-      .filter((problem) => problem.level === level)
-      .map(({ text }) => `group ${shortId(group.id)}: ${text}`);
-  });
-}
-
-/** What is broken. */
-export function problemsOf({ groups }: Cluster): Problem[] {
+/** The console's judgement, of what the servers have told this tool. */
+export function healthOf({ groups }: Cluster): Health {
   const held = normalized(groups.flatMap(({ slots }) => slots));
-  const free = formatRanges(without([{ first: 0, last: SLOTS - 1 }], held));
-  const text = `no group holds slots ${free}: repeat cluster create, or use CLUSTER ADDSLOTSRANGE`;
-  return [...(free === '' ? [] : [{ text, isGrave: true }]), ...groups.flatMap(groupProblems)];
+  const unassigned = pairs(without([{ first: 0, last: SLOTS - 1 }], held));
+  return judgeCluster({ groups: groups.map(surveyOf), unassigned });
 }
 
-function groupProblems(group: Group): Problem[] {
-  const name = `group ${shortId(group.id)}`;
-  if (group.members.length === 0) {
-    const text = `${name} is not linked since a restore: give a node of every group to cluster create`;
-    return [{ text, isGrave: true }];
-  }
-  const texts = group.members.flatMap(({ server }) => (typeof server === 'string' ? [server] : []));
-  for (const { address, isConnected } of witnessesOf(group))
-    if (!isConnected) texts.push(`its witness at ${address} does not answer`);
-  const reports = serversOf(group).map(({ status }) => status);
-  const informed = group.leader?.status ?? reports[0];
-  if (informed !== undefined) texts.push(...brokenLinks(informed, reports));
-  if (lacksWitness(group))
-    texts.push('it has two members and no witness, so it stops when either fails');
-  const leaderless = { text: `${name} has no leader`, isGrave: true };
+function pairs(ranges: readonly SlotRange[]): GroupSurvey['slots'] {
+  return ranges.map(({ first, last }) => [first, last]);
+}
+
+function surveyOf(group: Group): GroupSurvey {
+  const [first, ...others] = serversOf(group).map(({ status }) => status);
+  const absences = Object.fromEntries(
+    group.members.flatMap(({ id, server }) => (typeof server === 'string' ? [[id, server]] : [])),
+  );
+  const answer: GroupSurvey['answer'] =
+    first === undefined
+      ? `it has no leader (${Object.values(absences).join('; ')})`
+      : { reports: [first, ...others], hasAskedAll: true, absences };
+  return { id: group.id, slots: pairs(group.slots), nodes: group.members, answer };
+}
+
+/** Those of the cluster, then those of each group under its name. */
+export function allProblems({ groups, problems }: Health): Problem[] {
+  const ofGroups = groups.flatMap(({ id, problems }) =>
+    problems.map((one) => ({ ...one, text: `group ${shortId(id)}: ${one.text}` })),
+  );
+  return [...problems, ...ofGroups];
+}
+
+/** Why slots cannot move now: this tool needs a holder for each, and a leader to call in each group. */
+export function obstaclesOf(cluster: Cluster): string[] {
+  const leaderless = cluster.groups.filter(({ leader, members }) => !leader && members.length > 0);
   return [
-    ...(group.leader === null ? [leaderless] : []),
-    ...texts.map((text) => ({ text: `${name}: ${text}`, isGrave: false })),
+    ...allProblems(healthOf(cluster))
+      .filter(({ code }) => code === 'slots-unassigned' || code === 'group-unlinked')
+      .map(({ text }) => text),
+    ...leaderless.map(({ id }) => `group ${shortId(id)} has no leader`),
   ];
-}
-
-/** What works, but may not be what the operator wants. */
-export function warningsOf({ groups }: Cluster): string[] {
-  const all = groups.flatMap(serversOf);
-  const shared = (kind: 'host' | 'zone'): string[] => {
-    if (new Set(all.map((server) => server[kind])).size < 2) return [];
-    return groups.flatMap((group) => {
-      const places = serversOf(group).map((server) => server[kind]);
-      return [...new Set(places)].flatMap((place) => {
-        const count = places.filter((one) => one === place).length;
-        const members = countText(count, 'member');
-        return count > 1 && place !== ''
-          ? [`group ${shortId(group.id)} has ${members} in ${kind} ${place}`]
-          : [];
-      });
-    });
-  };
-  return [...shared('host'), ...shared('zone')];
 }
 
 export function crossSlotWarnings(servers: readonly Server[]): string[] {

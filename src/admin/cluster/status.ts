@@ -1,18 +1,11 @@
 import { addressText } from '../../base/address.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
-import { groupView } from '../../status/health.ts';
+import { isFault, problem } from '../../status/problems.ts';
 import type { DatabaseStatus } from '../../status/types.ts';
 import { countText, plainText, sizeText } from '../sizes.ts';
 import { type AdminTools, DONE, FAILED } from '../tools.ts';
-import {
-  crossSlotWarnings,
-  problemsOf,
-  reportedTexts,
-  type Witness,
-  warningsOf,
-  witnessesOf,
-} from './problems.ts';
+import { allProblems, crossSlotWarnings, healthOf, type Witness, witnessesOf } from './problems.ts';
 import {
   type Cluster,
   type Group,
@@ -57,12 +50,6 @@ interface MemberReport {
   readonly notReady: string | null;
 }
 
-/** The console's judgement of the members that have answered. */
-function viewOf(group: Group): GroupView | null {
-  const [first, ...others] = serversOf(group).map(({ status }) => status);
-  return first === undefined ? null : groupView({ reports: [first, ...others], hasAskedAll: true });
-}
-
 function memberReport(view: GroupView | null, { id, address, server }: Member): MemberReport {
   if (typeof server === 'string')
     return { id, address, role: 'down', zone: '', lag: null, details: null, notReady: server };
@@ -74,8 +61,7 @@ function memberReport(view: GroupView | null, { id, address, server }: Member): 
   return { id, address, role, zone: server.zone, lag, details, notReady: server.status.notReady };
 }
 
-function groupReport(group: Group): GroupReport {
-  const view = viewOf(group);
+function groupReport(group: Group, view: GroupView | null): GroupReport {
   return {
     id: group.id,
     slots: countSlots(group.slots),
@@ -151,15 +137,16 @@ export function showStatus(
   failedJoins: readonly string[] = [],
 ): number {
   const { isSharded, guests } = cluster;
-  const groups = cluster.groups.map(groupReport);
-  const problems = [
-    ...problemsOf(cluster).map(({ text }) => text),
-    ...reportedTexts(cluster, 'critical'),
-    ...failedJoins,
+  const health = healthOf(cluster);
+  const groups = cluster.groups.map((group, i) => groupReport(group, health.groups[i] ?? null));
+  const findings = [
+    ...allProblems(health),
+    ...failedJoins.map((text) => problem('join-failed', text)),
   ];
+  const problems = findings.filter(isFault).map(({ text }) => text);
   const warnings = [
-    ...reportedTexts(cluster, 'warning'),
-    ...warningsOf(cluster),
+    ...findings.filter((one) => !isFault(one)).map(({ text }) => text),
+    ...health.notes,
     ...crossSlotWarnings(cluster.groups.flatMap(serversOf)),
   ];
   const keys = groups.reduce((sum, group) => sum + (group.keys ?? 0), 0);
@@ -171,7 +158,8 @@ export function showStatus(
     `${countText(groups.length, 'group')}${isSharded ? '' : ' (not sharded)'}, ${countText(keys, 'key')}, ` +
       (problems.length === 0 ? 'no problems' : countText(problems.length, 'problem')),
   ];
-  if (asJson) out(JSON.stringify({ isSharded, groups, guests, warnings, problems }, null, 2));
+  if (asJson)
+    out(JSON.stringify({ isSharded, groups, guests, warnings, problems, findings }, null, 2));
   else for (const line of lines) out(plainText(line));
   return problems.length === 0 ? DONE : FAILED;
 }

@@ -3,7 +3,7 @@ import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/state.ts';
-import { STALLED_REPAIR } from '../../status/health.ts';
+import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';

@@ -1,8 +1,8 @@
 import { isError, VerbatimReply } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots } from '../../slots/ranges.ts';
-import type { LocalCommand } from '../command.ts';
-import { clusterLayout, type Layout, type Shard } from './layout.ts';
+import type { LocalCommand, LocalContext } from '../command.ts';
+import { clusterLayout, type Layout, layoutOf, type Shard } from './layout.ts';
 
 export const clusterInfo: LocalCommand = {
   kind: 'local',
@@ -18,10 +18,21 @@ export const clusterInfo: LocalCommand = {
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
-    const lines = fields(layout).map(([name, value]) => `${name}:${value}\r\n`);
-    return new VerbatimReply('txt', lines.join(''));
+    return new VerbatimReply('txt', textOf(layout));
   },
 };
+
+/** For monitoring, to which a node without a cluster has failed. */
+export function clusterInfoText(node: LocalContext['node']): string {
+  const layout = layoutOf(node, false);
+  return isError(layout) ? 'cluster_state:fail\r\n' : textOf(layout);
+}
+
+function textOf(layout: Layout): string {
+  return fields(layout)
+    .map(([name, value]) => `${name}:${value}\r\n`)
+    .join('');
+}
 
 /**
  * The state stays `ok` during an election, because some clients give up for good on `fail`. The

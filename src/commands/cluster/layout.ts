@@ -43,7 +43,11 @@ export function isAlive(node: ClusterNode): boolean {
 /** As this client sees it. */
 export function clusterLayout({ node, session }: LocalContext): Layout | ErrorReply {
   session.knowsCluster = true;
-  const facts = node.cluster(session.isSecure);
+  return layoutOf(node, session.isSecure);
+}
+
+export function layoutOf(node: LocalContext['node'], isSecure: boolean): Layout | ErrorReply {
+  const facts = node.cluster(isSecure);
   const view = node.groups.shownView();
   if (view === null) {
     if (facts.unavailable !== null) return facts.unavailable;
@@ -58,7 +62,7 @@ export function clusterLayout({ node, session }: LocalContext): Layout | ErrorRe
     });
     return { facts, own, shards: [own] };
   }
-  const own = ownShard(view, facts, session.isSecure);
+  const own = ownShard(view, facts, isSecure);
   if (own === null) return NO_MEMBERS;
   const others = view.state.groups
     .filter(
@@ -67,7 +71,7 @@ export function clusterLayout({ node, session }: LocalContext): Layout | ErrorRe
     )
     .map((group) => {
       const isHealthy = !node.groups.isUnreachable(group.id);
-      return shardOf(nodesOf(group, session.isSecure, isHealthy), {
+      return shardOf(nodesOf(group, isSecure, isHealthy), {
         ...holdings(view, group.id),
         isHealthy,
       });

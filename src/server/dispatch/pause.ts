@@ -5,6 +5,7 @@ import { setSettings } from '../../commands/policy/settings.ts';
 import { setPolicy } from '../../commands/policy/stored.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Args } from '../../resp/args.ts';
+import type { AdmissionStatus } from '../../status/types.ts';
 import type { Timer, World } from '../../world/world.ts';
 import type { Holder } from '../session/holder.ts';
 import type { Transport } from '../session/session.ts';
@@ -67,6 +68,11 @@ export class Pause implements LocalPause {
 
   get isOn(): boolean {
     return this.#timer !== null;
+  }
+
+  get status(): AdmissionStatus['pause'] {
+    const remainingMs = Math.max(0, this.#endsAt - this.#world.clock.monotonic());
+    return this.isOn ? { holdsReads: this.#holdsReads, remainingMs } : null;
   }
 
   /** Clients whose commands wait. */

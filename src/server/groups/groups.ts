@@ -105,8 +105,12 @@ export class Groups implements LocalGroups {
   }
 
   get alarms(): Alarm[] {
-    const texts = [this.quarantine.problem, this.#gossip.dispute];
-    return texts.flatMap((text) => (text === null ? [] : [{ level: 'critical', text }]));
+    const alarm = (code: Alarm['code'], text: string | null): Alarm[] =>
+      text === null ? [] : [{ code, text }];
+    return [
+      ...alarm('quarantined', this.quarantine.problem),
+      ...alarm('slots-disputed', this.#gossip.dispute),
+    ];
   }
 
   /** With `cluster-enabled`, an empty server shows itself, as `redis-cli --cluster` expects. */

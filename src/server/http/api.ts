@@ -47,6 +47,7 @@ export function parameterProblem(route: Route, parameters: Call['parameters']): 
 
 /** The routes below `/api/v1`. They ask the members of this node's group. */
 export class Api {
+  readonly health: ClusterHealth;
   readonly routes: ReadonlyMap<string, Route>;
   readonly #server: HttpHost;
   readonly #peers: PeerQuestions;
@@ -58,6 +59,7 @@ export class Api {
     this.#archive = new EventArchive(server, peers);
     const others = new OtherGroups(server);
     const health = new ClusterHealth(server, peers, others);
+    this.health = health;
     const stats = new ClusterStats(server, peers, others);
     const route =
       (method: Route['method']) =>

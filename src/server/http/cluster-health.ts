@@ -1,16 +1,21 @@
 import { addressText } from '../../base/address.ts';
+import { assert } from '../../base/assert.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { countSlots, normalized } from '../../slots/ranges.ts';
-import { type GroupRecord, heldBy, type SlotState } from '../../slots/state.ts';
-import type { ClusterView, GroupView, NodeView, Problem } from '../../status/api-types.ts';
-import { groupView } from '../../status/health.ts';
+import { normalized, type SlotRange, without } from '../../slots/ranges.ts';
+import { groupOf, heldBy, type SlotState } from '../../slots/state.ts';
+import type { ClusterView, GroupView } from '../../status/api-types.ts';
+import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
+import { type Problem, shortId, stopsWrites } from '../../status/problems.ts';
 import type { GroupReports, NodeStatus } from '../../status/types.ts';
 import type { PeerQuestions } from '../status/peer-questions.ts';
+import type { OwnHealth } from './health-metrics.ts';
 import type { HttpHost } from './host.ts';
 import type { OtherGroups } from './other-groups.ts';
 
 /** Milliseconds to wait for the members of this group. */
 const GATHER_MS = 300;
+/** The same for other groups during a scrape, which must not fail because one of them is down. */
+const SCRAPE_MS = 500;
 /** A member that is late is shown by its last report, up to this age in ms. */
 const MAX_REPORT_AGE_MS = 2500;
 /** A node's name is its group's id and its own, in hex. */
@@ -35,21 +40,58 @@ export class ClusterHealth {
   }
 
   view(done: (view: ClusterView) => void): void {
-    const { groups } = this.#server;
+    this.#judge(this.#otherIds(), null, (health, own) => done(clusterView(health, own)));
+  }
+
+  /** For a scrape. All nodes are scraped, so it is enough that leaders ask the other groups. */
+  own(done: (health: OwnHealth, status: NodeStatus) => void): void {
+    const ids = this.#server.node.replica?.isLeader === true ? this.#otherIds() : [];
+    this.#judge(ids, SCRAPE_MS, ({ groups: [group, ...others], problems }, own) => {
+      assert(group !== undefined, 'a node judges its own group');
+      // No other node reports that.
+      const unlinked = others.flatMap((one) => (one.nodes.length === 0 ? one.problems : []));
+      done({ group, problems: [...group.problems, ...unlinked, ...problems] }, own);
+    });
+  }
+
+  /** After a restore, groups hold slots before their addresses are known. */
+  #otherIds(): string[] {
+    const { groups = [], ranges = [], self } = this.#server.groups.store.view?.state ?? {};
+    const active = groups.filter(({ status }) => status === 'active').map(({ id }) => id);
+    const ids = new Set([...active, ...ranges.map(({ group }) => group)]);
+    return [...ids].filter((id) => id !== self);
+  }
+
+  /** Judges this group, which comes first, and those of `ids` that have a result within `timeout` ms. */
+  #judge(
+    ids: readonly string[],
+    timeout: number | null,
+    done: (health: Health, own: NodeStatus) => void,
+  ): void {
+    const { groups, world } = this.#server;
     const state = groups.store.view?.state ?? null;
-    const others = (state?.groups ?? []).filter(
-      ({ id, status }) => status === 'active' && id !== state?.self,
-    );
     const results = new Map<string, GroupReports | string>();
     let own: GroupReports | null = null;
+    let isLate = false;
     const finish = (): void => {
-      if (own !== null && results.size === others.length) done(clusterView(own, state, results));
+      if (own === null || (results.size < ids.length && !isLate)) return;
+      const reports = own;
+      own = null;
+      timer?.cancel();
+      done(healthOf(reports, state, results), reports.reports[0]);
     };
-    for (const { id } of others) {
-      this.#others.ask(id, (result) => {
-        results.set(id, result);
+    const giveUp = (): void => {
+      isLate = true;
+      finish();
+    };
+    const timer = timeout === null ? null : world.timers.after(timeout, giveUp);
+    for (const id of ids) {
+      const take = (result: GroupReports | string): void => {
+        results.set(id, checked(result));
         finish();
-      });
+      };
+      if (nodesOf(state, id).length === 0) take('its addresses are unknown');
+      else this.#others.ask(id, take);
     }
     this.#ownGroup((reports) => {
       own = reports;
@@ -77,22 +119,47 @@ export class ClusterHealth {
   }
 }
 
-/** The cluster is as healthy as its worst group. */
-function clusterView(own: GroupReports, state: SlotState | null, others: Results): ClusterView {
-  const [{ time, server }] = own.reports;
-  const groups = [
-    groupView(own),
-    ...(state?.groups ?? []).flatMap((record) => {
-      const result = others.get(record.id);
-      return result === undefined ? [] : [otherView(record, result)];
+/** Whatever answers at another group's address must not stop this node. */
+function checked(answer: GroupReports | string): GroupReports | string {
+  try {
+    judgeCluster({ groups: [{ id: '', slots: [], nodes: [], answer }], unassigned: [] });
+    return answer;
+  } catch {
+    return 'its answer is malformed';
+  }
+}
+
+function healthOf(own: GroupReports, state: SlotState | null, others: Results): Health {
+  const all = [{ first: 0, last: SLOTS - 1 }];
+  const pairs = (ranges: readonly SlotRange[]): GroupSurvey['slots'] =>
+    normalized(ranges).map(({ first, last }) => [first, last]);
+  const answers = [[own.reports[0].raft.groupId, own] as const, ...others];
+  return judgeCluster({
+    groups: answers.map(([id, answer]) => {
+      const slots = pairs(state === null ? all : heldBy(state, id));
+      return { id, slots, nodes: nodesOf(state, id), answer };
     }),
-  ].map((group) => (state === null ? group : withSlots(group, state)));
+    unassigned: pairs(without(all, normalized(state?.ranges ?? all))),
+  });
+}
+
+function nodesOf(state: SlotState | null, id: string): GroupSurvey['nodes'] {
+  const record = state === null ? undefined : groupOf(state, id);
+  return (record?.nodes ?? []).map((node) => ({
+    id: Number.parseInt(node.name.slice(GROUP_DIGITS), 16),
+    address: addressText(node),
+  }));
+}
+
+/** The cluster is as healthy as its worst group. */
+function clusterView(health: Health, { time, server }: NodeStatus): ClusterView {
+  const groups = health.groups.map((group, i) => ({ ...group, isOwn: i === 0 }));
   groups.sort((a, b) => (a.id < b.id ? -1 : 1));
   const named = ({ id, problems }: GroupView): Problem[] =>
-    problems.map(({ level, text }) => {
-      return { level, text: groups.length > 1 ? `Group ${id.slice(0, 8)}: ${text}` : text };
-    });
-  const problems = [...groups.flatMap(named), ...slotProblems(state)];
+    problems.map((one) =>
+      groups.length > 1 ? { ...one, text: `Group ${shortId(id)}: ${one.text}` } : one,
+    );
+  const problems = [...groups.flatMap(named), ...health.problems];
   const worst = problems.filter(({ level }) => level === 'critical');
   const spare = Math.min(...groups.map(({ failuresTolerated }) => failuresTolerated ?? -1));
   return {
@@ -101,60 +168,9 @@ function clusterView(own: GroupReports, state: SlotState | null, others: Results
     level: (worst[0] ?? problems[0])?.level ?? 'ok',
     isDurable: groups.every(({ isDurable }) => isDurable),
     isAvailable: spare >= 0 && groups.every(({ leaderId }) => leaderId !== null),
+    acceptsWrites: !problems.some(stopsWrites),
     failuresTolerated: spare < 0 ? null : spare,
     problems: [...worst, ...problems.filter(({ level }) => level !== 'critical')],
     groups,
-  };
-}
-
-function withSlots(group: GroupView, state: SlotState): GroupView {
-  const held = normalized(heldBy(state, group.id));
-  return { ...group, slots: held.map(({ first, last }) => [first, last]) };
-}
-
-function slotProblems(state: SlotState | null): Problem[] {
-  const missing = state === null ? 0 : SLOTS - countSlots(state.ranges);
-  const text = `${missing} slots belong to no known group. Link the groups, or assign the slots`;
-  return missing === 0 ? [] : [{ level: 'critical', text }];
-}
-
-function otherView(record: GroupRecord, result: GroupReports | string): GroupView {
-  try {
-    return typeof result === 'string'
-      ? silentView(record, result)
-      : { ...groupView(result), isOwn: false };
-  } catch {
-    // Whatever answers at that address must not stop this node.
-    return silentView(record, 'its answer is malformed');
-  }
-}
-
-/** All that is known of a group that does not answer: its nodes, from the slot map. */
-function silentView({ id, nodes }: GroupRecord, why: string): GroupView {
-  const nodeOf = (node: GroupRecord['nodes'][number]): NodeView => ({
-    id: Number.parseInt(node.name.slice(GROUP_DIGITS), 16),
-    address: addressText(node),
-    role: 'follower',
-    state: 'unknown',
-    lag: null,
-    details: null,
-  });
-  return {
-    id,
-    slots: [],
-    isOwn: false,
-    hasAnswered: false,
-    term: 0,
-    leaderId: null,
-    voters: nodes.length,
-    workingVoters: 0,
-    isDurable: true,
-    failuresTolerated: null,
-    problems: [{ level: 'critical', text: `No answer: ${why}` }],
-    nodes: nodes.map(nodeOf),
-    moves: [],
-    databases: [],
-    source: null,
-    replicas: [],
   };
 }

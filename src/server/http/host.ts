@@ -17,6 +17,7 @@ export interface HttpHost extends Shared {
   readonly status: Status;
   readonly access: Access;
   readonly admin: Admin;
+  readonly dataPort: { infoFields(sections: readonly string[]): string };
   readonly facts: NodeFacts;
   readonly groups: Groups;
   readonly saving: Saving;

@@ -122,7 +122,8 @@ export class HttpPort {
   #serve(request: HttpRequest, user: string, respond: Respond): void {
     const { path, method } = request;
     if (path === '/metrics') {
-      respond(method === 'GET' ? this.#metrics(user) : wrongMethod(path, 'GET'));
+      if (method === 'GET') this.#metrics(request, user, respond);
+      else respond(wrongMethod(path, 'GET'));
       return;
     }
     if (path === `${API}session`) {
@@ -149,11 +150,18 @@ export class HttpPort {
     }
   }
 
-  #metrics(user: string): HttpResponse {
+  #metrics(request: HttpRequest, user: string, respond: Respond): void {
     const denied = denial(this.#server, user, 'status');
-    if (denied !== null) return textResponse(403, denied);
-    const families = metricFamilies(this.#server, this.#durations);
-    return { status: 200, body: { kind: 'metrics', families } };
+    if (denied !== null) {
+      respond(textResponse(403, denied));
+      return;
+    }
+    this.#api.health.own((health, status) =>
+      this.#safely(request, respond, () => {
+        const families = metricFamilies(this.#server, this.#durations, health, status);
+        respond({ status: 200, body: { kind: 'metrics', families } });
+      }),
+    );
   }
 
   #session(request: HttpRequest, user: string): HttpResponse {

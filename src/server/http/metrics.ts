@@ -3,17 +3,26 @@ import { SLOTS } from '../../slots/key-slot.ts';
 import type { NodeStatus, ShardingStatus } from '../../status/types.ts';
 import type { MetricFamily } from '../../world/http/http.ts';
 import type { Durations } from './durations.ts';
+import { healthMetrics, type OwnHealth } from './health-metrics.ts';
 import type { HttpHost } from './host.ts';
+import { INFO_SECTIONS, infoMetrics } from './info-metrics.ts';
 import { counter, gauge, histogram, states } from './metric-families.ts';
 import { redisMetrics } from './redis-metrics.ts';
 import { replicationMetrics } from './replication-metrics.ts';
 
 /** All of `/metrics`. No label has a key, a client or a user. */
-export function metricFamilies(server: HttpHost, durations: Durations): MetricFamily[] {
-  const status = server.status.read();
+export function metricFamilies(
+  server: HttpHost,
+  durations: Durations,
+  health: OwnHealth,
+  status: NodeStatus,
+): MetricFamily[] {
   const { commit, fsync, apply } = durations;
   return [
     ...redisMetrics(server, status),
+    ...infoMetrics(server.dataPort.infoFields(INFO_SECTIONS)),
+    ...healthMetrics(health),
+    removedGroups(server),
     ...node(status),
     ...consensus(status),
     ...storage(status),
@@ -70,7 +79,6 @@ function consensus({ raft, log }: NodeStatus): MetricFamily[] {
   const silences = peers.flatMap(({ labels, progress }) =>
     progress === null ? [] : [[labels, progress.silentMs / 1000] as const],
   );
-  const spare = reachable.length - Math.floor(voters.length / 2) - 1;
   return [
     gauge('balsa_has_leader', 'Whether the node knows a leader.', raft.leaderId !== null),
     gauge('balsa_is_leader', 'Whether the node leads.', raft.role === 'leader'),
@@ -80,7 +88,6 @@ function consensus({ raft, log }: NodeStatus): MetricFamily[] {
     gauge('balsa_members', 'Members of the group, learners included.', raft.members.length),
     gauge('balsa_voters', 'Voting members of the group.', voters.length),
     gauge('balsa_voters_reachable', 'Voters that it reaches, itself included.', reachable.length),
-    gauge('balsa_failures_tolerated', 'Reachable voters beyond a majority.', spare),
     gauge('balsa_peer_up', 'Whether the link to a member is up.', links),
     gauge('balsa_peer_lag_entries', 'On the leader: committed entries that a member lacks.', lags),
     gauge('balsa_peer_silence_seconds', 'On the leader: since a member answered.', silences),
@@ -104,6 +111,19 @@ function slots({ sharding }: NodeStatus): MetricFamily[] {
     gauge('balsa_slot_moves', 'On the leader: moves that run or wait.', of('openMoves', 0)),
     counter('balsa_slots_moved_total', 'Slots that this node handed over.', of('movedSlots', 0)),
   ];
+}
+
+/** It lets an alert rule tell a group that has left from one that has failed. */
+function removedGroups({ node }: HttpHost): MetricFamily {
+  const keyspace = node.replica?.keyspace;
+  const groups = (keyspace?.slots ?? keyspace?.formerSlots)?.state.groups ?? [];
+  const removed = groups.filter(({ status }) => status === 'forgotten');
+  const values = removed.map(({ id }) => [{ group: id }, 1] as const);
+  return gauge(
+    'balsa_group_removed',
+    'Groups that have left the cluster, or were given up.',
+    values,
+  );
 }
 
 function storage({ log, snapshot }: NodeStatus): MetricFamily[] {

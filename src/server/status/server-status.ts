@@ -1,5 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
+import { COMPARED_SETTINGS, RENAMED } from '../../status/settings.ts';
 import type {
   ClientsStatus,
   Counters,
@@ -126,4 +127,13 @@ export function databasesStatus({ node }: StatusSource): DatabaseStatus[] {
   return (node.replica?.keyspace.databases() ?? [])
     .map((db, index) => ({ index, keys: db.servedSize, expiring: db.deadlines }))
     .filter(({ keys }) => keys > 0);
+}
+
+export function comparedSettings({ config, settings }: StatusSource): Record<string, string> {
+  if (settings.raftWitness) return {};
+  const renamed = config.renames.list().map(([canonical]) => canonical);
+  return Object.fromEntries([
+    ...config.get(COMPARED_SETTINGS),
+    [RENAMED, renamed.sort().join(' ')],
+  ]);
 }

@@ -2,11 +2,13 @@ import { AssertionError } from '../../base/assert.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { isSensitive } from '../../config/parameters.ts';
 import { FrameReader } from '../../replica/links/frame.ts';
+import { whyNotReady } from '../../status/readiness.ts';
 import type { Counters, GroupReports, NodeStatus } from '../../status/types.ts';
 import type { Socket } from '../../world/world.ts';
 import type { Done } from '../groups/host.ts';
 import { REDACTED } from '../observe/words.ts';
 import type { Upgraded } from '../session/connection.ts';
+import { Admission } from './admission.ts';
 import { PeerQuestions } from './peer-questions.ts';
 import {
   type Answer,
@@ -21,6 +23,7 @@ import { Readiness } from './readiness.ts';
 import { feedStatus, replicationStatus } from './replication-status.ts';
 import {
   clientsStatus,
+  comparedSettings,
   counters,
   databasesStatus,
   memoryStatus,
@@ -37,6 +40,7 @@ const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
 /** This node's status, for its own views and for other nodes. */
 export class Status {
   readonly #source: StatusSource;
+  readonly #admission: Admission;
   /** By the wall clock. */
   readonly startedAt: number;
   readonly timeline: Timeline;
@@ -50,6 +54,7 @@ export class Status {
     this.startedAt = source.world.clock.wall();
     this.timeline = new Timeline(source);
     this.readiness = new Readiness(source);
+    this.#admission = new Admission(source);
     this.peers = new PeerQuestions(source, (question, done) => this.answer(question, done));
     // This keeps the reading of the disk's space current, however seldom it is asked for.
     source.events.tick.add(() => diskSpace(source));
@@ -76,11 +81,12 @@ export class Status {
 
   read(): NodeStatus {
     const source = this.#source;
+    const [raft, log, serving] = [raftStatus(source), logStatus(source), this.readiness.read()];
     return {
       time: source.world.clock.wall(),
       server: serverStatus(source),
-      raft: raftStatus(source),
-      log: logStatus(source),
+      raft,
+      log,
       snapshot: snapshotStatus(source),
       memory: memoryStatus(source),
       clients: clientsStatus(source),
@@ -90,8 +96,11 @@ export class Status {
       sharding: shardingStatus(source),
       replication: replicationStatus(source),
       feed: feedStatus(source),
-      notReady: this.readiness.problem,
+      notReady: whyNotReady({ raft, log, serving })?.reason ?? null,
       alarms: [...source.admin.bootstrap.guard.alarms, ...source.groups.alarms],
+      serving,
+      admission: this.#admission.read(),
+      settings: comparedSettings(source),
     };
   }
 

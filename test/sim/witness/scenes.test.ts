@@ -284,7 +284,9 @@ t.test('one data member with two witnesses gets a warning', async (t) => {
   const cluster = new SimCluster(simulation, 3, (i) => (i === 0 ? [] : AS_WITNESS));
   cluster.form();
   const { status } = JSON.parse(said(cluster, cluster.node(0), 'RAFT.SLOTS', 'STATE'));
-  t.same(reportedProblems(status, []), [{ level: 'warning', text: ONE_DATA_MEMBER }]);
+  t.same(reportedProblems(status, []), [
+    { code: 'one-data-member', level: 'warning', text: ONE_DATA_MEMBER },
+  ]);
   pass(cluster, 31_000);
   t.ok(log.some((line) => line.includes(ONE_DATA_MEMBER)));
 });

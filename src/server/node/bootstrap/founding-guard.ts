@@ -70,11 +70,11 @@ export class FoundingGuard {
     const isCalled = this.#server.now() < this.#calledAsMemberAt + CALL_MEMORY;
     const call = isCalled ? this.#recentCall : null;
     const risk = this.#riskOfFoundingAlone;
-    const alarms: Alarm[] = risk === null ? [] : [{ level: 'warning', text: risk }];
-    if (this.#wouldClaimSlots) alarms.push({ level: 'warning', text: WOULD_CLAIM_SLOTS });
+    const alarms: Alarm[] = risk === null ? [] : [{ code: 'unsafe-founding', text: risk }];
+    if (this.#wouldClaimSlots) alarms.push({ code: 'unsafe-founding', text: WOULD_CLAIM_SLOTS });
     if (call === null || !foundsByItself(this.#server.settings)) return alarms;
     const text = `may have created a second cluster: ${call}. If so, stop it, empty its dir and join it again`;
-    return [...alarms, { level: 'critical', text }];
+    return [...alarms, { code: 'second-cluster', text }];
   }
 
   /** Once its files are lost, nothing could tell this node that the others exist while they are down. */

@@ -1,0 +1,48 @@
+/** Metrics of redis_exporter that are plain fields of INFO and CLUSTER INFO. */
+import type { MetricFamily } from '../../world/http/http.ts';
+import { counter, gauge } from './metric-families.ts';
+
+export const INFO_SECTIONS: readonly string[] = [
+  'server',
+  'clients',
+  'memory',
+  'persistence',
+  'stats',
+  'replication',
+  'cluster',
+];
+
+const SAME_NAME: readonly string[] = [
+  ...['aof_enabled', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled', 'aof_last_write_status'],
+  ...['aof_last_bgrewrite_status', 'clients_in_timeout_table', 'lazyfree_pending_objects'],
+  ...['mem_clients_normal', 'mem_fragmentation_bytes', 'number_of_cached_scripts', 'process_id'],
+  ...['pubsub_channels', 'pubsub_patterns', 'pubsubshard_channels', 'tracking_total_keys'],
+  ...['tracking_total_items', 'tracking_total_prefixes', 'repl_backlog_first_byte_offset'],
+];
+
+/** By field, the exporter's name without `redis_`. It also takes every field that begins with `cluster_`. */
+const NAMES: ReadonlyMap<string, string> = new Map([
+  ...SAME_NAME.map((name) => [name, name] as const),
+  ...['dataset', 'lua', 'overhead', 'scripts', 'startup'].map(
+    (part) => [`used_memory_${part}`, `memory_used_${part}_bytes`] as const,
+  ),
+  ['mem_not_counted_for_evict', 'mem_not_counted_for_eviction_bytes'],
+  ['repl_backlog_size', 'replication_backlog_bytes'],
+  // Always 0, in any unit: a node never forks.
+  ['latest_fork_usec', 'latest_fork_seconds'],
+  ['evicted_clients', 'evicted_clients_total'],
+  ['expired_subkeys', 'expired_subkeys_total'],
+]);
+
+const WORDS: Readonly<Record<string, number>> = { ok: 1, fail: 0, err: 0 };
+
+/** `text`: lines of the form `field:value`. */
+export function infoMetrics(text: string): MetricFamily[] {
+  return text.split('\r\n').flatMap((line) => {
+    const [field = '', value = ''] = line.split(':');
+    const name = field.startsWith('cluster_') ? field : NAMES.get(field);
+    if (name === undefined) return [];
+    const family = name.endsWith('_total') ? counter : gauge;
+    return [family(`redis_${name}`, `The field ${field}.`, WORDS[value] ?? Number(value))];
+  });
+}
