@@ -36,6 +36,7 @@ export const LONG: readonly string[] = [
   'sim/failover/planted',
   'sim/failover/seamless',
   'sim/feed/effects',
+  'sim/http/data',
   'sim/http/faults',
   'sim/http/probes',
   'sim/groups/plain-clients',

@@ -9,6 +9,7 @@ import type { Shared } from './node/shared.ts';
 import type { ClientPort, ConnectionHost } from './session/connection.ts';
 import { Connection } from './session/connection.ts';
 import type { PortHandler } from './session/port.ts';
+import type { Session } from './session/session.ts';
 
 const PROTECTED = new ErrorReply(
   'DENIED balsa is running in protected mode: no password is set, so only connections over the loopback ' +
@@ -175,6 +176,18 @@ export class Listeners {
       );
       this.#open.push(listener);
     }
+  }
+
+  /** Accepts a client that the HTTP port has authenticated, as one of the standalone port. */
+  admit(socket: Socket, user: string): { events: SocketEvents; session: Session | null } {
+    const { settings, dataPort, standalone } = this.#server;
+    const events = this.#accept(socket, {
+      tls: false,
+      handler: settings.raftWitness ? dataPort : standalone,
+    });
+    if (!(events instanceof Connection)) return { events, session: null };
+    events.logIn(user);
+    return { events, session: events.session };
   }
 
   #accept(socket: Socket, port: ClientPort): SocketEvents {

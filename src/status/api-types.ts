@@ -15,7 +15,9 @@ export type Permission =
   | 'config'
   | 'audit'
   | 'transfer'
-  | 'snapshot';
+  | 'snapshot'
+  | 'keys'
+  | 'users';
 
 export interface SessionView {
   readonly user: string;
@@ -109,6 +111,8 @@ export interface StatsPoint {
   readonly commandSeconds: number | null;
   readonly commitSeconds: number | null;
   readonly hitRatio: number | null;
+  readonly evictedPerSecond: number;
+  readonly expiredPerSecond: number;
   readonly usedMemory: number;
   readonly clients: number;
   readonly keys: number;

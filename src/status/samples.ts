@@ -11,9 +11,14 @@ export const COUNTED = [
   'commitTime',
   'hits',
   'misses',
+  'evictedKeys',
+  'expiredKeys',
 ] as const;
 
 export type Counts = Record<(typeof COUNTED)[number], number>;
+
+/** Every member of a group counts the same ones. */
+const OF_DATASET: readonly (keyof Counts)[] = ['evictedKeys', 'expiredKeys'];
 
 /** One interval, which ends at `time`. */
 export interface Sample {
@@ -53,7 +58,11 @@ function merged(
   }
   const all = [...byTime].map(([time, samples]): Sample => {
     const keysIn = (db: string): number => combine(samples.map(({ keys }) => keys[db] ?? 0));
-    const rates = countsOf((name) => sum(samples.map((sample) => sample.rates[name])));
+    const rates = countsOf((name) => {
+      // Older releases count less.
+      const values = samples.map((sample) => sample.rates[name] ?? 0);
+      return OF_DATASET.includes(name) ? combine(values) : sum(values);
+    });
     return {
       time,
       rates: { ...rates, commands: rates.commands - rates.proxiedCommands, proxiedCommands: 0 },
@@ -72,6 +81,8 @@ export function pointOf({ time, rates, usedMemory, clients, keys }: Sample): Sta
     commandSeconds: ratio(rates.callTime, rates.calls),
     commitSeconds: ratio(rates.commitTime, rates.commits),
     hitRatio: ratio(rates.hits, rates.hits + rates.misses),
+    evictedPerSecond: ratio(rates.evictedKeys ?? 0, 1) ?? 0,
+    expiredPerSecond: ratio(rates.expiredKeys ?? 0, 1) ?? 0,
     usedMemory,
     clients,
     keys: sum(Object.values(keys)),

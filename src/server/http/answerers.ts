@@ -1,4 +1,5 @@
 import type { Reply } from '../../resp/reply.ts';
+import type { CommandView } from '../../status/api-data-types.ts';
 import type {
   ClientView,
   Listing,
@@ -50,6 +51,14 @@ export function addAnswerers(server: HttpHost, history: History): void {
     'config',
     lists(() => settings(server), setting),
   );
+  add(
+    'commands',
+    'status',
+    lists(
+      () => commands(server),
+      ({ name }) => name,
+    ),
+  );
   // It tells no more than the node's status, and other groups ask without a user.
   server.status.answerers.set('stats', ({ parameters }, done) => {
     const { interval = '1sec', from = 0, to = Number.POSITIVE_INFINITY } = parameters;
@@ -75,6 +84,17 @@ function slowCommands({ statistics }: HttpHost): SlowCommandView[] {
     client: line.address,
     clientName: line.clientName,
   }));
+}
+
+/** Those that have taken the most time first. */
+function commands({ statistics, settings }: HttpHost): CommandView[] {
+  const all = [...statistics.observer.commands()].map(([name, time]) => {
+    const { calls, failed, rejected, total } = time;
+    const distribution = settings.latencyTracking ? time.distribution() : null;
+    const [p50 = null, p99 = null] = [50, 99].map((percent) => distribution?.percentile(percent));
+    return { name, calls, failed, rejected, microseconds: Math.round(total), p50, p99 };
+  });
+  return all.sort((a, b) => b.microseconds - a.microseconds);
 }
 
 function clients(server: HttpHost): ClientView[] {

@@ -5,47 +5,19 @@ import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import { ClusterHealth } from './cluster-health.ts';
 import { ClusterStats } from './cluster-stats.ts';
+import { dataRoutes } from './data/routes.ts';
 import { EventArchive } from './event-archive.ts';
-import { INTERVALS } from './history.ts';
+import { GroupRelay } from './group-relay.ts';
 import type { HttpHost } from './host.ts';
 import { OtherGroups } from './other-groups.ts';
 import { denial } from './permissions.ts';
+import type { Call, Done, Route } from './route.ts';
 
 /** Milliseconds to wait for all members, and for one that was named. */
 const GATHER_MS = 300;
 const ASK_MS = 10_000;
 
-/** A question without its kind. */
-export type Call = Omit<Question, 'kind'>;
-type Done = (answer: Answer) => void;
-
-export interface Route {
-  readonly method: 'GET' | 'POST';
-  readonly permission: Permission;
-  /** The parameters that it takes. */
-  readonly takes: readonly string[];
-  run(call: Call, done: Done): void;
-}
-
-const WHOLE_NUMBER = /^\d{1,15}$/;
-
-/** What is wrong with the parameters; null: nothing. */
-export function parameterProblem(route: Route, parameters: Call['parameters']): string | null {
-  for (const [name, value] of Object.entries(parameters)) {
-    if (!route.takes.includes(name)) {
-      return `Unknown parameter '${name}'. Known here: ${route.takes.join(', ') || 'none'}`;
-    }
-    if (name === 'interval' && !INTERVALS.has(value)) {
-      return `interval must be one of ${[...INTERVALS.keys()].join(', ')}`;
-    }
-    if (['node', 'db', 'from', 'to'].includes(name) && !WHOLE_NUMBER.test(value)) {
-      return `${name} must be a whole number, not '${value}'`;
-    }
-  }
-  return null;
-}
-
-/** The routes below `/api/v1`. They ask the members of this node's group. */
+/** The routes below `/api/v1`. */
 export class Api {
   readonly health: ClusterHealth;
   readonly routes: ReadonlyMap<string, Route>;
@@ -70,24 +42,36 @@ export class Api {
     const asks = (kind: string): Route['run'] => {
       return (call, done) => this.#askOne({ ...call, kind }, done);
     };
+    const relay = new GroupRelay(server);
     const times = ['interval', 'from', 'to'];
     this.routes = new Map([
       [
         'cluster',
         get('status', [], (_, done) => health.view((value) => done({ status: 200, value }))),
       ],
-      ['node', get('status', ['node'], asks('node'))],
-      ['events', get('status', [], (call, done) => this.#events(call, done))],
-      ['stats', get('status', ['node', ...times], (call, done) => this.#stats(call, done))],
+      relay.offer('node', get('status', ['node'], asks('node'))),
+      relay.offer(
+        'events',
+        get('status', [], (call, done) => this.#events(call, done)),
+      ),
+      relay.offer(
+        'stats',
+        get('status', ['node', ...times], (call, done) => this.#stats(call, done)),
+      ),
       [
         'cluster/stats',
         get('status', ['group', 'db', ...times], (call, done) => stats.view(call.parameters, done)),
       ],
-      ['slowlog', get('slowlog', ['node', 'search'], asks('slowlog'))],
-      ['clients', get('clients', ['node', 'search'], asks('clients'))],
-      ['config', get('config', ['node', 'search'], asks('config'))],
-      ['transfer-leader', post('transfer', ['to'], (call, done) => this.#transfer(call, done))],
-      ['snapshot', post('snapshot', ['node'], asks('snapshot'))],
+      relay.offer('slowlog', get('slowlog', ['node', 'search'], asks('slowlog'))),
+      relay.offer('clients', get('clients', ['node', 'search'], asks('clients'))),
+      relay.offer('config', get('config', ['node', 'search'], asks('config'))),
+      relay.offer('commands', get('status', ['node', 'search'], asks('commands'))),
+      relay.offer(
+        'transfer-leader',
+        post('transfer', ['to'], (call, done) => this.#transfer(call, done)),
+      ),
+      relay.offer('snapshot', post('snapshot', ['node'], asks('snapshot'))),
+      ...dataRoutes(server),
     ]);
   }
 

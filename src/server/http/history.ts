@@ -73,7 +73,7 @@ export class History {
 
   #totals(): Totals {
     const { statistics, status } = this.#server;
-    const { commands, hits, misses } = status.counters();
+    const { commands, hits, misses, evictedKeys, expiredKeys } = status.counters();
     const { proxiedCommands } = statistics;
     const { count: commits, sum: commitTime } = this.#durations.commit;
     let calls = 0;
@@ -93,6 +93,8 @@ export class History {
       commitTime,
       hits,
       misses,
+      evictedKeys,
+      expiredKeys,
     };
   }
 

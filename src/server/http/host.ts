@@ -1,5 +1,6 @@
 import type { CommandTable } from '../../commands/command-table.ts';
 import type { Timings } from '../../replica/replica-setup.ts';
+import type { Socket, SocketEvents } from '../../world/world.ts';
 import type { Access } from '../access/access.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Groups } from '../groups/groups.ts';
@@ -7,6 +8,7 @@ import type { Admin } from '../local/admin.ts';
 import type { Saving } from '../local/saving.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Session, Transport } from '../session/session.ts';
+import type { AllNodes } from '../standalone/all-nodes.ts';
 import type { Status } from '../status/status.ts';
 
 /**
@@ -25,7 +27,9 @@ export interface HttpHost extends Shared {
   readonly listeners: {
     readonly hosts: readonly { readonly host: string; readonly isOptional: boolean }[];
     isProtectedFrom(host: string): boolean;
+    admit(socket: Socket, user: string): { events: SocketEvents; session: Session | null };
   };
+  readonly standalone: { readonly nodes: AllNodes };
   timings: Timings | null;
   newSession(transport: Transport): Session;
 }

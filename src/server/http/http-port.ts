@@ -10,7 +10,7 @@ import {
 } from '../../world/http/http.ts';
 import type { PeerQuestions } from '../status/peer-questions.ts';
 import { addAnswerers } from './answerers.ts';
-import { Api, type Call, parameterProblem } from './api.ts';
+import { Api } from './api.ts';
 import { Durations } from './durations.ts';
 import { refusal } from './guard.ts';
 import { History } from './history.ts';
@@ -19,6 +19,7 @@ import { Logins } from './logins.ts';
 import { metricFamilies } from './metrics.ts';
 import { denial, permissionsOf, readable } from './permissions.ts';
 import { probeReadiness } from './ready-probe.ts';
+import { type Call, parameterProblem } from './route.ts';
 
 const API = '/api/v1/';
 const CHALLENGE = { 'www-authenticate': 'Basic realm="balsa", charset="UTF-8"' };
@@ -143,7 +144,8 @@ export class HttpPort {
       const problem = parameterProblem(route, parameters);
       if (problem !== null) respond(errorResponse(path, 400, problem));
       else {
-        route.run({ parameters, user, from: addressText(request.remote) }, ({ status, ...rest }) =>
+        const { remote } = request;
+        route.run({ parameters, user, remote, from: addressText(remote) }, ({ status, ...rest }) =>
           respond(jsonResponse(status, 'value' in rest ? rest.value : rest)),
         );
       }

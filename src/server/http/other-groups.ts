@@ -1,5 +1,5 @@
 import type { CallOptions, GroupClient } from '../../client/group-client.ts';
-import { isError, type Reply } from '../../resp/reply.ts';
+import type { Reply } from '../../resp/reply.ts';
 import { ofCluster, type Sample } from '../../status/samples.ts';
 import type { GroupReports } from '../../status/types.ts';
 import type { Answer, Question } from '../status/questions.ts';
@@ -110,7 +110,10 @@ export class OtherGroups {
 }
 
 function read<T>(reply: Reply, convert: (value: unknown) => T): T | string {
-  if (isError(reply)) return reply.text.replace(/^TIMEOUT .*/, NO_LEADER);
+  // Not `isError`: the server's class is another copy.
+  if (typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'error') {
+    return reply.text.replace(/^TIMEOUT .*/, NO_LEADER);
+  }
   try {
     const answer: Answer = JSON.parse(Buffer.from(`${reply}`, 'latin1').toString('utf8'));
     return answer.status === 200 ? convert(answer.value) : answer.error;

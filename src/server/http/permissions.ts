@@ -10,10 +10,22 @@ const COMMANDS: Readonly<Record<Permission, readonly [string, ...string[]]>> = {
   audit: ['acl', 'log'],
   transfer: ['raft.transfer_leader'],
   snapshot: ['bgsave'],
+  keys: ['scan', '0'],
+  users: ['acl', 'list'],
 };
 
 /** Why the user lacks this permission; null: it has it. */
-export function denial(server: HttpHost, user: string, permission: Permission): string | null {
+export function denial(
+  server: HttpHost,
+  user: string,
+  permission: Permission | null,
+): string | null {
+  if (permission === null) {
+    // Everybody may run AUTH. The session of an LDAP user can outlast that user by a minute.
+    return server.access.allows(user, ['auth', ''])
+      ? null
+      : `User ${readable(user)} is disabled or deleted`;
+  }
   const words = COMMANDS[permission];
   const name = words.slice(0, 2).join('|');
   if (server.table.hidden.has(words[0])) return `The '${words[0]}' command is renamed or disabled`;

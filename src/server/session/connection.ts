@@ -254,6 +254,13 @@ export class Connection implements Transport, SocketEvents {
     if (this.#strict) this.#host.clients.loggedOut(this);
   }
 
+  /** The client has proved elsewhere that it is this user. */
+  logIn(user: string): void {
+    this.session.user = user;
+    this.session.authenticated = true;
+    this.#followLogin();
+  }
+
   secured(): void {
     const { session } = this;
     session.isSecure = true;

@@ -29,6 +29,7 @@ export class StandalonePort implements PortHandler {
   readonly isStandalone = true;
   readonly answersStrangers = false;
   readonly table: CommandTable;
+  readonly nodes: AllNodes;
   readonly #host: StandaloneHost;
   readonly #main: PortHandler;
   readonly #services: LocalServices;
@@ -41,6 +42,7 @@ export class StandalonePort implements PortHandler {
     const promotion = new Promotion(host, nodes);
     const { tracking } = host.pubsub;
     tracking.redirects = new Redirects(host, nodes, tracking);
+    this.nodes = nodes;
     this.#host = host;
     this.#main = main;
     const effects = new LeaderEffects(host, nodes);

@@ -12,6 +12,10 @@ import { render } from './render.ts';
 
 const MAX_HEADER_BYTES: number = 16 * 1024;
 const MAX_BODY_BYTES: number = 4 * 1024;
+/** Requests with keys and values may be larger. They are read before their login, so only a few at once. */
+const CARRIES_DATA = /^\/api\/v1\/(keys\/\w+|command)$/;
+const MAX_DATA_BYTES: number = 1024 * 1024;
+const MAX_LARGE_REQUESTS = 16;
 
 export interface RealHttpSetup {
   readonly standsStillFor: () => number;
@@ -26,6 +30,7 @@ export class RealHttp {
   readonly #extend: WeakMap<Socket, Extend> = new WeakMap();
   readonly #forwarded: Map<number, (response: HttpResponse) => void> = new Map();
   readonly #metrics = new MetricsText();
+  readonly #large: Set<ServerResponse> = new Set();
   #nextId = 0;
 
   constructor({ at, channel }: HttpOrder, { standsStillFor, warn }: RealHttpSetup) {
@@ -87,23 +92,37 @@ export class RealHttp {
     };
     const chunks: Buffer[] = [];
     let bytes = 0;
+    let isRefused = false;
+    const { url = '' } = incoming;
+    const limit = CARRIES_DATA.test(url) ? MAX_DATA_BYTES : MAX_BODY_BYTES;
+    const refuse = (status: number, text: string): void => {
+      isRefused = true;
+      chunks.length = 0;
+      respond({ ...errorResponse(url, status, text), headers: { connection: 'close' } });
+    };
     incoming.on('error', () => outgoing.destroy());
     incoming.on('data', (chunk: Buffer) => {
-      if (bytes > MAX_BODY_BYTES) return;
+      if (isRefused) return;
       bytes += chunk.length;
       chunks.push(chunk);
-      if (bytes <= MAX_BODY_BYTES) return;
-      const text = `The request body exceeds ${MAX_BODY_BYTES} bytes`;
-      respond({
-        ...errorResponse(incoming.url ?? '', 413, text),
-        headers: { connection: 'close' },
-      });
+      if (bytes > limit) refuse(413, `The request body exceeds ${limit} bytes`);
+      else if (bytes > MAX_BODY_BYTES && !this.#admitLarge(outgoing)) {
+        refuse(503, `${MAX_LARGE_REQUESTS} large requests are under way. Try again later`);
+      }
     });
     incoming.on('end', () => {
-      if (bytes > MAX_BODY_BYTES) return;
+      if (isRefused) return;
       extend?.(ANSWER_TIMEOUT_MS + REQUEST_TIMEOUT_MS);
       this.#front.handle(requestOf(incoming, Buffer.concat(chunks).toString('utf8')), respond);
     });
+  }
+
+  #admitLarge(outgoing: ServerResponse): boolean {
+    for (const other of this.#large) {
+      if (other.writableEnded || other.req.socket.destroyed) this.#large.delete(other);
+    }
+    if (this.#large.size < MAX_LARGE_REQUESTS) this.#large.add(outgoing);
+    return this.#large.has(outgoing);
   }
 
   async #write(

@@ -1,10 +1,11 @@
 import t from 'tap';
+import type { KeyPage } from '../../../src/status/api-data-types.ts';
 import type { ClusterStatsView, GroupView } from '../../../src/status/api-types.ts';
 import { ShardedCluster } from '../groups/sharded-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { Pending } from '../scene.ts';
 import type { SimCluster } from '../sim-cluster.ts';
-import { HTTP, Web } from './support.ts';
+import { basic, HTTP, idOf, nameOf, Web } from './support.ts';
 
 /** Two groups of three, and a client of a follower of the first. */
 function twoGroups(options: readonly string[]): { cluster: ShardedCluster; web: Web } {
@@ -120,4 +121,43 @@ t.test('a group that knows of no slots is not ready', async (t) => {
   const web = new Web(group, group.node(0));
   t.match(web.get('/readyz'), /^503 no slots/);
   t.match(web.cluster.problems, [{ text: /^16384 slots belong to no known group/ }]);
+});
+
+t.test('the keys of all groups are browsed and edited through one node', async (t) => {
+  const { cluster, web } = twoGroups([]);
+  web.run(Array.from({ length: 250 }, (_, i) => `SET k${i} v`).join('\n'));
+  const first = web.call<KeyPage>('keys/scan', {});
+  t.equal(first.total, 250);
+  t.equal(cluster.move(1, 0, '9000-12000'), 'OK');
+  const pages = [first, ...web.pages<KeyPage>('keys/scan', { cursor: first.cursor })];
+  t.equal(pages.flatMap(({ items }) => items).length, 250);
+  const list = { db: 1, key: 'a', type: 'list', name: 0 };
+  web.call('keys/create', { ...list, value: 'v', ttl: 100 });
+  web.call('keys/update', { ...list, old: 'v', value: 'w' });
+  t.equal(web.run('SELECT 1\nLINDEX a 0'), 'OK\n"w"');
+  const clients = `/api/v1/clients?group=${cluster.id(1)}`;
+  t.match(web.get(clients), /^409 .*no http-port/);
+  for (const node of cluster.groups[1]?.nodes ?? []) node.crash('kill');
+  t.match(web.post('keys/read', { key: 'a' }), /^503 /);
+  t.match(web.post('keys/scan'), /^200 /);
+  t.match(web.get(clients), /^503 /);
+});
+
+t.test('lists and actions of another group are relayed', async (t) => {
+  const { cluster, web } = twoGroups(HTTP);
+  const group = cluster.id(1);
+  const target = (cluster.groups[1] as SimCluster).node(2);
+  const node = idOf(target);
+  t.has(web.api(`node?group=${group}&node=${node}`), { server: { address: nameOf(target) } });
+  for (const name of ['slowlog', 'clients', 'config', 'commands', 'stats', 'events']) {
+    t.match(web.get(`/api/v1/${name}?group=${group}`), /^200 /);
+  }
+  web.run('ACL SETUSER viewer on >v +info');
+  t.match(web.with(basic('viewer', 'v')).post('snapshot', { group, node }), /^403 /);
+  t.match(web.post('snapshot', { group }), /^400 /);
+  t.match(web.post('snapshot', { group: 'none', node }), /^404 /);
+  t.match(web.post('snapshot', { group, node: 0 }), /^503 /);
+  t.same(web.call('snapshot', { group, node }), { state: 'started' });
+  t.same(web.call('transfer-leader', { group, to: node }), { leaderId: node });
+  t.equal(cluster.leader(1), target);
 });

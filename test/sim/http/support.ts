@@ -1,3 +1,4 @@
+import type { PromptView } from '../../../src/status/api-data-types.ts';
 import type { ClusterView } from '../../../src/status/api-types.ts';
 import type { ClusterEvent } from '../../../src/status/types.ts';
 import type { HttpRequest, HttpResponse } from '../../../src/world/http/http.ts';
@@ -63,6 +64,24 @@ export class Web {
     const text = this.get(`/api/v1/${name}`, more);
     if (!text.startsWith('200 ')) throw new Error(text);
     return JSON.parse(text.slice(4));
+  }
+
+  call<T>(name: string, body: object): T {
+    return this.api(name, { method: 'POST', body: JSON.stringify(body) });
+  }
+
+  /** Follows the cursor to the end. */
+  pages<T extends { readonly cursor: string | null }>(name: string, body: object): T[] {
+    const page = this.call<T>(name, body);
+    const { cursor } = page;
+    return cursor === null ? [page] : [page, ...this.pages<T>(name, { ...body, cursor })];
+  }
+
+  /** What the prompt prints. */
+  run(command: string): string {
+    return this.call<PromptView>('command', { command })
+      .replies.map(({ text }) => text)
+      .join('\n');
   }
 
   get cluster(): ClusterView {

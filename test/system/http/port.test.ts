@@ -4,6 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import path from 'node:path';
+import { gzipSync } from 'node:zlib';
 import t, { type Test } from 'tap';
 import { TestAuthority } from '../../../examples/support/certificates.ts';
 import { MAX_CONNECTIONS } from '../../../src/world/http/connections.ts';
@@ -59,12 +60,26 @@ t.test('a real node serves metrics, bounds its requests, and is alive while busy
 
   const page = await get(port, '/');
   const files = new Set(page.match(/console\/[\w.-]+/g));
+  let compressed = gzipSync(page).length;
   for (const file of files) {
     const text = await get(port, `/${file}`);
     t.match(text, /^200 /, file);
+    compressed += gzipSync(text).length;
     for (const [, name] of text.matchAll(/from '\.\/([\w.-]+)'/g)) files.add(`console/${name}`);
   }
   t.ok(files.has('console/overview.js'), 'the console and all that it imports');
+  t.ok(compressed < 200_000, `the console has ${compressed} bytes, compressed`);
+  const command = `SET a ${'x'.repeat(100_000)}\nSTRLEN a`;
+  const large = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ command }),
+  };
+  // More than may be under way at once.
+  for (let i = 0; i < 20; i++) {
+    const response = await fetch(`http://127.0.0.1:${port}/api/v1/command`, large);
+    t.match(await response.text(), '(integer) 100000');
+  }
   t.match(await get(port, '/console/../../package.json'), /^404/);
   const post = 'POST /api/v1/snapshot HTTP/1.1\r\nHost: localhost\r\n';
   t.match(await exchange(port, `${post}Content-Length: 5000\r\n\r\n${'x'.repeat(5000)}`), / 413 /);

@@ -1,0 +1,96 @@
+/**
+ * The responses of `/api/v1` about keys, commands and users. Names and values are text with the escapes
+ * `\\`, `\n`, `\r`, `\t` and `\xNN`, from which their bytes can be restored.
+ */
+
+export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream';
+
+/** Null: not looked up, because the user may not, or the page is very long. */
+export interface KeyView {
+  readonly key: string;
+  /** `key` is only the beginning of the name. */
+  readonly isTruncated: boolean;
+  readonly type: KeyType | null;
+  /** Milliseconds left; -1: it does not expire. */
+  readonly ttl: number | null;
+  /** As in MEMORY USAGE. */
+  readonly bytes: number | null;
+  /** Bytes of a string, or elements of a collection. */
+  readonly length: number | null;
+}
+
+export interface KeyPage {
+  readonly items: readonly KeyView[];
+  /** Where to go on; null: the scan is complete. */
+  readonly cursor: string | null;
+  /** About how many keys this request has looked at. */
+  readonly scanned: number;
+  /** Matching keys that the user has no permission for. */
+  readonly hidden: number;
+  /** Keys in the database. Only the first page has it, and only with permission for DBSIZE. */
+  readonly total: number | null;
+}
+
+export interface ElementView {
+  /** A hash's field, a list's index, a set's or sorted set's member, a stream's id, or a string's offset. */
+  readonly name: string;
+  /** Of a sorted set the score, of a set nothing, and of a stream the fields and values in quotes. */
+  readonly value: string;
+  /** Bytes of the name and of the value that are left out. */
+  readonly nameOmitted: number;
+  readonly valueOmitted: number;
+  /** Milliseconds left, for a field that expires. */
+  readonly ttl?: number;
+}
+
+export interface ValuePage extends KeyView {
+  readonly type: KeyType;
+  readonly items: readonly ElementView[];
+  /** Where the next page starts; null: this is the last. */
+  readonly cursor: string | null;
+}
+
+export interface PromptView {
+  /** One for each line, as redis-cli prints it. */
+  readonly replies: readonly { readonly text: string; readonly isError: boolean }[];
+  /** The database that is selected afterwards. */
+  readonly db: number;
+}
+
+/** Times are in microseconds; the percentiles are null without `latency-tracking`. */
+export interface CommandView {
+  readonly name: string;
+  readonly calls: number;
+  readonly failed: number;
+  readonly rejected: number;
+  readonly microseconds: number;
+  readonly p50: number | null;
+  readonly p99: number | null;
+}
+
+export interface UserView {
+  readonly name: string;
+  readonly isOn: boolean;
+  /** How many it has; null: it needs none. */
+  readonly passwords: number | null;
+  /** Its keys, channels, commands and selectors, as in ACL LIST. */
+  readonly rules: string;
+}
+
+/** A line of ACL LOG. */
+export interface DenialView {
+  readonly id: number;
+  readonly time: number;
+  readonly user: string;
+  readonly reason: string;
+  readonly object: string;
+  readonly count: number;
+  readonly client: string;
+}
+
+export interface UsersView {
+  readonly total: number;
+  readonly items: readonly UserView[];
+  /** Those of the asked node; null: the user may not see them. */
+  readonly denials: readonly DenialView[] | null;
+}

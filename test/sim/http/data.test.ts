@@ -1,0 +1,207 @@
+import t from 'tap';
+import type {
+  CommandView,
+  KeyPage,
+  UsersView,
+  ValuePage,
+} from '../../../src/status/api-data-types.ts';
+import type { ClusterStatsView, Listing } from '../../../src/status/api-types.ts';
+import { Pending, pass } from '../scene.ts';
+import { basic, type WebScene, webScene } from './support.ts';
+
+/** Neither proxying nor the standalone port is configured. */
+const plainScene = (...options: string[]): WebScene =>
+  webScene(['--raft.follower-proxy', 'no', ...options]);
+const DONE = '200 {}';
+
+t.test('keys are listed by database, pattern and type, and by size', async (t) => {
+  const { atFollower: web } = plainScene();
+  web.run(`EVAL "for i=1,450 do redis.call('set','k'..i,string.rep('x',20*i)) end" 0`);
+  web.run('HSET "h*\\xff" a 1 b 2\nEXPIRE "h*\\xff" 100\nSELECT 3\nSET "" v');
+  const keys = (filter: object): string[] =>
+    web.pages<KeyPage>('keys/scan', filter).flatMap(({ items }) => items.map(({ key }) => key));
+  t.equal(new Set(keys({})).size, 451);
+  t.equal(keys({ pattern: 'k44?' }).length, 10);
+  t.same(keys({ type: 'hash' }), ['h*\\xff']);
+  t.same(keys({ db: 3 }), ['']);
+  t.same([...keys({ pattern: 'none' }), ...keys({ pattern: 'k1', type: 'set' })], []);
+  const exact = web.call<KeyPage>('keys/scan', { pattern: 'h\\*\\xff' });
+  t.has(exact, { scanned: 0, total: 451, items: [{ type: 'hash', length: 2 }] });
+  t.ok(Number(exact.items[0]?.ttl) > 90_000);
+  t.has(web.call<KeyPage>('keys/biggest', {}).items, [{ key: 'k450' }, { key: 'k449' }]);
+  for (const bad of [{ cursor: 'x' }, { type: 'x' }, { db: -1 }])
+    t.match(web.post('keys/scan', bad), /^400 /);
+  t.match(web.post('keys/scan', { db: 99 }), /^409 .*out of range/);
+});
+
+t.test('every type is read in pages', async (t) => {
+  const { atFollower: web } = plainScene();
+  const fill =
+    "c('hset','hash',i,i) c('rpush','list',i) c('sadd','set','m'..i) c('zadd','zset',i,i) c('xadd','stream',i,'f',i)";
+  web.run(`EVAL "local c=redis.call for i=1,600 do ${fill} end" 0\nSETRANGE string 131072 z`);
+  for (const key of ['hash', 'list', 'set', 'zset', 'stream']) {
+    const pages = web.pages<ValuePage>('keys/read', { key });
+    const names = pages.flatMap(({ items }) => items.map(({ name }) => name));
+    t.same(
+      [pages[0]?.type, pages.length > 1, names.length, new Set(names).size],
+      [key, true, 600, 600],
+    );
+  }
+  const parts = web
+    .pages<ValuePage>('keys/read', { key: 'string' })
+    .map(({ items }) => items[0]?.value);
+  t.ok(parts.length === 3 && parts.join('') === `${'\\x00'.repeat(131_072)}z`);
+  t.match(web.post('keys/read', { key: 'none' }), /^404 /);
+  t.match(web.post('keys/read', { key: 'list', cursor: '-1' }), /^400 /);
+});
+
+t.test('an edit keeps bytes and TTLs, and never saves over what was not seen', async (t) => {
+  const { cluster, direct, atFollower: web } = plainScene();
+  for (const type of ['string', 'hash', 'list', 'set', 'zset', 'stream']) {
+    const name = { list: '0' }[type] ?? '1';
+    const one = { key: type, type, name, value: type === 'stream' ? 'f "a b"' : '1' };
+    t.equal(web.post('keys/create', { ...one, ttl: 1000 }), DONE);
+    t.match(web.post('keys/create', one), /^409 .*exists/);
+    if (type === 'stream') continue;
+    t.equal(web.post('keys/update', { ...one, old: '1', value: '2' }), DONE);
+    t.match(web.post('keys/update', { ...one, old: '1', value: '3' }), /^409 .*no longer/);
+    t.has(web.call<ValuePage>('keys/read', { key: type }).items, [
+      type === 'set' ? { name: '2' } : { value: '2' },
+    ]);
+    t.match(web.run(`TTL ${type}`), /\d{3}$/);
+  }
+  const field = { key: 'hash', type: 'hash', name: '1' };
+  web.run('HEXPIRE hash 500 FIELDS 1 1');
+  t.equal(web.post('keys/update', { ...field, old: '2', value: 'ä\\xff\\r\\\\' }), DONE);
+  t.equal(cluster.ask(direct, ['HGET', 'hash', '1']), '\xc3\xa4\xff\r\\');
+  t.ok(web.call<ValuePage>('keys/read', { key: 'hash' }).items[0]?.ttl);
+  t.match(web.post('keys/add', { ...field, value: 'v' }), /^409 .*already has/);
+  t.match(web.post('keys/add', { ...field, value: '\\q' }), /^400 .*invalid escape/);
+
+  web.run(`HSET hash 1 ${'x'.repeat(70_000)}\nSET string ${'x'.repeat(70_000)}`);
+  for (const key of ['hash', 'string']) {
+    const old = web.call<ValuePage>('keys/read', { key }).items[0]?.value;
+    t.match(web.post('keys/update', { key, type: key, name: '1', old, value: old }), /^409 /);
+  }
+  web.run('RPUSH list b 2');
+  t.equal(web.post('keys/remove', { key: 'list', type: 'list', name: 2, old: '2' }), DONE);
+  t.equal(web.run('LRANGE list 0 -1'), '1) "2"\n2) "b"');
+  t.match(web.post('keys/expire', { key: 'list', ttl: 0 }), /^400 /);
+  t.equal(web.post('keys/expire', { key: 'list', ttl: '' }), DONE);
+  t.equal(web.run('TTL list'), '(integer) -1');
+  t.equal(web.post('keys/delete', { key: 'list' }), DONE);
+  t.match(
+    web.post('keys/add', { key: 'list', type: 'list', value: 'v' }),
+    /^409 .*no longer exists/,
+  );
+});
+
+t.test(
+  'the prompt prints like redis-cli, and refuses what needs a lasting connection',
+  async (t) => {
+    const { atFollower: web, atLeader } = plainScene();
+    t.equal(web.run(`SET 'a b' "ä\\n\\""\n\nget "a b"\nGET no`), 'OK\n"\\xc3\\xa4\\n\\""\n(nil)');
+    t.match(
+      web.run('EVAL "return {1,2,3,4,5,6,7,8,{},{1,{2,3}}}" 0'),
+      ' 9) (empty array)\n10) 1) (integer) 1\n    2) 1) (integer) 2\n       2) (integer) 3',
+    );
+    t.equal(web.run('WATCH n\nMULTI\nINCR n\nEXEC'), 'OK\nOK\nQUEUED\n1) (integer) 1');
+    t.has(web.call('command', { command: 'SELECT 2' }), { db: 2 });
+    t.match(web.run('SELECT 99\nDEL n'), /out of range\n\(not run\)$/);
+    for (const line of [
+      'SUBSCRIBE c',
+      'raft monitor',
+      'AUTH x',
+      'HELLO 3',
+      'CLIENT REPLY OFF',
+      'MULTI',
+      'GET "a',
+    ]) {
+      t.match(web.post('command', { command: `DEL n\n${line}` }), /^400 /, line);
+    }
+    t.equal(web.run('GET n'), '"1"');
+    t.match(web.run('CLUSTER INFO'), /^cluster_state:ok\n/);
+    t.match(web.run('SETRANGE big 999999 x\nGET big').slice(-30), '"... (934464 more bytes)');
+    t.equal(web.run('CONFIG SET maxmemory-samples 7'), 'OK');
+    t.match(atLeader.run('CONFIG GET maxmemory-samples'), '"7"');
+  },
+);
+
+t.test('a blocking command is served, or cancelled without taking anything', async (t) => {
+  const { cluster, direct, leader, follower, atFollower: web } = plainScene();
+  const clients = follower.server?.clients.count;
+  t.match(web.run('BLPOP q 0\nDEL q'), /^\(error\) TIMEOUT .*\n\(not run\)$/);
+  cluster.ask(direct, ['RPUSH', 'q', 'job']);
+  pass(cluster, 500);
+  t.equal(follower.server?.clients.count, clients);
+  new Pending(direct, 'BLPOP', 'delay', '1');
+  new Pending(direct, 'RENAME', 'q', 'r');
+  t.equal(web.run('BLPOP r 0'), '1) "r"\n2) "job"');
+  leader.crash('kill');
+  t.equal(web.run('INCR n'), '(integer) 1', 'a command waits for the next leader');
+});
+
+t.test('everything runs as the logged-in user', async (t) => {
+  const { atFollower: admin } = plainScene();
+  admin.run('ACL SETUSER app on >p ~app:* %R~ro:* +@read +@write\nMSET app:1 a ro:1 b secret c');
+  const web = admin.with(basic('app', 'p'));
+  for (const route of ['keys/scan', 'keys/biggest']) {
+    const { items, hidden } = web.call<KeyPage>(route, {});
+    t.same([items.map(({ key }) => key).sort(), hidden], [['app:1', 'ro:1'], 1]);
+  }
+  t.same(admin.api<UsersView>('users').denials, []);
+  t.match(web.post('keys/read', { key: 'secret' }), /^403 .*NOPERM/);
+  t.match(web.post('keys/delete', { key: 'ro:1' }), /^403 /);
+  t.match(web.post('keys/scan', { db: 1 }), /^403 .*select/);
+  t.match(web.get('/api/v1/users'), /^403 /);
+  const hash = { key: 'app:h', type: 'hash', name: 'f', value: 'v' };
+  t.match(web.post('keys/create', { ...hash, ttl: 5 }), /^403 .*watch/);
+  t.equal(web.post('keys/create', hash), DONE);
+  t.match(web.run('MULTI\nDEL app:1\nEXEC'), /NOPERM.*\n\(not run\)/);
+  t.match(web.run('GET secret'), /^\(error\) NOPERM/);
+  const users = admin.api<UsersView>('users?search=app');
+  t.same(users.items, [
+    { name: 'app', isOn: true, passwords: 1, rules: '~app:* %R~ro:* -@all +@read +@write' },
+  ]);
+  t.has(users.denials, [{ user: 'app', object: 'secret', count: 2, client: '10.9.9.9:4711' }]);
+  admin.run('ACL SETUSER app off');
+  t.match(web.post('command', { command: 'GET app:1' }), /^401 /);
+});
+
+t.test('renames and the guards of the port hold for data', async (t) => {
+  const { atFollower: web } = plainScene(
+    '--rename-command',
+    'DEL',
+    'ERASE',
+    '--rename-command',
+    'MONITOR',
+    'SPY',
+  );
+  web.run('SET k v');
+  t.match(web.post('keys/delete', { key: 'k' }), /^403 .*renamed/);
+  t.match(web.run('DEL k'), /unknown command/);
+  t.match(web.post('command', { command: 'SPY' }), /^400 /);
+  const erase = { command: 'ERASE k' };
+  for (const headers of [
+    { origin: 'http://other.test' },
+    { host: 'other.test' },
+    { 'content-type': 'text/plain' },
+  ]) {
+    t.match(web.with(headers).post('command', erase), /^40[03] /);
+  }
+  t.match(web.get('/api/v1/command?command=ERASE+k'), /^405 /);
+  t.equal(web.run('ERASE k\nCONFIG SET protected-mode yes'), '(integer) 1\nOK');
+  t.match(web.post('command', erase), /^403 .*Protected mode/);
+});
+
+t.test('commands have percentiles, and an evicted key counts once', async (t) => {
+  const { cluster, atFollower: web, atLeader } = plainScene('--maxmemory-policy', 'allkeys-random');
+  web.run(Array.from({ length: 20 }, (_, i) => `SETRANGE k${i} 9999 x`).join('\n'));
+  const { items } = atLeader.api<Listing<CommandView>>('commands?search=setrange');
+  t.match(items, [{ name: 'setrange', calls: 20, failed: 0, p99: Number }]);
+  web.run('CONFIG SET maxmemory 1\nSET a b');
+  pass(cluster, 3000);
+  const { points } = web.api<ClusterStatsView>('cluster/stats');
+  const evicted = points.reduce((sum, point) => sum + point.evictedPerSecond, 0);
+  t.ok(evicted > 17 && evicted < 24, `${evicted} keys`);
+});
