@@ -3,24 +3,29 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { NodeView } from '../src/status/api-types.ts';
 import { post } from './api.ts';
 
+type Fields = Readonly<Record<string, string>>;
+
 export interface Action {
   readonly title: string;
   readonly effect: string;
   readonly button: string;
+  readonly fields?: VNode;
+  readonly isDestructive?: boolean;
   /** Resolves with what to tell the user. */
-  run(): Promise<string>;
+  run(fields: Fields): Promise<string>;
 }
 
-export function transferTo({ id, address }: NodeView): Action {
+export function transferTo(group: string, { id, address }: NodeView): Action {
   return {
     title: `Make ${address} the leader?`,
     effect: 'Writes wait for a moment while it takes over. No write is lost.',
     button: 'Transfer leadership',
-    run: () => post('transfer-leader', { to: id }).then(() => `${address} is the leader now.`),
+    run: () =>
+      post('transfer-leader', { group, to: id }).then(() => `${address} is the leader now.`),
   };
 }
 
-export function snapshotOf({ id, address }: NodeView): Action {
+export function snapshotOf(group: string, { id, address }: NodeView): Action {
   const outcomes = {
     started: `${address} has started a snapshot. The timeline shows when it is done.`,
     running: `${address} is already taking a snapshot.`,
@@ -31,7 +36,7 @@ export function snapshotOf({ id, address }: NodeView): Action {
     title: `Take a snapshot on ${address}?`,
     effect: 'The node keeps serving. A snapshot shortens its next start; it is not a backup.',
     button: 'Take snapshot',
-    run: () => post<Answer>('snapshot', { node: id }).then(({ state }) => outcomes[state]),
+    run: () => post<Answer>('snapshot', { group, node: id }).then(({ state }) => outcomes[state]),
   };
 }
 
@@ -47,10 +52,10 @@ export function Confirm({ action, closed }: ConfirmProps): VNode {
   const [isRunning, setRunning] = useState(false);
   const [error, setError] = useState('');
   useEffect(() => dialog.current?.showModal(), []);
-  const run = async (): Promise<void> => {
+  const run = async (event: Event): Promise<void> => {
     setRunning(true);
     try {
-      const outcome = await action.run();
+      const outcome = await action.run(fieldsOf(event));
       dialog.current?.close(outcome);
     } catch (thrown) {
       setError((thrown as Error).message);
@@ -63,19 +68,61 @@ export function Confirm({ action, closed }: ConfirmProps): VNode {
       aria-labelledby="confirm-title"
       onClose={() => closed(dialog.current?.returnValue || null)}
     >
-      <h2 id="confirm-title">{action.title}</h2>
-      <p>{action.effect}</p>
-      <p class="error" role="alert">
-        {error}
-      </p>
-      <div class="buttons">
-        <button type="button" onClick={() => dialog.current?.close()}>
-          Cancel
-        </button>
-        <button type="button" class="primary" disabled={isRunning} onClick={run}>
-          {action.button}
-        </button>
-      </div>
+      <form onSubmit={run}>
+        <h2 id="confirm-title">{action.title}</h2>
+        <p>{action.effect}</p>
+        {action.fields}
+        <p class="error" role="alert">
+          {error}
+        </p>
+        <div class="buttons">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Cancel
+          </button>
+          <button
+            type="submit"
+            class={action.isDestructive ? 'primary destructive' : 'primary'}
+            disabled={isRunning}
+          >
+            {action.button}
+          </button>
+        </div>
+      </form>
     </dialog>
+  );
+}
+
+/** The fields of a submitted form, which the browser then does not send itself. */
+export function fieldsOf(event: Event): Fields {
+  event.preventDefault();
+  const fields: Record<string, string> = {};
+  new FormData(event.currentTarget as HTMLFormElement).forEach((value, name) => {
+    fields[name] = String(value);
+  });
+  return fields;
+}
+
+interface FieldProps {
+  readonly label: string;
+  readonly name: string;
+  readonly initial?: string;
+  readonly hint?: string;
+  readonly isRequired?: boolean;
+}
+
+export function Field({ label, name, initial, hint, isRequired }: FieldProps): VNode {
+  return (
+    <label>
+      {label}
+      <input
+        name={name}
+        defaultValue={initial}
+        placeholder={hint}
+        required={isRequired}
+        spellcheck={false}
+        autocapitalize="off"
+        autocomplete="off"
+      />
+    </label>
   );
 }

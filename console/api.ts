@@ -5,6 +5,8 @@ const TOKEN = 'balsa-token';
 /** Milliseconds. An action or a login may wait for an election. */
 const READ_TIMEOUT = 4000;
 const ACTION_TIMEOUT = 15_000;
+/** They use POST, and change no data. */
+const READS = /^(session|keys\/(scan|biggest|read))$/;
 
 /** `status` 0: the node has not answered. */
 export class ApiError extends Error {
@@ -38,7 +40,11 @@ async function send<T>(method: string, path: string, body?: object, login?: stri
     });
     value = await response.json();
   } catch {
-    throw new ApiError(0, 'This node does not answer');
+    const mayChange = method === 'POST' && !READS.test(path);
+    throw new ApiError(
+      0,
+      `This node does not answer${mayChange ? '. The request may still take effect' : ''}`,
+    );
   }
   if (response.ok) return value;
   if (response.status === 401 && login === undefined) forgetSession();

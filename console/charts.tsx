@@ -4,6 +4,8 @@ import type { ClusterStatsView, StatsPoint, StatsView } from '../src/status/api-
 import { get, usePolling } from './api.ts';
 import { Chart } from './chart.tsx';
 import { bytes, latency, percent, shortCount } from './format.ts';
+import { useGroupPicker } from './group-picker.tsx';
+import { shortener } from './names.ts';
 import type { ViewProps } from './overview.tsx';
 
 const RANGES = [
@@ -23,6 +25,8 @@ const CHARTS: readonly (readonly [keyof StatsPoint, string, string, (n: number) 
   ['hitRatio', 'Hit ratio', 'Lookups that find their key', percent],
   ['usedMemory', 'Memory', 'Size of the dataset', bytes],
   ['keys', 'Keys', 'Number of keys', shortCount],
+  ['evictedPerSecond', 'Evictions', 'Keys per second that maxmemory removes', shortCount],
+  ['expiredPerSecond', 'Expirations', 'Keys per second whose TTL ends', shortCount],
   ['clients', 'Clients', 'Open connections', shortCount],
 ];
 
@@ -53,10 +57,18 @@ async function load(scope: Scope, query: string): Promise<[string, readonly Poin
 }
 
 /** Asks only for the last few points, and keeps those of a line that has ended. */
-async function loadMore(scope: Scope, range: Range, known: Points | null): Promise<Points> {
+async function loadMore(
+  scope: Scope,
+  group: string,
+  range: Range,
+  known: Points | null,
+): Promise<Points> {
   const from = known === null ? 0 : Math.max(0, newest(known) - 5 * range.step);
   const all = new Map(known);
-  for (const [label, points] of await load(scope, `interval=${range.interval}&from=${from}`)) {
+  for (const [label, points] of await load(
+    scope,
+    `interval=${range.interval}&from=${from}&${group}`,
+  )) {
     const added = points.map((point) => [point.time, point] as const);
     const both = new Map([...(all.get(label) ?? []), ...added]);
     all.set(label, new Map([...both].slice(-range.points)));
@@ -67,9 +79,10 @@ async function loadMore(scope: Scope, range: Range, known: Points | null): Promi
 export function Charts({ cluster }: ViewProps): VNode {
   const [range, setRange] = useState<Range>(RANGES[0]);
   const [scope, setScope] = useState<Scope>(SCOPES[0]);
+  const [group, picker] = useGroupPicker(cluster);
   const { value, error } = usePolling<Points>(
-    `${scope} ${range.interval}`,
-    (known) => loadMore(scope, range, known),
+    `${scope} ${group} ${range.interval}`,
+    (known) => loadMore(scope, scope === 'Nodes' ? group : '', range, known),
     () => Math.min(range.step, 10) * 1000,
   );
   const charts = useMemo(() => {
@@ -81,7 +94,11 @@ export function Charts({ cluster }: ViewProps): VNode {
     const shown = CHARTS.filter(([field]) => scope !== 'Databases' || field === 'keys');
     return shown.map(([field, title, note, format]) => {
       const lines = nodes.map(([label, byTime], color) => {
-        return { label, color, values: times.map((time) => byTime.get(time)?.[field] ?? null) };
+        return {
+          label: shortener(cluster)(label),
+          color,
+          values: times.map((time) => byTime.get(time)?.[field] ?? null),
+        };
       });
       const max = field === 'hitRatio' ? 1 : undefined;
       return (
@@ -101,6 +118,7 @@ export function Charts({ cluster }: ViewProps): VNode {
     <Fragment>
       <div class="toolbar">
         <h1>Charts</h1>
+        {scope === 'Nodes' && picker}
         <label>
           Show
           <select

@@ -13,7 +13,7 @@ export function shortCount(value: number): string {
 }
 
 export function plural(value: number, noun: string): string {
-  return `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+  return `${count(value)} ${value === 1 ? noun : `${noun.replace(/ry$/, 'rie')}s`}`;
 }
 
 export function bytes(value: number): string {
@@ -37,6 +37,10 @@ export function age(seconds: number): string {
   return seconds < 172_800
     ? `${Math.floor(seconds / 3600)} h`
     : `${Math.floor(seconds / 86_400)} d`;
+}
+
+export function timeLeft(milliseconds: number | null): string {
+  return milliseconds === null || milliseconds < 0 ? NO_VALUE : age(milliseconds / 1000);
 }
 
 /** Local time; with the date unless it is today's. */

@@ -8,6 +8,7 @@ import type {
 } from '../src/status/api-types.ts';
 import { type Action, snapshotOf, transferTo } from './actions.tsx';
 import { age, bytes, count, groupName, NO_VALUE, percent, plural } from './format.ts';
+import { shortener } from './names.ts';
 import { type Column, Table } from './table.tsx';
 
 const STATE_LEVELS = {
@@ -18,10 +19,18 @@ const STATE_LEVELS = {
   unknown: 'warning',
 } as const;
 
-/** Null: the node has no HTTP port, or has not said which. */
-export function consoleUrl({ address, details }: NodeView): string | null {
-  if (!details?.httpPort) return null;
-  return `${location.protocol}//${address.replace(/:\d+$/, '')}:${details.httpPort}/`;
+/**
+ * Null: the node has no HTTP port, or this page came through a tunnel or a proxy, from where the nodes' own
+ * addresses may lead nowhere.
+ */
+export function consoleUrl(cluster: ClusterView, node: NodeView): string | null {
+  const hostOf = ({ address, details }: NodeView): string =>
+    `${address.replace(/:\d+$/, '')}:${details?.httpPort}`;
+  const own = [location.host, location.host.replace(/^localhost:/, '127.0.0.1:')];
+  const isDirect = cluster.groups.some(({ nodes }) =>
+    nodes.some((one) => own.includes(hostOf(one))),
+  );
+  return isDirect && node.details?.httpPort ? `${location.protocol}//${hostOf(node)}/` : null;
 }
 
 interface GroupProps {
@@ -33,8 +42,8 @@ interface GroupProps {
 
 export function GroupCard(props: GroupProps): VNode {
   const { cluster, group, permissions } = props;
-  const { id, term, voters, workingVoters, nodes, isOwn } = group;
-  const mayAct = isOwn && (permissions.includes('transfer') || permissions.includes('snapshot'));
+  const { id, term, voters, workingVoters, nodes } = group;
+  const mayAct = permissions.includes('transfer') || permissions.includes('snapshot');
   const actions: Column<NodeView> = {
     title: 'Actions',
     kind: 'actions',
@@ -101,7 +110,7 @@ function columnsOf(cluster: ClusterView): Column<NodeView>[] {
   const ago = (time: number | null): string =>
     time === null ? 'none' : `${age((cluster.time - time) / 1000)} ago`;
   return [
-    { title: 'Node', cell: (node) => <Name node={node} isSelf={node.address === cluster.node} /> },
+    { title: 'Node', cell: (node) => <Name node={node} cluster={cluster} /> },
     {
       title: 'Role',
       cell: ({ role, state }) =>
@@ -129,29 +138,54 @@ function columnsOf(cluster: ClusterView): Column<NodeView>[] {
   ];
 }
 
-function Name({ node, isSelf }: { readonly node: NodeView; readonly isSelf: boolean }): VNode {
-  const url = isSelf ? null : consoleUrl(node);
+function Name({
+  node,
+  cluster,
+}: {
+  readonly node: NodeView;
+  readonly cluster: ClusterView;
+}): VNode {
+  const isSelf = node.address === cluster.node;
+  const name = shortener(cluster)(node.address);
+  const url = isSelf ? null : consoleUrl(cluster, node);
   const facts = [`id ${node.id}`, node.details?.version, isSelf && 'this node'];
   return (
     <Fragment>
-      {url === null ? <b>{node.address}</b> : <a href={url}>{node.address}</a>}
+      {url === null ? (
+        <b class="name" title={node.address}>
+          {name}
+        </b>
+      ) : (
+        <a class="name" title={node.address} href={url}>
+          {name}
+        </a>
+      )}
       <small>{facts.filter(Boolean).join(' · ')}</small>
     </Fragment>
   );
 }
 
-function Actions({ group, node, permissions, ask }: GroupProps & { node: NodeView }): VNode | null {
+function Actions({
+  cluster,
+  group,
+  node,
+  permissions,
+  ask,
+}: GroupProps & { node: NodeView }): VNode | null {
   if (node.state !== 'up' || node.role === 'witness') return null;
+  const named = { ...node, address: shortener(cluster)(node.address) };
   const canLead = node.role === 'follower' && group.leaderId !== null;
   const button = (label: string, action: Action): VNode => (
-    <button type="button" aria-label={`${label}: ${node.address}`} onClick={() => ask(action)}>
+    <button type="button" aria-label={`${label}: ${named.address}`} onClick={() => ask(action)}>
       {label}
     </button>
   );
   return (
     <Fragment>
-      {canLead && permissions.includes('transfer') && button('Make leader', transferTo(node))}
-      {permissions.includes('snapshot') && button('Snapshot', snapshotOf(node))}
+      {canLead &&
+        permissions.includes('transfer') &&
+        button('Make leader', transferTo(group.id, named))}
+      {permissions.includes('snapshot') && button('Snapshot', snapshotOf(group.id, named))}
     </Fragment>
   );
 }

@@ -1,8 +1,10 @@
 import { Fragment, h, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import type { CommandView } from '../src/status/api-data-types.ts';
 import type { ClientView, Listing, SettingView, SlowCommandView } from '../src/status/api-types.ts';
 import { get, usePolling } from './api.ts';
 import { age, bytes, count, latency, moment, NO_VALUE } from './format.ts';
+import { shortener } from './names.ts';
 import type { ViewProps } from './overview.tsx';
 import { type Column, Table } from './table.tsx';
 
@@ -15,17 +17,24 @@ interface ListingProps<T> extends ViewProps {
   readonly empty: string;
   readonly columns: readonly Column<T>[];
   readonly keyOf: (row: T) => string | number;
+  /** At first it shows this group's leader, not the asked node. */
+  readonly prefersLeader?: boolean;
 }
 
-/** A table of one member of the group, which that member searches. */
-function NodeListing<T>({ cluster, title, path, empty, columns, keyOf }: ListingProps<T>): VNode {
-  const all = cluster.groups.find(({ isOwn }) => isOwn)?.nodes ?? [];
-  const nodes = all.filter(({ role }) => role !== 'witness');
+/** A table of one node of the cluster, which that node searches. */
+function NodeListing<T>(props: ListingProps<T>): VNode {
+  const { cluster, title, path, empty, columns, keyOf, prefersLeader } = props;
+  const nodes = cluster.groups.flatMap(({ id, isOwn, nodes }) =>
+    nodes
+      .filter(({ role }) => role !== 'witness')
+      .map((one) => ({ ...one, isOwn, query: `node=${one.id}${isOwn ? '' : `&group=${id}`}` })),
+  );
+  const leader = nodes.find(({ isOwn, role }) => prefersLeader && isOwn && role === 'leader');
   const [node, setNode] = useState(
-    `${nodes.find((one) => one.address === cluster.node)?.id ?? ''}`,
+    (leader ?? nodes.find((one) => one.address === cluster.node))?.query ?? '',
   );
   const [search, setSearch] = useState('');
-  const target = `${path}?${new URLSearchParams({ search, ...(node !== '' && { node }) })}`;
+  const target = `${path}?${new URLSearchParams({ search })}&${node}`;
   const { value, error } = usePolling(
     target,
     () => get<Listing<T>>(target),
@@ -39,9 +48,9 @@ function NodeListing<T>({ cluster, title, path, empty, columns, keyOf }: Listing
         <label>
           Node
           <select value={node} onChange={(event) => setNode(event.currentTarget.value)}>
-            {nodes.map(({ id, address, role }) => (
-              <option key={id} value={id}>
-                {role === 'leader' ? `${address} (leader)` : address}
+            {nodes.map(({ query, address, role }) => (
+              <option key={query} value={query}>
+                {shortener(cluster)(role === 'leader' ? `${address} (leader)` : address)}
               </option>
             ))}
           </select>
@@ -88,6 +97,34 @@ export function SlowLog(props: ViewProps): VNode {
   const empty = 'No command has taken longer than slowlog-log-slower-than.';
   const own = { title: 'Slow log', path: 'slowlog', empty, columns: SLOW_COLUMNS };
   return <NodeListing {...props} {...own} keyOf={({ id }) => id} />;
+}
+
+const duration = (microseconds: number | null): string =>
+  microseconds === null ? NO_VALUE : latency(microseconds / 1e6);
+
+const COMMAND_COLUMNS: readonly Column<CommandView>[] = [
+  { title: 'Command', cell: ({ name }) => <code>{name.replace('|', ' ').toUpperCase()}</code> },
+  { title: 'Calls', kind: 'number', cell: ({ calls }) => count(calls) },
+  { title: 'Total time', kind: 'number', cell: ({ microseconds }) => duration(microseconds) },
+  {
+    title: 'Mean',
+    kind: 'number',
+    cell: ({ calls, microseconds }) => duration(calls ? microseconds / calls : null),
+  },
+  { title: 'p50', kind: 'number', cell: ({ p50 }) => duration(p50) },
+  { title: 'p99', kind: 'number', cell: ({ p99 }) => duration(p99) },
+  { title: 'Failed', kind: 'number', cell: ({ failed }) => (failed ? count(failed) : NO_VALUE) },
+  {
+    title: 'Rejected',
+    kind: 'number',
+    cell: ({ rejected }) => (rejected ? count(rejected) : NO_VALUE),
+  },
+];
+
+export function Commands(props: ViewProps): VNode {
+  const empty = 'No command has run on this node.';
+  const own = { title: 'Commands', path: 'commands', empty, columns: COMMAND_COLUMNS };
+  return <NodeListing {...props} {...own} prefersLeader keyOf={({ name }) => name} />;
 }
 
 const CLIENT_COLUMNS: readonly Column<ClientView>[] = [

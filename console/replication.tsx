@@ -2,6 +2,7 @@ import { h, type VNode } from 'preact';
 import type { ClusterView, GroupView, Level } from '../src/status/api-types.ts';
 import type { ReplicationStatus } from '../src/status/types.ts';
 import { age, bytes, count, groupName, NO_VALUE } from './format.ts';
+import { shortener } from './names.ts';
 import { type Column, Table } from './table.tsx';
 
 /** A server that a group follows, or that follows one of its nodes. */
@@ -93,7 +94,9 @@ function linksOf({ id, source, replicas }: GroupView): Link[] {
 
 /** Shown only while there is a source or a replica. */
 export function Replication({ cluster }: { readonly cluster: ClusterView }): VNode | null {
-  const links = cluster.groups.flatMap(linksOf);
+  const links = cluster.groups
+    .flatMap(linksOf)
+    .map((link) => ({ ...link, relation: shortener(cluster)(link.relation) }));
   if (links.length === 0) return null;
   return (
     <section class="card">

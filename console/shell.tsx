@@ -5,25 +5,53 @@ import { type ApiError, get, hasSession, logOut, usePolling } from './api.ts';
 import { Charts } from './charts.tsx';
 import { moment } from './format.ts';
 import { consoleUrl } from './group.tsx';
-import { Clients, Settings, SlowLog } from './listings.tsx';
+import { Keys } from './keys.tsx';
+import { Clients, Commands, Settings, SlowLog } from './listings.tsx';
+import { shortener } from './names.ts';
 import { Overview, type ViewProps } from './overview.tsx';
+import { Prompt, type Transcript, useTranscript } from './prompt.tsx';
 import { Timeline } from './timeline.tsx';
+import { Users } from './users.tsx';
 import { verdictOf } from './verdict.tsx';
 
 /** Milliseconds between looks at the cluster; shorter during an election. */
 const PAUSE = 1000;
 const ELECTION_PAUSE = 250;
 
-type Tab = readonly [hash: string, title: string, needs: Permission, (props: ViewProps) => VNode];
+interface TabProps {
+  /** Null: not loaded yet, or the user may not see the cluster. */
+  readonly status: ViewProps | null;
+  readonly transcript: Transcript;
+}
 
-const OVERVIEW: Tab = ['#overview', 'Overview', 'status', Overview];
+type Tab = readonly [
+  hash: string,
+  title: string,
+  needs: readonly Permission[],
+  (props: TabProps) => VNode | null,
+];
+
+function clusterTab(
+  hash: string,
+  title: string,
+  needs: Permission,
+  View: (props: ViewProps) => VNode,
+): Tab {
+  return [hash, title, ['status', needs], ({ status }) => status && <View {...status} />];
+}
+
+const PROMPT: Tab = ['#prompt', 'Prompt', [], Prompt];
 const TABS: readonly Tab[] = [
-  OVERVIEW,
-  ['#charts', 'Charts', 'status', Charts],
-  ['#slowlog', 'Slow log', 'slowlog', SlowLog],
-  ['#clients', 'Clients', 'clients', Clients],
-  ['#timeline', 'Timeline', 'status', Timeline],
-  ['#settings', 'Settings', 'config', Settings],
+  clusterTab('#overview', 'Overview', 'status', Overview),
+  ['#keys', 'Keys', ['keys'], Keys],
+  PROMPT,
+  clusterTab('#charts', 'Charts', 'status', Charts),
+  clusterTab('#commands', 'Commands', 'status', Commands),
+  clusterTab('#slowlog', 'Slow log', 'slowlog', SlowLog),
+  clusterTab('#clients', 'Clients', 'clients', Clients),
+  ['#users', 'Users', ['users'], Users],
+  clusterTab('#timeline', 'Timeline', 'status', Timeline),
+  clusterTab('#settings', 'Settings', 'config', Settings),
 ];
 
 function useHash(): string {
@@ -44,24 +72,26 @@ interface ShellProps {
 /** The header and the chosen view. Every view shows the cluster's health. */
 export function Shell({ session: { user, permissions }, switchUser }: ShellProps): VNode {
   const hash = useHash();
-  const { value: cluster, error } = usePolling<ClusterView>(
+  const transcript = useTranscript();
+  const seesStatus = permissions.includes('status');
+  const { value: cluster, error } = usePolling<ClusterView | null>(
     '',
-    () => get('cluster'),
+    async () => (seesStatus ? get('cluster') : null),
     (last) =>
       last?.isAvailable === false && last.failuresTolerated !== null ? ELECTION_PAUSE : PAUSE,
   );
-  const tabs = TABS.filter(([, , needs]) => permissions.includes(needs));
-  const [current, title, , View] = tabs.find(([own]) => own === hash) ?? OVERVIEW;
+  const tabs = TABS.filter(([, , needs]) => needs.every((one) => permissions.includes(one)));
+  const [current, title, , View] = tabs.find(([own]) => own === hash) ?? tabs[0] ?? PROMPT;
   const health = cluster === null || error !== null ? null : verdictOf(cluster);
   const label = health?.label ?? 'Unknown';
   useEffect(() => {
-    document.title = `${label} · ${title} · balsa`;
+    document.title = `${seesStatus ? `${label} · ` : ''}${title} · balsa`;
   }, [label, title]);
   return (
     <Fragment>
       <header class="top">
         <span class="brand">balsa</span>
-        <span class={`pill ${health?.level ?? ''}`}>{label}</span>
+        {seesStatus && <span class={`pill ${health?.level ?? ''}`}>{label}</span>}
         <nav aria-label="Views">
           {tabs.map(([own, name]) => (
             <a key={own} href={own} aria-current={own === current ? 'page' : undefined}>
@@ -76,9 +106,10 @@ export function Shell({ session: { user, permissions }, switchUser }: ShellProps
       </header>
       <main class={error === null ? undefined : 'stale'}>
         {error !== null && <Unreachable error={error} last={cluster} />}
-        {cluster !== null && (
-          <View cluster={cluster} permissions={permissions} isStale={error !== null} />
-        )}
+        <View
+          status={cluster && { cluster, permissions, isStale: error !== null }}
+          transcript={transcript}
+        />
       </main>
     </Fragment>
   );
@@ -87,18 +118,20 @@ export function Shell({ session: { user, permissions }, switchUser }: ShellProps
 function Unreachable({ error, last }: { error: ApiError; last: ClusterView | null }): VNode {
   const others = (last?.groups ?? [])
     .flatMap(({ nodes }) => nodes)
-    .filter((node) => node.address !== last?.node && consoleUrl(node) !== null);
+    .filter(
+      (node) => last !== null && node.address !== last.node && consoleUrl(last, node) !== null,
+    );
   return (
     <section class="card verdict critical" role="alert">
       <div>
         <h1>{error.message}</h1>
         {last !== null && <p>Below is what it reported at {moment(last.time)}.</p>}
-        {others.length > 0 && (
+        {last !== null && others.length > 0 && (
           <p class="links">
             Ask another node:
             {others.map((node) => (
-              <a key={node.id} href={consoleUrl(node) ?? ''}>
-                {node.address}
+              <a key={node.id} href={consoleUrl(last, node) ?? ''}>
+                {shortener(last)(node.address)}
               </a>
             ))}
           </p>

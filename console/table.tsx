@@ -46,3 +46,25 @@ export function Table<T>({ label, columns, rows, keyOf }: TableProps<T>): VNode 
     </table>
   );
 }
+
+interface PagerProps {
+  readonly label: ComponentChildren;
+  /** False: there is no such page. */
+  readonly previous: false | (() => void);
+  readonly next: false | (() => void);
+}
+
+export function Pager({ label, previous, next }: PagerProps): VNode | null {
+  if (!previous && !next) return null;
+  return (
+    <footer class="pager">
+      <div class="muted">{label}</div>
+      <button type="button" disabled={!previous} onClick={previous || undefined}>
+        Previous
+      </button>
+      <button type="button" disabled={!next} onClick={next || undefined}>
+        Next
+      </button>
+    </footer>
+  );
+}

@@ -3,6 +3,8 @@ import { useState } from 'preact/hooks';
 import type { ClusterEvent } from '../src/status/types.ts';
 import { get, usePolling } from './api.ts';
 import { moment } from './format.ts';
+import { useGroupPicker } from './group-picker.tsx';
+import { shortener } from './names.ts';
 import type { ViewProps } from './overview.tsx';
 import { type Column, Table } from './table.tsx';
 
@@ -27,20 +29,32 @@ function Description({ kind, text, cause, author, node }: ClusterEvent): VNode {
   );
 }
 
-export function Timeline({ permissions }: ViewProps): VNode {
+export function Timeline({ cluster, permissions }: ViewProps): VNode {
+  const [group, picker] = useGroupPicker(cluster);
   const [search, setSearch] = useState('');
   const { value, error } = usePolling(
-    '',
-    () => get<{ items: ClusterEvent[] }>('events'),
+    group,
+    () => get<{ items: ClusterEvent[] }>(`events?${group}`),
     () => PAUSE,
   );
-  const rows = (value?.items ?? []).filter(({ kind, text, cause, author }) =>
+  const short = shortener(cluster);
+  const events = (value?.items ?? []).map((event) => {
+    const { kind, text, cause, node } = event;
+    return {
+      ...event,
+      text: kind === 'command' ? text : short(text),
+      cause: cause && short(cause),
+      node: short(node),
+    };
+  });
+  const rows = events.filter(({ kind, text, cause, author }) =>
     [kind, text, cause, author].join(' ').toLowerCase().includes(search.toLowerCase()),
   );
   return (
     <Fragment>
       <div class="toolbar">
         <h1>Timeline</h1>
+        {picker}
         <label>
           Search
           <input type="search" onInput={(event) => setSearch(event.currentTarget.value)} />

@@ -1,6 +1,7 @@
 import { h, type VNode } from 'preact';
 import type { ClusterView, Level } from '../src/status/api-types.ts';
 import { plural } from './format.ts';
+import { shortener } from './names.ts';
 
 export interface Verdict {
   readonly level: Level;
@@ -78,7 +79,7 @@ export function VerdictCard({ cluster }: { readonly cluster: ClusterView }): VNo
         <ul class="problems">
           {cluster.problems.map(({ level, text }) => (
             <li key={text} class={level}>
-              {text}
+              {shortener(cluster)(text)}
             </li>
           ))}
         </ul>

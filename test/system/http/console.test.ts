@@ -1,74 +1,24 @@
 import { spawn } from 'node:child_process';
-import path from 'node:path';
-import { chromium, type Page } from 'playwright-core';
+import type { Page } from 'playwright-core';
 import t from 'tap';
-import { eventually, freePort, type RealNode } from '../../support/real-cluster.ts';
+import { freePort, type RealNode } from '../../support/real-cluster.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
-import { findProgram, httpOf, PASSWORD, traffic, webCluster } from './web-cluster.ts';
+import { logIn, MARKUP, NEEDS_BROWSER, open, openConsole, see } from './browser.ts';
+import { PASSWORD, traffic, webCluster } from './web-cluster.ts';
 
-/** With `SCREENSHOTS=directory`, each view is saved there: wide and light, and on a dark phone. */
-const { SCREENSHOTS } = process.env;
-const MARKUP = '<img src=x onerror=alert(1)>';
-const MAX_PAGE_BYTES = 150_000;
-const WIDE = { width: 1280, height: 600 };
-const PHONE = { width: 390, height: 800 };
-
-const executablePath = findProgram('chromium', 'chromium-browser', 'google-chrome');
-
-/** The browser finds no host but this one, and asks for no updates. */
-const FLAGS = [
-  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
-  ...['--no-proxy-server', '--disable-quic', '--disable-gpu', '--disable-sync'],
-  ...['--disable-background-networking', '--disable-component-update'],
-];
+const MAX_PAGE_BYTES = 200_000;
 
 const addressOf = ({ port }: RealNode): string => `127.0.0.1:${port}`;
 
-/** Waits for a text; then checks that the view fits a phone. */
-async function see(page: Page, name: string, text: string | RegExp): Promise<void> {
-  await page.getByText(text).first().waitFor();
-  const save = async (suffix: string): Promise<void> => {
-    if (SCREENSHOTS === undefined) return;
-    await page.waitForTimeout(300);
-    await page.screenshot({ path: path.join(SCREENSHOTS, `${name}${suffix}.png`), fullPage: true });
-  };
-  await save('');
-  await page.setViewportSize(PHONE);
-  await page.emulateMedia({ colorScheme: 'dark' });
-  const fits = `document.documentElement.scrollWidth <= ${PHONE.width}`;
-  await eventually(`${name} to fit a phone`, async () => (await page.evaluate(fits)) || undefined);
-  await save('-phone');
-  await page.setViewportSize(WIDE);
-  await page.emulateMedia({ colorScheme: 'light' });
-}
-
-async function logIn(page: Page, user: string, password: string): Promise<void> {
-  await page.getByLabel('User').fill(user);
-  await page.keyboard.press('Tab');
-  await page.keyboard.type(password);
-  await page.keyboard.press('Enter');
-}
-
-const open = (page: Page, view: string): Promise<void> =>
-  page.getByRole('link', { name: view }).press('Enter');
-
 const leaderRow = (page: Page): ReturnType<Page['locator']> => page.locator('tr:has(.role.leader)');
 
-t.test('the console', { skip: !executablePath && 'Chromium is not installed' }, async (t) => {
+t.test('the console', NEEDS_BROWSER, async (t) => {
   const cluster = await webCluster(t);
   const first = await cluster.leader();
   const [home, third] = (await cluster.followers()) as [RealNode, RealNode];
   await first.call('ACL', 'SETUSER', 'viewer', 'on', '>view', '~*', '+@read', '+info');
   const stopTraffic = await traffic(home);
-  const browser = await chromium.launch({ executablePath: executablePath ?? '', args: FLAGS });
-  t.teardown(() => browser.close());
-  const page = await browser.newPage({ viewport: WIDE });
-  const faults: string[] = [];
-  page.on('dialog', (dialog) => faults.push(`alert: ${dialog.message()}`));
-  page.on('pageerror', (error) => faults.push(error.message));
-  page.on('console', (line) => /Content Security/.test(line.text()) && faults.push(line.text()));
-  page.on('request', (sent) => sent.url().includes(httpOf(home)) || faults.push(sent.url()));
-  await page.goto(`http://${httpOf(home)}/`);
+  const { page, faults } = await openConsole(t, home);
 
   await t.test('a read-only user logs in, sees the health, and cannot act', async (t) => {
     await logIn(page, 'viewer', 'wrong');
@@ -77,7 +27,14 @@ t.test('the console', { skip: !executablePath && 'Chromium is not installed' }, 
     await see(page, 'viewer', '1 more node may fail');
     t.match(await page.locator('.contents').innerText(), /db0 [\d,]+ keys, [\d,]+ with a TTL/);
     t.same(await page.getByRole('button').allTextContents(), ['Log out']);
-    t.same(await page.locator('nav a').allTextContents(), ['Overview', 'Charts', 'Timeline']);
+    t.same(await page.locator('nav a').allTextContents(), [
+      'Overview',
+      'Keys',
+      'Prompt',
+      'Charts',
+      'Commands',
+      'Timeline',
+    ]);
     const attempt = `fetch('api/v1/transfer-leader', { method: 'POST', headers: { 'content-type':
       'application/json', authorization: 'Bearer ' + sessionStorage['balsa-token'] } }).then((r) => r.status)`;
     t.equal(await page.evaluate(attempt), 403);

@@ -1,0 +1,96 @@
+import t from 'tap';
+import type { RealNode } from '../../support/real-cluster.ts';
+import { logIn, MARKUP, NEEDS_BROWSER, open, openConsole, see } from './browser.ts';
+import { PASSWORD, webCluster } from './web-cluster.ts';
+
+const POD = 'shop-balsa-g0-$1.shop-balsa-nodes.default.svc.cluster.local:6379';
+
+t.test('the console shows and edits data', NEEDS_BROWSER, async (t) => {
+  const cluster = await webCluster(t);
+  const leader = await cluster.leader();
+  const [home] = (await cluster.followers()) as [RealNode];
+  await leader.call('ACL', 'SETUSER', 'app', 'on', '>app', '~app:*', '+@read', '+@write');
+  await leader.call('RPUSH', 'app:jobs', ...Array.from({ length: 150 }, (_, i) => `job-${i}`));
+  const { page, faults } = await openConsole(t, home);
+  const click = (name: string): Promise<void> =>
+    page.getByRole('button', { name, exact: true }).last().click();
+  const confirm = async (name: string): Promise<void> => {
+    await page.locator('dialog').getByRole('button', { name }).click();
+    await page.locator('dialog').waitFor({ state: 'detached' });
+  };
+  await page.route('**/api/v1/cluster', async (route) => {
+    const text = await (await route.fetch()).text();
+    await route.fulfill({ body: text.replace(/127\.0\.0\.1:\d*(\d\d)/g, POD) });
+  });
+  await logIn(page, '', PASSWORD);
+
+  await t.test('pod names lose their suffix, and are no links through a tunnel', async (t) => {
+    await see(page, 'pods', /^shop-balsa-g0-\d+$/);
+    t.equal(await page.locator('td a').count(), 0);
+    t.ok(
+      await page.evaluate(
+        "[...document.querySelectorAll('.card')].every((c) => c.scrollWidth <= c.clientWidth)",
+      ),
+    );
+    await page.unrouteAll({ behavior: 'wait' });
+  });
+
+  await t.test('the prompt collects a transaction, and recalls it', async (t) => {
+    await open(page, 'Prompt');
+    const lines = `MULTI\nSET "${MARKUP}" "\\xff\\r\\n" EX 900\nEXEC`;
+    await page.getByLabel('Command').pressSequentially(`${lines}\n`);
+    await see(page, 'prompt', '1) OK');
+    await page.keyboard.press('ArrowUp');
+    t.equal(await page.getByLabel('Command').inputValue(), lines);
+  });
+
+  await t.test(
+    'an edit keeps binary bytes and the TTL, and plain text is taken as typed',
+    async (t) => {
+      await open(page, 'Keys');
+      await click(MARKUP);
+      await click('Edit');
+      await see(page, 'edit', 'The TTL is kept');
+      await page.getByLabel('Value').press('End');
+      await page.keyboard.type('!');
+      await confirm('Save');
+      await see(page, 'string', '\\xff\\r\\n!');
+      t.equal(await leader.call('STRLEN', MARKUP), 4);
+      t.ok(Number(await leader.call('TTL', MARKUP)) > 0);
+      t.equal(await page.locator('main img').count(), 0);
+      await click('New key');
+      await page.getByLabel('Name').fill('note');
+      await page.getByLabel('Value').fill('C:\\new\nline');
+      await confirm('Create');
+      t.equal(await leader.call('GET', 'note'), 'C:\\new\nline');
+      await click('Delete');
+      await confirm('Delete');
+      t.equal(await leader.call('EXISTS', 'note'), 0);
+    },
+  );
+
+  await t.test('the biggest key is paged, and loses an element', async (t) => {
+    await page.getByLabel('Show').selectOption('Biggest keys');
+    await see(page, 'biggest', '2 biggest keys');
+    await page.locator('td button').first().click();
+    await click('Next');
+    await click('Remove 120');
+    await confirm('Remove');
+    await see(page, 'list', '149 elements');
+    t.equal(await leader.call('LINDEX', 'app:jobs', '120'), 'job-121');
+    await open(page, 'Commands');
+    await see(page, 'commands', 'LREM');
+    await open(page, 'Users');
+    await see(page, 'users', '~app:*');
+  });
+
+  await t.test('a user without INFO sees its own keys, and no earlier commands', async (t) => {
+    await click('Log out');
+    await logIn(page, 'app', 'app');
+    await see(page, 'keys', '1 hidden by your permissions');
+    t.same(await page.locator('nav a').allTextContents(), ['Keys', 'Prompt']);
+    await open(page, 'Prompt');
+    t.notMatch(await page.getByRole('log').innerText(), 'MULTI');
+  });
+  t.same(faults, []);
+});
