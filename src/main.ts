@@ -139,8 +139,10 @@ class MainThread {
         this.#service?.stopping();
         setTimeout(() => endSurely(message.code), END_PATIENCE);
         return;
-      case 'ready':
+      case 'started':
         this.#pidFile = message.pidFile;
+        return;
+      case 'ready':
         this.#service?.ready();
         return;
       case 'heard':

@@ -116,10 +116,11 @@ async function serve(
   if (start.isOwned) reportToOwner(server, (report) => tell({ kind: 'report', report }));
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
+  server.events.ready.add(() => tell({ kind: 'ready' }));
   server.start((error) => {
     exitOn(error, logger);
     const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
-    tell({ kind: 'ready', pidFile: hasPidFile ? settings.pidfile : '' });
+    tell({ kind: 'started', pidFile: hasPidFile ? settings.pidfile : '' });
   });
 }
 

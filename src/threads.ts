@@ -23,8 +23,10 @@ export type FromServer =
   | { readonly kind: 'begun'; readonly logFile: string }
   /** No other process may use the data that this folder belongs to while this one runs. */
   | { readonly kind: 'hold'; readonly folder: string }
-  /** The server is up; delete this pidfile when it ends. */
-  | { readonly kind: 'ready'; readonly pidFile: string }
+  /** The server is listening; delete this pidfile when it ends. */
+  | { readonly kind: 'started'; readonly pidFile: string }
+  /** It has loaded its data. */
+  | { readonly kind: 'ready' }
   /** The server has ended, and its thread is about to. */
   | { readonly kind: 'ends'; readonly code: number }
   /** The server has left its group, and its thread is about to end: another is to start. */

@@ -1,4 +1,5 @@
 import type { CommandTable } from '../commands/command-table.ts';
+import type { Replica } from '../replica/replica.ts';
 import type { Access } from './access/access.ts';
 import type { Groups } from './groups/groups.ts';
 import { mayRestartEmpty } from './groups/leaving.ts';
@@ -36,17 +37,21 @@ export class Lifecycle {
   readonly #exits: ServerExits;
   #isUnfit = false;
   #restarts = false;
+  /** It has started, and has not said yet that it is ready. */
+  #isLoading = false;
 
   constructor(host: LifecycleHost, shutdown: Shutdown, output: Output, exits: ServerExits) {
     this.#host = host;
     this.#shutdown = shutdown;
     this.#output = output;
     this.#exits = exits;
+    host.events.turnEnded.add(() => this.#announceIfLoaded());
+    host.events.tick.add(() => this.#announceIfLoaded());
   }
 
   /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
   start(ready: (error: Error | null) => void): void {
-    const { access, table, config, listeners, node, events, logger } = this.#host;
+    const { access, table, config, listeners, node, events } = this.#host;
     const unusable = access.load();
     if (unusable !== null) {
       ready(unusable);
@@ -66,10 +71,36 @@ export class Lifecycle {
           return;
         }
         events.started.emit();
-        logger.notice(`Ready to accept connections on port ${listeners.ports}`);
         ready(null);
+        this.#isLoading = true;
+        this.#announceIfLoaded();
       });
     });
+  }
+
+  #announceIfLoaded(): void {
+    if (!this.#isLoading || this.#shutdown.isUnderWay) return;
+    const { node, logger, listeners, events } = this.#host;
+    if (node.replica === null ? node.isAboutToInit : this.#loadsByItself(node.replica)) return;
+    this.#isLoading = false;
+    logger.notice(`Ready to accept connections on port ${listeners.ports}`);
+    events.ready.emit();
+  }
+
+  /**
+   * A start must not wait for other nodes, which may be started only after it, nor for room on the disk.
+   * Only a sole voter can tell alone which entries are committed, and so replay its log.
+   */
+  #loadsByItself({ snapshots, raft, self, space, store, applied }: Replica): boolean {
+    const { raftSnapshotDisableLoad, raftLogDisableApply } = this.#host.settings;
+    if (raftSnapshotDisableLoad || raftLogDisableApply) return false;
+    const voters = raft.configuration.members.filter(({ voting }) => voting);
+    const isAlone = voters.length === 1 && voters[0]?.id === self;
+    if (snapshots.isLoading)
+      return isAlone || (snapshots.progress !== null && snapshots.disk.damage === null);
+    // The commit index may be known although the disk is stuck.
+    const end = store.log.recovered.lastIndex;
+    return isAlone && applied < (space.isStuck ? Math.min(end, raft.commit) : end);
   }
 
   /** Whether this node would go on as an empty server if it were removed now. */

@@ -18,6 +18,8 @@ class Hook<T = void> {
 export class ServerEvents {
   /** The ports are open and the files are read. */
   readonly started: Hook = new Hook();
+  /** Once, after `started`: the node has loaded as much of its data as it can without other nodes. */
+  readonly ready: Hook = new Hook();
   /** Ten times a second. */
   readonly tick: Hook = new Hook();
   /** The same, once this node is a member of a cluster. */

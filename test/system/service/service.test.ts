@@ -101,7 +101,7 @@ t.test('under systemd a node stays in the foreground, notifies, and logs to sysl
     const child = spawn(process.execPath, [SERVER, ...args], { cwd: dir, env, stdio: 'ignore' });
     t.teardown(() => child.kill('SIGKILL'));
     await shows(t, `${dir}/notified`, /^READY=1/);
-    t.equal(await talk(`${dir}/s`, 'INCR n'), `:${i + 1}\r\n+OK\r\n`);
+    t.equal(await talk(`${dir}/s`, 'INCR n', 'SAVE'), `:${i + 1}\r\n+OK\r\n+OK\r\n`);
     await shows(
       t,
       `${dir}/syslog`,

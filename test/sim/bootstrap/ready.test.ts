@@ -1,0 +1,42 @@
+import t from 'tap';
+import { askNode, type DiskCluster, diskCluster, fill } from '../disks/disk-fixture.ts';
+import { pass } from '../scene.ts';
+
+/** All nodes are stopped. The first has 3,000 keys in its snapshot, and one more in its log. */
+function stopped(size: number): DiskCluster {
+  const scene = diskCluster(1, size);
+  const { cluster } = scene;
+  const pairs = Array.from({ length: 3000 }, (_, i) => [`key${i}`, 'v']).flat();
+  for (const words of [['MSET', ...pairs], ['SAVE'], ['SET', 'last', '1']])
+    askNode(cluster, cluster.node(0), words);
+  for (const node of cluster.nodes) node.crash('kill');
+  return scene;
+}
+
+/** Starts the first node. Returns its number of keys at each time that it said it was ready. */
+function keysWhenReady({ cluster }: DiskCluster): number[] {
+  const node = cluster.node(0);
+  const counts: number[] = [];
+  node.restart();
+  cluster.until('a server', () => node.server !== null);
+  node.server.events.ready.add(() => counts.push(node.server.node.replica.keyspace.size));
+  pass(cluster, 5000);
+  return counts;
+}
+
+t.test('a single node is ready once it has loaded its snapshot and its log', async (t) => {
+  t.same(keysWhenReady(stopped(1)), [3001]);
+});
+
+t.test('a member is ready once it has loaded its snapshot, also without a majority', async (t) => {
+  t.same(keysWhenReady(stopped(3)), [3000]);
+});
+
+t.test('a log that cannot be written does not hold up a start', async (t) => {
+  const scene = diskCluster(1, 1);
+  const node = scene.cluster.node(0);
+  askNode(scene.cluster, node, ['SET', 'a', '1']);
+  node.crash('kill');
+  fill(node);
+  t.equal(keysWhenReady(scene).length, 1);
+});
