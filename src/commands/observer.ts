@@ -46,6 +46,8 @@ export interface LocalObserver {
     /** Forgets these kinds; none: all. Returns how many there were. */
     clear(kinds: readonly string[]): number;
   };
+  /** Adds to the duration of the running command: it makes its client wait that long on purpose. */
+  addDuration(microseconds: number): void;
   /** By command, of those that have run. */
   times(): ReadonlyMap<string, TimesOfCommand>;
 }

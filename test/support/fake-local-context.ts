@@ -189,6 +189,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
   readonly observer: LocalObserver = {
     slowLog: { commands: [], clear: () => {} },
     delays: { threshold: 0, byKind: new Map(), clear: () => 0 },
+    addDuration: () => {},
     times: () => new Map(),
   };
   readonly pause: LocalPause = { begin: () => {}, end: () => {} };

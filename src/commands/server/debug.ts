@@ -194,6 +194,8 @@ function sleep(context: LocalContext, args: Args): Reply | Deferred {
   if (Number.isNaN(seconds)) return NOT_A_NUMBER;
   if (seconds >= FAILOVER_SECONDS) context.node.admin.transferLeader(0, () => {});
   const done = context.defer();
-  context.node.after(Math.min(seconds, MAX_SLEEP_SECONDS) * 1000, () => done(OK));
+  const milliseconds = Math.min(seconds, MAX_SLEEP_SECONDS) * 1000;
+  context.node.observer.addDuration(Math.round(milliseconds * 1000));
+  context.node.after(milliseconds, () => done(OK));
   return DEFERRED;
 }

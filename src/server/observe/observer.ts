@@ -80,6 +80,7 @@ export class Observer implements Stopwatch, LocalObserver {
   #command: Runnable | null = null;
   #time: CommandTime | null = null;
   #microseconds = 0;
+  #addedMicroseconds = 0;
 
   constructor(host: ObserverHost) {
     const { world, config, logger } = host;
@@ -186,7 +187,8 @@ export class Observer implements Stopwatch, LocalObserver {
   /** Whether the command was slow, by this node's threshold or by that of its client's node. */
   #measure(command: Runnable, startedAt: number, scriptArgs: Args | null): boolean {
     const { pending, steps } = this.execution;
-    const took = this.#world.clock.microseconds() - startedAt;
+    const took = this.#world.clock.microseconds() - startedAt + this.#addedMicroseconds;
+    this.#addedMicroseconds = 0;
     this.#of(command).measured(took, this.#isDistributed);
     if (took >= this.#delayedFrom) {
       const kind = command.flags.includes('fast') ? 'fast-command' : 'command';
@@ -234,6 +236,10 @@ export class Observer implements Stopwatch, LocalObserver {
 
   scriptCatches(error: ErrorReply): void {
     if (this.execution.pending !== null) this.#host.countError(error);
+  }
+
+  addDuration(microseconds: number): void {
+    this.#addedMicroseconds = microseconds;
   }
 
   freesLazily(values: number): void {
