@@ -474,3 +474,97 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: balsa, instance: a }
             exp_annotations: { summary: "Writers wait for snapshots on a. Raise raft.log-max-file-size, or use a faster disk." }
+  # All targets vanish for two hours, while those of another job stay.
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_node_info{job="cache",instance="a",group="g",address="a:1"}', values: 1x4 stale _x120 1x5 }
+      - { series: 'balsa_node_info{job="balsa",instance="b",group="h",address="b:1"}', values: 1x130 }
+    alert_rule_test:
+      - { alertname: BalsaClusterDown, eval_time: 4m }
+      - alertname: BalsaClusterDown
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cache }
+            exp_annotations: { summary: "No node of cache is up. Start the nodes, or repair the scrape." }
+      - alertname: BalsaClusterDown
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: { severity: critical, job: cache }
+            exp_annotations: { summary: "No node of cache is up. Start the nodes, or repair the scrape." }
+      - { alertname: BalsaGroupDown, eval_time: 2h }
+      - { alertname: BalsaClusterDown, eval_time: 128m }
+  # No target has ever answered.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="balsa",instance="a"}', values: 0x5 }
+      - { series: 'up{job="redis",instance="b"}', values: 0x5 }
+    alert_rule_test:
+      - alertname: BalsaClusterDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa }
+            exp_annotations: { summary: "No node of balsa is up. Start the nodes, or repair the scrape." }
+  # One node of a group vanishes, and then the other. An empty server takes its place.
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_node_info{job="balsa",instance="a",group="g",address="a:1"}', values: 1x1 stale }
+      - { series: 'balsa_node_info{job="balsa",instance="b",group="g",address="b:1"}', values: 1x4 stale }
+      - { series: 'balsa_node_info{job="balsa",instance="b",group="",address="b:1"}', values: _x10 1x50 }
+      - { series: 'balsa_node_info{job="balsa",instance="c",group="h",address="c:1"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: BalsaGroupDown, eval_time: 4m }
+      - alertname: BalsaGroupDown
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa, group: g }
+            exp_annotations: { summary: "No node of group g is up, so its slots are not served. Start its nodes." }
+      - alertname: BalsaGroupDown
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa, group: g }
+            exp_annotations: { summary: "No node of group g is up, so its slots are not served. Start its nodes." }
+      - { alertname: BalsaClusterDown, eval_time: 1h }
+  # One group is removed, and another has given its slots away before it stops.
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_node_info{job="balsa",instance="a",group="g",address="a:1"}', values: 1x4 stale }
+      - { series: 'balsa_group_removed{job="balsa",instance="c",group="g"}', values: _x6 1 stale }
+      - { series: 'balsa_node_info{job="balsa",instance="b",group="f",address="b:1"}', values: 1x4 stale }
+      - { series: 'balsa_slots_served{job="balsa",instance="b"}', values: 9x3 0 stale }
+      - { series: 'balsa_node_info{job="balsa",instance="c",group="h",address="c:1"}', values: 1x15 }
+    alert_rule_test:
+      - { alertname: BalsaGroupDown, eval_time: 6m }
+      - { alertname: BalsaGroupDown, eval_time: 15m }
+  # A backup is restored as a new group: in a new pod with the old name.
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_node_info{job="balsa",instance="a",group="g",address="a:1"}', values: 1x4 stale }
+      - { series: 'balsa_node_info{job="balsa",instance="b",group="h",address="a:1"}', values: _x8 1x7 }
+    alert_rule_test:
+      - alertname: BalsaClusterDown
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa }
+            exp_annotations: { summary: "No node of balsa is up. Start the nodes, or repair the scrape." }
+      - { alertname: BalsaClusterDown, eval_time: 12m }
+      - { alertname: BalsaGroupDown, eval_time: 12m }
+  # A full disk has its own alert.
+  - interval: 1m
+    input_series:
+      - { series: 'balsa_node_info{job="balsa",instance="a",group="g",address="a:1"}', values: 1x40 }
+      - { series: 'balsa_problem{job="balsa",instance="a",code="min-replicas",level="critical"}', values: 0x29 1x10 }
+      - { series: 'balsa_problem{job="balsa",instance="a",code="disk-full",level="critical"}', values: 1x40 }
+      - { series: 'balsa_problem{job="balsa",instance="a",code="settings-differ",level="warning"}', values: 1x40 }
+    alert_rule_test:
+      - { alertname: BalsaProblem, eval_time: 29m }
+      - alertname: BalsaProblem
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: balsa, group: g, code: min-replicas }
+            exp_annotations: { summary: "Group g has the problem min-replicas. balsa-admin cluster status names the remedy." }
+      - { alertname: BalsaMisconfigured, eval_time: 29m }
+      - alertname: BalsaMisconfigured
+        eval_time: 32m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: balsa, code: settings-differ }
+            exp_annotations: { summary: "balsa has the problem settings-differ. balsa-admin cluster status names the remedy." }

@@ -83,6 +83,16 @@ t.test('the alert rules pass their tests', { skip: skipWithout('promtool') }, as
   }
 });
 
+t.test('one replacement limits all rules to a job', async (t) => {
+  const expressions = read('prometheus/alerts.yml').replace(/^ *(#|- |summary).*/gm, '');
+  const selectors = expressions.match(/\b(up\b|balsa[_:]|redis_)\S*/g) ?? [];
+  t.ok(selectors.length > 50);
+  t.same(
+    selectors.filter((one) => !one.includes('{job=~".+"')),
+    [],
+  );
+});
+
 t.test('Prometheus scrapes three nodes', { skip }, async (t) => {
   const cluster = await webCluster(t);
   const leader = await cluster.leader();
@@ -108,9 +118,9 @@ t.test('Prometheus scrapes three nodes', { skip }, async (t) => {
   const used = read('prometheus/alerts.yml').match(/\b(balsa|redis)_\w+/g) ?? [];
   const unknown = used.filter((name) => !new RegExp(`^${name}[ {]`, 'm').test(metrics));
   t.same(
-    unknown.filter((name) => !/^redis_(master|connected_slave)_/.test(name)),
+    unknown.filter((name) => !/^redis_(master|connected_slave)_|^balsa_group_removed/.test(name)),
     [],
-    'all that the rules use exists, but for replication',
+    'all that the rules use exists, but for replication and sharding',
   );
   for (const expression of dashboardQueries()) {
     t.ok(await eventually(expression, async () => (await query(expression))[0]), expression);
