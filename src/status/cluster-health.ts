@@ -37,11 +37,8 @@ export function judgeCluster({ groups, unassigned }: ClusterSurvey): Health {
   const votes = answered.map(({ id, reports }) => {
     return { id, voters: informedOf(reports).raft.members.filter(({ voting }) => voting) };
   });
-  const zones = answered.flatMap(({ reports, witnessZones = {} }) => [
-    ...Object.entries(witnessZones),
-    ...zonesOf(reports),
-  ]);
-  const { problems, notes } = exposureOf(votes, new Map(zones));
+  const zones = zonesOf(answered.flatMap(({ reports }) => reports));
+  const { problems, notes } = exposureOf(votes, zones);
   return {
     groups: groups.map(viewOf),
     problems: [

@@ -62,7 +62,10 @@ function stoppedBy(groups: readonly Votes[], placeOf: PlaceOf): [string, Votes[]
   return [...stopped].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** A hosted witness has the address of its host, and so gets that server's zone. */
-export function zonesOf(reports: readonly NodeStatus[]): [address: string, zone: string][] {
-  return reports.map(({ server }) => [server.address, server.zone]);
+/** By address. A hosted witness has the address of its host. */
+export function zonesOf(reports: readonly NodeStatus[]): Map<string, string> {
+  return new Map([
+    ...reports.flatMap(({ witnessZones = {} }) => Object.entries(witnessZones)),
+    ...reports.map(({ server }) => [server.address, server.zone] as const),
+  ]);
 }

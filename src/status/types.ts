@@ -27,6 +27,8 @@ export interface NodeStatus {
   readonly alarms?: readonly Alarm[];
   readonly serving?: ServingStatus;
   readonly admission?: AdmissionStatus;
+  /** By address, the zones of its group's witnesses, which send no report. */
+  readonly witnessZones?: Readonly<Record<string, string>>;
   /** By name, those that should agree between nodes. A witness has none. */
   readonly settings?: Readonly<Record<string, string>>;
 }
@@ -334,8 +336,6 @@ export interface GroupReports {
   readonly hasAskedAll: boolean;
   /** By id, why members have not answered a client. They count as down, whatever their peers say. */
   readonly absences?: Readonly<Record<number, string>>;
-  /** By address, the zones of witnesses, which send no report. */
-  readonly witnessZones?: Readonly<Record<string, string>>;
 }
 
 /** A line of the timeline. */

@@ -10,6 +10,7 @@ import {
   type Question,
   readStatusFrame,
   statusFrame,
+  ZONE_QUESTION,
 } from './questions.ts';
 
 /** A link that nobody has used for so many ms is closed. */
@@ -69,7 +70,8 @@ export class PeerQuestions {
       this.#answer(question, done);
       return;
     }
-    const line = this.#lines.get(id) ?? this.#open(node.member, id);
+    const isRefused = question !== ZONE_QUESTION && node.member.raft.isWitness(asNodeId(id));
+    const line = isRefused ? WITNESS : (this.#lines.get(id) ?? this.#open(node.member, id));
     if ('status' in line || line.link.buffered > MAX_UNSENT_BYTES) {
       done('status' in line ? line : SILENT);
       return;
@@ -100,7 +102,6 @@ export class PeerQuestions {
   #open(replica: Replica, id: number): Line | Answer {
     const known = replica.peers.link(asNodeId(id));
     if (known?.connected !== true) return UNREACHABLE;
-    if (replica.raft.isWitness(known.id)) return WITNESS;
     if (known.level === FIRST_LEVEL) return TOO_OLD;
     const open: Line['open'] = new Map();
     const nothing = (): void => {};

@@ -36,3 +36,6 @@ export function readStatusFrame<T extends Question | Answer>(header: Buffer): [n
     return null;
   }
 }
+
+/** The only question that a witness is asked. A hosted one answers with the zone of its host. */
+export const ZONE_QUESTION: Question = { kind: 'zone', parameters: {}, user: '', from: '' };

@@ -17,6 +17,7 @@ import {
   type Question,
   readStatusFrame,
   statusFrame,
+  ZONE_QUESTION,
 } from './questions.ts';
 import { diskSpace, logStatus, raftStatus, snapshotStatus } from './raft-status.ts';
 import { Readiness } from './readiness.ts';
@@ -33,6 +34,7 @@ import {
 import { shardingStatus } from './sharding-status.ts';
 import type { StatusSource } from './source.ts';
 import { Timeline } from './timeline.ts';
+import { WitnessZones } from './witness-zones.ts';
 
 /** A peer that leaves more bytes of answers unread loses its link. */
 const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
@@ -40,6 +42,7 @@ const MAX_UNREAD_ANSWERS: number = 16 * 1024 * 1024;
 /** This node's status, for its own views and for other nodes. */
 export class Status {
   readonly #source: StatusSource;
+  readonly #witnessZones: WitnessZones;
   readonly #admission: Admission;
   /** By the wall clock. */
   readonly startedAt: number;
@@ -56,6 +59,7 @@ export class Status {
     this.readiness = new Readiness(source);
     this.#admission = new Admission(source);
     this.peers = new PeerQuestions(source, (question, done) => this.answer(question, done));
+    this.#witnessZones = new WitnessZones(source, this.peers);
     // This keeps the reading of the disk's space current, however seldom it is asked for.
     source.events.tick.add(() => diskSpace(source));
     const tells = (read: (parameters: Question['parameters']) => unknown): Answerer => {
@@ -65,6 +69,7 @@ export class Status {
       ['node', tells(() => this.read())],
       ['group', tells((): GroupReports => ({ reports: [this.read()], hasAskedAll: false }))],
       ['events', tells(({ since }) => this.timeline.list(Number(since ?? 0)))],
+      [ZONE_QUESTION.kind, tells(() => source.settings.availabilityZone)],
       ['commit', tells(() => source.node.member?.raft.commit ?? 0)],
     ]);
     const relay = (kind: string, parameters: Question['parameters'], done: Done): void =>
@@ -100,6 +105,7 @@ export class Status {
       alarms: [...source.admin.bootstrap.guard.alarms, ...source.groups.alarms],
       serving,
       admission: this.#admission.read(),
+      witnessZones: this.#witnessZones.read(),
       settings: comparedSettings(source),
     };
   }
@@ -129,7 +135,7 @@ export class Status {
     }
   }
 
-  /** Takes over a link on which another node asks questions. A hosted witness answers none. */
+  /** Takes over a link on which another node asks questions. A hosted witness tells only its zone. */
   accept(socket: Socket, isForThisNode: boolean): Upgraded {
     const reader = new FrameReader();
     const data = (chunk: Buffer): void => {
@@ -139,7 +145,8 @@ export class Status {
           frame !== 'malformed' &&
           frame.type === FRAME_STATUS &&
           readStatusFrame<Question>(frame.header);
-        if (!asked || !isForThisNode || socket.buffered > MAX_UNREAD_ANSWERS) {
+        const isWelcome = asked && (isForThisNode || asked[1]?.kind === ZONE_QUESTION.kind);
+        if (!isWelcome || socket.buffered > MAX_UNREAD_ANSWERS) {
           socket.destroy();
           return;
         }

@@ -77,7 +77,9 @@ t.test(
     other.restart();
     s.pass(3000);
     checkIdle(t, s, first, /^-CLUSTERDOWN this group was created in the place of a lost group/);
-    t.match(problemsOf(first.node(0)), [{ level: 'critical', text: /serves no keys/ }]);
+    t.match(problemsOf(first.node(0)), [
+      { code: 'quarantined', level: 'critical', text: /serves no keys/ },
+    ]);
     s.must(other, 'RAFT.SLOTS', 'SEIZE', lost, 'ACCEPT-DATA-LOSS');
     s.pass(15_000);
     restartAll(first);

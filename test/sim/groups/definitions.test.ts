@@ -1,5 +1,6 @@
 import t from 'tap';
 import { allStamps } from '../../../src/commands/definitions/stamps.ts';
+import { nodeProblems } from '../../../src/status/node-problems.ts';
 import { pipeline } from '../scene.ts';
 import { sharded } from './sharded-cluster.ts';
 
@@ -108,6 +109,7 @@ t.test('a new group serves nobody before it has the users, and gives up its own'
   t.same(run(node, ['AUTH', 'default', 'nodes'], ['RAFT.SLOTS', 'FOUND', s.id(1)]), ['OK', 'OK']);
   t.match(s.call(added, 'GET', 'b'), /^-CLUSTERDOWN This group has not received the users/);
   t.match(s.call(added, 'SCRIPT', 'FLUSH'), /^-CLUSTERDOWN This group has not received/);
+  t.match(nodeProblems(added.server.status.read()), [{ code: 'users-missing' }]);
   s.simulation.network.healAll();
   t.same(run(admin, ['RAFT.SLOTS', 'MOVE', s.id(1), '3300']), ['OK']);
   t.same(run(stranger, ['GET', 'b']), ['NOAUTH']);

@@ -1,25 +1,11 @@
 import t from 'tap';
-import { showStatus } from '../../../src/admin/cluster/status.ts';
-import { survey } from '../../../src/admin/cluster/survey.ts';
-import { Unreachable } from '../../../src/admin/connection.ts';
 import { empty, fill, isFull } from '../disks/disk-fixture.ts';
 import { pass } from '../scene.ts';
-import { askNode } from '../upgrades/nodes.ts';
+import { clusterStatus } from './cluster-status.ts';
 import { idOf, nameOf, type WebScene, webScene } from './support.ts';
 
-/** Runs `balsa-admin cluster status` against simulated nodes. */
-async function status({ cluster, leader }: WebScene, asJson = false) {
-  const call = async (address: string, words: string[]) => {
-    const node = cluster.nodes.find((one) => nameOf(one) === address);
-    if (!node?.machine.running) throw new Unreachable(`cannot reach ${address}`);
-    const reply = askNode(cluster, node, ...words);
-    return typeof reply === 'object' && 'format' in reply ? reply.text : reply;
-  };
-  const lines: string[] = [];
-  const found = await survey({ call, recognize() {} }, nameOf(leader));
-  const code = showStatus({ out: (line) => lines.push(line) }, found, asJson);
-  return { code, text: lines.join('\n') };
-}
+const status = ({ cluster, leader }: WebScene, asJson = false) =>
+  clusterStatus([cluster], leader, asJson);
 
 t.test('cluster status lists what the console shows of each node', async (t) => {
   const scene = webScene();

@@ -59,7 +59,7 @@ export const snapshot: Feature = {
   },
 };
 
-/** Status calls a cluster healthy only if it is. */
+/** Status calls a cluster healthy only if it is, and names refused writes and differing settings. */
 export const status: Feature = {
   name: 'status',
   chance: 0.5,
@@ -72,6 +72,10 @@ export const status: Feature = {
     for (const [ailment, since] of run.observer.ailments) {
       if (since < ran.start - NOTICE)
         run.fail('status', `${node.name} reports no problem, but ${ailment}:\n${ran.text}`);
+    }
+    for (const [symptom, since] of run.observer.symptoms) {
+      if (since < ran.start - NOTICE && !ran.text.includes(symptom))
+        run.fail('status', `${node.name} does not say "${symptom}":\n${ran.text}`);
     }
   },
 };

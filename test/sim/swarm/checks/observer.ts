@@ -16,6 +16,8 @@ export class Observer {
   readonly #run: Run;
   /** What is wrong with the cluster now, and since when. */
   readonly ailments: Map<string, number> = new Map();
+  /** Texts that `cluster status` must have now, as a problem or a warning, and since when. */
+  readonly symptoms: Map<string, number> = new Map();
   /** Nodes that have lifted their log's bound after a fault, and have not made up for that yet. */
   readonly #unbounded: Set<Node> = new Set();
 
@@ -47,13 +49,10 @@ export class Observer {
     fleet.poll();
     this.#observeConditions();
     this.#observeShortage();
-    const found = [
-      ...fleet.groups.filter((group) => isInCluster(fleet, group)).flatMap(ailmentsOf),
-      ...(this.#hasGap ? ['slots lack a group'] : []),
-    ];
-    for (const ailment of this.ailments.keys())
-      if (!found.includes(ailment)) this.ailments.delete(ailment);
-    for (const ailment of found) this.ailments.set(ailment, this.ailments.get(ailment) ?? now);
+    const groups = fleet.groups.filter((group) => isInCluster(fleet, group));
+    const found = [...groups.flatMap(ailmentsOf), ...(this.#hasGap ? ['slots lack a group'] : [])];
+    track(this.ailments, found, now);
+    track(this.symptoms, groups.flatMap(symptomsOf), now);
   }
 
   /** While no snapshot can be saved, writes go on and the log grows. */
@@ -197,4 +196,29 @@ function ailmentsOf(group: Group): string[] {
     ...(group.leader === undefined ? [`group ${name} has no leader`] : []),
     ...(isImporting ? [`group ${name} serves no data: it is loading`] : []),
   ];
+}
+
+/** What the gates refuse, and the settings that `config-set` makes differ. */
+function symptomsOf({ nodes, leader }: Group): string[] {
+  const servers = nodes.flatMap(({ server, replica, isVoter }) =>
+    server && replica && isVoter ? [server] : [],
+  );
+  const differs = (name: string): boolean =>
+    new Set(servers.map(({ config }) => config.get([name]).join())).size > 1;
+  const space = leader?.replica?.space;
+  return [
+    ...['notify-keyspace-events', 'stream-node-max-entries', 'raft.quorum-reads']
+      .filter(differs)
+      .map((name) => `${name} differs`),
+    servers.some(({ facts }) => facts.evictor.isFull) && 'out of memory',
+    servers.some(({ facts }) => facts.lacksReplicas) && 'NOREPLICAS',
+    servers.some(({ dispatcher }) => dispatcher.pause.isOn) && 'CLIENT PAUSE',
+    Boolean(space?.refusal ?? space?.growthRefusal) && 'MISCONF',
+    leader?.replica?.keyspace.isFollowing === true && 'while the cluster follows',
+  ].filter((text) => text !== false);
+}
+
+function track(since: Map<string, number>, found: readonly string[], now: number): void {
+  for (const text of since.keys()) if (!found.includes(text)) since.delete(text);
+  for (const text of found) since.set(text, since.get(text) ?? now);
 }
