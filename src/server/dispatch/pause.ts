@@ -94,6 +94,8 @@ export class Pause implements LocalPause {
     if (command.kind !== 'local') return this.#holdsReads || isHeldAsWrite(command);
     if (!this.#holdsReads) return false;
     if (command === clientPause) return true;
+    // It is part of the login of balsa-admin, and of other groups.
+    if (command.name === 'client|capa') return false;
     const isExempt = command.flags.some((flag) => NEVER_HELD.includes(flag));
     return !isExempt && (command.group === 'connection' || command.group === 'pubsub');
   }

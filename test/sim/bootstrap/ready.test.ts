@@ -14,11 +14,12 @@ function stopped(size: number): DiskCluster {
 }
 
 /** Starts the first node. Returns its number of keys at each time that it said it was ready. */
-function keysWhenReady({ cluster }: DiskCluster): number[] {
+function keysWhenReady({ cluster }: DiskCluster, started = () => {}): number[] {
   const node = cluster.node(0);
   const counts: number[] = [];
   node.restart();
   cluster.until('a server', () => node.server !== null);
+  node.server.events.started.add(started);
   node.server.events.ready.add(() => counts.push(node.server.node.replica.keyspace.size));
   pass(cluster, 5000);
   return counts;
@@ -32,11 +33,10 @@ t.test('a member is ready once it has loaded its snapshot, also without a majori
   t.same(keysWhenReady(stopped(3)), [3000]);
 });
 
-t.test('a log that cannot be written does not hold up a start', async (t) => {
+t.test('a disk that fills during a start does not hold it up', async (t) => {
   const scene = diskCluster(1, 1);
   const node = scene.cluster.node(0);
   askNode(scene.cluster, node, ['SET', 'a', '1']);
   node.crash('kill');
-  fill(node);
-  t.equal(keysWhenReady(scene).length, 1);
+  t.equal(keysWhenReady(scene, () => fill(node)).length, 1);
 });

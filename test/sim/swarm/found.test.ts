@@ -151,6 +151,14 @@ t.test('status reports a follower that runs, and that its leader does not hear',
   }),
 );
 
+t.test('status gets through a pause of all commands, and names it', (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    await insist(run, node, 'CLIENT', 'PAUSE', '60000', 'ALL');
+    const ran = await admin(run, ['cluster', 'status', node.at]);
+    t.match(ran, { status: 1, text: 'holds all commands for another 60 s' });
+  }),
+);
+
 t.test('status answers for a new group once it has met the cluster', (t) =>
   story(t, { groups: [1, 1] }, async (run, [a]) => {
     const node = run.addNode({ 'raft.slot-config': '' });
