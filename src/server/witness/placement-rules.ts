@@ -25,6 +25,8 @@ export interface Situation {
   answers(id: NodeId): boolean;
   /** How often the server at this address has failed this leader as a host. */
   failures(at: HostPort): number;
+  /** Its `availability-zone`. Empty: it has none. Undefined: it has not said. */
+  zone(at: HostPort): string | undefined;
 }
 
 export type Step =
@@ -33,8 +35,15 @@ export type Step =
   | { readonly kind: 'place'; readonly hosts: readonly Host[] }
   /** The group has no use for this witness. */
   | { readonly kind: 'drop'; readonly witness: Member; readonly why: string }
-  /** It is to be dropped, so that another can be placed. */
-  | { readonly kind: 'move'; readonly witness: Member; readonly why: string }
+  /** It was to take over from another witness, and does not answer. */
+  | { readonly kind: 'abandon'; readonly witness: Member; readonly why: string }
+  /** One of `hosts` is to run a second witness. This one is dropped when that votes. */
+  | {
+      readonly kind: 'move';
+      readonly witness: Member;
+      readonly hosts: readonly Host[];
+      readonly why: string;
+    }
   /** It does not answer: its host may have lost it, or be gone. */
   | { readonly kind: 'revive'; readonly witness: Member; readonly host: NamedServer };
 
@@ -46,8 +55,19 @@ export interface Host extends NamedServer {
   readonly rank: number;
 }
 
+interface Candidate extends GroupNode {
+  readonly leads: boolean;
+}
+
 const NONE: Step = { kind: 'none' };
 const HOST_HAS_LEFT = 'its host has left the cluster';
+export const ON_FOLLOWER = 'its host is a follower';
+
+/**
+ * What speaks against a host, as parts of its rank. Each outweighs all below it. Followers are often kept
+ * in one site, or stopped together, and Redis Cluster survives the loss of all replicas.
+ */
+const COST = { failure: 8, machine: 4, zone: 2, follower: 1 };
 
 /** What the leader should do next about hosted witnesses. It leaves those that run alone as they are. */
 export function nextStep(situation: Situation): Step {
@@ -62,6 +82,8 @@ export function nextStep(situation: Situation): Step {
     const hosts = isNeeded && isInUse ? hostsFor(situation, directory) : [];
     return hosts.length === 0 ? NONE : { kind: 'place', hosts };
   }
+  if (isInUse && hosted.length === 2 && !witness.voting && dataVoterIds(configuration).length === 2)
+    return answers(witness.id) ? NONE : { kind: 'abandon', witness, why: 'it does not answer' };
   const why = whyNeedless(situation, witness);
   if (why !== null) return { kind: 'drop', witness, why };
   if (!isInUse) return NONE;
@@ -70,12 +92,18 @@ export function nextStep(situation: Situation): Step {
     if (host === undefined) return { kind: 'drop', witness, why: HOST_HAS_LEFT };
     return { kind: 'revive', witness, host };
   }
-  const [best] = hostsFor(situation, directory);
-  if (host === undefined && best !== undefined)
-    return { kind: 'move', witness, why: HOST_HAS_LEFT };
-  return best?.rank === 0 && sharesMachine(configuration, witness)
-    ? { kind: 'move', witness, why: 'it shares a machine with a data member' }
-    : NONE;
+  const candidates = witness.voting ? hostsFor(situation, directory) : [];
+  // A witness does not move for a zone that is only unknown.
+  const rank = host === undefined ? Number.POSITIVE_INFINITY : rankOf(situation, host, false);
+  const hosts = candidates.filter((other) => other.rank < rank);
+  const [best] = hosts;
+  if (best === undefined || dataVoterIds(configuration).length !== 2) return NONE;
+  return { kind: 'move', witness, hosts, why: host ? drawback(rank & ~best.rank) : HOST_HAS_LEFT };
+}
+
+function drawback(cost: number): string {
+  if (cost >= COST.machine) return 'it shares a machine with a data member';
+  return cost >= COST.zone ? 'it is in no third zone' : ON_FOLLOWER;
 }
 
 function whyNeedless({ configuration, directory }: Situation, witness: Member): string | null {
@@ -100,26 +128,40 @@ function isForgotten({ groups }: Directory, group: string): boolean {
 
 /**
  * The servers of the other groups. Each group begins with the one after it, so that leaders that choose at
- * the same moment choose differently; and with its followers, which have less to do.
+ * the same moment choose differently.
  */
-function serversOf({ self, groups }: Directory): GroupRecord['nodes'] {
+export function serversOf({ self, groups }: Directory): Candidate[] {
   const others = groups.filter(({ id, status }) => status === 'active' && id !== self);
   const sorted = others.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const ring = [...sorted.filter(({ id }) => id > self), ...sorted.filter(({ id }) => id < self)];
-  return ring.flatMap(({ nodes }) => nodes.toReversed());
+  return ring.flatMap(({ nodes }) => nodes.map((node, i) => ({ ...node, leads: i === 0 })));
 }
 
-function hostsFor({ configuration, failures }: Situation, directory: Directory): Host[] {
+function hostsFor(situation: Situation, directory: Directory): Host[] {
+  const { configuration, failures } = situation;
   const taken = configuration.members.map(addressText);
   return serversOf(directory)
     .filter((server) => server.down === undefined && !taken.includes(addressText(server)))
     .map((server) => {
-      const rank = 2 * failures(server) + Number(sharesMachine(configuration, server));
+      const rank = COST.failure * failures(server) + rankOf(situation, server, true);
       return { name: server.name, host: server.host, port: server.port, rank };
     })
     .toSorted((a, b) => a.rank - b.rank);
 }
 
-function sharesMachine(configuration: Configuration, { host }: HostPort): boolean {
-  return dataMembers(configuration).some((member) => member.host === host);
+function rankOf(
+  { configuration, zone }: Situation,
+  server: Candidate,
+  isUnknownShared: boolean,
+): number {
+  const members = dataMembers(configuration);
+  const zones = members.map(zone);
+  const own = zone(server);
+  const isKnown = own !== undefined && !zones.includes(undefined);
+  const sharesZone = isKnown ? own === '' || zones.includes(own) : isUnknownShared;
+  return (
+    COST.machine * Number(members.some(({ host }) => host === server.host)) +
+    COST.zone * Number(zones.some(Boolean) && sharesZone) +
+    COST.follower * Number(!server.leads)
+  );
 }

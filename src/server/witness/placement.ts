@@ -1,35 +1,37 @@
 import { addressText } from '../../base/address.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
-import { Connection } from '../../client/connection.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { dataMembers, type Member } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { peerSetup } from '../node/peer-setup.ts';
+import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { nodeName } from '../../slots/state.ts';
 import type { Shared } from '../node/shared.ts';
+import { callByName, type HostReport, surveyHosts } from './host-survey.ts';
 import {
   canDoWithout,
   type Directory,
-  type Host,
   type NamedServer,
   nextStep,
+  ON_FOLLOWER,
   type Situation,
   type Step,
+  serversOf,
 } from './placement-rules.ts';
 
 /** In ms: how long a witness must seem misplaced before it moves, as the directory may lag. */
 const MOVE_DELAY = 5000;
+/** The same if its host only does not lead. A move copies the dataset, and leaders change in every rolling restart. */
+const FOLLOWER_DELAY = 60_000;
 /** In ms: how long it must be silent before its host is asked again, and before it is given up. */
 const REVIVE_DELAY = 3000;
 const SILENCE_LIMIT = 30_000;
 /** In ms: between two requests to hosts, and for the answer to a join, which may take an election. */
 const RETRY_INTERVAL = 1000;
 const JOIN_TIMEOUT = 10_000;
-/** In ms: for a server to say how many witnesses it hosts. */
-const SURVEY_TIMEOUT = 1000;
-/** Servers that are asked this at once. */
-const MAX_SURVEYED = 16;
+/** In ms: between two surveys of zones, and for how long the failures of hosts count. */
+const SURVEY_INTERVAL = 15_000;
+const FAILURE_MEMORY = 600_000;
 
 /** The leader's care for its group's hosted witness: does what {@link nextStep} says, at the right pace. */
 export class Placement {
@@ -40,6 +42,12 @@ export class Placement {
   readonly #failures: Map<string, number> = new Map();
   /** The step that is due, and since when. */
   #due = { name: '', since: 0 };
+  /** By address, from the last survey. */
+  #reports: Map<string, HostReport | ErrorReply> = new Map();
+  #surveyAt = 0;
+  #forgiveAt = 0;
+  /** Until then an operator waits, so a move does not. */
+  #hurriesUntil = 0;
   #askAt = 0;
   #isAsking = false;
 
@@ -50,42 +58,84 @@ export class Placement {
   }
 
   #look(replica: Replica): void {
-    const { raft, membership } = replica;
+    const { raft } = replica;
     if (!replica.servesReads || replica.keyspace.level === FIRST_LEVEL) return;
     if (raft.term !== this.#term) {
       this.#term = raft.term;
-      this.#failures.clear();
+      this.#forgiveAt = 0;
       this.#due = { name: '', since: 0 };
     }
+    if (replica.now >= this.#forgiveAt) this.#failures.clear();
     if (raft.configurationIndex > replica.applied || replica.space.isStuck) return;
-    const situation: Situation = {
-      configuration: raft.configuration,
-      directory: this.#directory(),
-      answers: (id) => membership.answers(id),
-      failures: (at) => this.#failures.get(addressText(at)) ?? 0,
-    };
+    const situation = this.#situation(replica);
     const step = nextStep(situation);
     const name = `${step.kind} ${'witness' in step ? step.witness.id : ''}`;
     if (name !== this.#due.name) this.#due = { name, since: replica.now };
     if (!this.#isAsking) this.#take(replica, situation, step);
   }
 
+  #situation({ raft, membership }: Replica): Situation {
+    return {
+      configuration: raft.configuration,
+      directory: this.#directory(),
+      answers: (id) => membership.answers(id),
+      failures: (at) => this.#failures.get(addressText(at)) ?? 0,
+      zone: (at) =>
+        addressText(at) === addressText(this.#server.address())
+          ? this.#server.settings.availabilityZone
+          : this.#report(at)?.zone,
+    };
+  }
+
+  #report(at: HostPort): HostReport | undefined {
+    const report = this.#reports.get(addressText(at));
+    return isError(report) ? undefined : report;
+  }
+
+  /** RAFT.SLOTS WITNESS: tells what remains to be done, or null. With `hurries`, that is done without delay. */
+  review(replica: Replica, hurries: boolean, done: (pending: string | null) => void): void {
+    if (hurries) {
+      if (replica.now >= this.#hurriesUntil) this.#failures.clear();
+      this.#hurriesUntil = replica.now + MOVE_DELAY;
+    }
+    this.#survey(replica, () => {
+      const step = nextStep(this.#situation(replica));
+      if (step.kind === 'none') done(null);
+      else if (step.kind === 'place') done('needs a witness');
+      else {
+        const why = step.kind === 'revive' ? 'it does not answer' : step.why;
+        done(`gives up its witness at ${addressText(step.witness)}: ${why}`);
+      }
+    });
+  }
+
   #take(replica: Replica, situation: Situation, step: Step): void {
-    if (step.kind === 'none') return;
+    if (step.kind === 'none') {
+      this.#watchZones(replica);
+      return;
+    }
     const waited = replica.now - this.#due.since;
     const mayAsk = replica.now >= this.#askAt;
+    const hurries = replica.now < this.#hurriesUntil;
     if (step.kind === 'place') {
-      if (mayAsk) this.#place(replica, step.hosts.slice(0, MAX_SURVEYED));
+      if (mayAsk) this.#place(replica);
       return;
     }
     const { witness } = step;
     const mayDrop = canDoWithout(situation, witness);
-    if (step.kind !== 'revive') {
-      if (mayDrop && (step.kind === 'drop' || waited >= MOVE_DELAY))
-        this.#drop(replica, witness, step.why);
-    } else if (mayDrop && waited >= SILENCE_LIMIT) {
+    if (step.kind === 'move') {
+      const isDue = hurries || waited >= (step.why === ON_FOLLOWER ? FOLLOWER_DELAY : MOVE_DELAY);
+      if (mayDrop && mayAsk && isDue) this.#place(replica);
+      else this.#watchZones(replica);
+    } else if (step.kind === 'drop') {
+      if (mayDrop) this.#drop(replica, witness, step.why);
+    } else if (step.kind === 'abandon') {
+      if (waited < MOVE_DELAY) return;
       this.#noteFailure(witness);
-      this.#drop(replica, witness, `it has not answered for ${SILENCE_LIMIT / 1000} seconds`);
+      this.#drop(replica, witness, step.why);
+    } else if (mayDrop && waited >= (hurries ? MOVE_DELAY : SILENCE_LIMIT)) {
+      this.#noteFailure(witness);
+      this.#drop(replica, witness, `it has not answered for ${Math.floor(waited / 1000)} seconds`);
     } else if (mayAsk && waited >= REVIVE_DELAY) this.#askToHost(replica, step.host, () => {});
   }
 
@@ -94,53 +144,65 @@ export class Placement {
     this.#server.logger.notice(`Removing the witness at ${addressText(witness)}: ${why}`);
   }
 
-  /** Asks the servers how many witnesses they have, and then the best that answers to host one more. */
-  #place(replica: Replica, hosts: readonly Host[]): void {
+  /** Zones are not in the slot map, and CONFIG SET changes them. */
+  #watchZones(replica: Replica): void {
+    if (this.#server.settings.availabilityZone === '' || replica.now < this.#surveyAt) return;
+    if (replica.raft.configuration.members.some(({ isHosted }) => isHosted))
+      this.#survey(replica, () => {});
+  }
+
+  #survey({ raft, self, now }: Replica, done: () => void): void {
+    const directory = this.#directory() ?? { self: '', groups: [] };
+    const members = dataMembers(raft.configuration)
+      .filter(({ id }) => id !== self)
+      .map(({ id, host, port }) => ({ name: nodeName(directory.self, id), host, port }));
+    const others = serversOf(directory).filter(({ down }) => down === undefined);
+    this.#surveyAt = now + SURVEY_INTERVAL;
+    surveyHosts(this.#server, others.length === 0 ? [] : [...members, ...others], (reports) => {
+      this.#reports = new Map([...reports].map(([host, report]) => [addressText(host), report]));
+      done();
+    });
+  }
+
+  /** Surveys the servers, and then asks the best that answers to host a witness. */
+  #place(replica: Replica): void {
     const { logger } = this.#server;
-    const loads: Map<Host, number> = new Map();
-    let open = hosts.length;
-    const failed = (host: Host, why: string): void => {
+    const failed = (host: HostPort, why: string): void => {
       if (this.#noteFailure(host) === 1)
         logger.notice(`${addressText(host)} cannot host a witness: ${why}`);
     };
-    const choose = (): void => {
+    this.#isAsking = true;
+    this.#survey(replica, () => {
       this.#rest();
-      const load = (host: Host): number => loads.get(host) ?? 0;
-      const [best] = hosts
-        .filter((host) => loads.has(host))
+      const step = nextStep(this.#situation(replica));
+      if (!('hosts' in step) || !replica.servesReads) return;
+      for (const host of step.hosts) {
+        const report = this.#reports.get(addressText(host));
+        if (isError(report)) failed(host, report.text);
+      }
+      const load = (host: HostPort): number => this.#report(host)?.witnesses ?? 0;
+      const [best] = step.hosts
+        .filter((host) => this.#report(host) !== undefined)
         .sort((a, b) => a.rank - b.rank || load(a) - load(b));
-      if (best === undefined || !replica.servesReads) return;
+      if (best === undefined) return;
+      if (step.kind === 'move')
+        logger.notice(`Moving the witness at ${addressText(step.witness)}: ${step.why}`);
       this.#askToHost(replica, best, (reply) => {
         if (isError(reply)) failed(best, reply.text);
         else logger.notice(`The witness of this group is hosted by ${addressText(best)}`);
       });
-    };
-    this.#isAsking = true;
-    for (const host of hosts) {
-      this.#send(host, ['INFO', 'raft_witness'], SURVEY_TIMEOUT, (reply) => {
-        const count = isError(reply)
-          ? undefined
-          : /raft_hosted_witnesses:(\d+)/.exec(String(reply))?.[1];
-        if (count !== undefined) loads.set(host, Number(count));
-        else failed(host, isError(reply) ? reply.text : 'it is too old');
-        if (--open === 0) choose();
-      });
-    }
+    });
   }
 
   #askToHost(replica: Replica, host: NamedServer, done: (reply: Reply) => void): void {
     const others = dataMembers(replica.raft.configuration).filter(({ id }) => id !== replica.self);
     const addresses = [this.#server.address(), ...others].map(addressText);
     this.#isAsking = true;
-    this.#send(
-      host,
-      ['RAFT.NODE', 'HOST', replica.clusterId, ...addresses],
-      JOIN_TIMEOUT,
-      (reply) => {
-        this.#rest();
-        done(reply);
-      },
-    );
+    const command = ['RAFT.NODE', 'HOST', replica.clusterId, ...addresses];
+    callByName(this.#server, host, { command, timeout: JOIN_TIMEOUT }, (reply) => {
+      this.#rest();
+      done(reply);
+    });
   }
 
   #rest(): void {
@@ -152,28 +214,7 @@ export class Placement {
   #noteFailure(host: HostPort): number {
     const count = (this.#failures.get(addressText(host)) ?? 0) + 1;
     this.#failures.set(addressText(host), count);
+    this.#forgiveAt = this.#server.now() + FAILURE_MEMORY;
     return count;
-  }
-
-  /**
-   * Sends the command only if the server has the expected name: a host gets all of this group's data.
-   * Calls `done` once: with the reply, or with why there is none as an error.
-   */
-  #send(
-    to: NamedServer,
-    command: readonly string[],
-    timeout: number,
-    done: (reply: Reply) => void,
-  ): void {
-    const connection = new Connection(peerSetup(this.#server, timeout), to);
-    const end = (reply: Reply): void => {
-      connection.close();
-      done(reply);
-    };
-    connection.send(['CLUSTER', 'MYID'], (name) => {
-      if (name === to.name) connection.send(command, end);
-      else
-        end(isError(name) ? name : new ErrorReply(`the server there is no longer node ${to.name}`));
-    });
   }
 }

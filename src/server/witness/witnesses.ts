@@ -1,8 +1,9 @@
 import { NO_NODE } from '../../base/ids.ts';
 import { dataMembers, dataVoterIds, witnessesOf } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { ErrorReply } from '../../resp/reply.ts';
 import { ONE_DATA_MEMBER } from '../../status/health.ts';
-import type { SlotStore } from '../groups/slot-store.ts';
+import type { Groups } from '../groups/groups.ts';
 import type { Fields } from '../local/info-sections.ts';
 import type { Node } from '../node/node.ts';
 import type { HostedWitness, WitnessHost } from './hosted-witness.ts';
@@ -14,6 +15,7 @@ import type { Directory } from './placement-rules.ts';
 /** Milliseconds for which a group may be fragile without a warning: a node may be about to join. */
 const WARNING_DELAY = 30_000;
 
+const BAD_MODE = new ErrorReply('ERR expected CHECK or PLACE');
 const NO_WITNESS: string =
   'This group has two voters and no witness, so it stops when either fails. Join a third node, ' +
   'or a witness (raft.witness yes)';
@@ -28,11 +30,17 @@ export class Witnesses {
   /** Why the group does not survive the loss of a node, and when to log that; null: no warning is due. */
   #warning: { readonly text: string; at: number } | null = null;
 
-  constructor(server: WitnessHost & { readonly groups: { readonly store: SlotStore } }) {
+  constructor(server: WitnessHost & { readonly groups: Pick<Groups, 'store' | 'requests'> }) {
     this.#server = server;
     this.hosted = new Hosting(server);
     const directory = (): Directory | null => server.groups.store.view?.state ?? null;
-    new Placement(server, directory);
+    const placement = new Placement(server, directory);
+    server.groups.requests.add('WITNESS', 'operator', 1, (args, done) => {
+      const { replica } = server.node;
+      if (!args.is(0, 'CHECK') && !args.is(0, 'PLACE')) done(BAD_MODE);
+      else if (replica === null) done(null);
+      else placement.review(replica, args.is(0, 'PLACE'), done);
+    });
     new Leftovers(server, this.hosted, () => server.groups.store.lastView?.state ?? null);
     server.events.memberTick.add((replica) => this.#warnIfFragile(replica));
     server.config.onChange(() => {

@@ -47,6 +47,7 @@ function situation(members: readonly Member[], other: Partial<Situation> = {}): 
     directory,
     answers: () => true,
     failures: () => 0,
+    zone: () => '',
     ...other,
   };
 }
@@ -57,12 +58,12 @@ function step(members: readonly Member[], other: Partial<Situation> = {}): strin
   return next.kind === 'none' ? 'none' : `${next.kind} ${next.witness.id}`;
 }
 
-t.test('hosts on a third machine come first, then those of the next group', async (t) => {
-  t.equal(step([A, B]), 'm3:2 m3:1 m2:1 m1:2');
+t.test('hosts on a third machine come first, then leaders', async (t) => {
+  t.equal(step([A, B]), 'm3:1 m3:2 m2:1 m1:2');
 });
 
 t.test('a host that has failed comes last; guests and forgotten groups host nothing', async (t) => {
-  t.equal(step([A, B], { failures: ({ host }) => Number(host === 'm3') }), 'm2:1 m1:2 m3:2 m3:1');
+  t.equal(step([A, B], { failures: ({ host }) => Number(host === 'm3') }), 'm2:1 m1:2 m3:1 m3:2');
   const groups = [group('a', 'm3:1', 'guest'), group('c', 'm4:1', 'forgotten')];
   t.equal(step([A, B], { directory: { self: 'b', groups } }), 'none');
 });
@@ -78,14 +79,14 @@ t.test('only two data voters without a witness get one', async (t) => {
 t.test(
   'a hosted witness is dropped when it is not needed, and one that runs alone never',
   async (t) => {
-    const W = hosted(9, 'm3:2');
+    const W = hosted(9, 'm3:1');
     t.equal(step([A, B, W]), 'none');
     t.equal(step([A, B, W, data(3, 'm4:1', false)]), 'none', 'not before the third one votes');
     t.equal(step([A, data(2, 'm2:2', false), W]), 'none', 'nor while a member is replaced');
     t.equal(step([A, B, W, data(3, 'm4:1')]), 'drop 9');
     t.equal(step([A, W]), 'drop 9');
     t.equal(step([A, B, W, alone(8, 'm5:1')]), 'drop 9');
-    t.equal(step([A, B, W, hosted(8, 'm3:1')], { answers: (id) => id !== 8 }), 'drop 8');
+    t.equal(step([A, B, W, hosted(8, 'm3:2')], { answers: (id) => id !== 8 }), 'drop 8');
     t.equal(
       step([A, B, W], { directory: { self: 'b', groups: [group('b', 'm1:1', 'forgotten')] } }),
       'drop 9',
@@ -110,4 +111,28 @@ t.test('a witness stays while the group depends on its vote', async (t) => {
   const W = hosted(9, 'm3:2');
   t.ok(canDoWithout(situation([A, B, W]), W));
   t.notOk(canDoWithout(situation([A, B, W], { answers: (id) => id !== B.id }), W));
+});
+
+t.test('a third zone counts for more than a leader', async (t) => {
+  const directory = { self: 'b', groups: [group('a', 'm3:1 m4:1')] };
+  const zoned = (m4?: string) => ({
+    directory,
+    zone: ({ host }) => ({ m1: 'x', m2: 'y', m3: 'x', m4 })[host],
+  });
+  t.equal(step([A, B], zoned('z')), 'm4:1 m3:1');
+  t.equal(step([A, B], zoned('y')), 'm3:1 m4:1');
+  t.equal(step([A, B, hosted(9, 'm3:1')], zoned('z')), 'move 9');
+  t.equal(step([A, B, hosted(9, 'm4:1')], zoned('z')), 'none');
+  t.equal(step([A, B, hosted(9, 'm4:1')], zoned('y')), 'move 9');
+  for (const host of ['m3:1', 'm4:1'])
+    t.equal(step([A, B, hosted(9, host)], zoned()), 'none', 'an unknown zone moves nothing');
+});
+
+t.test('a witness that moves is dropped only when its successor votes', async (t) => {
+  const [old, next] = [hosted(9, 'm3:2'), hosted(8, 'm3:1')];
+  const learner = { ...next, voting: false };
+  t.equal(step([A, B, old]), 'move 9');
+  t.equal(step([A, B, old, learner]), 'none');
+  t.equal(step([A, B, old, learner], { answers: (id) => id !== 8 }), 'abandon 8');
+  t.equal(step([A, B, old, next]), 'drop 9');
 });

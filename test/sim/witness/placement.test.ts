@@ -19,10 +19,15 @@ function statusOf(s: ShardedCluster, node: SimNode): string | undefined {
 }
 
 t.test(
-  'three pairs get a witness each, on three servers, and survive the loss of any server',
+  'three pairs get a witness each, and survive the loss of all followers or of any server',
   async (t) => {
     const s = six(1);
-    t.same(s.nodes.map((node) => hostedBy(node).length).sort(), [0, 0, 0, 1, 1, 1]);
+    const followers = s.nodes.filter(({ leads }) => !leads);
+    for (const node of followers) node.crash('power');
+    s.pass(3000);
+    for (const [i, key] of KEYS.entries()) t.equal(s.call(s.leader(i), 'SET', key, 0), 'OK');
+    for (const node of followers) node.restart();
+    untilWitnessed(s, [0, 1, 2]);
     t.equal(
       String(s.call(s.leader(0), 'CLUSTER', 'NODES'))
         .trim()
@@ -38,10 +43,11 @@ t.test(
   },
 );
 
-t.test('witnesses are spread over the servers that there are', async (t) => {
+t.test('witnesses are spread over the leaders that there are', async (t) => {
   const s = sharded(2, [2, 2, 2, 2, 1]);
   untilWitnessed(s, [0, 1, 2, 3]);
-  t.equal(Math.max(...s.nodes.map((node) => hostedBy(node).length)), 1);
+  // A group cannot host its own, so the last to choose may find only leaders that have one.
+  t.ok(s.nodes.filter((node) => node.leads && hostedBy(node).length > 0).length >= 3);
   t.equal(statusOf(s, s.leader(4)), 'none');
 });
 
@@ -153,4 +159,22 @@ t.test("another cluster's server at a host's address gets no witness", async (t)
   }
   t.same(hostedBy(stranger), []);
   untilWitnessed(s, [0]);
+});
+
+t.test('a witness moves to a third zone, and the group has three votes throughout', async (t) => {
+  const s = sharded(11, [2, 2]);
+  untilWitnessed(s, [0, 1]);
+  for (const [i, node] of s.nodes.entries())
+    s.must(node, 'CONFIG', 'SET', 'availability-zone', 'abac'[i]);
+  const { raft } = memberOf(s.leader(0));
+  let fewest = 3;
+  s.groups[0].until(
+    'it has moved',
+    () => {
+      fewest = Math.min(fewest, raft.configuration.members.filter(({ voting }) => voting).length);
+      return hostOf(s, 0) === s.nodes[3];
+    },
+    25_000,
+  );
+  t.equal(fewest, 3);
 });
