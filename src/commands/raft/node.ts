@@ -19,12 +19,15 @@ export const raftNode: LocalCommand = raftCommand({
   summary: 'Adds a node to the cluster or removes one.',
   syntax:
     '<ADD id host:port [SECRET [REPLACE id] [WITNESS | HOSTED]] | REMOVE id [FORCE] | PROBE id [CONFIRM] | ' +
-    'HOST cluster-id host:port [host:port ...] | UNHOST cluster-id>',
+    'HOST cluster-id host:port [host:port ...] | UNHOST cluster-id | FIND host:port [host:port ...] | ' +
+    'GREET json>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
     if (args.is(1, 'PROBE')) return probe(context, args);
     if (args.is(1, 'HOST')) return host(context, args);
     if (args.is(1, 'UNHOST')) return unhost(context, args);
+    if (args.is(1, 'FIND')) return find(context, args);
+    if (args.is(1, 'GREET')) return greet(context, args);
     const { admin } = context.node;
     const refused = admin.stateError() ?? admin.leaderError(context.session.isSecure);
     if (refused !== null) return refused;
@@ -70,14 +73,32 @@ function readWitness(args: Args, i: number): Newcomer['witness'] {
 /** This server is to run a witness of another cluster, beside its own node. */
 function host(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count < 4) return WRONG_ARITY;
-  const addresses: HostPort[] = [];
-  for (let i = 3; i < args.count; i++) {
-    const address = splitAddress(args.string(i));
-    if (address === undefined) return INVALID_ADDRESS;
-    addresses.push(address);
-  }
+  const addresses = readAddresses(args, 3);
+  if (addresses === undefined) return INVALID_ADDRESS;
   context.node.admin.hostWitness(args.string(2), addresses, context.defer());
   return DEFERRED;
+}
+
+function readAddresses(args: Args, from: number): HostPort[] | undefined {
+  const addresses = args
+    .strings()
+    .slice(from)
+    .map((text) => splitAddress(text));
+  return addresses.every((address) => address !== undefined) ? addresses : undefined;
+}
+
+/** Servers of this cluster may have moved to these addresses. */
+function find(context: LocalContext, args: Args): Reply | Deferred {
+  if (args.count < 3) return WRONG_ARITY;
+  const addresses = readAddresses(args, 2);
+  if (addresses === undefined) return INVALID_ADDRESS;
+  context.node.groups.discovery.find(addresses, context.defer());
+  return DEFERRED;
+}
+
+function greet({ node, session }: LocalContext, args: Args): Reply {
+  if (args.count !== 3) return WRONG_ARITY;
+  return node.groups.discovery.greeted(args.string(2), session.isNode);
 }
 
 function unhost(context: LocalContext, args: Args): Reply | Deferred {

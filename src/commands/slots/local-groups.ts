@@ -57,6 +57,11 @@ export interface LocalGroups {
   isUnreachable(group: string): boolean;
   readonly moves: { list(): readonly MoveFacts[] };
   readonly admin: ClusterAdmin;
+  /** The search for servers that have moved: RAFT.NODE FIND and GREET. */
+  readonly discovery: {
+    find(addresses: readonly HostPort[], done: Done): void;
+    greeted(text: string, isNode: boolean): Reply;
+  };
   readonly shardGroups: LocalShardGroups;
   readonly migrations: LocalMigrations;
   /** Why SSUBSCRIBE cannot be served here; null: it can. */

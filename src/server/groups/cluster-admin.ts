@@ -15,6 +15,7 @@ import { clusterIn, WHICH_CLUSTER } from '../node/join.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Calls } from './calls/calls.ts';
 import { textIn } from './calls/own-commands.ts';
+import type { Discovery } from './discovery/discovery.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { GIVE_UP_SLOTS, isEmpty, Leaving } from './leaving.ts';
 import type { RequestParts, Requests } from './requests.ts';
@@ -49,6 +50,7 @@ const NOT_A_REPLICA = new ErrorReply('ERR You should send CLUSTER FAILOVER to a 
 interface AdminParts extends Pick<RequestParts, 'store' | 'founding' | 'moves'> {
   readonly calls: Calls;
   readonly requests: Requests;
+  readonly discovery: Discovery;
   readonly waits: Waits;
 }
 
@@ -128,7 +130,8 @@ export class GroupAdmin implements ClusterAdmin {
   }
 
   meet(address: HostPort, done: Done): void {
-    this.#onLeader(['LINK', addressText(address)], done);
+    const link = (): void => this.#onLeader(['LINK', addressText(address)], done);
+    this.#parts.discovery.meet(address, done, link);
   }
 
   /** A member that is still catching up may learn of the node in a moment. */

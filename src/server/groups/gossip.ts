@@ -12,7 +12,7 @@ import type { Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { type NewsMessage, newsText, readNews } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
-import { ownNodes } from './own-record.ts';
+import { guestNodes, ownNodes } from './own-record.ts';
 import type { SlotStore } from './slot-store.ts';
 
 /** Least milliseconds between two calls of a group that may have lost its files. */
@@ -30,6 +30,8 @@ interface Contact {
   known: string;
   dueAt: number;
   toldAt: number;
+  /** When the running exchange began. */
+  askedAt: number;
   isBusy: boolean;
   failure: string | null;
   /** See {@link NewsMessage.wouldClaim}. It is assumed until the group has answered. */
@@ -70,6 +72,17 @@ export class Gossip {
   /** Whether this node has lately failed to reach the group. Only leaders try. */
   isUnreachable(group: string): boolean {
     return (this.#contacts.get(group)?.failure ?? null) !== null;
+  }
+
+  /** How many groups fail to answer this node, or take long to. */
+  get silentGroups(): number {
+    const overdue = this.#host.now() - this.#host.settings.raftElectionTimeout;
+    let count = 0;
+    for (const [id, { failure, isBusy, askedAt }] of this.#contacts) {
+      const isSilent = failure !== null || (isBusy && askedAt < overdue);
+      if (isSilent && this.#store.view?.group(id)?.status === 'active') count++;
+    }
+    return count;
   }
 
   #look(): void {
@@ -120,7 +133,10 @@ export class Gossip {
     const isForgotten = before?.status === 'forgotten';
     if (isForgotten && !isWanted && !isInUse(state, state.self)) return null;
     const status = leader === null ? 'guest' : 'active';
-    const nodes = leader === null ? (before?.nodes ?? []) : ownNodes(leader, state.self, before);
+    const nodes =
+      leader === null
+        ? guestNodes(this.#host.address(), before)
+        : ownNodes(leader, state.self, before);
     if (before?.status === status && JSON.stringify(before.nodes) === JSON.stringify(nodes))
       return null;
     return { id: state.self, version: (before?.version ?? 0) + 1, status, nodes };
@@ -143,6 +159,7 @@ export class Gossip {
         known: '',
         dueAt: 0,
         toldAt: 0,
+        askedAt: 0,
         isBusy: false,
         failure: null,
         wouldClaim: true,
@@ -178,6 +195,7 @@ export class Gossip {
   #tell(id: string, contact: Contact): void {
     const { settings, logger } = this.#host;
     contact.isBusy = true;
+    contact.askedAt = this.#host.now();
     contact.toldAt = this.#host.now();
     contact.known = this.#text;
     this.#calls.toGroup(id, ['RAFT.SLOTS', 'NEWS', id, this.#text], (reply) => {

@@ -1,6 +1,7 @@
 import { messageOf } from '../../base/message-of.ts';
 import type { GroupRecord, SlotState } from '../../slots/state.ts';
 import { rewriteFile } from '../../world/rewrite-file.ts';
+import type { SideFile } from '../node/bootstrap/markers.ts';
 import type { Shared } from '../node/shared.ts';
 
 /** A server that has no log yet, or no slot map in its log. */
@@ -23,13 +24,9 @@ type FileHost = Pick<Shared, 'node' | 'logger'>;
 export function recall({ node, logger }: FileHost): Remembered | null {
   const { files, path } = node.markers.groupsFile;
   try {
-    if (!files.exists(path)) return null;
-    const file = files.open(path, { create: false, readOnly: true });
-    const bytes = Buffer.alloc(file.size());
-    file.read(bytes, 0, bytes.length, 0);
-    file.close();
-    if (bytes.length === 0) return null;
-    const found: Remembered = JSON.parse(bytes.latin1Slice());
+    const text = readText({ files, path });
+    if (!text) return null;
+    const found: Remembered = JSON.parse(text);
     if (found === 'member' || Array.isArray(found.state.ranges)) return found;
     throw new Error('it has no slot map');
   } catch (error) {
@@ -44,16 +41,29 @@ export function recall({ node, logger }: FileHost): Remembered | null {
 export function remember({ node, logger }: FileHost, what: Remembered | null): string | null {
   const { files, path } = node.markers.groupsFile;
   try {
-    if (what === null) {
-      if (files.exists(path)) files.remove(path);
-    } else {
-      files.open(path, { create: true }).close();
-      rewriteFile(files, path, () => JSON.stringify(what));
-    }
+    writeText({ files, path }, what && JSON.stringify(what));
     return null;
   } catch (error) {
     const failure = `cannot write ${path}: ${messageOf(error)}`;
     logger.warning(`The slot map is not saved: ${failure}`);
     return failure;
   }
+}
+
+/** Null: there is no such file. */
+export function readText({ files, path }: SideFile): string | null {
+  if (!files.exists(path)) return null;
+  const file = files.open(path, { create: false, readOnly: true });
+  const bytes = Buffer.alloc(file.size());
+  file.read(bytes, 0, bytes.length, 0);
+  file.close();
+  return bytes.latin1Slice();
+}
+
+/** Null removes the file. A crash can leave a new file empty. */
+export function writeText({ files, path }: SideFile, text: string | null): void {
+  if (text !== null) {
+    files.open(path, { create: true }).close();
+    rewriteFile(files, path, () => text);
+  } else if (files.exists(path)) files.remove(path);
 }

@@ -16,6 +16,8 @@ import { Channels } from './channels/channels.ts';
 import { Claims } from './claims.ts';
 import { GroupAdmin } from './cluster-admin.ts';
 import { Definitions } from './definitions/definitions.ts';
+import { Discovery } from './discovery/discovery.ts';
+import { Sightings } from './discovery/sightings.ts';
 import { ShardGroups } from './external/shard-groups.ts';
 import { Founding } from './founding.ts';
 import { Gossip } from './gossip.ts';
@@ -44,6 +46,7 @@ export class Groups implements LocalGroups {
   readonly moves: Moves;
   readonly requests: Requests;
   readonly admin: GroupAdmin;
+  readonly discovery: Discovery;
   readonly proxy: GroupProxy;
   readonly changes: ChangeWatch;
   readonly definitions: Definitions;
@@ -59,7 +62,8 @@ export class Groups implements LocalGroups {
     this.#host = host;
     const store = new SlotStore(host);
     const waits = new Waits(host);
-    const calls = new Calls(host, store);
+    const sightings = new Sightings();
+    const calls = new Calls(host, store, sightings);
     const founding = new Founding(host, store, waits);
     const gossip = new Gossip(host, store, calls, founding);
     const moves = new Moves(host, store, calls);
@@ -84,7 +88,17 @@ export class Groups implements LocalGroups {
     this.#gossip = gossip;
     this.moves = moves;
     this.requests = requests;
-    this.admin = new GroupAdmin(host, { store, founding, moves, calls, requests, waits });
+    const discovery = new Discovery(host, { store, gossip, sightings });
+    this.discovery = discovery;
+    this.admin = new GroupAdmin(host, {
+      store,
+      founding,
+      moves,
+      calls,
+      requests,
+      waits,
+      discovery,
+    });
     this.proxy = new GroupProxy(host, store, calls);
     this.changes = new ChangeWatch(host, store, this.proxy);
     const own = new OwnCommands(host);
@@ -184,6 +198,8 @@ export class Groups implements LocalGroups {
       moves: this.moves.list(),
       crossSlotCommand: this.crossSlotCommand,
       ...(replica === null && { joinFailure }),
+      isAwaited: this.isAwaited,
+      restartsEmpty: this.#host.restartsEmpty,
       status: this.#host.status.read(),
     });
     // A reply is a byte string, and an error's text may be Unicode.

@@ -4,6 +4,7 @@ import type { Place } from '../../config/address.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
+import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -25,6 +26,9 @@ export interface GroupsHost extends Shared, OwnSessionHost {
     readonly bootstrap: { readonly guard: FoundingGuard };
     init(clusterId: string, done: Done, nodeId: number): void;
     join(addresses: readonly HostPort[], done: Done, clusterId?: string): void;
+  };
+  readonly witnesses: {
+    readonly hosted: { all(): readonly { readonly node: Node | undefined }[] };
   };
   replyHook: SessionHost['replyHook'];
   readonly pubsub: Exchange;

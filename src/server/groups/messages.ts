@@ -1,4 +1,4 @@
-import type { Schema } from 'ajv';
+import type { Schema, SchemaObject } from 'ajv';
 import { lazyValidator } from '../../base/json-schema.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Piece } from '../../slots/hand-over.ts';
@@ -36,16 +36,23 @@ export interface PieceMessage {
   readonly asks?: 'time' | 'decline';
 }
 
-const COUNT = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER };
+export const COUNT: SchemaObject = {
+  type: 'integer',
+  minimum: 0,
+  maximum: Number.MAX_SAFE_INTEGER,
+};
 const SLOT = { type: 'integer', minimum: 0, maximum: SLOTS - 1 };
 const EPOCH = { ...COUNT, minimum: 1 };
 const PORT = { type: 'integer', minimum: 1, maximum: 65535 };
-const GROUP = { type: 'string', minLength: 32, maxLength: 32 };
+export const GROUP: Schema = { type: 'string', minLength: 32, maxLength: 32 };
 const MAX_GROUPS = 4096;
 const MAX_NODES = 256;
 
 /** A later release may add fields. */
-function object(properties: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema {
+export function object(
+  properties: Record<string, Schema>,
+  optional: Record<string, Schema> = {},
+): Schema {
   return {
     type: 'object',
     required: Object.keys(properties),
@@ -53,16 +60,16 @@ function object(properties: Record<string, Schema>, optional: Record<string, Sch
   };
 }
 
-function list(items: Schema, maxItems: number): Schema {
+export function list(items: Schema, maxItems: number): Schema {
   return { type: 'array', items, maxItems };
 }
 
-const NODE = object(
-  {
-    name: { type: 'string', pattern: '^\\S{40}$' },
-    host: { type: 'string', pattern: '^\\S{1,255}$' },
-    port: PORT,
-  },
+export const ADDRESS: Record<string, Schema> = {
+  host: { type: 'string', pattern: '^\\S{1,255}$' },
+  port: PORT,
+};
+export const NODE: Schema = object(
+  { name: { type: 'string', pattern: '^\\S{40}$' }, ...ADDRESS },
   { tlsPort: PORT, down: { enum: ['leader', 'follower'] } },
 );
 const RECORD = object({
@@ -101,10 +108,10 @@ const PIECE = object(
 );
 
 /** The schema is compiled on first use: most servers never get such a message. */
-function reader<T>(
+export function reader<T>(
   what: string,
   schema: Schema,
-  rangesOf: (value: T) => readonly (readonly SlotRange[])[],
+  rangesOf: (value: T) => readonly (readonly SlotRange[])[] = () => [],
 ): (text: string) => T | ErrorReply {
   const validator = lazyValidator<T>(schema);
   return (text) => {

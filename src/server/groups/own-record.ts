@@ -1,3 +1,4 @@
+import type { Place } from '../../config/address.ts';
 import { dataMembers } from '../../raft/configuration.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../slots/state.ts';
@@ -29,4 +30,12 @@ export function ownNodes(
     );
     return { ...node, down: wasLeader === true ? 'leader' : 'follower' };
   });
+}
+
+/** The same for a server that is in no group. It keeps its name when it restarts at another address. */
+export function guestNodes(
+  { host, port, tlsPort }: Place,
+  before: GroupRecord | undefined,
+): GroupNode[] {
+  return before?.nodes.map(({ name }) => ({ name, host, port, ...(tlsPort && { tlsPort }) })) ?? [];
 }

@@ -33,7 +33,7 @@ import { EXTERNAL, type SlotStore } from './slot-store.ts';
 import { unshard } from './unsharding.ts';
 
 const SYNTAX = new ErrorReply('ERR unknown subcommand or wrong number of arguments for RAFT.SLOTS');
-const NODES_ONLY = new ErrorReply(
+export const NODES_ONLY: ErrorReply = new ErrorReply(
   'WRONGPASS only nodes may send this: authenticate with raft.cluster-password',
 );
 const NOT_SHARDED = new ErrorReply('ERR this group is not linked to another: use CLUSTER MEET');

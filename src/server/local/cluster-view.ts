@@ -12,7 +12,8 @@ import type { Node } from '../node/node.ts';
  */
 function clusterNodes(replica: Replica, isSecure: boolean): ClusterNode[] {
   const leader = replica.leader;
-  const nodes = dataMembers(replica.raft.configuration).map((member): ClusterNode => {
+  const nodes = dataMembers(replica.raft.configuration).map((recorded): ClusterNode => {
+    const member = replica.member(recorded.id) ?? recorded;
     const myself = member.id === replica.self;
     const link = replica.peers.link(member.id);
     const since = link?.connected === true ? link.lastConnectedAt : null;

@@ -57,7 +57,7 @@ export interface SimMachineParts {
 export class SimMachine implements NetworkHost {
   readonly name: string;
   readonly index: number;
-  readonly address: string;
+  address: string;
   readonly disk: SimDisk;
   readonly #parts: SimMachineParts;
   readonly #random: Prng;
@@ -82,6 +82,13 @@ export class SimMachine implements NetworkHost {
     this.#clock = new SimClock({ offset, drift }, this.#bootTime());
     parts.network.add(this);
     this.#begin();
+  }
+
+  /** Takes another address, also from another machine. Its process must be down. */
+  moveTo(address: string): void {
+    this.#parts.network.release(this);
+    this.address = address;
+    this.#parts.network.add(this);
   }
 
   /** Whether a process runs here. */

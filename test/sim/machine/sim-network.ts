@@ -49,6 +49,11 @@ export class SimNetwork {
     this.#hosts.set(host.address, host);
   }
 
+  /** Its address no longer leads to it. */
+  release(host: NetworkHost): void {
+    if (this.#hosts.get(host.address) === host) this.#hosts.delete(host.address);
+  }
+
   /** Machines in different groups cannot reach each other; machines in no group are unaffected. */
   partition(groups: readonly (readonly string[])[]): void {
     this.#note(`partition ${groups.map((group) => group.join(' ')).join(' | ')}`);

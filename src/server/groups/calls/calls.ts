@@ -7,6 +7,7 @@ import { dataMembers } from '../../../raft/configuration.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
+import type { Sightings } from '../discovery/sightings.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { textIn } from './own-commands.ts';
@@ -31,10 +32,12 @@ export interface CallOptions {
 export class Calls {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
+  readonly #sightings: Sightings;
   readonly #byGroup: Map<string, GroupClient> = new Map();
   readonly #single: Set<GroupClient> = new Set();
 
-  constructor(host: GroupsHost, store: SlotStore) {
+  constructor(host: GroupsHost, store: SlotStore, sightings: Sightings) {
+    this.#sightings = sightings;
     this.#host = host;
     this.#store = store;
     host.events.tick.add(() => {
@@ -62,7 +65,7 @@ export class Calls {
     // Just after a restore, the map still has the addresses of the original cluster.
     const cluster = this.#host.node.replica?.clusterId;
     const isRestored = cluster !== undefined && view?.state.cluster !== cluster;
-    return isRestored ? [] : (view?.group(group)?.nodes ?? []);
+    return isRestored ? [] : this.#sightings.locate(view?.group(group)?.nodes ?? []);
   }
 
   ownAddresses(): readonly HostPort[] {

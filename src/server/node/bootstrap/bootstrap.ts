@@ -79,7 +79,7 @@ export class Bootstrap {
     if (settings.raftPeers === '' || now < this.#nextAt || this.#isProbing) return;
     if (node.member !== null) {
       this.#nextAt = now + SEARCH_INTERVAL;
-      searchMembers(node.member, peersOf(settings));
+      searchMembers(node.member, () => peersOf(settings));
     } else if (node.state === 'uninitialized' && this.#reserveId()) this.#probe(null);
   }
 

@@ -8,6 +8,11 @@ import type { Files } from '../../../world/world.ts';
  */
 export type Mark = 'expected' | 'quarantined';
 
+export interface SideFile {
+  readonly files: Files;
+  readonly path: string;
+}
+
 /** What the files beside a node's log say about the node while it has no log. */
 export class Markers {
   readonly #files: Files;
@@ -32,8 +37,13 @@ export class Markers {
   }
 
   /** Where a server keeps what it knows of a sharded cluster outside its log. */
-  get groupsFile(): { readonly files: Files; readonly path: string } {
+  get groupsFile(): SideFile {
     return { files: this.#files, path: `${this.#logPath}.groups` };
+  }
+
+  /** Where a member keeps the addresses of that cluster's servers. */
+  get serversFile(): SideFile {
+    return { files: this.#files, path: `${this.#logPath}.servers` };
   }
 
   pathOf(mark: Mark): string {

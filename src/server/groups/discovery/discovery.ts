@@ -1,0 +1,232 @@
+import { addressText } from '../../../base/address.ts';
+import { NO_NODE } from '../../../base/ids.ts';
+import { request } from '../../../client/connection.ts';
+import type { HostPort } from '../../../commands/local.ts';
+import { findMember } from '../../../raft/configuration.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
+import { NO_CLUSTER } from '../../errors.ts';
+import { searchMembers } from '../../node/bootstrap/peer-search.ts';
+import { peerSetup } from '../../node/peer-setup.ts';
+import { fanOut } from '../calls/fan-out.ts';
+import { textIn } from '../calls/own-commands.ts';
+import type { Gossip } from '../gossip.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import { NODES_ONLY } from '../requests.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { AddressBook } from './address-book.ts';
+import { type Greeting, MAX_SERVERS, readGreeting } from './greeting.ts';
+import type { Sightings } from './sightings.ts';
+
+/** In ms: before the first round of a search, and at most between two. */
+const FIRST_DELAY = 500;
+const MAX_DELAY = 8000;
+
+const TOO_MANY = new ErrorReply(`ERR at most ${MAX_SERVERS} addresses can be searched`);
+
+interface DiscoveryParts {
+  readonly store: SlotStore;
+  readonly gossip: Gossip;
+  readonly sightings: Sightings;
+}
+
+/**
+ * Finds servers that have moved, without a leader. While a server misses a member or a group, it greets
+ * every address that it knows. Both sides say who they are, and where they have seen others. That yields
+ * only places to try: a member must still pass the peer handshake, and a call still names its group.
+ */
+export class Discovery {
+  readonly #host: GroupsHost;
+  readonly #parts: DiscoveryParts;
+  readonly #book: AddressBook;
+  #missing = 0;
+  #delay = FIRST_DELAY;
+  #searchAt = 0;
+  #isGreeting = false;
+  #hasNews = false;
+  /** Whether another process runs as this node, at its recorded address. */
+  #original: 'unknown' | 'running' | 'gone' = 'unknown';
+
+  constructor(host: GroupsHost, parts: DiscoveryParts) {
+    this.#host = host;
+    this.#parts = parts;
+    this.#book = new AddressBook(host, parts.store);
+    host.events.tick.add(() => this.#tick());
+  }
+
+  /** This server's own Raft node, and the witnesses that it hosts. */
+  get #members(): Replica[] {
+    const { node, witnesses } = this.#host;
+    const hosted = witnesses.hosted.all().map((witness) => witness.node?.member);
+    return [node.member, ...hosted].flatMap((member) => member ?? []);
+  }
+
+  #tick(): void {
+    const { gossip, sightings } = this.#parts;
+    const now = this.#host.now();
+    sightings.expire(now);
+    let missing = gossip.silentGroups;
+    for (const { peers } of this.#members)
+      for (const { connected } of peers.all()) if (!connected) missing++;
+    if (missing > this.#missing) {
+      this.#delay = FIRST_DELAY;
+      this.#searchAt = now + FIRST_DELAY;
+    }
+    this.#missing = missing;
+    const hasNews = this.#hasNews;
+    this.#hasNews = false;
+    if (missing === 0 || this.#host.isStopping) return;
+    if (hasNews) this.#searchAt = now;
+    const isDue = now >= this.#searchAt && !this.#isGreeting;
+    if (isDue || hasNews) this.#dialMembers();
+    if (!isDue) return;
+    this.#delay = Math.min(2 * this.#delay, MAX_DELAY);
+    this.#searchAt = now + this.#delay;
+    this.#isGreeting = true;
+    this.#greetAll([...this.#book.servers, ...sightings.all], () => {
+      this.#isGreeting = false;
+    });
+  }
+
+  /** Where they have been seen; or else at each other's addresses, which they may have exchanged. */
+  #dialMembers(): void {
+    if (this.#original === 'running') return;
+    const own = addressText(this.#host.address());
+    for (const member of this.#members) {
+      const listed = member.raft.configuration.members.filter(
+        (one) => one.isHosted !== true && addressText(one) !== own,
+      );
+      searchMembers(member, (id) => {
+        const seen = this.#parts.sightings.ofMember(member.clusterId, id);
+        return seen.length > 0 ? seen : listed;
+      });
+    }
+  }
+
+  #greetAll(
+    targets: readonly (HostPort & { readonly isRequested?: boolean })[],
+    done: (replies: Greeting[] | ErrorReply) => void,
+  ): void {
+    const others = new Map(targets.map((target) => [addressText(target), target]));
+    others.delete(addressText(this.#host.address()));
+    if (others.size === 0) {
+      done([]);
+      return;
+    }
+    const greet = (to: (typeof targets)[number], answer: (replies: Greeting[]) => void): void => {
+      const isRequested = to.isRequested === true;
+      const own = this.#greeting(this.#parts.sightings.contacts);
+      this.#send(to, own && { ...own, isRequested }, (reply) => {
+        if (reply !== null && (isRequested || this.#knows(reply))) this.#record(reply);
+        answer(reply === null ? [] : [reply]);
+      });
+    };
+    this.#unlessCopy(done, () =>
+      fanOut([...others.values()], greet, (replies) => done([...replies.values()].flat())),
+    );
+  }
+
+  /** Servers that run on copies of a living cluster's files must not find each other: they would elect leaders. */
+  #unlessCopy(refuse: (why: ErrorReply) => void, proceed: () => void): void {
+    const { node, logger, runId } = this.#host;
+    const recorded = node.member && findMember(node.member.raft.configuration, node.member.self);
+    const hasMoved = recorded && addressText(recorded) !== addressText(this.#host.address());
+    if (!hasMoved || this.#original === 'gone') {
+      this.#original = 'gone';
+      proceed();
+      return;
+    }
+    this.#send(recorded, this.#greeting([]), (reply) => {
+      const isCopy = reply?.name === this.#book.ownName && reply.runId !== runId;
+      const why = `node ${recorded.id} also runs at ${addressText(recorded)}. Stop the one whose files are a copy`;
+      if (isCopy && this.#original !== 'running')
+        logger.warning(`Not searching for servers: ${why}`);
+      if (isCopy) this.#original = 'running';
+      else if (this.#original === 'unknown') this.#original = 'gone';
+      // The original may only be restarting, so this lasts until the copy is restarted.
+      if (this.#original === 'running') refuse(new ErrorReply(`ERR ${why}`));
+      else proceed();
+    });
+  }
+
+  /** `done` gets null if the server is down, refuses, or is of an older release. */
+  #send(to: HostPort, own: Greeting | null, done: (reply: Greeting | null) => void): void {
+    if (own === null) {
+      done(null);
+      return;
+    }
+    const setup = peerSetup(this.#host, this.#host.settings.raftElectionTimeout);
+    request(setup, to, ['RAFT.NODE', 'GREET', JSON.stringify(own)], (reply) => {
+      const greeting = isError(reply) ? reply : readGreeting(textIn(reply));
+      done(isError(greeting) ? null : greeting);
+    });
+  }
+
+  #greeting(contacts: readonly HostPort[]): Greeting | null {
+    const { node, runId } = this.#host;
+    const name = this.#book.ownName;
+    if (name === null) return null;
+    const { host, port } = this.#host.address();
+    const members = this.#members.map(({ clusterId, self }) => ({ clusterId, id: self }));
+    return { name, runId, host, port, members, contacts, canLink: node.member?.leader !== NO_NODE };
+  }
+
+  #knows({ name, members }: Greeting): boolean {
+    return (
+      this.#book.servers.some((server) => server.name === name) ||
+      this.#members.some((own) => members.some(({ clusterId }) => clusterId === own.clusterId))
+    );
+  }
+
+  #record(greeting: Greeting): void {
+    if (greeting.name === this.#book.ownName) return;
+    if (this.#parts.sightings.record(greeting, this.#host.now())) this.#hasNews = true;
+  }
+
+  /** RAFT.NODE GREET. A server of another cluster learns only who this one is. */
+  greeted(text: string, isNode: boolean): Reply {
+    if (!isNode && this.#host.settings.raftClusterPassword !== '') return NODES_ONLY;
+    const theirs = readGreeting(text);
+    if (isError(theirs)) return theirs;
+    const knowsCaller = this.#knows(theirs);
+    const isWelcome = knowsCaller || theirs.isRequested === true;
+    const own = this.#greeting(isWelcome ? this.#parts.sightings.contacts : []);
+    if (own === null) return NO_CLUSTER;
+    if (isWelcome) this.#record(theirs);
+    return JSON.stringify({ ...own, knowsCaller });
+  }
+
+  /** RAFT.NODE FIND: looks for this cluster's servers at these addresses. It links nothing. */
+  find(addresses: readonly HostPort[], done: Done): void {
+    if (this.#book.ownName === null) done(NO_CLUSTER);
+    else if (addresses.length > MAX_SERVERS) done(TOO_MANY);
+    else this.#visit(addresses, (replies) => done(isError(replies) ? replies : OK));
+  }
+
+  /** The first step of CLUSTER MEET. `link` needs leaders, which servers that have moved may lack. */
+  meet(address: HostPort, done: Done, link: () => void): void {
+    const { member } = this.#host.node;
+    const hasLeader = member?.leader !== NO_NODE;
+    if (addressText(address) === addressText(this.#host.address()) && !hasLeader) {
+      done(OK);
+      return;
+    }
+    this.#visit([address], (replies) => {
+      const isLinked = (reply: Greeting): boolean =>
+        reply.knowsCaller === true && this.#knows(reply) && !(hasLeader && reply.canLink);
+      if (isError(replies)) done(replies);
+      else if (replies.some(isLinked)) done(OK);
+      else link();
+    });
+  }
+
+  #visit(addresses: readonly HostPort[], done: (replies: Greeting[] | ErrorReply) => void): void {
+    for (const address of addresses) this.#parts.sightings.suggest(address, true, this.#host.now());
+    this.#delay = FIRST_DELAY;
+    this.#hasNews = true;
+    this.#greetAll(
+      addresses.map((address) => ({ ...address, isRequested: true })),
+      done,
+    );
+  }
+}

@@ -1,0 +1,92 @@
+import t from 'tap';
+import { Simulation } from '../machine/sim-world.ts';
+import type { SimNode } from '../sim-cluster.ts';
+import { ShardedCluster, sharded } from './sharded-cluster.ts';
+
+/** A key of each of three groups. */
+const KEYS = ['b', 'c', 'foo'];
+
+function restartAt(s: ShardedCluster, hosts: readonly string[]): void {
+  for (const node of s.nodes) node.crash('power');
+  for (const [i, node] of s.nodes.entries()) node.machine.moveTo(hosts[i]);
+  for (const node of s.nodes) node.restart();
+  s.pass(200);
+}
+
+function meetAll(s: ShardedCluster, from: SimNode): void {
+  for (const { address } of s.nodes) s.must(from, 'CLUSTER', 'MEET', address.host, address.port);
+}
+
+const hostsOf = (s: ShardedCluster): string[] => s.nodes.map(({ address }) => address.host);
+const newHosts = (s: ShardedCluster, net: number): string[] =>
+  s.nodes.map((_, i) => `10.${net}.0.${i}`);
+
+const MOVES: Record<string, (s: ShardedCluster) => void> = {
+  'all move, and one meets the others': (s) => {
+    restartAt(s, newHosts(s, 1));
+    meetAll(s, s.nodes.at(-1));
+  },
+  'one keeps its address': (s) => restartAt(s, newHosts(s, 2).with(1, hostsOf(s)[1])),
+  'they exchange addresses': (s) => {
+    const hosts = hostsOf(s);
+    const by = Math.max(1, hosts.length / 3);
+    restartAt(s, [...hosts.slice(by), ...hosts.slice(0, by)]);
+  },
+};
+
+function checkMoves(t, s: ShardedCluster): void {
+  for (const [round, [name, move]] of Object.entries(MOVES).entries()) {
+    s.pass(1000);
+    move(s);
+    s.pass(7000);
+    for (const node of s.nodes) {
+      const listed = s.call(node, 'CLUSTER', 'NODES').match(/[\d.]+(?=:6379@.* connected)/g);
+      t.same(listed?.sort(), hostsOf(s).sort(), name);
+    }
+    for (const [i, group] of s.groups.entries()) {
+      t.equal(s.call(group.leader(), 'INCR', KEYS[i]), round + 1, name);
+      t.match(s.call(group.leader(), 'INFO', 'raft'), /raft_witness_status:(ok|none)/, name);
+    }
+  }
+}
+
+for (const size of [1, 2, 3]) {
+  t.test(`groups of ${size} find each other at new addresses`, async (t) => {
+    checkMoves(t, sharded(size, [size, size, size]));
+  });
+}
+
+t.test('so do the members of a cluster that is not sharded, and it stays so', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 4 }));
+  s.start(3).form();
+  checkMoves(t, s);
+  t.same(s.call(s.groups[0].leader(), 'MGET', 'b', 'c'), ['3', null]);
+});
+
+t.test('a search links no other cluster, and tells it no addresses', async (t) => {
+  const s = sharded(5, [1, 1]);
+  const other = s.start(1);
+  other.form();
+  const [first, , stranger] = s.nodes;
+  const before = s.call(first, 'CLUSTER', 'NODES');
+  t.equal(s.call(first, 'RAFT.NODE', 'FIND', `${stranger.address.host}:6379`), 'OK');
+  s.pass(2000);
+  t.same([s.call(first, 'CLUSTER', 'NODES'), s.view(stranger)], [before, null]);
+  const greeting = {
+    ...stranger.address,
+    name: 'f'.repeat(40),
+    runId: '',
+    members: [],
+    contacts: [],
+    canLink: true,
+  };
+  const reply = JSON.parse(s.call(first, 'RAFT.NODE', 'GREET', JSON.stringify(greeting)));
+  t.same([reply.knowsCaller, reply.contacts], [false, []]);
+  for (const field of Object.keys(greeting)) {
+    for (const value of [undefined, null, -1, [null], {}]) {
+      const text = JSON.stringify({ ...greeting, [field]: value });
+      t.match(s.call(first, 'RAFT.NODE', 'GREET', text), /^-ERR the greeting/);
+    }
+  }
+  t.match(s.call(first, 'RAFT.NODE', 'FIND', 'nowhere'), /^-.*address/i);
+});
