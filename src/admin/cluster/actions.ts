@@ -6,6 +6,7 @@ import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
 import { askGiven, enlist, link, planTeams, type Team, teamText } from './enlist.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
+import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
 import { planMoves } from './plans.ts';
 import { awaitsWitness, crossSlotWarnings, obstaclesOf } from './problems.ts';
@@ -20,6 +21,7 @@ import {
   shortId,
   survey,
 } from './survey.ts';
+import { placeWitnesses } from './witnesses.ts';
 
 const DEFAULT_COPIES = 3;
 /** Milliseconds for which the last report waits for witnesses, and for news to spread. */
@@ -37,7 +39,8 @@ export async function create(
   addresses: readonly string[],
   { copies = DEFAULT_COPIES, isDryRun }: Wishes,
 ): Promise<number> {
-  const servers = await askGiven(nodes, addresses);
+  const servers = await findMoved(nodes, await askGiven(nodes, addresses), isDryRun);
+  if (servers === null) return DONE;
   const { groups, unlinked } = await existingGroups(nodes, servers);
   const known = groups.flatMap(serversOf).flatMap(({ state }) => state?.ranges ?? []);
   const held = normalized([...known, ...groups.flatMap(({ slots }) => slots)]);
@@ -57,6 +60,7 @@ export async function create(
   const count = groups.length + teams.filter(({ group }) => group === null).length;
   const cluster = await complete(nodes, anchor ?? '', count);
   await spreadLeaders(nodes, cluster);
+  await placeWitnesses(nodes, cluster);
   if (cluster.groups.some(({ slots }) => slots.length === 0))
     nodes.tools.out(`some groups have no slots yet: run balsa-admin cluster balance ${anchor}`);
   return finish(nodes, cluster);
@@ -126,6 +130,18 @@ async function complete(nodes: Nodes, anchor: string, count: number): Promise<Cl
 
 /** Shows the result. What is wrong with single members does not make the action fail. */
 async function finish(nodes: Nodes, before: Cluster, staysSharded = true): Promise<number> {
+  const cluster = await settled(nodes, before, staysSharded);
+  nodes.tools.out('');
+  showStatus(nodes.tools, cluster);
+  return DONE;
+}
+
+/** The cluster, once the last changes have reached all nodes, or have had time to. */
+export async function settled(
+  nodes: Nodes,
+  before: Cluster,
+  staysSharded = true,
+): Promise<Cluster> {
   const end = nodes.now + FINISH_MS;
   const isSettled = (cluster: Cluster): boolean =>
     obstaclesOf(cluster).length === 0 &&
@@ -141,9 +157,30 @@ async function finish(nodes: Nodes, before: Cluster, staysSharded = true): Promi
     await nodes.pause();
     cluster = await resurvey(nodes, cluster);
   }
-  nodes.tools.out('');
-  showStatus(nodes.tools, cluster);
-  return DONE;
+  return cluster;
+}
+
+/** The address of the server that can best show the cluster. */
+export function seedAmong(servers: readonly Server[]): string {
+  const members = servers.filter(({ group }) => group !== null);
+  const informed = members.find(
+    ({ status, isAwaited }) => status.raft.leaderId !== null && !isAwaited,
+  );
+  return (informed ?? members[0] ?? servers[0])?.address ?? '';
+}
+
+export function requireOneCluster(
+  servers: readonly Server[],
+  { groups }: Cluster,
+  seed: string,
+): void {
+  const other = servers.find(
+    ({ group }) => group !== null && !groups.some(({ id }) => id === group),
+  );
+  if (other !== undefined)
+    throw new AdminError(
+      `${other.address} belongs to another cluster than ${seed}: give empty servers`,
+    );
 }
 
 /** Takes in the empty servers among `addresses`, and evens out slots and leaders. */
@@ -152,17 +189,12 @@ export async function balance(
   addresses: readonly string[],
   wishes: Wishes,
 ): Promise<number> {
-  const servers = await askGiven(nodes, addresses);
-  const seed = (servers.find(({ group }) => group !== null) ?? servers[0])?.address ?? '';
+  const servers = await findMoved(nodes, await askGiven(nodes, addresses), wishes.isDryRun);
+  if (servers === null) return DONE;
+  const seed = seedAmong(servers);
   let cluster = await atRest(nodes, await survey(nodes, seed));
   const { groups } = cluster;
-  const stranger = servers.find(
-    ({ group }) => group !== null && !groups.some(({ id }) => id === group),
-  );
-  if (stranger !== undefined)
-    throw new AdminError(
-      `${stranger.address} belongs to another cluster than ${seed}: give empty servers`,
-    );
+  requireOneCluster(servers, cluster, seed);
   const copies = wishes.copies ?? Math.max(...groups.map(({ members }) => members.length));
   const empty = servers.filter(({ group }) => group === null);
   const teams = planTeams(groups, empty, { copies, free: [] });
@@ -180,6 +212,7 @@ export async function balance(
   }
   await runMoves(nodes, cluster, planMoves(cluster.groups));
   await spreadLeaders(nodes, await working(nodes, await resurvey(nodes, cluster)));
+  await placeWitnesses(nodes, cluster);
   return finish(nodes, cluster);
 }
 

@@ -3,6 +3,7 @@ import { type Options, readOptions } from '../options.ts';
 import { type AdminCommand, UsageError } from '../tools.ts';
 import { balance, create, remove, unshard, type Wishes } from './actions.ts';
 import { Nodes, readAddresses } from './nodes.ts';
+import { repair } from './repair.ts';
 import { showStatus } from './status.ts';
 import { failedJoins, survey } from './survey.ts';
 
@@ -11,6 +12,7 @@ const MAX_COPIES = 9;
 const HELP = `balsa-admin cluster create HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster status HOST:PORT [--json]
 balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
+balsa-admin cluster repair HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
 balsa-admin cluster unshard HOST:PORT [--dry-run]
 
@@ -20,6 +22,9 @@ balsa-admin cluster unshard HOST:PORT [--dry-run]
             version, memory, lag and readiness
   balance   forms more groups from the empty servers given, then evens out slots and leaders.
             An empty server at the address of a member replaces that member
+  repair    finds members that have moved to the addresses given, puts the empty servers given in
+            the places of members that are wiped or down, and spreads members and witnesses over
+            hosts and zones. It moves no slots
   remove    moves the slots of GROUP to the others, and removes its members. GROUP is the
             beginning of its id, or the address of a member
   unshard   makes the last group an ordinary cluster again, whose commands may have keys of
@@ -28,12 +33,12 @@ balsa-admin cluster unshard HOST:PORT [--dry-run]
 Members of a group are put on different hosts, and in different zones (availability-zone).
 Clients are served throughout. After an interruption, run the same command again.
 
-  --copies N            members of a group; default: 3, and for balance the size of the largest group
+  --copies N            members of a group; default: 3, and for balance and repair that of the largest group
   --dry-run             show the plan and change nothing
   --json                print one JSON object
 ${LOGIN_HELP}
 
-status exits with 1 if it finds a problem.
+status exits with 1 if it finds a problem, and repair if one remains.
 `;
 
 interface Action {
@@ -65,6 +70,11 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     values: ['copies'],
     flags: ['dry-run'],
     run: (nodes, options) => balance(nodes, readAddresses(options.words), wishesOf(options)),
+  },
+  repair: {
+    values: ['copies'],
+    flags: ['dry-run'],
+    run: (nodes, options) => repair(nodes, readAddresses(options.words), wishesOf(options)),
   },
   remove: {
     values: [],
@@ -103,7 +113,7 @@ export const clusterCommand: AdminCommand = {
   run: async ([name = '', ...args], tools) => {
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined)
-      throw new UsageError('expected create, status, balance, remove or unshard');
+      throw new UsageError('expected create, status, balance, repair, remove or unshard');
     const options = readOptions(args, {
       values: [...action.values, ...LOGIN_OPTIONS],
       flags: [...action.flags, 'tls'],

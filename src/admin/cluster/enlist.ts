@@ -6,15 +6,19 @@ import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts'
 import { Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, UsageError } from '../tools.ts';
+import { onLeader } from './leaders.ts';
 import { ACT_MS, type Nodes, Starting } from './nodes.ts';
 import { placeServers, splitSlots } from './plans.ts';
-import { askServer, type Group, type Server, serversOf, shortId } from './survey.ts';
+import { witnessesOf } from './problems.ts';
+import { askServer, type Group, type Member, type Server, serversOf, shortId } from './survey.ts';
 
 /** A group as it is to be. */
 export interface Team {
   /** Null: the first of `added` founds it. */
   readonly group: Group | null;
   readonly added: readonly Server[];
+  /** Members that do not answer, and whose places `added` take at other addresses. */
+  readonly replaced?: readonly Member[];
   /** What a new group begins with. */
   readonly slots: readonly SlotRange[];
 }
@@ -41,59 +45,142 @@ export async function askGiven(nodes: Nodes, addresses: readonly string[]): Prom
   return servers;
 }
 
+const isAt = ({ address, status }: Server, member: Member): boolean =>
+  member.address === address || member.address === status.server.address;
+
 /** The empty servers at the addresses of a group's members. Joining, each replaces its former self. */
-function wipedMembers(group: Group, empty: readonly Server[]): Server[] {
-  const lost = group.members.flatMap(({ address, server }) =>
-    typeof server === 'string' ? [address] : [],
+function wipedMembers({ members }: Group, empty: readonly Server[]): Server[] {
+  return empty.filter((one) =>
+    members.some((member) => typeof member.server === 'string' && isAt(one, member)),
   );
-  const wiped = empty.filter(
-    ({ address, status }) => lost.includes(address) || lost.includes(status.server.address),
+}
+
+/** The members that an empty server at another address can replace. */
+function absentMembers({ members, leader }: Group, empty: readonly Server[]): Member[] {
+  // One that loads, or that only this tool cannot reach, still answers its leader.
+  const isSilent = ({ id }: Member): boolean =>
+    leader?.status.raft.members.some((one) => one.id === id && one.link?.state !== 'connected') ===
+    true;
+  return members.filter(
+    (member) =>
+      typeof member.server === 'string' &&
+      isSilent(member) &&
+      !empty.some((one) => isAt(one, member)),
   );
-  if (wiped[0] !== undefined && group.leader === null) {
-    throw new AdminError(
-      `${wiped[0].address} was a member of group ${shortId(group.id)}, which has no leader: start its ` +
-        'other members. If they are lost too, see "When a group is lost" in docs/sharding.md',
-    );
-  }
-  return wiped;
+}
+
+/** A group that can take `seats` servers besides its wiped members, first in the places of `absent` ones. */
+interface Vacancy {
+  readonly group: Group | null;
+  readonly wiped: readonly Server[];
+  readonly absent: readonly Member[];
+  readonly seats: number;
+  readonly slots: readonly SlotRange[];
+}
+
+function vacancyOf(
+  group: Group,
+  empty: readonly Server[],
+  copies: number,
+  replaces: boolean,
+): Vacancy {
+  const absent = replaces ? absentMembers(group, empty) : [];
+  const seats = absent.length + Math.max(0, copies - group.members.length);
+  return { group, wiped: wipedMembers(group, empty), absent, seats, slots: [] };
+}
+
+/** Servers beyond the seats are left out: those that would share most with a member. */
+function fill(vacancies: readonly Vacancy[], empty: readonly Server[]): Team[] {
+  const free = empty.filter((one) => !vacancies.some(({ wiped }) => wiped.includes(one)));
+  const groups = vacancies.map(({ group, wiped, seats }) => ({
+    members: [...(group === null ? [] : serversOf(group)), ...wiped],
+    seats,
+  }));
+  const surplus = Math.max(0, surplusOf(vacancies, empty));
+  const unused = Array.from({ length: surplus }, () => ({ members: [], seats: 1 }));
+  const placed = placeServers([...groups, ...unused], free);
+  return vacancies
+    .map(({ group, wiped, absent, slots }, i) => ({
+      group,
+      added: [...wiped, ...(placed[i] ?? [])],
+      replaced: absent.slice(0, placed[i]?.length),
+      slots,
+    }))
+    .filter(({ added }) => added.length > 0);
+}
+
+function surplusOf(vacancies: readonly Vacancy[], empty: readonly Server[]): number {
+  return vacancies.reduce((left, { wiped, seats }) => left - wiped.length - seats, empty.length);
 }
 
 /**
  * Members that have lost their data return to their groups. Other empty servers first bring the existing
- * groups up to `copies` members, and the rest form new ones.
+ * groups up to `copies` members, and the rest form new ones. A member that is down may come back, so it is
+ * replaced only if the servers do not add up otherwise.
  */
 export function planTeams(
   groups: readonly Group[],
-  given: readonly Server[],
+  empty: readonly Server[],
   { copies, free }: { readonly copies: number; readonly free: readonly SlotRange[] },
 ): Team[] {
-  const wiped = groups.map((group) => wipedMembers(group, given));
-  const empty = given.filter((server) => !wiped.flat().includes(server));
-  const old = groups.map((group, i) => ({
-    members: [...serversOf(group), ...(wiped[i] ?? [])],
-    seats: Math.max(0, copies - group.members.length),
-  }));
-  const rest = Math.max(0, empty.length - old.reduce((sum, { seats }) => sum + seats, 0));
-  if (rest % copies !== 0) {
+  for (const group of groups) {
+    const [wiped] = group.leader === null ? wipedMembers(group, empty) : [];
+    if (wiped === undefined) continue;
+    throw new AdminError(
+      `${wiped.address} was a member of group ${shortId(group.id)}, which has no leader: start its ` +
+        'other members. If they are lost too, see "When a group is lost" in docs/sharding.md',
+    );
+  }
+  const vacancies = (replaces: boolean): Vacancy[] =>
+    groups.map((group) => vacancyOf(group, empty, copies, replaces));
+  const restOf = (old: readonly Vacancy[]): number => Math.max(0, surplusOf(old, empty));
+  const old = [false, true].map(vacancies).find((one) => restOf(one) % copies === 0);
+  const rest = restOf(old ?? vacancies(false));
+  if (old === undefined) {
     throw new AdminError(
       `cannot form groups of ${copies} from ${countText(rest, 'empty server')}: ` +
         `give ${copies - (rest % copies)} more, or choose another --copies`,
     );
   }
-  const fresh = Array.from({ length: rest / copies }, () => ({ members: [], seats: copies }));
-  const shares = splitSlots(free, fresh.length);
-  return placeServers([...old, ...fresh], empty)
-    .map((placed, i) => ({
-      group: groups[i] ?? null,
-      added: [...(wiped[i] ?? []), ...placed],
-      slots: shares[i - old.length] ?? [],
-    }))
-    .filter(({ added }) => added.length > 0);
+  const fresh = splitSlots(free, rest / copies).map((slots) => ({
+    group: null,
+    wiped: [],
+    absent: [],
+    seats: copies,
+    slots,
+  }));
+  return fill([...old, ...fresh], empty);
 }
 
-export function teamText({ group, added, slots }: Team): string {
-  const servers = added.map(({ address, zone }) => `${address}${zone && ` (${zone})`}`).join(', ');
-  if (group !== null) return `group ${shortId(group.id)} gets ${servers}`;
+/** The same without new groups. Members that are down are replaced before any group grows. */
+export function planRepairs(
+  groups: readonly Group[],
+  empty: readonly Server[],
+  wanted: number | undefined,
+): { readonly teams: Team[]; readonly spares: Server[] } {
+  const largest = Math.max(...groups.map(({ members }) => members.length));
+  const lacksVote =
+    groups.length === 1 && largest === 2 && groups.flatMap(witnessesOf).length === 0;
+  const lost = groups.flatMap((group) => (group.leader === null ? wipedMembers(group, empty) : []));
+  const usable = empty.filter((server) => !lost.includes(server));
+  const vacancies = (copies: number): Vacancy[] =>
+    groups
+      .filter(({ leader }) => leader !== null)
+      .map((group) => vacancyOf(group, usable, copies, true));
+  const grows = surplusOf(vacancies(0), usable) > 0;
+  const teams = fill(vacancies(grows ? (wanted ?? largest + Number(lacksVote)) : 0), usable);
+  return { teams, spares: empty.filter((one) => !teams.some(({ added }) => added.includes(one))) };
+}
+
+export function serverText({ address, zone }: Server): string {
+  return `${address}${zone && ` (${zone})`}`;
+}
+
+export function teamText({ group, added, replaced = [], slots }: Team): string {
+  const servers = added.map(serverText).join(', ');
+  const gone = replaced.map(({ address }) => address).join(', ');
+  if (group !== null)
+    return `group ${shortId(group.id)} gets ${servers}${gone && ` in place of ${gone}`}`;
   return `new group${slots.length === 0 ? '' : ` with slots ${formatRanges(slots)}`}: ${servers}`;
 }
 
@@ -115,7 +202,7 @@ async function peerAddress(nodes: Nodes, address: string): Promise<string> {
 }
 
 /** Shows a command as one could type it, and sends it. Repeats it while an election is in the way. */
-async function type(nodes: Nodes, address: string, ...words: string[]): Promise<void> {
+export async function type(nodes: Nodes, address: string, ...words: string[]): Promise<void> {
   nodes.tools.out(`  ${address}> ${words.join(' ')}`);
   await nodes.until(`${address} to accept ${words.join(' ')}`, async () => {
     const reply = await nodes.call(address, words, ACT_MS);
@@ -133,10 +220,17 @@ export async function link(nodes: Nodes, address: string, other: string): Promis
   await requireMember(nodes, other);
 }
 
-async function join(nodes: Nodes, added: readonly Server[], member: string): Promise<void> {
-  for (const { address } of added) {
+async function join(
+  nodes: Nodes,
+  added: readonly Server[],
+  member: string,
+  accepted?: (server: Server) => Promise<void>,
+): Promise<void> {
+  for (const server of added) {
+    const { address } = server;
     const peer = await peerAddress(nodes, member);
     await type(nodes, address, 'RAFT.CLUSTER', 'JOIN', peer);
+    await accepted?.(server);
     // No limit: it copies the whole dataset first.
     nodes.tools.progress(`waiting for ${address} to catch up`);
     const ask = (): Promise<Server> => nodes.until(address, () => askServer(nodes, address));
@@ -155,10 +249,20 @@ export async function enlist(
   first: string | undefined,
 ): Promise<string | undefined> {
   let anchor = first;
-  for (const { group, added, slots } of teams) {
+  for (const { group, added, replaced = [], slots } of teams) {
     const [{ address } = { address: '' }, ...others] = added;
     if (group !== null) {
-      await join(nodes, added, (group.leader ?? group.members[0])?.address ?? '');
+      const leaving = [...replaced];
+      await join(
+        nodes,
+        added,
+        (group.leader ?? group.members[0])?.address ?? '',
+        async (server) => {
+          const gone = wipedMembers(group, [server]).length === 0 ? leaving.shift() : undefined;
+          if (gone !== undefined)
+            await onLeader(nodes, group, ['RAFT.SLOTS', 'LEAVE', `${gone.id}`]);
+        },
+      );
     } else if (anchor !== undefined && slots.length === 0) {
       await link(nodes, address, anchor);
       const name = String(await nodes.must(anchor, ['CLUSTER', 'MYID']));

@@ -4,7 +4,15 @@ import { Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { obstaclesOf } from './problems.ts';
-import { type Cluster, type Group, serversOf, shortId, slotFacts, survey } from './survey.ts';
+import {
+  askServer,
+  type Cluster,
+  type Group,
+  serversOf,
+  shortId,
+  slotFacts,
+  survey,
+} from './survey.ts';
 
 const MAX_REFUSALS = 200;
 /** Milliseconds that a cluster gets to finish an election, or to spread news, before a check fails. */
@@ -55,9 +63,11 @@ export function resurvey(nodes: Nodes, { groups }: Cluster): Promise<Cluster> {
     ...serversOf(group),
   ]);
   let turn = 0;
-  return nodes.until('any node to answer', () =>
-    survey(nodes, seeds[turn++ % seeds.length]?.address ?? ''),
-  );
+  return nodes.until('any node to answer', async () => {
+    const seed = seeds[turn++ % seeds.length]?.address ?? '';
+    // It may have left its group since.
+    return (await askServer(nodes, seed)).group === null ? undefined : survey(nodes, seed);
+  });
 }
 
 /** The cluster, once all slots are served. Rejects with the reasons if that is not soon. */

@@ -63,6 +63,11 @@ export class Nodes {
     );
   }
 
+  /** This command has emptied the server at this address, which may now join another group. */
+  release(address: string): void {
+    this.#clusters.delete(address);
+  }
+
   /** Rejects on an error reply. */
   async must(address: string, words: readonly string[], limitMs: number = ACT_MS): Promise<Reply> {
     const reply = await this.call(address, words, limitMs);

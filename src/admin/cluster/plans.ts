@@ -18,7 +18,7 @@ export interface PlannedMove {
 }
 
 /** Two members on one host are worse than any number in one zone. */
-const SAME_HOST = 1000;
+export const SAME_HOST = 1000;
 
 function crowding(members: readonly Place[]): number {
   let cost = 0;

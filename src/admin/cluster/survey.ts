@@ -2,7 +2,7 @@ import { addressText, parseAddress } from '../../base/address.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
-import { type HeldRange, heldBy, newest, type SlotState } from '../../slots/state.ts';
+import { type HeldRange, heldBy, newest, nodeName, type SlotState } from '../../slots/state.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
 import { Unreachable } from '../connection.ts';
@@ -27,6 +27,10 @@ export interface SlotFacts {
   readonly crossSlotCommand: string | null;
   /** Why an empty server could not join a group. */
   readonly joinFailure?: string | null;
+  /** It is sharded, but has not applied its slot map since its start. Absent in 0.2. */
+  readonly isAwaited?: boolean;
+  /** When it is removed from its group, it goes on as an empty server. Absent in 0.2. */
+  readonly restartsEmpty?: boolean;
   readonly status: NodeStatus;
 }
 
@@ -127,7 +131,7 @@ async function askMember(nodes: Nodes, name: string, address: string): Promise<M
     const isIt = server.group === name.slice(0, GROUP_DIGITS) && server.status.raft.nodeId === id;
     const remedy =
       server.group === null
-        ? ': it is empty. Name it in cluster balance while its group has a leader'
+        ? ': it is empty. Name it in cluster repair while its group has a leader'
         : '';
     return { id, address, server: isIt ? server : `${address} is no longer this node${remedy}` };
   } catch (error) {
@@ -156,7 +160,11 @@ async function askGroup(
   if (informed === undefined) return members;
   const current = await listed(nodes, informed.address).catch(() => known);
   return Promise.all(
-    own(current).map((node) => members.find((one) => one.address === node.address) ?? ask(node)),
+    own(current).map(
+      (node) =>
+        members.find((one) => one.address === node.address && nodeName(id, one.id) === node.name) ??
+        ask(node),
+    ),
   );
 }
 
@@ -166,6 +174,13 @@ export async function survey(nodes: Nodes, seed: string): Promise<Cluster> {
   const records = first.state?.groups ?? [];
   if (first.group === null && !records.some(({ status }) => status === 'active'))
     throw new AdminError(`${seed} belongs to no cluster: see balsa-admin cluster --help`);
+  if (first.isAwaited === true) {
+    throw new Unreachable(
+      `${seed} cannot show its cluster before its group has a leader. Start its members ` +
+        `(${first.status.raft.members.map(addressText).join(', ')}), or, if they have moved, give the ` +
+        'addresses of all servers to balsa-admin cluster repair',
+    );
+  }
   const known = await listed(nodes, seed);
   const having = (wanted: string): string[] =>
     records.filter(({ status }) => status === wanted).map(({ id }) => id);

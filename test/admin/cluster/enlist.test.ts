@@ -1,12 +1,15 @@
 import t from 'tap';
-import { planTeams } from '../../../src/admin/cluster/enlist.ts';
+import { planRepairs, planTeams } from '../../../src/admin/cluster/enlist.ts';
 
 function server(address: string, announced = address) {
   return {
     address,
     host: address.split(':')[0],
     zone: '',
-    status: { server: { address: announced } },
+    status: {
+      server: { address: announced },
+      raft: { members: [{ id: 3, link: { state: 'connect_error' } }] },
+    },
   };
 }
 
@@ -15,7 +18,7 @@ function degraded(id: string) {
   const live = [server(`h1:${id}`), server(`h2:${id}`)];
   const members = [
     ...live.map((one) => ({ address: one.address, server: one })),
-    { address: `h3:${id}`, server: 'no longer this node' },
+    { id: 3, address: `h3:${id}`, server: 'no longer this node' },
   ];
   return { id, members, leader: live[0], slots: [] };
 }
@@ -50,3 +53,21 @@ t.test('a wiped member of a group without a leader is not used', async (t) => {
     /h3:1 was a member of group 1, which has no leader/,
   );
 });
+
+t.test('a member that is down is replaced only by a server that forms no group', async (t) => {
+  const empty = ['h1:9', 'h2:9', 'h4:9'].map((address) => server(address));
+  t.same(plan([degraded('1')], empty), [['new', 'h1:9', 'h2:9', 'h4:9']]);
+  t.same(plan([degraded('1')], empty.slice(2)), [['1', 'h4:9']]);
+});
+
+t.test(
+  'a repair takes the best placed server, and keeps a member that its leader hears',
+  async (t) => {
+    const empty = ['h1:9', 'h2:9', 'h4:9'].map((address) => server(address));
+    const group = degraded('1');
+    const [{ added, replaced }] = planRepairs([group], empty, undefined).teams;
+    t.same([added, replaced], [[empty[2]], [group.members[2]]]);
+    group.leader.status.raft.members[0].link.state = 'connected';
+    t.same(planRepairs([group], empty, undefined), { teams: [], spares: empty });
+  },
+);

@@ -23,6 +23,7 @@ import { modelled } from './clients/modelled.ts';
 import { queues } from './clients/queues.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
+import { readdress } from './faults/addresses.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
@@ -54,7 +55,7 @@ export const FAULTS: readonly Feature[] = [
   ...[damage, damageAll],
   ...[slowDisk, fullDisk, smallVolumes, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
-  ...[lostDisk, reusedAddress, lostGroup, poisonedEntry],
+  ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress],
 ];
 
 /** Features that work on the same state. Most seeds favour one of these sets. */
@@ -101,7 +102,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
       unshard,
       status,
     ],
-    ...[lag, lostDisk, reusedAddress, lostGroup],
+    ...[lag, lostDisk, reusedAddress, lostGroup, readdress],
   ],
 };
 

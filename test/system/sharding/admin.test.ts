@@ -132,7 +132,7 @@ t.test('members that have lost their disks replace their former selves', async (
   }
   t.match(
     (await tool(['cluster', 'status', at(first)])).out,
-    /it is empty\. Name it in cluster balance/,
+    /it is empty\. Name it in cluster repair/,
   );
   t.notMatch(
     (await must(['cluster', 'balance', at(first), ...lost.map(at)])).out,

@@ -108,7 +108,8 @@ export async function repairMembers(run: Run): Promise<void> {
       // A server whose JOIN timed out may have joined another group since, with the same id.
       const isIt = ({ self, clusterId }: Replica): boolean =>
         self === id && clusterId === group.clusterId;
-      if (isUndecided || node.members.some(isIt)) continue;
+      // It may have moved.
+      if (isUndecided || group.members.some(isIt)) continue;
       // The group places such a witness anew by itself.
       if (isHosted) continue;
       if (node.isEmpty && !node.isForeign) {

@@ -1,0 +1,106 @@
+/** Servers that return with their files at other addresses. */
+import type { Prng } from '../../../../src/base/prng.ts';
+import { isNamed, isSafeToLose, naming } from '../actions/members.ts';
+import { admin } from '../admin.ts';
+import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
+import { pick } from '../random.ts';
+import type { Run } from '../run.ts';
+import { moment } from './targets.ts';
+
+/** Milliseconds without another fault in which the servers must have found each other. */
+const FOUND_WITHIN = 20_000;
+
+const newMoves = (): { count: number; isOpen: boolean } => ({ count: 0, isOpen: false });
+
+/** Every log has the current address of every member. */
+function areFound({ fleet }: Run): boolean {
+  const members = fleet.groups.flatMap(({ nodes }) => nodes).filter(({ isVoter }) => isVoter);
+  const knows = ({ replica }: Node, { replica: other, address }: Node): boolean => {
+    const records =
+      replica.keyspace.slots?.state.groups.filter(({ status }) => status === 'active') ?? [];
+    return [
+      ...replica.raft.configuration.members.filter(({ id }) => id === other.self),
+      ...records
+        .flatMap(({ nodes }) => nodes)
+        .filter(({ name }) => Number.parseInt(name.slice(32), 16) === other.self),
+    ].every(({ host }) => host === address.host);
+  };
+  return (
+    fleet.groups.every(({ leader }) => leader?.replica?.servesReads) &&
+    members.every((node) => members.every((other) => knows(node, other)))
+  );
+}
+
+function restartAt(run: Run, nodes: readonly Node[], hosts: readonly string[]): void {
+  const renamed = new Map(nodes.map(({ at }, i) => [at, `${hosts[i]}:6379`]));
+  run.say(`new addresses: ${nodes.map(({ name }, i) => `${name} ${hosts[i]}`).join(', ')}`);
+  for (const node of nodes) node.crash('power');
+  for (const [i, node] of nodes.entries()) node.machine.moveTo(hosts[i]);
+  for (const { settings } of run.fleet.nodes) {
+    const peers = settings['raft.peers']?.split(',').map((at) => renamed.get(at) ?? at);
+    if (peers !== undefined) settings['raft.peers'] = peers.join(',');
+  }
+  for (const node of nodes) node.restart();
+  run.conditions.mark('cold-start');
+}
+
+/** What Redis needs when no address has stayed, or the tool that does the same. */
+async function introduce(run: Run, random: Prng, nodes: readonly Node[]): Promise<void> {
+  const members = nodes.filter(({ isVoter }) => isVoter);
+  const from = pick(random, members);
+  if (random.chance(0.5)) await admin(run, ['cluster', 'repair', ...nodes.map(({ at }) => at)]);
+  else if (from !== undefined) {
+    for (const node of nodes)
+      if (node.members.length > 0)
+        await run.ask(from, 'CLUSTER', 'MEET', node.address.host, '6379');
+  }
+}
+
+export const readdress: Feature = {
+  name: 'readdress',
+  chance: 0.2,
+  async run(run, random) {
+    await moment(run, random);
+    const { nodes, lostGroups } = run.fleet;
+    const moves = run.state(newMoves);
+    if (moves.isOpen || lostGroups.length > 0 || !isSafeToLose(run, []) || !areFound(run)) return;
+    if (nodes.some((node) => isNamed(run, node) || !(node.isVoter || node.isWitness))) return;
+    if (run.conditions.held(['no-holder'], run.now)) return;
+    moves.isOpen = true;
+    moves.count++;
+    const kind = pick(random, ['all', 'all but one', 'exchange']);
+    const chosen = random.below(nodes.length);
+    const stays = pick(
+      random,
+      nodes.filter(({ isVoter }) => isVoter),
+    );
+    const hosts = nodes.map((node, i) => {
+      if (kind === 'exchange') return nodes[(i + chosen) % nodes.length].address.host;
+      return kind === 'all but one' && node === stays
+        ? node.address.host
+        : `10.${moves.count}.0.${i + 1}`;
+    });
+    const ends = [run.conditions.begin('outage'), run.conditions.begin('no-holder')];
+    await naming(run, nodes, async () => {
+      restartAt(run, nodes, hosts);
+      let calmAt = Number.POSITIVE_INFINITY;
+      await run.sleep(random.below(1000));
+      do {
+        if (run.isCalming) calmAt = Math.min(calmAt, run.now);
+        if (run.now > calmAt + FOUND_WITHIN)
+          return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
+        if (kind === 'all') await introduce(run, random, nodes);
+      } while (
+        !(await run.tasks.until(
+          () => areFound(run) && nodes.every(({ machine }) => machine.running),
+          5000,
+          100,
+        ))
+      );
+    });
+    for (const end of ends) end();
+    moves.isOpen = false;
+    run.count('clusters readdressed');
+  },
+};
