@@ -56,6 +56,14 @@ for (const size of [1, 2, 3]) {
   });
 }
 
+t.test('so do two lone servers, each of which knows the other at its own address', async (t) => {
+  const s = sharded(6, [1, 1]);
+  s.pass(200);
+  restartAt(s, hostsOf(s).reverse());
+  s.pass(3000);
+  t.equal(s.move(0, 1, 7), 'OK');
+});
+
 t.test('so do the members of a cluster that is not sharded, and it stays so', async (t) => {
   const s = new ShardedCluster(new Simulation({ seed: 4 }));
   s.start(3).form();

@@ -1,25 +1,34 @@
+import { addressText } from '../../../base/address.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { HostPort } from '../../../commands/local.ts';
 import { isError } from '../../../resp/reply.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../../slots/state.ts';
 import type { Shared } from '../../node/shared.ts';
 import { readText, writeText } from '../groups-file.ts';
-import { GROUP, list, NODE, object, reader } from '../messages.ts';
+import { ADDRESS, GROUP, list, NODE, object, reader } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { MAX_SERVERS } from './greeting.ts';
 
 /** Milliseconds between two attempts to write the file. */
 const RETRY_INTERVAL = 10_000;
+const MAX_OWN_ADDRESSES = 4;
 
 interface Saved {
   /** Of the log beside the file. A node that was restored in the same `dir` must not call these servers. */
   readonly clusterId: string;
   readonly group: string;
   readonly servers: readonly GroupNode[];
+  readonly own: readonly HostPort[];
 }
 
 const readSaved = reader<Saved>(
   'it',
-  object({ clusterId: GROUP, group: GROUP, servers: list(NODE, MAX_SERVERS) }),
+  object({
+    clusterId: GROUP,
+    group: GROUP,
+    servers: list(NODE, MAX_SERVERS),
+    own: list(object(ADDRESS), MAX_OWN_ADDRESSES),
+  }),
 );
 
 /**
@@ -34,6 +43,7 @@ export class AddressBook {
   #text: string | null = null;
   #source: readonly GroupRecord[] | null | undefined;
   #retryAt = 0;
+  #own: readonly HostPort[] = [];
 
   constructor(host: Shared, store: SlotStore) {
     this.#host = host;
@@ -56,6 +66,12 @@ export class AddressBook {
     return this.#saved?.servers ?? serversIn(this.#records ?? []);
   }
 
+  /** Theirs, and this server's former ones: one that it has exchanged addresses with is at no other. */
+  get addresses(): HostPort[] {
+    const { servers } = this;
+    return servers.length === 0 ? [] : [...servers, ...this.#own];
+  }
+
   get #records(): readonly GroupRecord[] | null {
     const { view, isExternal } = this.#store;
     const { replica } = this.#host.node;
@@ -67,6 +83,8 @@ export class AddressBook {
   #load(): void {
     const { node, logger } = this.#host;
     const file = node.markers.serversFile;
+    this.#own =
+      node.member?.raft.configuration.members.filter(({ id }) => id === node.member?.self) ?? [];
     try {
       this.#text = readText(file);
       if (!this.#text) return;
@@ -74,6 +92,7 @@ export class AddressBook {
       if (isError(saved)) throw new Error(saved.text.replace(/^ERR /, ''));
       if (saved.clusterId === node.member?.clusterId) this.#saved = saved;
       else this.#write(null);
+      this.#own = this.#saved?.own ?? this.#own;
     } catch (error) {
       logger.warning(
         `Ignoring ${file.path}: ${messageOf(error)}. If servers have moved, run balsa-admin cluster repair`,
@@ -88,8 +107,14 @@ export class AddressBook {
     const records = this.#records;
     if (records === this.#source || this.#host.now() < this.#retryAt) return;
     const group = this.#store.view?.state.self;
+    const current = this.#host.address();
+    const own = [current, ...this.#own.filter((one) => addressText(one) !== addressText(current))]
+      .slice(0, MAX_OWN_ADDRESSES)
+      .map(({ host, port }) => ({ host, port }));
     try {
-      this.#write(records && JSON.stringify({ clusterId, group, servers: serversIn(records) }));
+      this.#write(
+        records && JSON.stringify({ clusterId, group, servers: serversIn(records), own }),
+      );
       this.#source = records;
       this.#retryAt = 0;
     } catch (error) {

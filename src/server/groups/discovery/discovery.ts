@@ -83,7 +83,7 @@ export class Discovery {
     this.#delay = Math.min(2 * this.#delay, MAX_DELAY);
     this.#searchAt = now + this.#delay;
     this.#isGreeting = true;
-    this.#greetAll([...this.#book.servers, ...sightings.all], () => {
+    this.#greetAll([...this.#book.addresses, ...sightings.all], () => {
       this.#isGreeting = false;
     });
   }
