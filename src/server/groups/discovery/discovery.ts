@@ -21,6 +21,8 @@ import type { Sightings } from './sightings.ts';
 /** In ms: before the first round of a search, and at most between two. */
 const FIRST_DELAY = 500;
 const MAX_DELAY = 8000;
+/** Milliseconds for which a MEET waits for the other server to start, or for a leader. */
+const MEET_TIMEOUT = 10_000;
 
 const TOO_MANY = new ErrorReply(`ERR at most ${MAX_SERVERS} addresses can be searched`);
 
@@ -42,7 +44,8 @@ export class Discovery {
   #missing = 0;
   #delay = FIRST_DELAY;
   #searchAt = 0;
-  #isGreeting = false;
+  /** Addresses whose answer the search waits for. A dead one must not delay the others. */
+  readonly #awaited: Set<string> = new Set();
   #hasNews = false;
   /** Whether another process runs as this node, at its recorded address. */
   #original: 'unknown' | 'running' | 'gone' = 'unknown';
@@ -76,16 +79,19 @@ export class Discovery {
     const hasNews = this.#hasNews;
     this.#hasNews = false;
     if (missing === 0 || this.#host.isStopping) return;
-    if (hasNews) this.#searchAt = now;
-    const isDue = now >= this.#searchAt && !this.#isGreeting;
-    if (isDue || hasNews) this.#dialMembers();
-    if (!isDue) return;
-    this.#delay = Math.min(2 * this.#delay, MAX_DELAY);
-    this.#searchAt = now + this.#delay;
-    this.#isGreeting = true;
-    this.#greetAll([...this.#book.addresses, ...sightings.all], () => {
-      this.#isGreeting = false;
-    });
+    const isDue = now >= this.#searchAt;
+    if (!isDue && !hasNews) return;
+    this.#delay = hasNews ? 2 * FIRST_DELAY : Math.min(2 * this.#delay, MAX_DELAY);
+    this.#searchAt = isDue ? now + this.#delay : Math.min(this.#searchAt, now + this.#delay);
+    this.#dialMembers();
+    // News spreads by first greetings. Greeting everyone again for each would take cubic work.
+    const targets = isDue
+      ? [...this.#book.addresses, ...sightings.all]
+      : sightings.all.filter(({ server }) => server === null);
+    this.#greetAll(
+      targets.filter((target) => !this.#awaited.has(addressText(target))),
+      () => {},
+    );
   }
 
   /** Where they have been seen; or else at each other's addresses, which they may have exchanged. */
@@ -116,7 +122,9 @@ export class Discovery {
     const greet = (to: (typeof targets)[number], answer: (replies: Greeting[]) => void): void => {
       const isRequested = to.isRequested === true;
       const own = this.#greeting(this.#parts.sightings.contacts);
+      this.#awaited.add(addressText(to));
       this.#send(to, own && { ...own, isRequested }, (reply) => {
+        this.#awaited.delete(addressText(to));
         if (reply !== null && (isRequested || this.#knows(reply))) this.#record(reply);
         answer(reply === null ? [] : [reply]);
       });
@@ -155,7 +163,7 @@ export class Discovery {
       done(null);
       return;
     }
-    const setup = peerSetup(this.#host, this.#host.settings.raftElectionTimeout);
+    const setup = peerSetup(this.#host, this.#host.settings.raftConnectionTimeout);
     request(setup, to, ['RAFT.NODE', 'GREET', JSON.stringify(own)], (reply) => {
       const greeting = isError(reply) ? reply : readGreeting(textIn(reply));
       done(isError(greeting) ? null : greeting);
@@ -204,7 +212,12 @@ export class Discovery {
   }
 
   /** The first step of CLUSTER MEET. `link` needs leaders, which servers that have moved may lack. */
-  meet(address: HostPort, done: Done, link: () => void): void {
+  meet(
+    address: HostPort,
+    done: Done,
+    link: () => void,
+    until: number = this.#host.now() + MEET_TIMEOUT,
+  ): void {
     const { member } = this.#host.node;
     const hasLeader = member?.leader !== NO_NODE;
     if (addressText(address) === addressText(this.#host.address()) && !hasLeader) {
@@ -216,17 +229,25 @@ export class Discovery {
         reply.knowsCaller === true && this.#knows(reply) && !(hasLeader && reply.canLink);
       if (isError(replies)) done(replies);
       else if (replies.some(isLinked)) done(OK);
-      else link();
+      else if (hasLeader || replies.length > 0) link();
+      else if (this.#host.now() >= until) done(noAnswer(address));
+      else this.#host.world.timers.after(FIRST_DELAY, () => this.meet(address, done, link, until));
     });
   }
 
   #visit(addresses: readonly HostPort[], done: (replies: Greeting[] | ErrorReply) => void): void {
     for (const address of addresses) this.#parts.sightings.suggest(address, true, this.#host.now());
-    this.#delay = FIRST_DELAY;
     this.#hasNews = true;
     this.#greetAll(
       addresses.map((address) => ({ ...address, isRequested: true })),
       done,
     );
   }
+}
+
+function noAnswer(address: HostPort): ErrorReply {
+  return new ErrorReply(
+    `CLUSTERDOWN this node has no leader, and no server of a cluster answers it at ${addressText(address)}. ` +
+      'Check the address and the passwords',
+  );
 }
