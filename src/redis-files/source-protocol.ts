@@ -20,6 +20,8 @@ export interface Greeting {
   readonly position: Position | null;
   /** Asks for a file without keys. A source that cannot filter sends them all the same. */
   readonly skipsKeys?: boolean;
+  /** Asks a balsa for the oldest RDB version that fits the data, so that Redis and Valkey load the file too. */
+  readonly isPortable?: boolean;
 }
 
 /** What a source says, in this order: `continues`, or the three of a file; then the stream. */
@@ -68,11 +70,12 @@ export class SourceProtocol {
 
   /** The connection is open. */
   greet(): void {
-    const { user, password, port, skipsKeys } = this.#greeting;
+    const { user, password, port, skipsKeys, isPortable } = this.#greeting;
+    const portable = isPortable === true ? ['capa', 'portable-rdb'] : [];
     const needed = [
       ...(password === '' ? [] : [['AUTH', ...(user === '' ? [] : [user]), password]]),
       ['REPLCONF', 'listening-port', String(port)],
-      ['REPLCONF', 'capa', 'eof', 'capa', 'psync2', 'capa', 'balsa'],
+      ['REPLCONF', 'capa', 'eof', 'capa', 'psync2', 'capa', 'balsa', ...portable],
     ];
     const wished = [
       ['REPLCONF', 'version', VALKEY_VERSION],

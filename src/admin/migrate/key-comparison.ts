@@ -1,3 +1,10 @@
+import { mergeRegisters } from '../../keyspace/string/hyperloglog.ts';
+import {
+  looksLikeHyperloglog,
+  MOST_SPARSE_BYTES,
+  REGISTERS,
+} from '../../keyspace/string/hyperloglog-format.ts';
+import { RawString } from '../../keyspace/string/raw-string.ts';
 import { quoted } from '../../redis-files/problem.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { fieldsOf, listOf, textOf } from '../connection.ts';
@@ -64,7 +71,7 @@ export class KeyComparison {
     for (let at = 0; ; at += STRING_PAGE) {
       // One byte more shows whether it goes on: a range behind the end would give the last byte.
       const [a, b] = (await this.#both('GETRANGE', `${at}`, `${at + STRING_PAGE}`)).map(textOf);
-      if (a !== b) return 'the strings differ';
+      if (a !== b) return at === 0 && haveSameRegisters(a, b) ? null : 'the strings differ';
       if (a === undefined || a.length <= STRING_PAGE) return null;
     }
   }
@@ -189,4 +196,15 @@ function rowsOf(reply: Reply, names: readonly string[]): string[][] {
 function isEqual(a: unknown, b: unknown): boolean {
   if (!Array.isArray(a) || !Array.isArray(b)) return a === b;
   return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
+}
+
+/** Equal HyperLogLogs can differ in their cached count, and in being sparse or dense. */
+function haveSameRegisters(...texts: readonly (string | undefined)[]): boolean {
+  const [a, b] = texts.map((text = '') => {
+    const value = RawString.ofText(text);
+    if (text.length > MOST_SPARSE_BYTES || !looksLikeHyperloglog(value)) return undefined;
+    const registers = Buffer.alloc(REGISTERS);
+    return mergeRegisters(value.view(), registers) ? registers : undefined;
+  });
+  return a !== undefined && b !== undefined && a.equals(b);
 }

@@ -6,6 +6,10 @@ export interface SyncWishes {
   takesEndMark: boolean;
   /** It has announced a port or an address, as only replicas do. */
   isReplica: boolean;
+  /** It has said that it wants no stream after the file. */
+  isFileOnly: boolean;
+  /** It keeps the file for other servers to load. */
+  isPortable: boolean;
   wantsKeys: boolean;
   wantsFunctions: boolean;
   /** Where it listens; empty and 0: it has not said. */
@@ -22,6 +26,8 @@ export interface Resumption {
   readonly offset: number;
   /** It is the server that the cluster follows, and hands over. */
   readonly isFailover: boolean;
+  /** It has sent SYNC instead: it expects no status line, and acknowledges nothing of the stream. */
+  readonly isSync?: true;
 }
 
 /** A replica that is connected to this node. */

@@ -1,10 +1,10 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
-import { ErrorReply, isError, NO_REPLY, OK, SimpleString } from '../../resp/reply.ts';
+import { ErrorReply, isError, NO_REPLY, OK, type Reply, SimpleString } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import type { LocalCommand } from '../command.ts';
+import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import type { LocalSession } from '../local.ts';
-import type { SyncWishes } from './local-replicas.ts';
+import type { Resumption, SyncWishes } from './local-replicas.ts';
 
 const BAD_PORT = new ErrorReply('ERR value is out of range');
 const BAD_HOST = new ErrorReply('ERR REPLCONF ip-address needs a host name or an address');
@@ -20,6 +20,8 @@ export function wishesOf(session: LocalSession): SyncWishes {
   const wishes: SyncWishes = announced.get(session) ?? {
     takesEndMark: false,
     isReplica: false,
+    isFileOnly: false,
+    isPortable: false,
     wantsKeys: true,
     wantsFunctions: true,
     host: '',
@@ -32,6 +34,7 @@ export function wishesOf(session: LocalSession): SyncWishes {
 
 function noteCapability(wishes: SyncWishes, name: string): void {
   if (name === 'eof') wishes.takesEndMark = true;
+  else if (name === 'portable-rdb') wishes.isPortable = true;
   else if (name === 'balsa') wishes.server = 'balsa';
   else if (name === 'rdb-channel-repl' && wishes.server === 'other') wishes.server = 'redis-8';
 }
@@ -51,7 +54,8 @@ function note(wishes: SyncWishes, option: string, value: string): ErrorReply | n
       return new ErrorReply(`ERR Unsupported rdb-filter-only option: ${value}`);
     wishes.wantsKeys = false;
     wishes.wantsFunctions = value === 'functions';
-  } else if (option !== 'rdb-only') {
+  } else if (option === 'rdb-only') wishes.isFileOnly = value !== '0';
+  else {
     return new ErrorReply(`ERR Unrecognized REPLCONF option: ${option}`);
   }
   return null;
@@ -91,18 +95,22 @@ export const psync: LocalCommand = {
   summary: 'Makes the connection a replica of this node, which gets every committed write.',
   complexity: 'O(N) with N keys if it cannot continue, without blocking other clients',
   syntax: 'replicationid offset [FAILOVER]',
-  run({ node, session }, args) {
+  run(context, args) {
     const isFailover = args.count === 4 && args.is(3, 'FAILOVER');
     if (args.count > 3 && !isFailover) return SYNTAX_ERROR;
     const next = readNumber(args, 2);
     if (isError(next)) return next;
-    const unready = node.admin.stateError();
-    if (unready !== null) return notNow(`this node has no data to serve: ${unready.text}`);
-    if (node.keyspace?.level === FIRST_LEVEL)
-      return notNow(
-        'replicas need feature level 2. Upgrade all nodes, and check raft.max-feature-level',
-      );
-    const from = { id: args.string(1), offset: next - 1, isFailover };
-    return node.replication.replicas.attach(session, wishesOf(session), from) ?? NO_REPLY;
+    return attach(context, { id: args.string(1), offset: next - 1, isFailover });
   },
 };
+
+/** Makes the connection a replica. */
+export function attach({ node, session }: LocalContext, from: Resumption): Reply {
+  const unready = node.admin.stateError();
+  if (unready !== null) return notNow(`this node has no data to serve: ${unready.text}`);
+  if (node.keyspace?.level === FIRST_LEVEL)
+    return notNow(
+      'replicas need feature level 2. Upgrade all nodes, and check raft.max-feature-level',
+    );
+  return node.replication.replicas.attach(session, wishesOf(session), from) ?? NO_REPLY;
+}

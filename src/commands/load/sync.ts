@@ -1,6 +1,6 @@
 import { ErrorReply } from '../../resp/reply.ts';
 import type { LocalCommand } from '../command.ts';
-import { wishesOf } from '../feed/psync.ts';
+import { attach, wishesOf } from '../feed/psync.ts';
 import { DEFERRED } from '../local.ts';
 
 const NO_REPLICAS = new ErrorReply(
@@ -14,7 +14,7 @@ export const sync: LocalCommand = {
   flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
   group: 'server',
   since: '1.0.0',
-  summary: 'Sends the dataset of this node as an RDB file, and closes the connection.',
+  summary: 'Sends the dataset of this node as an RDB file, or its writes to redis-cli --replica.',
   complexity: 'O(N) with N keys, without blocking other clients',
   syntax: '',
   run(context) {
@@ -23,6 +23,9 @@ export const sync: LocalCommand = {
     // It would take itself for a replica, and never hear of a write.
     const refusal = wishes.isReplica ? NO_REPLICAS : node.admin.stateError();
     if (refusal !== null) return refusal;
+    // redis-cli --replica asks for an empty file, because it only prints the stream.
+    if (!wishes.isFileOnly && !wishes.wantsKeys && !wishes.wantsFunctions)
+      return attach(context, { id: '?', offset: -1, isFailover: false, isSync: true });
     node.replication.sync(session, wishes, context.defer());
     return DEFERRED;
   },

@@ -10,6 +10,7 @@ const WITHOUT_CLUSTER: Fields = [
   ['master_host', '?'],
   ['master_port', 0],
   ['master_link_status', 'down'],
+  ['slave_priority', 0],
   ['connected_slaves', 0],
   ['master_repl_offset', 0],
 ];

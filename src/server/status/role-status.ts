@@ -99,7 +99,8 @@ function leaderOf(replica: Replica, offset: number): MasterStatus {
     silentSeconds: leader === undefined ? null : 0,
     downSeconds: null,
     offset,
-    priority: 100,
+    // A source's Sentinels go on watching a node that has led, and cannot promote it.
+    priority: 0,
   };
 }
 

@@ -1,7 +1,7 @@
 /** `balsa-admin follow` prints and archives a server's writes, and `import --until` restores them. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
@@ -202,4 +202,66 @@ t.test('--until takes only a time that is the same everywhere', async (t) => {
     const ran = await admin(['import', '--to', '127.0.0.1:1', '--until', time, 'file']);
     t.match(ran, { status: 2, error: /--until takes a time with its zone/ }, time);
   }
+});
+
+t.test(
+  'Redis counts it for WAIT, but does not fail over to it',
+  { skip: REDIS_7.skip },
+  async (t) => {
+    const redis = await source(t);
+    const follower = new Follower(t, '--from', redis.address);
+    await follower.lines(1);
+    t.equal(
+      (
+        await redis.run([
+          ['SET', 'k', '1'],
+          ['WAIT', '1', '0'],
+        ])
+      )[1],
+      1,
+    );
+    await redis.run([['SET', 'k', '2'], ['FAILOVER']]);
+    const info = await eventually('it has acknowledged the write', async () => {
+      const text = (await redis.run([['INFO', 'replication']])).join();
+      const [own, acknowledged] = [/master_repl_offset:(\d+)/, /,offset=(\d+)/].map((field) =>
+        Number(field.exec(text)?.[1]),
+      );
+      return own - acknowledged > 1 ? undefined : text;
+    });
+    t.match(info, /master_failover_state:waiting-for-sync/);
+    await redis.run([['FAILOVER', 'ABORT']]);
+  },
+);
+
+t.test('older tools read what balsa sends', { skip: REDIS_7.skip }, async (t) => {
+  const cluster = await RealCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const node = await cluster.leader();
+  const address = `127.0.0.1:${node.port}`;
+  const redis = await source(t, '--hll-sparse-max-bytes', '0');
+  await redis.run([
+    ['PFADD', 'u', 'a', 'b'],
+    ['PFCOUNT', 'u'],
+  ]);
+  await node.call('PFADD', 'u', 'a', 'b');
+  t.equal((await admin(['compare', redis.address, address])).status, 0, 'equal registers');
+  await node.call('PFADD', 'u', 'c');
+  t.equal((await admin(['compare', redis.address, address])).status, 1);
+
+  const folder = path.join(redis.dir, 'archive');
+  await new Follower(t, '--from', address, '--archive', folder).says(/Archiving to/);
+  const base = readdirSync(folder).find((name) => name.startsWith('000001'));
+  t.match(
+    readFileSync(path.join(folder, base, 'appendonly.aof.1.base.rdb'), 'latin1'),
+    /^REDIS0010/,
+  );
+
+  let printed = '';
+  const cli = spawn('redis-cli', ['-p', `${node.port}`, '--replica']);
+  t.teardown(() => cli.kill());
+  cli.stdout.on('data', (text) => (printed += text));
+  await eventually('redis-cli --replica prints a write', async () => {
+    await node.call('SET', 'k', 'v'.repeat(5000));
+    return printed.includes('"SET","k"') || undefined;
+  });
 });

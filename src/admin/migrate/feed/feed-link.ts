@@ -37,6 +37,9 @@ export class FeedLink implements SourceEvents {
   #silentUntil: number;
   /** The offset of what the sink has finished with. */
   #durable = 0;
+  /** The offset at which the source has last asked for an acknowledgement. */
+  #askedAt = -1;
+  #isBalsa = false;
   #isSyncing = false;
   #isPaused = false;
   #isOver = false;
@@ -49,7 +52,7 @@ export class FeedLink implements SourceEvents {
     this.#silentUntil = world.clock.monotonic() + CONNECT_MS;
     const { position, wantsKeys } = sink;
     const protocol = new SourceProtocol(
-      { user, password, port: 0, position, skipsKeys: !wantsKeys },
+      { user, password, port: 0, position, skipsKeys: !wantsKeys, isPortable: true },
       this,
     );
     this.#socket = world.network.connect(
@@ -68,6 +71,10 @@ export class FeedLink implements SourceEvents {
 
   send(bytes: Buffer): void {
     this.#socket.write(bytes);
+  }
+
+  members(addresses: readonly string[]): void {
+    this.#isBalsa = addresses.length > 0;
   }
 
   continues(id: string): void {
@@ -115,6 +122,7 @@ export class FeedLink implements SourceEvents {
     const reader = this.#reader;
     if (reader === null || this.#isSyncing) return;
     const offset = this.#sink.position?.offset ?? 0;
+    if (reader.isAsked) this.#askedAt = offset;
     reader.isAsked = false;
     this.#isSyncing = true;
     this.#sink.sync(() => this.#attempt(() => this.#synced(reader, offset)));
@@ -131,8 +139,14 @@ export class FeedLink implements SourceEvents {
     }
   }
 
+  /**
+   * Redis's FAILOVER hands over to the first replica that has acknowledged every byte, and this tool cannot
+   * take over. So it keeps one byte back unless it is asked, as it is by WAIT and SHUTDOWN.
+   */
   #report(): void {
-    this.send(encodeCommand(['REPLCONF', 'ACK', String(this.#durable)]));
+    const isExact = this.#isBalsa || this.#durable === this.#askedAt;
+    const offset = isExact ? this.#durable : Math.max(0, this.#durable - 1);
+    this.send(encodeCommand(['REPLCONF', 'ACK', String(offset)]));
   }
 
   #tick(): void {

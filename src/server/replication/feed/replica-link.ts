@@ -17,6 +17,7 @@ import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts'
 import { SyncSender } from '../files/sync-sender.ts';
 import type { FeedEntries, FeedHost } from './feed-entries.ts';
 import { Outflow } from './outflow.ts';
+import type { SyncBackoff } from './sync-backoff.ts';
 
 /** How long this node may take to get an entry into the log, and to apply it. */
 const OPEN_MS = 10_000;
@@ -35,6 +36,7 @@ export interface LinkSetup {
   readonly wishes: SyncWishes;
   readonly from: Resumption;
   readonly syncs: { full: number; partialOk: number; partialErr: number };
+  readonly backoff: SyncBackoff;
   /** `done` is called later, or at once with an error. */
   readonly beginExport: (
     form: ExportForm,
@@ -58,6 +60,8 @@ export class ReplicaLink implements Upgraded {
   #decidesAt: number = Number.POSITIVE_INFINITY;
   #id: string;
   #sender: SyncSender | null = null;
+  /** It was sent a file, and has acknowledged nothing since. */
+  #owesAck = false;
   #heardAt: number;
   #wroteAt: number;
 
@@ -84,7 +88,11 @@ export class ReplicaLink implements Upgraded {
   start(): void {
     const { replica, entries } = this.#setup;
     if (replica.leader === NO_NODE) this.refuse(notNow('this node has no leader'));
-    else if (!this.#continues()) entries.open((index) => this.#opened(index));
+    else if (!this.#continues()) {
+      const pause = this.#setup.backoff.refusal(this.facts, this.#setup.host.now());
+      if (pause === null) entries.open((index) => this.#opened(index));
+      else this.refuse(notNow(pause));
+    }
   }
 
   /** The replica has handed over: what it has is where the feed with this id begins. */
@@ -120,10 +128,11 @@ export class ReplicaLink implements Upgraded {
     const { phase, outflow } = this;
     const now = host.now();
     const silence = now - this.#heardAt;
+    const isWatched = phase === 'sent' || (phase === 'online' && !this.#setup.from.isSync);
     this.#sender?.look();
     if (phase === 'opening' && silence > OPEN_MS)
       this.refuse(notNow('this node cannot reach the leader, or is catching up'));
-    else if ((phase === 'sent' || phase === 'online') && silence > replTimeout * 1000)
+    else if (isWatched && silence > replTimeout * 1000)
       this.#drop(`it was silent for ${replTimeout} s (repl-timeout)`);
     else if (outflow?.exceeds(clientOutputBufferLimit.replica, replBacklogSize, now) === true)
       this.#drop(`it is ${outflow.unsent} bytes behind (client-output-buffer-limit)`);
@@ -159,6 +168,8 @@ export class ReplicaLink implements Upgraded {
   }
 
   closed(): void {
+    if (this.phase !== 'closed' && this.#owesAck)
+      this.#setup.backoff.failed(this.facts, this.#setup.host.now());
     if (this.phase !== 'closed') this.#log('disconnected');
     this.phase = 'closed';
   }
@@ -174,6 +185,8 @@ export class ReplicaLink implements Upgraded {
   #acknowledges(offset: number): void {
     if (this.phase === 'sent') this.phase = 'online';
     if (this.phase !== 'online' || this.outflow === null) return;
+    if (this.#owesAck) this.#setup.backoff.succeeded(this.facts);
+    this.#owesAck = false;
     if (offset > this.acknowledged) this.acknowledged = Math.min(offset, this.outflow.offset);
     this.look();
   }
@@ -183,8 +196,8 @@ export class ReplicaLink implements Upgraded {
   }
 
   get #hasFieldTtls(): boolean {
-    const { wishes, host } = this.#setup;
-    return wishes.server !== 'other' || host.settings.replicaFieldTtls;
+    const { wishes, host, from } = this.#setup;
+    return from.isSync === true || wishes.server !== 'other' || host.settings.replicaFieldTtls;
   }
 
   #continues(): boolean {
@@ -213,7 +226,8 @@ export class ReplicaLink implements Upgraded {
       this.phase = 'saving';
       // The snapshot is of this entry, or a later one.
       this.outflow = new Outflow(feed, feed.state.offset);
-      const run: ExportRun | null = beginExport(FORMS[wishes.server], (facts) => {
+      const form = wishes.isPortable ? 'redis' : FORMS[wishes.server];
+      const run: ExportRun | null = beginExport(form, (facts) => {
         if (isError(facts)) this.refuse(notNow(facts.text.replace(/^ERR /, '')));
         else if (run !== null) this.#exported(run, facts);
       });
@@ -233,7 +247,10 @@ export class ReplicaLink implements Upgraded {
       if (from.id !== '?') syncs.partialErr++;
       outflow.offset = feed.offset;
       this.#log(`gets the whole dataset, as of offset ${feed.offset}`);
-      this.#answer(`+FULLRESYNC ${feed.id} ${feed.offset}`, 'sending');
+      // Tools have no port that would tell them apart, and a balsa pauses by itself.
+      this.#owesAck = wishes.port > 0 && wishes.server !== 'balsa';
+      if (from.isSync) this.phase = 'sending';
+      else this.#answer(`+FULLRESYNC ${feed.id} ${feed.offset}`, 'sending');
       const mark = randomDigits(host.world.random, 5);
       const sent = (): void => this.#sent();
       this.#sender = new SyncSender({ socket: connection.socket, run, facts, wishes, mark, sent });

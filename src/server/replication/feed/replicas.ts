@@ -15,6 +15,7 @@ import { announced } from '../../policy/announcements.ts';
 import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
 import { FeedEntries, type FeedHost } from './feed-entries.ts';
 import { ReplicaLink } from './replica-link.ts';
+import { SyncBackoff } from './sync-backoff.ts';
 
 export const NOT_IDLE: ErrorReply = new ErrorReply(
   'ERR SYNC and PSYNC are invalid with pending output',
@@ -41,6 +42,7 @@ export class Replicas implements LocalReplicas {
   readonly #host: FeedHost;
   readonly #files: Files;
   readonly #entries: FeedEntries;
+  readonly #backoff: SyncBackoff = new SyncBackoff();
   /** By session id. */
   readonly #links: Map<number, ReplicaLink> = new Map();
   /** Replicas were asked to acknowledge this offset. */
@@ -79,6 +81,7 @@ export class Replicas implements LocalReplicas {
       wishes,
       from,
       syncs: this.syncs,
+      backoff: this.#backoff,
       beginExport: (form, done) => this.#files.begin(id, form, done),
     });
     connection.flush(connection.session);
