@@ -30,6 +30,7 @@ const OTHER_CLASSES: ReadonlyMap<string, string> = new Map([
   ['expired', 'x'],
   ['evicted', 'e'],
   ['hexpired', 'h'],
+  ['hdel', 'h'],
 ]);
 
 /** Commands whose event does not have their name. Null: the command tells its events itself. */
@@ -93,11 +94,21 @@ export class KeyEvents implements KeyObserver, CommandObserver {
   readonly #outbox: Outbox;
   readonly #classes: string;
   readonly #isForeign: (key: string) => boolean;
+  readonly #isReplica: () => boolean;
   readonly #rules: Map<string, Rule> = new Map();
   #rule: Rule = ruleOf('', '');
 
-  /** `classes`: as `notify-keyspace-events` has them. Keys of other groups' slots cause no events. */
-  constructor(outbox: Outbox, classes: string, isForeign: (key: string) => boolean = () => false) {
+  /**
+   * `classes`: as `notify-keyspace-events` has them. Keys of other groups' slots cause no events.
+   * While `isReplica`, expiry and eviction are told as deletions, as by a replica of Redis.
+   */
+  constructor(
+    outbox: Outbox,
+    classes: string,
+    isForeign: (key: string) => boolean = () => false,
+    isReplica: () => boolean = () => false,
+  ) {
+    this.#isReplica = isReplica;
     this.#isForeign = isForeign;
     this.#outbox = outbox;
     this.#classes = classes.replace('A', ALL_EVENTS);
@@ -135,10 +146,10 @@ export class KeyEvents implements KeyObserver, CommandObserver {
         return;
       case 'expired':
       case 'evicted':
-        this.told(db, key, how);
+        this.told(db, key, this.#isReplica() ? 'del' : how);
         return;
       default:
-        this.told(db, key, 'hexpired');
+        this.told(db, key, this.#isReplica() ? 'hdel' : 'hexpired');
         if (how === 'fields-gone') this.told(db, key, 'del');
     }
   }

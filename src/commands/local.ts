@@ -91,6 +91,8 @@ export interface LocalSubscriptions {
   nameCount(kind: SubscriptionKind): number;
   /** Subscribers of this name on all nodes. */
   count(kind: SubscriptionKind, name: string): number;
+  /** This node's subscribers by name, if it counts only those, as in Redis Cluster; otherwise null. */
+  own(kind: SubscriptionKind): ReadonlyMap<string, { readonly size: number }> | null;
 }
 
 /** The options of CLIENT TRACKING. */
@@ -226,6 +228,8 @@ export interface ClusterNode {
   readonly name: string;
   readonly host: string;
   readonly port: number;
+  /** If it has one port for plain connections and another for encrypted ones. `port` is one of them. */
+  readonly ports?: { readonly plain: number; readonly tls: number };
   /** 0: it does not answer like Sentinel. */
   readonly sentinelPort: number;
   readonly myself: boolean;

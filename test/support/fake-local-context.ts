@@ -200,6 +200,7 @@ class FakeNode extends FakeFacilities implements LocalNode {
     names: () => ['a', 'b'],
     nameCount: () => 2,
     count: () => 2,
+    own: () => null,
   };
   readonly calls: string[] = [];
   readonly databases = 16;

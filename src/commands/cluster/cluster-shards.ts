@@ -17,23 +17,34 @@ export const clusterShards: LocalCommand = {
   run(context) {
     const layout = clusterLayout(context);
     if (isError(layout)) return layout;
+    const { isSecure } = context.session;
     return layout.shards.map(
       ({ slots, master, replicas }) =>
         new MapReply([
           ['slots', slots.flatMap(({ first, last }) => [first, last])],
           [
             'nodes',
-            [describe(master, 'master'), ...replicas.map((each) => describe(each, 'replica'))],
+            [
+              describe(master, 'master', isSecure),
+              ...replicas.map((each) => describe(each, 'replica', isSecure)),
+            ],
           ],
         ]),
     );
   },
 };
 
-function describe(node: ClusterNode, role: 'master' | 'replica'): Reply {
+function describe(node: ClusterNode, role: 'master' | 'replica', isSecure: boolean): Reply {
+  const ports: [string, number][] =
+    node.ports === undefined
+      ? [[isSecure ? 'tls-port' : 'port', node.port]]
+      : [
+          ['port', node.ports.plain],
+          ['tls-port', node.ports.tls],
+        ];
   return new MapReply([
     ['id', node.name],
-    ['port', node.port],
+    ...ports,
     ['ip', node.host],
     ['endpoint', node.host],
     ['role', role],

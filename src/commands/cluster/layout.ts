@@ -128,6 +128,7 @@ function nodesOf({ nodes }: GroupRecord, isSecure: boolean, isReachable: boolean
     name,
     host,
     port: (isSecure && tlsPort) || port,
+    ...(tlsPort !== undefined && { ports: { plain: port, tls: tlsPort } }),
     sentinelPort: 0,
     myself: false,
     leader: i === 0,

@@ -36,12 +36,18 @@ function leavesCountToLeader({ node, session }: LocalContext): boolean {
   return node.role === 'follower' && (session.readOnly || session.knowsCluster);
 }
 
+/** The subscribers of one name; without a name, the number of names. */
+function count(context: LocalContext, kind: SubscriptionKind, name?: string): number {
+  const { subscriptions } = context.node;
+  const own = context.session.isStandalone ? null : subscriptions.own(kind);
+  if (own !== null) return name === undefined ? own.size : (own.get(name)?.size ?? 0);
+  if (leavesCountToLeader(context)) return 0;
+  return name === undefined ? subscriptions.nameCount(kind) : subscriptions.count(kind, name);
+}
+
 function counts(kind: SubscriptionKind): LocalCommand['run'] {
   return (context, args): Reply =>
-    readStrings(args, 2).flatMap((name) => [
-      name,
-      leavesCountToLeader(context) ? 0 : context.node.subscriptions.count(kind, name),
-    ]);
+    readStrings(args, 2).flatMap((name) => [name, count(context, kind, name)]);
 }
 
 const SUBCOMMANDS: readonly LocalCommand[] = [
@@ -67,8 +73,7 @@ const SUBCOMMANDS: readonly LocalCommand[] = [
     since: '2.8.0',
     summary: 'Counts the patterns that clients have subscribed to, on all nodes.',
     syntax: '',
-    run: (context) =>
-      leavesCountToLeader(context) ? 0 : context.node.subscriptions.nameCount('pattern'),
+    run: (context) => count(context, 'pattern'),
   }),
   subcommand({
     name: 'pubsub|shardchannels',

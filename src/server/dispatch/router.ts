@@ -110,7 +110,9 @@ export class Router {
       return { kind: 'hold-for-leader', reply, atLeast };
     }
     if (session.transport.kind === 'proxy') return { kind: 'refuse', reply: NOT_RUN_HERE };
-    const mayProxy = this.#mayProxy(session, task.command, task.args);
+    // A replica of Redis serves XREAD BLOCK after READONLY. Here only the leader can begin a wait.
+    const waitsAsReplica = session.readOnly && task.waits && task.command.kind === 'read';
+    const mayProxy = waitsAsReplica || this.#mayProxy(session, task.command, task.args);
     const servesStale = leader !== NO_NODE || this.#host.settings.replicaServeStaleData;
     if (mayReadStale && servesStale && this.#readsStale(session, replica, task, mayProxy)) {
       return STALE_READ;

@@ -25,6 +25,8 @@ import type { Waits } from './waits.ts';
 const RESET_GRACE = 2000;
 /** Election timeouts for which REPLICATE waits until the new member, and its group's witness, vote. */
 const JOIN_ELECTIONS = 4;
+/** Each lasts ten election timeouts. When all servers are reset at once, witnesses restart with their hosts. */
+const LEAVE_ATTEMPTS = 6;
 const GROUP_DIGITS = 32;
 /** Milliseconds for which one request can pause moves. */
 const MAX_PAUSE = 60_000;
@@ -264,9 +266,13 @@ export class GroupAdmin implements ClusterAdmin {
   }
 
   /** Removes a member, after its client has been answered. */
-  #leave(id: number, ...options: string[]): void {
+  #leave(id: number, options: readonly string[] = [], attempts: number = LEAVE_ATTEMPTS): void {
     this.#toLeader(['RAFT.SLOTS', 'LEAVE', String(id), ...options], (reply) => {
       if (!isError(reply) || this.#host.isStopping) return;
+      if (isTransient(reply) && attempts > 1) {
+        this.#leave(id, options, attempts - 1);
+        return;
+      }
       if (id === this.#host.node.replica?.self) this.#next = null;
       this.#host.logger.warning(`Cannot remove node ${id} from its group: ${reply.text}`);
     });
@@ -290,7 +296,7 @@ export class GroupAdmin implements ClusterAdmin {
       else {
         // The answer must leave before this node does.
         done(OK);
-        this.#leave(replica.self, ...(restartsEmpty ? [GIVE_UP_SLOTS] : []));
+        this.#leave(replica.self, restartsEmpty ? [GIVE_UP_SLOTS] : []);
       }
     };
     waits.until(() => replica.leader !== NO_NODE, calls.timeout / 2, leave);

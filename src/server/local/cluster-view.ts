@@ -17,11 +17,13 @@ function clusterNodes(replica: Replica, isSecure: boolean): ClusterNode[] {
     const myself = member.id === replica.self;
     const link = replica.peers.link(member.id);
     const since = link?.connected === true ? link.lastConnectedAt : null;
+    const tls = replica.roster.portOf(member, true);
     return {
       id: member.id,
       name: nodeName(replica.clusterId, member.id),
       host: member.host,
       port: replica.roster.portOf(member, isSecure),
+      ...(tls !== member.port && { ports: { plain: member.port, tls } }),
       sentinelPort: replica.roster.sentinelPortOf(member.id),
       myself,
       leader: member.id === leader,

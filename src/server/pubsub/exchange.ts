@@ -40,11 +40,18 @@ export class Exchange implements PubSubEvents {
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: (counts) => this.#tell({ isWhole: false, counts }),
     isThere: (node) => this.#server.node.replica?.peers.link(node)?.connected === true,
+    areAskedToo: () => this.#hasOnlyClusterClients,
   });
 
   readonly observers: KeyObservers = new KeyObservers();
   readonly tracking: Tracking;
-  readonly #notifications: Notifications = new Notifications(this.observers);
+  readonly #notifications: Notifications = new Notifications(
+    this.observers,
+    () =>
+      this.#hasOnlyClusterClients &&
+      this.#server.config.settings.raftStandalonePort === 0 &&
+      this.#server.node.replica?.isLeader === false,
+  );
 
   /** Takes messages to other groups; null: there are none. */
   passOn: ((messages: readonly Message[]) => void) | null = null;
@@ -76,6 +83,12 @@ export class Exchange implements PubSubEvents {
     events.leadershipChanged.add(() => this.tracking.forgetAll());
     events.loaded.add(() => this.tracking.forgetAll());
     events.sessionClosed.add((session) => this.forget(session));
+  }
+
+  /** On the main port. Such clients talk to all nodes, so none must stand in for the others. */
+  get #hasOnlyClusterClients(): boolean {
+    const { node, config } = this.#server;
+    return Boolean(node.replica?.keyspace.slots) && !config.settings.raftFollowerProxy;
   }
 
   attach(keyspace: Keyspace): void {

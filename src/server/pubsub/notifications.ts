@@ -9,9 +9,12 @@ import type { KeyObservers } from './observers.ts';
  */
 export class Notifications {
   readonly #observers: KeyObservers;
+  readonly #isReplica: () => boolean;
   #events: KeyEvents | null = null;
 
-  constructor(observers: KeyObservers) {
+  /** `isReplica`: see {@link KeyEvents}. */
+  constructor(observers: KeyObservers, isReplica: () => boolean) {
+    this.#isReplica = isReplica;
     this.#observers = observers;
   }
 
@@ -28,7 +31,9 @@ export class Notifications {
     if (this.#events !== null) this.#observers.set(this.#events, false);
     // Without a channel there is nothing to publish.
     const isForeign = (key: string): boolean => keyspace.database(0).isForeign(key);
-    const events = /[KE]/.test(classes) ? new KeyEvents(keyspace.outbox, classes, isForeign) : null;
+    const events = /[KE]/.test(classes)
+      ? new KeyEvents(keyspace.outbox, classes, isForeign, this.#isReplica)
+      : null;
     this.#events = events;
     keyspace.narrator = events;
     if (events !== null) this.#observers.set(events, true);

@@ -38,6 +38,8 @@ interface OtherNodes {
   /** To be told what has changed here. */
   changed(counts: readonly SubscriberCount[]): void;
   isThere(node: NodeId): boolean;
+  /** Clients ask each of them, and add up the counts. */
+  areAskedToo(): boolean;
 }
 
 /**
@@ -149,6 +151,10 @@ export class Subscriptions implements LocalSubscriptions {
       for (const [of, name] of others.values()) if (of === kind) names.add(name);
     }
     return [...names];
+  }
+
+  own(kind: SubscriptionKind): Subscribers | null {
+    return this.#nodes.areAskedToo() ? this.#subscribers[kind] : null;
   }
 
   nameCount(kind: SubscriptionKind): number {

@@ -44,6 +44,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: () => {},
     isThere: () => false,
+    areAskedToo: () => false,
   });
   readonly #host: SentinelHost;
   /** Names that subscribers hear of besides {@link names}. */

@@ -47,6 +47,12 @@ t.test('CLUSTER SHARDS has one shard', async (t) => {
   t.equal(context.wire('CLUSTER SHARDS'), three + texts.map((text) => `%7\r\n${text}`).join(''));
 });
 
+t.test('CLUSTER SHARDS calls an encrypted port tls-port', async (t) => {
+  const context = new FakeContext();
+  context.session.isSecure = true;
+  t.same(context.wire('CLUSTER SHARDS').match(/\S*port/g), ['tls-port', 'tls-port', 'tls-port']);
+});
+
 t.test('CLUSTER NODES has a line per node', async (t) => {
   const context = new FakeContext();
   const text = [
