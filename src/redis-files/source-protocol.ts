@@ -20,7 +20,10 @@ export interface Greeting {
   readonly position: Position | null;
   /** Asks for a file without keys. A source that cannot filter sends them all the same. */
   readonly skipsKeys?: boolean;
-  /** Asks a balsa for the oldest RDB version that fits the data, so that Redis and Valkey load the file too. */
+  /**
+   * Asks a balsa for the oldest RDB version that fits the data, so that Redis and Valkey load the
+   * file too.
+   */
   readonly isPortable?: boolean;
 }
 

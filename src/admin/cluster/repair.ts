@@ -12,7 +12,10 @@ import { placeWitnesses, replaceWitness, witnessesAmong } from './witnesses.ts';
 /** Milliseconds for an election, and for members to become ready. */
 const READY_MS = 5000;
 
-/** Finds members that have moved, replaces lost ones, and spreads votes. It founds no group and moves no slot. */
+/**
+ * Finds members that have moved, replaces lost ones, and spreads votes. It founds no group and
+ * moves no slot.
+ */
 export async function repair(
   nodes: Nodes,
   addresses: readonly string[],

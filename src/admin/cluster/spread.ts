@@ -17,7 +17,10 @@ function isWhole({ leader, members }: Group): boolean {
   );
 }
 
-/** Spreads the members of each group over hosts and zones. Returns the spare servers that it has no use for. */
+/**
+ * Spreads the members of each group over hosts and zones. Returns the spare servers that it has no
+ * use for.
+ */
 export async function spreadMembers(
   nodes: Nodes,
   cluster: Cluster,
@@ -52,7 +55,10 @@ export async function spreadMembers(
   return spares.filter((spare) => !plan.some(({ server }) => server === spare));
 }
 
-/** The group as it is now, once no member of any group is missing: a server that leaves may host a witness. */
+/**
+ * The group as it is now, once no member of any group is missing: a server that leaves may host a
+ * witness.
+ */
 function current(nodes: Nodes, cluster: Cluster, id: string): Promise<Group> {
   return nodes.until('all members to be ready', async () => {
     const { groups } = await working(nodes, await resurvey(nodes, cluster));

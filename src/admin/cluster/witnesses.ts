@@ -29,7 +29,10 @@ export async function witnessesAmong(
   return (await Promise.all(addresses.map(ask))).flat();
 }
 
-/** Joins an empty witness to the group that has lost one at its address, or to the only group if that needs one. */
+/**
+ * Joins an empty witness to the group that has lost one at its address, or to the only group if
+ * that needs one.
+ */
 export async function replaceWitness(
   nodes: Nodes,
   { groups }: Cluster,

@@ -25,7 +25,10 @@ import type { Waits } from './waits.ts';
 const RESET_GRACE = 2000;
 /** Election timeouts for which REPLICATE waits until the new member, and its group's witness, vote. */
 const JOIN_ELECTIONS = 4;
-/** Each lasts ten election timeouts. When all servers are reset at once, witnesses restart with their hosts. */
+/**
+ * Each lasts ten election timeouts. When all servers are reset at once, witnesses restart with
+ * their hosts.
+ */
 const LEAVE_ATTEMPTS = 6;
 const GROUP_DIGITS = 32;
 /** Milliseconds for which one request can pause moves. */

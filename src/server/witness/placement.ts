@@ -21,7 +21,10 @@ import {
 
 /** In ms: how long a witness must seem misplaced before it moves, as the directory may lag. */
 const MOVE_DELAY = 5000;
-/** The same if its host only does not lead. A move copies the dataset, and leaders change in every rolling restart. */
+/**
+ * The same if its host only does not lead. A move copies the dataset, and leaders change in every
+ * rolling restart.
+ */
 const FOLLOWER_DELAY = 60_000;
 /** In ms: how long it must be silent before its host is asked again, and before it is given up. */
 const REVIVE_DELAY = 3000;
@@ -92,7 +95,10 @@ export class Placement {
     return isError(report) ? undefined : report;
   }
 
-  /** RAFT.SLOTS WITNESS: tells what remains to be done, or null. With `hurries`, that is done without delay. */
+  /**
+   * RAFT.SLOTS WITNESS: tells what remains to be done, or null. With `hurries`, that is done
+   * without delay.
+   */
   review(replica: Replica, hurries: boolean, done: (pending: string | null) => void): void {
     if (hurries) {
       if (replica.now >= this.#hurriesUntil) this.#failures.clear();

@@ -1,7 +1,10 @@
 import t from 'tap';
 import { planSpread } from '../../../src/admin/cluster/spread-plan.ts';
 
-/** Each letter is a server on a host of its own, in that zone; `-` has no zone. Gives the groups afterwards. */
+/**
+ * Each letter is a server on a host of its own, in that zone; `-` has no zone. Gives the groups
+ * afterwards.
+ */
 function spread(layout: string, spare = '', canRejoin = true): string {
   let hosts = 0;
   const servers = (zones: string) =>

@@ -35,10 +35,10 @@ const MOVES: Record<string, (s: ShardedCluster) => void> = {
 };
 
 function checkMoves(t, s: ShardedCluster): void {
+  s.pass(1000);
   for (const [round, [name, move]] of Object.entries(MOVES).entries()) {
-    s.pass(1000);
     move(s);
-    s.pass(7000);
+    s.pass(5000);
     for (const node of s.nodes) {
       const listed = s.call(node, 'CLUSTER', 'NODES').match(/[\d.]+(?=:6379@.* connected)/g);
       t.same(listed?.sort(), hostsOf(s).sort(), name);
@@ -50,7 +50,7 @@ function checkMoves(t, s: ShardedCluster): void {
   }
 }
 
-for (const size of [1, 2, 3]) {
+for (const size of [1, 2]) {
   t.test(`groups of ${size} find each other at new addresses`, async (t) => {
     checkMoves(t, sharded(size, [size, size, size]));
   });

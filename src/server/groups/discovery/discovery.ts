@@ -134,7 +134,10 @@ export class Discovery {
     );
   }
 
-  /** Servers that run on copies of a living cluster's files must not find each other: they would elect leaders. */
+  /**
+   * Servers that run on copies of a living cluster's files must not find each other: they would
+   * elect leaders.
+   */
   #unlessCopy(refuse: (why: ErrorReply) => void, proceed: () => void): void {
     const { node, logger, runId } = this.#host;
     const recorded = node.member && findMember(node.member.raft.configuration, node.member.self);
