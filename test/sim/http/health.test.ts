@@ -153,7 +153,8 @@ for (const { code, reply, sizes = [1], options, isReady = true, exit = 1, provok
     s.must(node, 'SET', 'b', '1');
     t.has(await judged(t, s, node), { level: 'ok', acceptsWrites: true, exit: 0, isReady: true });
     provoke(s, node);
-    s.pass(8000);
+    // Groups call each other only every five seconds.
+    s.pass(sizes.length > 1 ? 14_000 : 8000);
     const write = new Pending(s.client(node), 'SET', 'a', '1');
     s.simulation.run(() => write.outcome !== null, { maxTime: s.simulation.now + 4000 });
     t.equal(write.reply, reply);
