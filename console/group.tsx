@@ -152,11 +152,11 @@ function Name({
   return (
     <Fragment>
       {url === null ? (
-        <b class="name" title={node.address}>
+        <b class="node" title={node.address}>
           {name}
         </b>
       ) : (
-        <a class="name" title={node.address} href={url}>
+        <a class="node" title={node.address} href={url}>
           {name}
         </a>
       )}

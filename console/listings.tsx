@@ -102,6 +102,10 @@ export function SlowLog(props: ViewProps): VNode {
 const duration = (microseconds: number | null): string =>
   microseconds === null ? NO_VALUE : latency(microseconds / 1e6);
 
+/** A node does not tell longer durations apart. */
+const percentile = (microseconds: number | null): string =>
+  (microseconds ?? 0) > 1e6 ? '> 1 s' : duration(microseconds);
+
 const COMMAND_COLUMNS: readonly Column<CommandView>[] = [
   { title: 'Command', cell: ({ name }) => <code>{name.replace('|', ' ').toUpperCase()}</code> },
   { title: 'Calls', kind: 'number', cell: ({ calls }) => count(calls) },
@@ -111,8 +115,8 @@ const COMMAND_COLUMNS: readonly Column<CommandView>[] = [
     kind: 'number',
     cell: ({ calls, microseconds }) => duration(calls ? microseconds / calls : null),
   },
-  { title: 'p50', kind: 'number', cell: ({ p50 }) => duration(p50) },
-  { title: 'p99', kind: 'number', cell: ({ p99 }) => duration(p99) },
+  { title: 'p50', kind: 'number', cell: ({ p50 }) => percentile(p50) },
+  { title: 'p99', kind: 'number', cell: ({ p99 }) => percentile(p99) },
   { title: 'Failed', kind: 'number', cell: ({ failed }) => (failed ? count(failed) : NO_VALUE) },
   {
     title: 'Rejected',

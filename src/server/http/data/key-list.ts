@@ -50,11 +50,8 @@ class Scan {
   }
 
   get goesOn(): boolean {
-    return (
-      this.#cursor !== null &&
-      this.#calls < MAX_SCANS &&
-      this.#request.server.now() < this.#deadline
-    );
+    const hasTime = this.#calls === 0 || this.#request.server.now() < this.#deadline;
+    return this.#cursor !== null && this.#calls < MAX_SCANS && hasTime;
   }
 
   /** The next names on which the user may run `command`. */
