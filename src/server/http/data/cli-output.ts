@@ -3,7 +3,7 @@ import { readable } from '../permissions.ts';
 import { quoted } from './escapes.ts';
 import type { Excerpt } from './excerpts.ts';
 
-/** A reply as redis-cli prints it in a terminal. `isReport`: a string is shown as lines, like that of INFO. */
+/** A reply as redis-cli prints it in a terminal. `isReport`: a string is shown as lines, as for INFO. */
 export function cliOutput(reply: Excerpt, isReport = false): string {
   const { kind, text, omitted } = reply;
   const rest = omitted > 0 ? `... (${omitted} more bytes)` : '';
