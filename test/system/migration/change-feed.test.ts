@@ -218,7 +218,7 @@ t.test(
           ['WAIT', '1', '0'],
         ])
       )[1],
-      1,
+      '1',
     );
     await redis.run([['SET', 'k', '2'], ['FAILOVER']]);
     const info = await eventually('it has acknowledged the write', async () => {

@@ -52,6 +52,8 @@ export function parsePosition(text: string): Position | null {
 export class ChangeReader {
   /** The source has asked how far this replica is. Whoever answers resets it. */
   isAsked = false;
+  /** It has asked, and has sent no write since. */
+  isAwaited = false;
   readonly #parser: CommandParser = new CommandParser(DEFAULT_PARSER_LIMITS);
   readonly #args: Args = new Args();
   #position: Position;
@@ -93,13 +95,16 @@ export class ChangeReader {
 
   #command(args: Args): void {
     if (args.is(0, 'MULTI') || args.is(0, 'EXEC')) this.#isInTransaction = args.is(0, 'MULTI');
-    else if (args.is(0, 'REPLCONF')) this.isAsked = true;
-    else if (args.is(0, 'PING')) this.#time = numberIn(args) ?? this.#time;
+    else if (args.is(0, 'REPLCONF')) {
+      this.isAsked = true;
+      this.isAwaited = true;
+    } else if (args.is(0, 'PING')) this.#time = numberIn(args) ?? this.#time;
     else if (args.is(0, 'SELECT')) {
       const db = numberIn(args);
       if (db === null) throw this.#malformed('SELECT without a number');
       this.#db = db;
     } else if (!args.is(0, 'PUBLISH') && !args.is(0, 'SPUBLISH')) {
+      this.isAwaited = false;
       this.#effects.push({ db: this.#db, args: args.copy() });
     }
   }

@@ -37,8 +37,6 @@ export class FeedLink implements SourceEvents {
   #silentUntil: number;
   /** The offset of what the sink has finished with. */
   #durable = 0;
-  /** The offset at which the source has last asked for an acknowledgement. */
-  #askedAt = -1;
   #isBalsa = false;
   #isSyncing = false;
   #isPaused = false;
@@ -122,7 +120,6 @@ export class FeedLink implements SourceEvents {
     const reader = this.#reader;
     if (reader === null || this.#isSyncing) return;
     const offset = this.#sink.position?.offset ?? 0;
-    if (reader.isAsked) this.#askedAt = offset;
     reader.isAsked = false;
     this.#isSyncing = true;
     this.#sink.sync(() => this.#attempt(() => this.#synced(reader, offset)));
@@ -144,7 +141,7 @@ export class FeedLink implements SourceEvents {
    * take over. So it keeps one byte back unless it is asked, as it is by WAIT and SHUTDOWN.
    */
   #report(): void {
-    const isExact = this.#isBalsa || this.#durable === this.#askedAt;
+    const isExact = this.#isBalsa || this.#reader?.isAwaited === true;
     const offset = isExact ? this.#durable : Math.max(0, this.#durable - 1);
     this.send(encodeCommand(['REPLCONF', 'ACK', String(offset)]));
   }
