@@ -191,7 +191,9 @@ export class Config {
     const changes: Change[] = [];
     for (const [parameter, text] of named.values()) {
       const change = this.#read(parameter, text);
-      const locked = lockedReason(parameter, state);
+      // A member of a sharded cluster is asked to empty this, which changes nothing while it has its files.
+      const claimsNoSlots = parameter.name === 'raft.slot-config' && text === '';
+      const locked = claimsNoSlots ? null : lockedReason(parameter, state);
       const reason = 'reason' in change ? change.reason : locked;
       if (reason !== null) return setFailed(parameter.name, reason);
       if ('reading' in change) changes.push(change);

@@ -85,7 +85,7 @@ export const RAFT_PARAMETERS: {
     format: 'slot-config',
     change: 'before-cluster',
     legacy: ['slot-config'],
-    text: 'Hash slots this cluster owns when it is created: `n` or `a:b`, or several of these with commas; empty is none.',
+    text: 'Hash slots this cluster owns when it is created: `n` or `a:b`, or several of these with commas; empty is none. A member can still set it to empty.',
   },
   raftExternalSharding: {
     name: 'raft.external-sharding',

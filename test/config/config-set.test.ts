@@ -351,6 +351,7 @@ t.test('locked options may be set until the node is part of a cluster', (t) => {
     t.equal(config.set([[name, value]], FREE), null);
     t.equal(get(config, name), value);
   }
+  t.equal(config.set([['raft.slot-config', '']], MEMBER), null, 'a member may claim no slots');
   t.equal(config.set([['raft.id', 'x']], MEMBER)?.text, failed('raft.id', INT));
   t.equal(config.set([['raft.election-timeout', '50']], MEMBER), null);
   t.end();
