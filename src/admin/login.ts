@@ -1,6 +1,8 @@
 import { messageOf } from '../base/message-of.ts';
 import { NO_CERTIFICATES } from '../base/tls-settings.ts';
+import { readPasswordFile } from '../config/password-file.ts';
 import { toByteString } from '../config/words.ts';
+import { readBytes } from '../world/rewrite-file.ts';
 import type { Network, World } from '../world/world.ts';
 import type { Options } from './options.ts';
 import { type AdminTools, UsageError } from './tools.ts';
@@ -13,7 +15,8 @@ export const SOURCE_PASSWORD_VARIABLE = 'BALSA_SOURCE_PASSWORD';
 const CERTIFICATE_OPTIONS: readonly string[] = ['cacert', 'cert', 'key'];
 export const LOGIN_OPTIONS: readonly string[] = ['user', 'password', ...CERTIFICATE_OPTIONS];
 export const LOGIN_HELP: string = `  --user NAME           ACL user; default: default
-  --password WORD       password; prefer the environment variable ${PASSWORD_VARIABLE}
+  --password WORD       password; prefer the environment variable ${PASSWORD_VARIABLE}, or a file
+                        named in ${PASSWORD_VARIABLE}_FILE
   --tls                 connect with TLS
   --cacert FILE         CA certificate to verify the servers with
   --cert FILE           client certificate
@@ -40,9 +43,19 @@ export function loginOf(tools: AdminTools, options: Options, prefix: '' | 'sourc
     world,
     tls: values.has(`${prefix}tls`),
     user: toByteString(values.get(`${prefix}user`) ?? ''),
-    password: toByteString(values.get(`${prefix}password`) ?? tools.environment(variable) ?? ''),
+    password: passwordOf(tools, values.get(`${prefix}password`), variable),
     hint: `set ${variable} or use --${prefix}password`,
   };
+}
+
+/** The option, else the variable, else the file that `VARIABLE_FILE` names. */
+function passwordOf(tools: AdminTools, option: string | undefined, variable: string): string {
+  const given = option ?? (tools.environment(variable) || undefined);
+  const path = tools.environment(`${variable}_FILE`);
+  if (given !== undefined || !path) return toByteString(given ?? '');
+  const password = readPasswordFile(path, () => readBytes(tools.world.files, path));
+  if (password instanceof Error) throw new UsageError(`${variable}_FILE: ${password.message}`);
+  return password;
 }
 
 /** For balsa's nodes. With the user's name, a node that has no password yet accepts the login too. */

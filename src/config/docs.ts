@@ -36,6 +36,8 @@ A new cluster [loads the RDB or append-only file](migrating.md#start-on-rediss-f
 | Directive | Meaning |
 |---|---|
 | \`include PATH\` | Reads another file. With \`*\`, \`?\` or \`[...]\`, reads all matching files in sorted order; there may be none. |
+| \`requirepass-file PATH\` | Reads that password from a file of one line, at the start. An empty or missing file stops the start. Likewise \`masterauth-file\`, \`raft.cluster-password-file\` and \`ldap.search_bind_passwd-file\`. |
+| \`--defaults PATH\` | Only on the command line: reads a file before all else, as the [image](deploying.md#containers) does. Its \`standalone yes\` yields to the settings of a cluster, such as \`raft.peers\`, \`raft.addr\` or \`cluster-enabled yes\`. |
 | \`user NAME RULES\` | Defines an [ACL user](users.md). |
 | \`rename-command NAME NEW\` | Renames a command for this node's clients; \`""\` disables it. |
 | \`sentinel ...\` | Refused. Nodes answer Sentinel clients themselves, on \`raft.sentinel-port\`. |

@@ -7,6 +7,7 @@ import { launchNotices, launchWarnings } from './launch-messages.ts';
 import { isLegacyName, translateLegacy } from './legacy.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
+import { parameterFromFile, readPasswordFile } from './password-file.ts';
 import { applyRenames } from './rename-lines.ts';
 import { suggestName } from './suggest.ts';
 import { userLines } from './user-lines.ts';
@@ -54,7 +55,22 @@ interface Launching {
   readonly problems: Problems;
   readonly users: Directive[];
   readonly renames: Directive[];
+  readonly read: ConfigFiles['read'];
+  /** A `loadmodule` line names RedisRaft. */
+  hasRaftModule: boolean;
 }
+
+/** A launch that sets one of these means to be part of a cluster. */
+const CLUSTER_PARAMETERS: readonly string[] = [
+  'raft.peers',
+  'raft.addr',
+  'raft.id',
+  'raft.init',
+  'raft.witness',
+  'raft.sharding',
+  'raft.slot-config',
+  'raft.follower-proxy',
+];
 
 const SENTINEL_LINE =
   'balsa needs no Sentinel processes, because its nodes elect a leader themselves. For Sentinel ' +
@@ -72,10 +88,24 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
     warnings: new Set(),
     users: [],
     renames: [],
+    read: files.read,
+    hasRaftModule: false,
   };
+  const isDefaults = ({ words }: Directive): boolean =>
+    words[0] === 'defaults' && words.length === 2;
+  const defaults = options
+    .filter(isDefaults)
+    .flatMap(({ words }) => [...reader.read(fromByteString(words[1] ?? ''))]);
+  const isStandalone = ({ words }: Directive): boolean => words.join(' ') === 'standalone yes';
+  applyAll(
+    launching,
+    defaults.filter((directive) => !isStandalone(directive)),
+  );
   if (file !== null) applyAll(launching, reader.read(file));
   if (standardInput) applyAll(launching, reader.read('-'));
-  for (const option of options) applyAll(launching, reader.expand(option, ['']));
+  for (const option of options)
+    if (!isDefaults(option)) applyAll(launching, reader.expand(option, ['']));
+  if (defaults.some(isStandalone)) implyStandalone(launching);
   applyRenames(launching.renames, config.renames, problems);
   config.userLines.push(
     ...userLines(launching.users, config.settings.aclfile, (directive, reason) =>
@@ -92,6 +122,14 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   const notices = [...launching.notices, ...launchNotices(config)];
   const warnings = [...launching.warnings, ...launchWarnings(config)];
   return { kind: 'run', config, notices, warnings };
+}
+
+/** A node that is to join a cluster must not create its own because of a default. */
+function implyStandalone({ config, hasRaftModule }: Launching): void {
+  const { clusterEnabled, raftClusterPassword } = config.settings;
+  if (hasRaftModule || clusterEnabled || raftClusterPassword !== '') return;
+  if (['standalone', ...CLUSTER_PARAMETERS].some((name) => config.isChosen(name))) return;
+  config.supply('standalone', 'yes');
 }
 
 /** Launch lines without `raft.peers` or `standalone` are those of RedisRaft, whose followers redirect. */
@@ -132,6 +170,8 @@ function applyAll(launching: Launching, directives: Iterable<Directive>): void {
 /** Returns what is wrong with the directive, as do the other `apply` functions. */
 function apply(launching: Launching, directive: Directive): readonly string[] {
   const [name = '', ...words] = directive.words;
+  const password = parameterFromFile(name);
+  if (password !== undefined) return applyPasswordFile(launching, password, words);
   switch (name.toLowerCase()) {
     case 'loadmodule':
       return applyModule(launching, words);
@@ -159,6 +199,19 @@ function applyParameter(config: Config, name: string, words: readonly string[]):
   if (words.length !== 1 && !takesWords(parameter)) return ['wrong number of arguments'];
   const reason = config.assign(parameter.name, words.join(' '));
   return reason === null ? [] : [reason];
+}
+
+/** The password counts as not chosen, so that CONFIG REWRITE does not copy it into the configuration. */
+function applyPasswordFile(
+  { config, read }: Launching,
+  name: string,
+  words: readonly string[],
+): readonly string[] {
+  if (words.length !== 1) return ['wrong number of arguments'];
+  const password = readPasswordFile(fromByteString(words[0] ?? ''), read);
+  if (password instanceof Error) return [password.message];
+  config.supply(name, password);
+  return [];
 }
 
 /** `save` lines add up, and an empty one removes the earlier rules. */
@@ -190,8 +243,9 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
   const [path, ...args] = words;
   if (path === undefined) return ['wrong number of arguments'];
   const shown = `loadmodule ${fromByteString(path)} has no effect`;
-  if (/raft[^/]*$/i.test(path))
-    launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
+  const isRaft = /raft[^/]*$/i.test(path);
+  launching.hasRaftModule ||= isRaft;
+  if (isRaft) launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
   else
     launching.warnings.add(
       `${shown}: balsa loads no modules. Keep data that needs this one in Redis`,

@@ -26,3 +26,16 @@ export function rewriteFile(files: Files, path: string, change: (old: string) =>
   const slash = path.lastIndexOf('/');
   files.syncDirectory(slash < 0 ? '.' : path.slice(0, slash) || '/');
 }
+
+/** The bytes of a file. Reads to its end, because a pipe or a device must not pass for an empty file. */
+export function readBytes(files: Files, path: string): string {
+  const file = files.open(path, { create: false, readOnly: true });
+  try {
+    const size = file.size();
+    const bytes = Buffer.alloc(size + 1);
+    if (file.read(bytes, 0, bytes.length, 0) !== size) throw new Error('its size has changed');
+    return bytes.latin1Slice(0, size);
+  } finally {
+    file.close();
+  }
+}

@@ -98,6 +98,21 @@ t.test('a password comes from the command line or from the environment', async (
   t.same(readdirSync(folder), []);
 });
 
+t.test('the password can come from a file', async (t) => {
+  const heard: string[] = [];
+  const from = await node(t, (words) => {
+    heard.push(words.join(' '));
+    return new ErrorReply('WRONGPASS no');
+  });
+  const file = path.join(folderOf(t), 'password');
+  const environment = (name: string) => (name === 'BALSA_PASSWORD_FILE' ? file : undefined);
+  const backUp = () => admin(['backup', '--from', from, `${file}.bak`], { environment });
+  t.match(await backUp(), { status: 2, error: /BALSA_PASSWORD_FILE: cannot read/ });
+  writeFileSync(file, 'secret\n');
+  await backUp();
+  t.same(heard, ['AUTH default secret']);
+});
+
 t.test('a node that refuses is understood', async (t) => {
   const file = path.join(folderOf(t), 'file');
   for (const [reply, text] of [

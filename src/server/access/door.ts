@@ -1,5 +1,5 @@
+import { readBytes } from '../../world/rewrite-file.ts';
 import type { Files } from '../../world/world.ts';
-import { readBytes } from './user-file.ts';
 
 /** In the folder of a node whose clients must log in. */
 const CLOSED = 'users-must-log-in';

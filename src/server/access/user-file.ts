@@ -3,7 +3,7 @@ import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
 import type { Settings } from '../../config/settings.ts';
 import { toByteString } from '../../config/words.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import { rewriteFile } from '../../world/rewrite-file.ts';
+import { readBytes, rewriteFile } from '../../world/rewrite-file.ts';
 import type { Files } from '../../world/world.ts';
 
 /** A relative path is in `dir`, as in Redis; failing that, in the working directory, as in balsa 0.1. */
@@ -15,19 +15,6 @@ export function aclFilePath(files: Files, { aclfile, dir }: Settings): string {
   } catch {
     // Reading it reports the error.
     return inDir;
-  }
-}
-
-/** The bytes of a file. Reads to its end, because a pipe or a device must not pass for an empty file. */
-export function readBytes(files: Files, path: string): string {
-  const file = files.open(path, { create: false, readOnly: true });
-  try {
-    const size = file.size();
-    const bytes = Buffer.alloc(size + 1);
-    if (file.read(bytes, 0, bytes.length, 0) !== size) throw new Error('its size has changed');
-    return bytes.latin1Slice(0, size);
-  } finally {
-    file.close();
   }
 }
 
