@@ -2,6 +2,7 @@ import { LOGIN_HELP, LOGIN_OPTIONS } from '../login.ts';
 import { type Options, readOptions } from '../options.ts';
 import { type AdminCommand, UsageError } from '../tools.ts';
 import { balance, create, remove, unshard, type Wishes } from './actions.ts';
+import { leave } from './leave.ts';
 import { Nodes, readAddresses } from './nodes.ts';
 import { repair } from './repair.ts';
 import { showStatus } from './status.ts';
@@ -14,6 +15,7 @@ balsa-admin cluster status HOST:PORT [--json]
 balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
 balsa-admin cluster repair HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
+balsa-admin cluster leave HOST:PORT MEMBER-HOST:PORT... [--dry-run]
 balsa-admin cluster unshard HOST:PORT [--dry-run]
 
   create    forms groups from empty servers and shares the slots among them. Groups that exist
@@ -27,6 +29,8 @@ balsa-admin cluster unshard HOST:PORT [--dry-run]
             hosts and zones. It moves no slots
   remove    moves the slots of GROUP to the others, and removes its members. GROUP is the
             beginning of its id, or the address of a member
+  leave     removes the members named, one at a time, if those that stay are a majority. A group
+            that loses all its members is removed as above
   unshard   makes the last group an ordinary cluster again, whose commands may have keys of
             several slots
 
@@ -86,6 +90,14 @@ const ACTIONS: Readonly<Record<string, Action>> = {
       return remove(nodes, [seed, group], wishesOf(options));
     },
   },
+  leave: {
+    values: [],
+    flags: ['dry-run'],
+    run(nodes, options) {
+      if (options.words.length === 1) throw new UsageError('missing MEMBER-HOST:PORT');
+      return leave(nodes, readAddresses(options.words), wishesOf(options));
+    },
+  },
   unshard: {
     values: [],
     flags: ['dry-run'],
@@ -113,7 +125,7 @@ export const clusterCommand: AdminCommand = {
   run: async ([name = '', ...args], tools) => {
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined)
-      throw new UsageError('expected create, status, balance, repair, remove or unshard');
+      throw new UsageError('expected create, status, balance, repair, remove, leave or unshard');
     const options = readOptions(args, {
       values: [...action.values, ...LOGIN_OPTIONS],
       flags: [...action.flags, 'tls'],

@@ -7,7 +7,14 @@ import { findLeader, onLeader, resurvey, working } from './leaders.ts';
 import { ACT_MS, type Nodes } from './nodes.ts';
 import { firstSlots, type PlannedMove, planLeaders } from './plans.ts';
 import { rangesText } from './status.ts';
-import { type Cluster, type Group, runningMoves, serversOf, shortId } from './survey.ts';
+import {
+  type Cluster,
+  type Group,
+  runningMoves,
+  type Server,
+  serversOf,
+  shortId,
+} from './survey.ts';
 
 /** Slots per request. After an interruption, only the last request runs on. */
 const STEP = 256;
@@ -60,7 +67,7 @@ export async function runMoves(
   if (total > 0) out(`moved ${countText(total, 'slot')} in ${seconds} s`);
 }
 
-/** Gives hosts equally many leaders. A transfer that fails costs nothing, so it is only reported. */
+/** Gives hosts equally many leaders. */
 export async function spreadLeaders(nodes: Nodes, cluster: Cluster): Promise<void> {
   const hostOf = (address: string): string => address.replace(/:\d+$/, '');
   const groups = cluster.groups.flatMap((group) => {
@@ -72,13 +79,17 @@ export async function spreadLeaders(nodes: Nodes, cluster: Cluster): Promise<voi
   for (const [i, { group, voters, leader }] of groups.entries()) {
     const next = voters.find(({ address }) => hostOf(address) === planned[i]);
     if (next === undefined || planned[i] === leader) continue;
-    nodes.tools.out(`making ${next.address} the leader of group ${shortId(group.id)}`);
-    const words = ['RAFT.TRANSFER_LEADER', `${next.status.raft.nodeId}`];
-    const failure = await nodes.call(await findLeader(nodes, group), words, ACT_MS).then(
-      (reply) => (isError(reply) ? reply.text : null),
-      (error: unknown) => (error instanceof Unreachable ? error.message : Promise.reject(error)),
-    );
-    if (failure !== null)
-      nodes.tools.error(`balsa-admin: WARNING: the transfer failed: ${failure}`);
+    await transferLeadership(nodes, group, next);
   }
+}
+
+/** A transfer that fails costs nothing, so it is only reported. */
+export async function transferLeadership(nodes: Nodes, group: Group, next: Server): Promise<void> {
+  nodes.tools.out(`making ${next.address} the leader of group ${shortId(group.id)}`);
+  const words = ['RAFT.TRANSFER_LEADER', `${next.status.raft.nodeId}`];
+  const failure = await nodes.call(await findLeader(nodes, group), words, ACT_MS).then(
+    (reply) => (isError(reply) ? reply.text : null),
+    (error: unknown) => (error instanceof Unreachable ? error.message : Promise.reject(error)),
+  );
+  if (failure !== null) nodes.tools.error(`balsa-admin: WARNING: the transfer failed: ${failure}`);
 }

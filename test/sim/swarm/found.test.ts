@@ -5,29 +5,8 @@ import { Dataset, put } from '../../redis-files/fixture.ts';
 import { copyFolder, restoreGroup, saveGroup } from './actions/backups.ts';
 import { admin } from './admin.ts';
 import { GAP } from './keys.ts';
-import { Run } from './run.ts';
-import { form, insist } from './shapes.ts';
-
-async function story(t, shape, tell) {
-  const scenario = {
-    seed: 1,
-    shape,
-    clocks: 'right',
-    hasHome: false,
-    settings: {},
-    clients: [],
-    steps: [],
-  };
-  const run = new Run(scenario, {});
-  let isOver = false;
-  run.tasks.spawn(async () => {
-    await form(run);
-    await tell(run, run.fleet.nodes);
-    isOver = true;
-  });
-  await run.tasks.drive(() => isOver || run.problem !== null);
-  t.equal(run.problem, null);
-}
+import { insist } from './shapes.ts';
+import { story } from './story.ts';
 
 function consoleProblems(...nodes) {
   const reports = nodes.map(({ server }) => server.status.read());

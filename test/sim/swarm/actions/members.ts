@@ -1,5 +1,6 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
+import { admin } from '../admin.ts';
 import { anyGroup } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -143,6 +144,10 @@ function removeAny(run: Run, random: Prng, group: Group): Promise<unknown> {
   const { id, host } = pick(random, voters);
   const node = run.fleet.at(host);
   if (leader === undefined || node === undefined) return Promise.resolve();
+  if (node.group === group && !node.isWitness && random.chance(0.3)) {
+    const leave = (): Promise<unknown> => admin(run, ['cluster', 'leave', leader.at, node.at]);
+    return naming(run, [leader], () => removing(run, leave));
+  }
   const isReset = group.slots !== null && node.group === group && random.chance(0.3);
   return removing(run, () =>
     isReset ? run.ask(node, 'CLUSTER', 'RESET') : run.ask(leader, 'RAFT.NODE', 'REMOVE', `${id}`),

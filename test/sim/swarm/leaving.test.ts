@@ -1,0 +1,34 @@
+import t from 'tap';
+import { admin } from './admin.ts';
+import { story } from './story.ts';
+
+const leave = (run, nodes, ...more) =>
+  admin(run, ['cluster', 'leave', ...nodes.map(({ at }) => at), ...more]);
+
+t.test('the leader and a member that is down leave, and the last one serves', (t) =>
+  story(t, { groups: [3] }, async (run, nodes) => {
+    const { leader } = nodes[0].group;
+    const [stays, down] = nodes.filter((node) => node !== leader);
+    await run.ask(leader, 'SET', 'a', '1');
+    down.crash('kill');
+    t.match(await leave(run, [stays, leader]), { status: 1, text: /would have no majority/ });
+    t.match(await leave(run, [stays, ...nodes]), { status: 1, text: /no member would be left/ });
+    t.match(await leave(run, [stays, down], 'typo:1'), { status: 1, text: /typo:1 is no member/ });
+    t.match(await leave(run, [stays, leader, down], '--dry-run'), { text: /would remove/ });
+    t.equal(stays.replica.raft.configuration.members.length, 3);
+    run.hasRemovals = true;
+    t.has(await leave(run, [leader, leader, down]), { status: 0 });
+    t.equal(stays.replica.raft.configuration.members.length, 1);
+    t.equal((await run.ask(stays, 'GET', 'a')).value, '1');
+  }),
+);
+
+t.test('groups that lose all members give their keys to the one that stays', (t) =>
+  story(t, { groups: [1, 1, 1] }, async (run, [a, b, c]) => {
+    for (const node of [a, b, c]) for (const key of 'abc') await run.ask(node, 'SET', key, key);
+    run.hasRemovals = true;
+    t.has(await leave(run, [c, b, c]), { status: 0 });
+    for (const key of 'abc') t.equal((await run.ask(a, 'GET', key)).value, key);
+    t.match(await admin(run, ['cluster', 'status', a.at]), { status: 0, text: /1 group/ });
+  }),
+);
