@@ -6,12 +6,15 @@ RUN npm pack && npm install --global --prefix /opt/balsa ./balsa-*.tgz
 
 FROM node:24-slim
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends ca-certificates curl rclone redis-tools \
+ && apt-get install --yes --no-install-recommends ca-certificates curl rclone redis-tools tini \
  && rm -rf /var/lib/apt/lists/* \
+ && ln -s balsa-entrypoint /usr/local/bin/redis-server \
  && install -d -o node -g node -m 0700 /data
 COPY --from=build /opt/balsa /opt/balsa
 COPY deploy/backup/balsa-backup deploy/docker/balsa-entrypoint /usr/local/bin/
 ENV PATH=/opt/balsa/bin:$PATH
+# What balsa-backup would store here ends with the container.
+ENV BALSA_BACKUP_VOLATILE="/tmp /var/tmp /home /dev/shm"
 # The user "node", by number so that Kubernetes can see that it is not root.
 USER 1000:1000
 WORKDIR /data

@@ -1,0 +1,56 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import { run } from '../../support/redis-tools.ts';
+import { Stage, useImagePrograms } from './stage.ts';
+
+useImagePrograms();
+
+t.test("Redis's launch line and a password file give one working server", async (t) => {
+  const stage = new Stage(t);
+  const [conf, secret] = ['redis.conf', 'secret'].map((name) => path.join(stage.folder, name));
+  writeFileSync(conf, 'maxclients 77\n');
+  writeFileSync(secret, 'hidden\n');
+  await stage.addHosts(['one']);
+  const env = [
+    'env',
+    '-u',
+    'BALSA_PASSWORD',
+    '-u',
+    'BALSA_CLUSTER_PASSWORD',
+    `BALSA_PASSWORD_FILE=${secret}`,
+  ];
+  const node = stage.start('one', [
+    ...env,
+    'balsa-entrypoint',
+    'redis-server',
+    conf,
+    '--appendonly',
+    'yes',
+  ]);
+  node.password = 'hidden';
+  await stage.probe('/readyz');
+  t.match(await node.call('MSET', 'a', '1', 'b', '2'), { text: 'OK' });
+  t.same(await node.call('CONFIG', 'GET', 'maxclients', 'requirepass'), [
+    'maxclients',
+    '77',
+    'requirepass',
+    'hidden',
+  ]);
+  await node.call('CONFIG', 'REWRITE');
+  t.match(readFileSync(conf, 'utf8'), 'http-port');
+  t.notMatch(readFileSync(conf, 'utf8'), 'hidden');
+});
+
+t.test('an unclear password starts no server', async (t) => {
+  const start = (password: string) =>
+    run('env', [
+      `BALSA_PASSWORD=${password}`,
+      'BALSA_PASSWORD_FILE=/dev/null',
+      'balsa-entrypoint',
+      '--bind',
+      '127.0.0.1',
+    ]);
+  t.match(await start(''), { code: 1, error: /is empty/ });
+  t.match(await start('a'), { code: 1, error: /Remove one of them/ });
+});
