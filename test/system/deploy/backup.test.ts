@@ -55,6 +55,12 @@ t.test('a scheduled backup goes to S3, replaces the oldest, and restores', { ski
   const refused = await backUp('BALSA_PASSWORD=pw', 'RCLONE_CONFIG_STORE_SECRET_ACCESS_KEY=wrong');
   t.match(refused, { code: 1, error: /cannot reach store:/ });
   t.match(await backUp('BALSA_BACKUP_KEEP=0'), { code: 1, error: /must be a number from 1/ });
+  t.match(await backUp('BALSA_BACKUP_TO=my-bucket/a:b'), { code: 1, error: /a relative path/ });
+  const volatile = await backUp(
+    `BALSA_BACKUP_TO=:local:${at('gone')}`,
+    `BALSA_BACKUP_VOLATILE=${stage.folder}`,
+  );
+  t.match(volatile, { code: 1, error: /is deleted with this container/ });
   t.same(stored(), before, 'a failure deletes nothing');
 
   t.has(await backUp('BALSA_PASSWORD=pw'), { code: 0 });
