@@ -1,42 +1,24 @@
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+/** What the chart renders. `make test-engines` runs it. */
 import path from 'node:path';
 import t from 'tap';
 import { parseAllDocuments } from 'yaml';
 import { VERSION } from '../../../src/base/version.ts';
 import { type Outcome, run, skipWithout } from '../../support/redis-tools.ts';
-import { DEPLOY, Stage, useImagePrograms } from './stage.ts';
-
-interface Container {
-  readonly image: string;
-  readonly args: readonly string[];
-  readonly env: readonly { readonly name: string; readonly value?: string }[];
-  readonly livenessProbe: { readonly httpGet: { readonly path: string } };
-  readonly readinessProbe: Container['livenessProbe'];
-}
-
-interface Spec {
-  readonly replicas: number;
-  readonly serviceName: string;
-  readonly template: { readonly spec: { readonly containers: readonly [Container] } };
-  readonly jobTemplate?: { readonly spec: Spec };
-}
-
-interface Manifest {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly data: Readonly<Record<string, string>>;
-  readonly spec: Spec;
-}
+import { DEPLOY } from './stage.ts';
 
 const CHART = path.join(DEPLOY, 'helm/balsa');
-const skip = skipWithout('helm') || skipWithout('redis-cli') || skipWithout('rclone');
-useImagePrograms();
+const skip = skipWithout('helm');
 
 const render = (values: string): Promise<Outcome> =>
   run('helm', ['template', 'shop', CHART, '--namespace', 'prod', '--set', values]);
 
-const containerOf = ({ spec }: Manifest): Container =>
-  (spec.jobTemplate?.spec ?? spec).template.spec.containers[0];
+async function first(kind: string, values: string) {
+  const { out, error } = await render(values);
+  if (error !== '') throw new Error(error);
+  return parseAllDocuments(out)
+    .map((document) => document.toJS())
+    .find((one) => one?.kind === kind);
+}
 
 t.test('the chart is sound, and refuses bad values', { skip }, async (t) => {
   const all = 'groups=2,tls.existingSecret=t,backup.enabled=true,backup.to=a:b';
@@ -69,75 +51,49 @@ t.test('a Service leads to the standalone ports, unless it is turned off', { ski
   t.notMatch((await render('standaloneService.enabled=false')).out, /standalone/);
 });
 
+t.test('values that would lose data are refused, with the remedy', { skip }, async (t) => {
+  for (const to of ['my-bucket/balsa', '/data/backups', ':local:x', 's3://bucket', '/backups'])
+    t.match(await render(`backup.enabled=true,backup.to=${to}`), { error: /remote:path/ }, to);
+  t.has(await render('backup.enabled=true,backup.to=/backups/a,backup.existingClaim=c'), {
+    code: 0,
+  });
+  t.match(await render('restore.backup=latest'), { error: /restore.from is ""/ });
+  t.match(await render('restore.from=a:b'), { error: /Set it to latest/ });
+  for (const line of ['dir /tmp', 'DIR "../tmp"', 'raft.log-filename /tmp/log'])
+    t.match(await render(`config=${line}`), { error: /outside the volume/ }, line);
+  t.has(await render('config=dir ./'), { code: 0 });
+});
+
 t.test(
-  'its pods and jobs, run as processes, form one cluster and back it up',
+  'size and passwords are not in the pod template, so they restart no node',
   { skip },
   async (t) => {
-    const stage = new Stage(t);
-    const backups = path.join(stage.folder, 'backups');
-    const { out } = await render(
-      `groups=2,config=maxclients 77,backup.enabled=true,backup.to=${backups}`,
-    );
-    const manifests: Manifest[] = parseAllDocuments(out).map((document) => document.toJS());
-    const all = (kind: string): Manifest[] => manifests.filter((one) => one?.kind === kind);
-    const secret = (key: string): string => atob(all('Secret')[0]?.data[key] ?? '');
-    const password = secret('password');
-    Object.assign(process.env, {
-      BALSA_PASSWORD: password,
-      BALSA_CLUSTER_PASSWORD: secret('cluster-password'),
-    });
-    mkdirSync(stage.localize('/etc/balsa/'), { recursive: true });
-    writeFileSync(
-      stage.localize('/etc/balsa/balsa.conf'),
-      all('ConfigMap')[0]?.data['balsa.conf'] ?? '',
-    );
-    const pods = all('StatefulSet').flatMap((set) =>
-      Array.from({ length: set.spec.replicas }, (_, i) => {
-        const name = `${set.metadata.name}-${i}`;
-        const host = `${name}.${set.spec.serviceName}.prod.svc.cluster.local`;
-        return { ...containerOf(set), name, host };
-      }),
-    );
-    await stage.addHosts(pods.map(({ host }) => host));
-    for (const { name, host, args } of pods) {
-      const words = args.map((word) => word.replace('$(POD_NAME)', name));
-      stage.start(host, ['balsa-entrypoint', ...words]).password = password;
-    }
-    const runJob = (kind: string): Promise<Outcome> => {
-      const { env, args } = containerOf(all(kind)[0] as Manifest);
-      const values = env.flatMap(({ name, value }) =>
-        value === undefined ? [] : [`${name}=${value.replace('$(BALSA_PASSWORD)', password)}`],
-      );
-      return run(
-        'env',
-        [...values, 'balsa-entrypoint', ...args].map((word) => stage.localize(word)),
-      );
-    };
-    t.equal(pods[0]?.image, `balsa:${VERSION}`);
-    await stage.probe(pods[0]?.livenessProbe.httpGet.path ?? '');
-    t.has(await runJob('Job'), { code: 0 });
-    await stage.probe(pods[0]?.readinessProbe.httpGet.path ?? '');
-    const [first, last] = [stage.nodes[0], stage.nodes[5]];
-    for (const key of ['a', 'b']) await first?.call('SET', key, key);
-    t.same([await last?.call('GET', 'a'), await last?.call('GET', 'b')], ['a', 'b']);
-    const plain = await run('env', [
-      `REDISCLI_AUTH=${password}`,
-      'redis-cli',
-      '-p',
-      `${last?.standalonePort}`,
-      'ROLE',
-    ]);
-    t.match(plain.out, /^master/);
-    t.match(await last?.call('INFO', 'keyspace'), 'db0:keys=1,', 'each group has one of them');
-    t.same(await last?.call('CONFIG', 'GET', 'maxclients'), ['maxclients', '77']);
-    t.same(await first?.call('CONFIG', 'GET', 'raft.slot-config'), ['raft.slot-config', '']);
-    t.has(await runJob('Job'), { code: 0 }, 'it may run again');
-    t.has(await runJob('CronJob'), { code: 0 });
-    const dir = path.join(stage.folder, 'restored');
-    const restore = ['restore', 'latest', '--dir', dir, '--addr', '127.0.0.1:1,127.0.0.1:2'];
-    t.has(await run('env', [`BALSA_BACKUP_TO=${backups}`, 'balsa-backup', ...restore]), {
-      code: 0,
-    });
-    t.same(readdirSync(dir), ['group-1', 'group-2']);
+    const restore = 'restore.backup=latest,restore.from=a:b';
+    const small = await first('StatefulSet', restore);
+    const large = await first('StatefulSet', `${restore},replicas=5,groups=3,auth.password=new`);
+    t.same(large.spec.template, small.spec.template);
+    t.equal(small.spec.template.spec.containers[0].image, `balsa:${VERSION}`);
   },
 );
+
+t.test('the usual values reach the pods', { skip }, async (t) => {
+  const values = [
+    'podLabels.team=7,podSecurityContext.runAsUser=2000,affinity.nodeAffinity.a=b,serviceAccount.create=true',
+    'extraEnv[0].name=A,extraVolumes[0].name=acl,extraVolumeMounts[0].name=acl,sidecars[0].name=side',
+  ];
+  const { metadata, spec } = (await first('StatefulSet', values.join())).spec.template;
+  t.has(metadata.labels, { team: '7', 'balsa/group': '0' });
+  t.has(spec, {
+    securityContext: { runAsUser: 2000, runAsNonRoot: true },
+    serviceAccountName: 'shop-balsa',
+  });
+  t.same(Object.keys(spec.affinity), ['nodeAffinity', 'podAntiAffinity']);
+  const [{ env, volumeMounts }] = spec.containers;
+  t.same(
+    [env, spec.volumes, volumeMounts, spec.containers].map((list) => list.at(-1).name),
+    ['A', 'acl', 'acl', 'side'],
+  );
+  const openShift = await run('helm', ['template', CHART, '-a', 'security.openshift.io/v1']);
+  t.match(openShift.out, 'runAsNonRoot');
+  t.notMatch(openShift.out, 'runAsUser');
+});

@@ -1,25 +1,55 @@
+{{/*
+An upgrade with --reuse-values lacks the defaults of values that its former chart did not have. So templates
+read those as (.Values.a).b, and supply any default that is not empty.
+*/}}
+
 {{/* Short enough for the suffixes of StatefulSets and CronJobs. */}}
 {{- define "balsa.name" -}}
-{{- contains "balsa" .Release.Name | ternary .Release.Name (printf "%s-balsa" .Release.Name) | trunc 44 | trimSuffix "-" -}}
+{{- $chart := .Values.nameOverride | default "balsa" -}}
+{{- $name := contains $chart .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $chart) -}}
+{{- .Values.fullnameOverride | default $name | trunc 44 | trimSuffix "-" -}}
 {{- end }}
 
-{{/* The values of standaloneService, as JSON. An upgrade with --reuse-values may lack them. */}}
+{{/* The values of standaloneService, as JSON. */}}
 {{- define "balsa.standalone" -}}
 {{- $defaults := dict "enabled" true "type" "ClusterIP" "port" 6379 "annotations" dict -}}
 {{- mergeOverwrite $defaults (.Values.standaloneService | default dict) | toJson -}}
 {{- end }}
 
-{{- define "balsa.selector" -}}
+{{- define "balsa.release" -}}
 app.kubernetes.io/name: balsa
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "balsa.selector" -}}
+{{ include "balsa.release" . }}
 app.kubernetes.io/component: node
 {{- end }}
 
-{{- define "balsa.labels" -}}
-app.kubernetes.io/name: balsa
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{/* An object's metadata. Takes `root`, and optionally a `suffix` for the name, `labels` and `annotations`. */}}
+{{- define "balsa.metadata" -}}
+{{- $own := dict "app.kubernetes.io/version" .root.Chart.AppVersion "app.kubernetes.io/managed-by" .root.Release.Service -}}
+name: {{ include "balsa.name" .root }}{{ .suffix }}
+labels: {{ include "balsa.strings" (list .root.Values.commonLabels .labels $own (include "balsa.release" .root | fromYaml)) }}
+annotations: {{ include "balsa.strings" (list .root.Values.commonAnnotations .annotations) }}
+{{- end }}
+
+{{/* A list of maps as one, with strings as values. Later maps win. */}}
+{{- define "balsa.strings" -}}
+{{- $all := dict }}
+{{- range . }}{{ range $key, $value := . }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $all $key (toString $value) }}{{ end }}
+{{- end }}{{ end }}
+{{- toJson $all }}
+{{- end }}
+
+{{/* Takes defaults and a value whose keys replace theirs; null removes one. */}}
+{{- define "balsa.override" -}}
+{{- $all := first . }}
+{{- range $key, $value := last . }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $all $key }}{{ else }}{{ $_ := set $all $key $value }}{{ end }}
+{{- end }}
+{{- toJson $all }}
 {{- end }}
 
 {{- define "balsa.secret" -}}
@@ -41,52 +71,42 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- join "," $addresses }}
 {{- end }}
 
-{{/* The part of a pod's spec that nodes and jobs share. */}}
-{{- define "balsa.pod" -}}
-automountServiceAccountToken: false
-enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 1000
-  runAsGroup: 1000
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
-nodeSelector: {{ toJson .Values.nodeSelector }}
-tolerations: {{ toJson .Values.tolerations }}
+{{- define "balsa.tlsMode" -}}
+{{- if .Values.tls.existingSecret }}{{ .Values.tls.mode | default "require" }}{{ else }}off{{ end }}
 {{- end }}
 
-{{/* The same of a container. It ends inside `env`. */}}
-{{- define "balsa.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
-env:
-  - name: BALSA_PASSWORD
-    valueFrom:
-      secretKeyRef: { name: {{ include "balsa.secret" . }}, key: password }
-{{- end }}
-
-{{/* Mounts and volumes for scratch files and certificates. */}}
-{{- define "balsa.mounts" -}}
-- { name: tmp, mountPath: /tmp }
-{{- if .Values.tls.existingSecret }}
-- { name: tls, mountPath: /tls, readOnly: true }
-{{- end }}
-{{- end }}
-
-{{- define "balsa.volumes" -}}
-- { name: tmp, emptyDir: {} }
-{{- with .Values.tls.existingSecret }}
-- { name: tls, secret: { secretName: {{ . }} } }
-{{- end }}
-{{- end }}
-
-{{/* Options of balsa-admin and redis-cli. */}}
+{{/* Options of balsa-admin and redis-cli: they call the nodes as the nodes call each other. */}}
 {{- define "balsa.clientTls" -}}
-{{- if .Values.tls.existingSecret }}--tls --cacert /tls/ca.crt --cert /tls/tls.crt --key /tls/tls.key{{ end }}
+{{- if has (include "balsa.tlsMode" .) (list "prefer" "require") -}}
+--tls --cacert /tls/ca.crt --cert /tls/tls.crt --key /tls/tls.key
+{{- end }}
+{{- end }}
+
+{{/* Takes the text of a redis.conf and a pattern for a directive. Gives its last value, with any quotes. */}}
+{{- define "balsa.directive" -}}
+{{- $start := printf "(?im)^[ \\t\\x{feff}\\x{a0}]*%s[ \\t]+" (last .) }}
+{{- with regexFindAll (print $start ".*") (first . | default "") -1 }}{{ regexReplaceAll $start (last .) "" | trim }}{{ end }}
+{{- end }}
+
+{{/* The path of the Raft log under this redis.conf; empty if it has none. */}}
+{{- define "balsa.logPath" -}}
+{{- $dir := include "balsa.directive" (list . "dir") | trimAll "\"'" }}
+{{- with include "balsa.directive" (list . "raft\\.log-filename") | default "redisraft.db" | trimAll "\"'" }}
+{{- isAbs . | ternary . (printf "%s%s/%s" (isAbs $dir | ternary "" "/data/") $dir .) | clean }}
+{{- end }}
+{{- end }}
+
+{{/* A Kubernetes quantity in bytes. */}}
+{{- define "balsa.bytes" -}}
+{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (trimSuffix $unit (toString .)) (get $units $unit | default 1) | int64 }}
+{{- end }}
+
+{{/* The annotations of an object that exists only while a change is prepared. Takes its weight. */}}
+{{- define "balsa.hook" -}}
+helm.sh/hook: pre-upgrade,pre-rollback
+helm.sh/hook-weight: {{ quote . }}
+helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+helm.sh/hook-output-log-policy: hook-failed
 {{- end }}

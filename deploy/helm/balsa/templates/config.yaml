@@ -1,24 +1,32 @@
 apiVersion: v1
 kind: ConfigMap
-metadata:
-  name: {{ include "balsa.name" . }}
-  labels: {{- include "balsa.labels" . | nindent 4 }}
+metadata: {{- include "balsa.metadata" (dict "root" .) | nindent 2 }}
 data:
-  {{- /* Here and not among the arguments, so that adding the second group restarts no pod of the first. */}}
+  {{- /* Here and not among the arguments, so that a change of size restarts no pod. */}}
   {{- $noSlots := gt (int .Values.groups) 1 | ternary "\nraft.slot-config \"\"\n" "" }}
   balsa.conf: {{ print .Values.config $noSlots | quote }}
+  groups: {{ quote .Values.groups }}
+  replicas: {{ quote .Values.replicas }}
+  {{- range until (int .Values.groups) }}
+  peers-g{{ . }}: {{ include "balsa.peers" (list $ .) }}
+  {{- end }}
+  restore: {{ (.Values.restore).backup | default "" | sha256sum | quote }}
 {{- if not .Values.auth.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "balsa.name" .)).data | default dict }}
+{{- $data := dict }}
+{{- range $key, $given := dict "password" .Values.auth.password "cluster-password" .Values.auth.clusterPassword }}
+{{- $_ := set $data $key (coalesce ($given | default "" | b64enc) (get $old $key) (randAlphaNum 32 | b64enc)) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Secret
-metadata:
-  name: {{ include "balsa.name" . }}
-  labels: {{- include "balsa.labels" . | nindent 4 }}
-  # It outlives the release, as the volumes do.
-  annotations: { helm.sh/resource-policy: keep }
-data:
-  {{- range list "password" "cluster-password" }}
-  {{ . }}: {{ get $old . | default (randAlphaNum 32 | b64enc) }}
-  {{- end }}
+# It outlives the release, as the volumes do.
+metadata: {{- include "balsa.metadata" (dict "root" . "annotations" (dict "helm.sh/resource-policy" "keep")) | nindent 2 }}
+data: {{ toJson $data }}
+---
+# For the job that prepares a change: it runs before the Secret above is updated.
+apiVersion: v1
+kind: Secret
+metadata: {{- include "balsa.metadata" (dict "root" . "suffix" "-next" "annotations" (include "balsa.hook" 0 | fromYaml)) | nindent 2 }}
+data: {{ toJson $data }}
 {{- end }}

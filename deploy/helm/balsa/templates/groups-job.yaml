@@ -1,42 +1,25 @@
-{{- if gt (int .Values.groups) 1 }}
-{{- $tls := include "balsa.clientTls" . }}
-{{- $first := include "balsa.peers" (list . 0) | splitList "," | first }}
 apiVersion: batch/v1
 kind: Job
-metadata:
-  # A Job cannot be changed, so it gets another name whenever its pod would differ.
-  name: {{ include "balsa.name" . }}-groups-{{ list .Chart.Version (pick .Values "groups" "image" "auth" "tls" "nodeSelector" "tolerations" "clusterDomain") | toJson | sha256sum | trunc 8 }}
-  labels: {{- include "balsa.labels" . | nindent 4 }}
+{{- /* A Job cannot be changed, so each revision has its own. Tools that only render templates know no revision. */}}
+{{- $id := list .Chart.Version .Release.Revision (omit .Values "auth") (omit .Values.auth "password" "clusterPassword") | toJson | sha256sum | trunc 8 }}
+metadata: {{- include "balsa.metadata" (dict "root" . "suffix" (print "-groups-" $id)) | nindent 2 }}
 spec:
   backoffLimit: 10
   template:
-    spec:
-      {{- include "balsa.pod" . | nindent 6 }}
+    {{- include "balsa.jobPod" . | nindent 4 }}
+      automountServiceAccountToken: false
+      serviceAccountName: {{ include "balsa.serviceAccount" . | quote }}
       restartPolicy: OnFailure
       containers:
         - name: groups
           {{- include "balsa.container" . | nindent 10 }}
-            - name: REDISCLI_AUTH
-              value: $(BALSA_PASSWORD)
-          args:
-            - sh
-            - -ec
-            - |
-              cli() { node=$1; shift; redis-cli -e {{ $tls }} -h "${node%:*}" -p "${node##*:}" "$@"; }
-              formed() { until cli "$1" INFO raft | grep -q '^raft_leader_id:[1-9]'; do sleep 1; done; }
-              first={{ $first }}
-              formed $first
-              nodes=$first
-              for other in {{- range $group := untilStep 1 (int .Values.groups) 1 }} {{ include "balsa.peers" (list $ $group) | splitList "," | first }}{{ end }}; do
-                formed $other
-                nodes="$nodes $other"
-              done
-              # Links the groups, and gives out only slots that none of them knows a holder of.
-              balsa-admin cluster create {{ $tls }} $nodes
-              balsa-admin cluster balance {{ $tls }} $first
-          resources:
-            requests: { cpu: 100m, memory: 128Mi }
-            limits: { memory: 256Mi }
+          env:
+            {{- include "balsa.passwords" (list . (include "balsa.secret" .)) | nindent 12 }}
+            {{- include "balsa.scriptEnv" . | nindent 12 }}
+            - { name: GROUP_COUNT, value: {{ quote .Values.groups }} }
+            - { name: REPLICAS, value: {{ quote .Values.replicas }} }
+            - { name: CONFIG_COMMAND, value: {{ include "balsa.configCommand" .Values.config | quote }} }
+          args: {{- include "balsa.script" (list . "common" "groups") | nindent 12 }}
+          resources: {{ include "balsa.jobResources" . }}
           volumeMounts: {{- include "balsa.mounts" . | nindent 12 }}
       volumes: {{- include "balsa.volumes" . | nindent 8 }}
-{{- end }}

@@ -2,9 +2,7 @@
 {{- $login := required "podMonitor.existingSecret must name a Secret with username and password" .Values.podMonitor.existingSecret }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata:
-  name: {{ include "balsa.name" . }}
-  labels: {{- merge (include "balsa.labels" . | fromYaml) .Values.podMonitor.labels | toYaml | nindent 4 }}
+metadata: {{- include "balsa.metadata" (dict "root" . "labels" .Values.podMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "balsa.selector" . | nindent 6 }}

@@ -1,35 +1,21 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ include "balsa.name" . }}
-  labels: {{- include "balsa.labels" . | nindent 4 }}
-  annotations: {{ toJson .Values.service.annotations }}
-spec:
-  type: {{ .Values.service.type }}
-  selector: {{- include "balsa.selector" . | nindent 4 }}
-  ports:
-    - { name: redis, port: {{ .Values.service.port }}, targetPort: redis }
 {{- $standalone := include "balsa.standalone" . | fromJson }}
-{{- if $standalone.enabled }}
+{{- $services := dict "redis" .Values.service }}
+{{- if $standalone.enabled }}{{ $_ := set $services "standalone" $standalone }}{{ end }}
+{{- range $port, $service := $services }}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "balsa.name" . }}-standalone
-  labels: {{- include "balsa.labels" . | nindent 4 }}
-  annotations: {{ toJson $standalone.annotations }}
+metadata: {{- include "balsa.metadata" (dict "root" $ "suffix" (eq $port "redis" | ternary "" (print "-" $port)) "labels" .labels "annotations" .annotations) | nindent 2 }}
 spec:
-  type: {{ $standalone.type }}
-  selector: {{- include "balsa.selector" . | nindent 4 }}
+  {{- pick . "type" "clusterIP" "loadBalancerClass" "loadBalancerSourceRanges" "externalTrafficPolicy" | toYaml | nindent 2 }}
+  selector: {{- include "balsa.selector" $ | nindent 4 }}
   ports:
-    - { name: redis, port: {{ $standalone.port }}, targetPort: standalone }
+    - { name: redis, port: {{ .port }}, targetPort: {{ $port }}{{ with .nodePort }}, nodePort: {{ . }}{{ end }} }
 {{- end }}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ include "balsa.name" . }}-nodes
-  labels: {{- include "balsa.labels" . | nindent 4 }}
+metadata: {{- include "balsa.metadata" (dict "root" . "suffix" "-nodes") | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes must find each other before they can be ready.
