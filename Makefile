@@ -52,7 +52,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-matrix
-.PHONY: damage programs typecheck test-long coverage test-deploy previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -120,6 +120,10 @@ coverage: build  ## runs all tests but those of `make apps`, and prints which sh
 
 test-deploy:  ## console, metrics and deploy/ with Chromium, Prometheus, Helm and more; installs them
 	@tools/test-deploy
+
+test-engines: build  ## changes the chart under writes, on a throw-away Kubernetes (CONTEXT= IMAGE= OLD_IMAGE= ONLY=)
+	@node --enable-source-maps dist/test/engines/main.js --from '$(FROM)' \
+	  $(if $(filter command%,$(origin CONTEXT)),--context='$(CONTEXT)') $(call flags,IMAGE OLD_IMAGE ONLY KEEP)
 
 swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= SCENARIO= LOG=no SHRINK=yes)
 	@node --enable-source-maps dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES SCENARIO LOG SHRINK KEEP_GOING)
