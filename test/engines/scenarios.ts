@@ -106,8 +106,10 @@ async function passwords(release: Release): Promise<void> {
   await edit({ password: 'third', 'cluster-password': 'nodes-4' });
   await release.refuses('replicas=4', /previous-cluster-password/);
   await edit({ 'previous-cluster-password': 'nodes-3' });
-  await release.change('replicas=4');
-  await release.step('the new password', () => release.aim({ password: 'third' }));
+  await release.step('an edited Secret, and replicas=4', async () => {
+    await release.upgrade('replicas=4');
+    await release.aim({ password: 'third' });
+  });
 }
 
 async function settings(release: Release): Promise<void> {
