@@ -185,7 +185,8 @@ bench-check: build  ## the benchmarks that check promises, and every other one o
 	@$(MAKE) -s bench BENCH='budget disk'
 	@$(SMALL_BENCH) $(MAKE) -s bench BENCH='$(OTHER_BENCH)'
 
-docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src
+docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src, and the chart's alerts
+	@cp deploy/prometheus/alerts.yml deploy/helm/balsa/
 	@node --input-type=module -e "import { configurationPage } from './dist/src/config/docs.js'; \
 	  process.stdout.write(configurationPage());" > docs/configuration.md
 	@node --input-type=module -e "import { commandsPage } from './dist/src/commands/docs.js'; \

@@ -1,10 +1,11 @@
 /** What the chart renders. `make test-engines` runs it. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { parseAllDocuments } from 'yaml';
 import { VERSION } from '../../../src/base/version.ts';
 import { type Outcome, run, skipWithout } from '../../support/redis-tools.ts';
-import { DEPLOY } from './stage.ts';
+import { DEPLOY, Stage } from './stage.ts';
 
 const CHART = path.join(DEPLOY, 'helm/balsa');
 const skip = skipWithout('helm');
@@ -97,3 +98,39 @@ t.test('the usual values reach the pods', { skip }, async (t) => {
   t.match(openShift.out, 'runAsNonRoot');
   t.notMatch(openShift.out, 'runAsUser');
 });
+
+t.test("the chart's alerts are those of deploy/prometheus; make docs copies them", async (t) => {
+  const read = (folder: string): string => readFileSync(path.join(folder, 'alerts.yml'), 'utf8');
+  t.equal(read(CHART), read(path.join(DEPLOY, 'prometheus')));
+});
+
+t.test(
+  'its rules notice that this release is gone, while another runs',
+  { skip: skip || skipWithout('promtool') },
+  async (t) => {
+    t.match(await render('prometheusRule.enabled=true'), { error: /Set podMonitor.enabled/ });
+    const { spec } = await first(
+      'PrometheusRule',
+      'podMonitor.enabled=true,podMonitor.existingSecret=m,prometheusRule.enabled=true,prometheusRule.disabled={BalsaBackupLate}',
+    );
+    t.notMatch(JSON.stringify(spec), /job=~|BalsaBackupLate/);
+    const { folder } = new Stage(t);
+    const expr = 'count by (job) (ALERTS{severity="critical",alertstate="firing"})';
+    const test = `
+    rule_files: [rules.json]
+    tests:
+      - interval: 1m
+        input_series:
+          - { series: 'balsa_node_info{job="prod/shop-balsa",group="a"}', values: 1x5 stale }
+          - { series: 'balsa_node_info{job="prod/other-balsa",group="b"}', values: 1x10 }
+        promql_expr_test:
+          - { expr: '${expr}', eval_time: 5m }
+          - { expr: '${expr}', eval_time: 8m, exp_samples: [{ labels: '{job="prod/shop-balsa"}', value: 1 }] }`;
+    writeFileSync(path.join(folder, 'rules.json'), JSON.stringify(spec));
+    writeFileSync(path.join(folder, 'test.yml'), test);
+    t.has(await run('promtool', ['test', 'rules', path.join(folder, 'test.yml')]), {
+      code: 0,
+      error: '',
+    });
+  },
+);
