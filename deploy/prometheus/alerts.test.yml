@@ -568,3 +568,12 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: balsa, code: settings-differ }
             exp_annotations: { summary: "balsa has the problem settings-differ. balsa-admin cluster status names the remedy." }
+
+  - name: a CronJob that has never succeeded
+    interval: 1m
+    input_series:
+      - { series: 'kube_cronjob_status_last_schedule_time{namespace="a",cronjob="shop-balsa-backup"}', values: 1x7 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="BalsaBackupFailed",alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{ labels: "{}", value: 1 }]

@@ -247,7 +247,8 @@ groups:
       - alert: BalsaBackupFailed
         expr: |
           node_systemd_unit_state{name="balsa-backup.service",state="failed"} == 1
-          or kube_cronjob_status_last_schedule_time{cronjob=~".*balsa.*-backup"} > kube_cronjob_status_last_successful_time
+          or kube_cronjob_status_last_schedule_time{cronjob=~".*balsa.*-backup"}
+          unless kube_cronjob_status_last_schedule_time <= kube_cronjob_status_last_successful_time
           unless on (namespace, cronjob) kube_cronjob_status_active > 0
         for: 5m
         labels: { severity: warning }
