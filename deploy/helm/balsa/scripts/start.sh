@@ -11,4 +11,5 @@ for archive in "$LOG".[0-9]*.bak; do
 done
 touch /tmp/started
 [ ! -e /tmp/removed ] || [ -e "$LOG" ] || set -- "$@" --raft.peers '' --raft.init no --raft.follower-proxy yes
+[ -z "$ZONE" ] || set -- --availability-zone "$ZONE" "$@"
 exec balsa-entrypoint "$@"

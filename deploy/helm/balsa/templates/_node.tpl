@@ -40,6 +40,9 @@ spec:
         {{- include "balsa.nodeEnv" . | nindent 8 }}
         - name: REDISCLI_AUTH
           value: $(BALSA_PASSWORD)
+        - name: ZONE
+          valueFrom:
+            fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
         - name: PEERS
           valueFrom:
             configMapKeyRef: { name: {{ $name }}, key: peers-g{{ $group }} }

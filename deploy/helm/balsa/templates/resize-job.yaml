@@ -21,7 +21,7 @@
 {{- $claims = append $claims .metadata.name }}
 {{- end }}
 {{- end }}
-{{- $first := set (include "balsa.hook" 2 | fromYaml) "helm.sh/hook" "pre-upgrade" }}
+{{- $first := set (include "balsa.hook" -2 | fromYaml) "helm.sh/hook" "pre-upgrade" }}
 {{- $metadata := include "balsa.metadata" (dict "root" . "suffix" "-resize" "annotations" $first) | nindent 2 }}
 apiVersion: v1
 kind: ServiceAccount
@@ -42,10 +42,13 @@ metadata: {{- $metadata }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-resize }
 subjects:
   - { kind: ServiceAccount, name: {{ $name }}-resize, namespace: {{ quote .Release.Namespace }} }
+{{- /* The storage may refuse, so the claims come before the prepare job. That may refuse too, so the StatefulSets come after it. */}}
+{{- range $job := list (dict "suffix" "-resize" "weight" "-1" "claims" $claims) (dict "suffix" "-orphan" "weight" "2" "sets" $sets) }}
+{{- with $ }}
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "balsa.metadata" (dict "root" . "suffix" "-resize" "annotations" (set $first "helm.sh/hook-weight" "3")) | nindent 2 }}
+metadata: {{- include "balsa.metadata" (dict "root" . "suffix" $job.suffix "annotations" (set $first "helm.sh/hook-weight" $job.weight)) | nindent 2 }}
 spec:
   backoffLimit: 0
   activeDeadlineSeconds: 240
@@ -58,8 +61,8 @@ spec:
           {{- include "balsa.container" . | nindent 10 }}
           env:
             - { name: SIZE, value: {{ quote .Values.persistence.size }} }
-            - { name: CLAIMS, value: {{ join " " $claims | quote }} }
-            - { name: STATEFUL_SETS, value: {{ join " " $sets | quote }} }
+            - { name: CLAIMS, value: {{ join " " $job.claims | quote }} }
+            - { name: STATEFUL_SETS, value: {{ join " " $job.sets | quote }} }
             - { name: REPLACE_STEPS, value: {{ quote $steps }} }
           args: {{- include "balsa.script" (list . "resize") | nindent 12 }}
           resources: {{ include "balsa.jobResources" . }}
@@ -67,4 +70,6 @@ spec:
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
+{{- end }}
+{{- end }}
 {{- end }}
