@@ -90,6 +90,7 @@ export class PeerLink {
   readonly #hello: () => PeerHello;
   readonly #keys: () => PeerKeys;
   readonly #requiredLevel: () => FeatureLevel;
+  readonly #locate: () => Address | undefined;
   #socket: Socket | null = null;
   #timer: Timer | null = null;
   #handshake = '';
@@ -111,6 +112,8 @@ export class PeerLink {
     readonly keys: () => PeerKeys;
     /** A peer that lacks this level is refused, since it could not apply what it is sent. */
     readonly requiredLevel?: () => FeatureLevel;
+    /** Where the peer is now. It may move while this link tries to connect. */
+    readonly locate?: () => Address | undefined;
   }) {
     this.id = setup.id;
     this.purpose = setup.purpose;
@@ -121,6 +124,7 @@ export class PeerLink {
     this.#hello = setup.hello;
     this.#keys = setup.keys;
     this.#requiredLevel = setup.requiredLevel ?? (() => FIRST_LEVEL);
+    this.#locate = setup.locate ?? (() => undefined);
     this.#connect();
   }
 
@@ -138,6 +142,7 @@ export class PeerLink {
     this.#handshake = '';
     this.#reader = new FrameReader();
     this.#isEncrypted = encryptsLinks(this.#settings);
+    this.address = this.#locate() ?? this.address;
     const to = { ...this.address, tls: this.#isEncrypted };
     const socket: Socket = this.#world.network.connect(to, {
       // The handshake needs the peer's thread, which may be slow although its machine answers.

@@ -99,6 +99,7 @@ export class Peers {
       keys,
       requiredLevel,
       address: { host, port },
+      locate: () => (purpose === 'consensus' ? undefined : this.#links.get(id)?.address),
       hello: () => hello(id, purpose),
     });
   }

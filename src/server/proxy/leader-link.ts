@@ -123,6 +123,7 @@ export class LeaderLink {
       world,
       settings,
       address: { host: member.host, port: member.port },
+      locate: () => replica.peers.link(leader)?.address,
       hello: () => replica.hello(leader, 'proxy'),
       keys: replica.keys,
       events: {

@@ -98,3 +98,18 @@ t.test('a search links no other cluster, and tells it no addresses', async (t) =
   }
   t.match(s.call(first, 'RAFT.NODE', 'FIND', 'nowhere'), /^-.*address/i);
 });
+
+t.test('a snapshot that waits for a member follows it to its new address', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 7 }));
+  const group = s.start(3);
+  group.form();
+  const [leader, , away] = s.nodes;
+  away.crash('kill');
+  s.must(leader, 'SET', 'k', 1);
+  s.must(leader, 'RAFT.DEBUG', 'COMPACT');
+  s.pass(1000);
+  away.machine.moveTo('10.1.0.1');
+  away.restart();
+  s.pass(2000);
+  t.equal(away.server.node.replica.keyspace.size, 1);
+});

@@ -54,6 +54,7 @@ t.test('a restored group serves the clients of its followers before it is linked
       node.isRetired = true;
       node.crash('kill');
     }
+    run.fleet.poll();
     await restoreGroup(run, saved);
     const restored = run.fleet.nodes.find((node) => node.leads);
     const follower = run.addNode({ 'raft.follower-proxy': 'yes' });
