@@ -21,7 +21,7 @@ export function parameterFromFile(directive: string): string | undefined {
 export function readPasswordFile(path: string, read: (path: string) => string): string | Error {
   let password: string;
   try {
-    password = normalizeTextFile(read(path)).replace(/\n+$/, '');
+    password = normalizeTextFile(read(path)).replace(/\n[ \t\n]*$/, '');
   } catch (cause) {
     return new Error(`cannot read the password file '${path}': ${messageOf(cause)}`);
   }

@@ -8,7 +8,7 @@ const start = (line: string, files: Record<string, string>) =>
   });
 
 t.test('a password comes from a file, however its line ends', async (t) => {
-  for (const pw of [' a"b', ' a"b\n', ' a"b\r\n\r\n', '\xef\xbb\xbf a"b\n']) {
+  for (const pw of [' a"b', ' a"b\n', ' a"b\r\n \r\n', '\xef\xbb\xbf a"b\n']) {
     const { config } = start('--requirepass-file pw --raft.cluster-password-file pw', { pw });
     t.has(config.settings, { requirepass: ' a"b', raftClusterPassword: ' a"b' });
   }

@@ -25,7 +25,13 @@ t.test('the chart is sound, and refuses bad values', { skip }, async (t) => {
   const all = 'groups=2,tls.existingSecret=t,backup.enabled=true,backup.to=a:b';
   const monitored = `${all},podMonitor.enabled=true,podMonitor.existingSecret=m`;
   t.has(await run('helm', ['lint', '--strict', CHART, '--set', monitored]), { code: 0 });
-  for (const values of ['replica=3', 'groups=0', 'spread.zones=yes', 'backup.enabled=true']) {
+  for (const values of [
+    'replica=3',
+    'groups=0',
+    'replicas=null',
+    'spread.zones=yes',
+    'backup.enabled=true',
+  ]) {
     t.has(await render(values), { code: 1 }, values);
   }
 });
