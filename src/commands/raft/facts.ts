@@ -11,15 +11,16 @@ export function raftCommand(
   command: Pick<LocalCommand, 'name' | 'summary' | 'syntax' | 'run'> & {
     readonly flags?: readonly CommandFlag[];
     readonly complexity?: string;
+    readonly since?: string;
   },
 ): LocalCommand {
   return {
     flags: FLAGS,
     complexity: 'O(1)',
+    since: '0.1.0',
     ...command,
     kind: 'local',
     arity: -1,
     group: GROUP,
-    since: '0.1.0',
   };
 }
