@@ -34,11 +34,18 @@ export class Nodes {
 
   /** Error replies are values, except those about the login. */
   async call(address: string, words: readonly string[], limitMs: number = ASK_MS): Promise<Reply> {
-    const opening = this.#clients.get(address) ?? this.#open(address);
+    const kept = this.#clients.get(address);
+    const opening = kept ?? this.#open(address);
     this.#clients.set(address, opening);
     try {
       const client = await opening;
       const reply = await client.requireClusterShown(await client.call(words, limitMs));
+      // A server that joins a group logs its clients out, because it takes that group's users.
+      if (kept !== undefined && isError(reply) && reply.text.startsWith('NOAUTH')) {
+        this.#forget(address, opening);
+        client.close();
+        return this.call(address, words, limitMs);
+      }
       if (!client.isOpen) this.#forget(address, opening);
       const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
       return isLogin ? client.believe(reply) : reply;

@@ -77,3 +77,11 @@ t.test('a user who may not send CLIENT CAPA does not take one group for all', as
   );
   t.match(await admin('cluster', 'status', addressOf(first), ...login), refused);
 });
+
+t.test('an ACL user creates and grows a cluster whose default user is off', async (t) => {
+  const users = `--user default off --user boss on >${PASSWORD} ~* &* +@all`.split(' ');
+  const addresses = s.start(6, [...users, '--raft.cluster-password', 'nodes']).nodes.map(addressOf);
+  const cluster = (...args) => admin('cluster', ...args, '--copies', '2', '--user', 'boss');
+  t.match(await cluster('create', ...addresses.slice(0, 4)), { status: 0, text: /2 groups/ });
+  t.match(await cluster('balance', ...addresses.slice(3)), { status: 0, text: /3 groups/ });
+});
