@@ -38,6 +38,10 @@ import { finished, given } from './waiting.ts';
 
 export const DEFAULT_ADDRESS = '127.0.0.1:6379';
 
+const CONFIGURATION_HINT: string =
+  'That sets no TLS and no passwords. If you have a configuration file, put it first,\n' +
+  'and leave out --port and --bind.';
+
 const HELP = `balsa-admin restore --dir DIR [options] FILE
 balsa-admin restore --dir DIR --addr HOST:PORT,HOST:PORT,... [options] BACKUP-DIR
 
@@ -118,6 +122,7 @@ async function restoreGroups(
   }
   tools.out('Move each directory to its machine, and start the servers:\n');
   for (const { dir, address } of groups) tools.out(`  ${startLine(dir, address, logFilename)}`);
+  tools.out(`\n${CONFIGURATION_HINT}`);
   tools.out(
     '\nThen link them. Empty servers that you add to this line become their other members:\n',
   );
@@ -360,6 +365,8 @@ export function newNodeId(random: Random, used: readonly number[]): NodeId {
 export function sayHowToStart({ out }: AdminTools, { dir, address, logFilename }: NewNode): void {
   out('');
   out(`  ${startLine(dir, address, logFilename)}`);
+  out('');
+  out(CONFIGURATION_HINT);
   out('');
   out('Then start other nodes, each with an empty directory, and join them one by one:');
   out('');

@@ -104,6 +104,7 @@ t.test('a restored folder holds a new cluster of one node with the same data', a
   t.match(out, `It is node ${nodeId} of the new cluster ${clusterId}. Start it:`);
   const start = `balsa-server --dir ${dir} --port 7000 --bind 10.1.2.3 --raft.addr 10.1.2.3:7000\n`;
   t.match(out, start);
+  t.match(out, 'That sets no TLS');
   t.match(out, 'RAFT.CLUSTER JOIN 10.1.2.3:7000');
   t.same(
     readdirSync(dir).sort(),
