@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { ROOT } from '../support/real-cluster.ts';
 import type { Report, Target } from './writer.ts';
 
-export const CHART = path.join(ROOT, 'deploy/helm/balsa');
+const CHART = path.join(ROOT, 'deploy/helm/balsa');
 const MAX_GAP_MS = 5000;
 const WAIT_SECONDS = 420;
 const TIMEOUT = `--timeout=${WAIT_SECONDS}s`;
@@ -96,9 +96,14 @@ export class Release {
     await this.aim({ host, user: 'default', password });
   }
 
-  async install(values = 'groups=1', chart = CHART): Promise<void> {
+  /** Installs without waiting for the pods. */
+  begin(values: string, chart = CHART, ...options: string[]): Promise<string> {
     const all = `${SMALL},${imageValues(this.image)},${values}`;
-    await this.helm('install', 'shop', chart, '--set', all, '--wait', '--wait-for-jobs', TIMEOUT);
+    return this.helm('install', 'shop', chart, '--set', all, ...options);
+  }
+
+  async install(values = 'groups=1', chart = CHART): Promise<void> {
+    await this.begin(values, chart, '--wait', '--wait-for-jobs', TIMEOUT);
     await this.settle();
   }
 

@@ -164,7 +164,12 @@ async function restore(release: Release, { folder }: Setting, count: number): Pr
     await release.kubectl('wait --for=condition=Complete job/backup --timeout=120s');
     await release.helm('uninstall', 'shop');
     await release.kubectl('delete pvc,secret -l app.kubernetes.io/instance=shop');
-    await release.install(`${values},restore.backup=latest`);
+    if (count === 2) return release.install(`${values},restore.backup=latest`);
+    await release.begin(`${values},groups=2,restore.backup=typo`);
+    const restarts = 'jsonpath={.status.initContainerStatuses[0].restartCount}=1';
+    await release.kubectl('wait --for=create pod/shop-balsa-g0-0');
+    await release.kubectl(`wait --for=${restarts} pod/shop-balsa-g0-0 --timeout=120s`);
+    await release.upgrade('groups=1,restore.backup=latest');
   });
   await release.aim({ isPaused: false });
   // Neither may restore the backup again.

@@ -1,5 +1,6 @@
 # Build the image from deploy/docker/Dockerfile, and push it to your registry.
 image:
+  registry: ""
   repository: balsa
   tag: ""  # Default: the chart's appVersion.
   digest: ""
@@ -37,7 +38,7 @@ config: ""
 persistence:
   # It can grow if the StorageClass has allowVolumeExpansion.
   size: 10Gi
-  storageClass: ""
+  storageClass: ""  # Empty: the default class. "-": none.
 
 # A node sizes its heap to the memory limit: allow twice the dataset.
 resources:

@@ -40,8 +40,8 @@ log_in() {
         ;;
     esac
   done
-  fail "$1 accepts neither password of the Secret. Add the key previous-cluster-password with the former" \
-    "cluster-password, and repeat the command"
+  fail "$1 accepts neither password of the Secret. Add the key previous-cluster-password with the nodes' present" \
+    "one. After an interrupted change of passwords, repeat that change instead"
 }
 
 check_compatible() {
@@ -70,6 +70,7 @@ shrink() {
     [ -z "$listed" ] || seed=${seed:-$host} members="$members $listed"
   done
   if [ -z "$seed" ]; then
+    [ -z "$IS_RESTORING" ] || return 0
     for host in "$(node 0 "$REPLICAS")" "$(node "$GROUP_COUNT" 0)"; do
       ! getent hosts "$host" >/dev/null || { log_in "$host" && [ "$(info "$host" raft_state)" = uninitialized ]; } ||
         fail "$host cannot leave, because no member answers. Repair the cluster at its present size first"

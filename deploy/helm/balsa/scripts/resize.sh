@@ -26,7 +26,7 @@ for query in '?dryRun=All' ''; do
     [ "$(api PATCH "api/v1/namespaces/$namespace/persistentvolumeclaims/$claim$query" \
       -H 'Content-Type: application/merge-patch+json' \
       -d "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"$SIZE\"}}}}")" = 200 ] ||
-      fail "cannot enlarge $claim to $SIZE. Set allowVolumeExpansion in its StorageClass. $REPLACE_STEPS"
+      fail "cannot enlarge $claim to $SIZE. It needs room in any quota, and allowVolumeExpansion in its StorageClass. $REPLACE_STEPS"
   done
 done
 for name in $STATEFUL_SETS; do

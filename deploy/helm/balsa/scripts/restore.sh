@@ -6,6 +6,7 @@ skip() {
 }
 
 [ "${POD_NAME##*-}" = 0 ] || skip 'this pod gets its data from the first of its group'
+[ -n "$BACKUP" ] || skip 'restore.backup is no longer set'
 [ ! -e "$LOG" ] || skip 'the volume has data'
 
 # Restored groups know only their own slots until they are linked.

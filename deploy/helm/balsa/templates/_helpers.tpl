@@ -110,3 +110,10 @@ helm.sh/hook-weight: {{ quote . }}
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
+
+{{/* Not empty while the first pod's restore has not succeeded. */}}
+{{- define "balsa.isRestoring" -}}
+{{- range ((lookup "v1" "Pod" .Release.Namespace (print (include "balsa.name" .) "-g0-0")).status).initContainerStatuses }}
+{{- if and (eq .name "restore") (not .ready) }}yes{{ end }}
+{{- end }}
+{{- end }}

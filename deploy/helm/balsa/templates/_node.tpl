@@ -106,12 +106,13 @@ spec:
   env:
     {{- include "balsa.nodeEnv" . | nindent 4 }}
     {{- include "balsa.scriptEnv" . | nindent 4 }}
-    - { name: GROUP_COUNT, valueFrom: { configMapKeyRef: { name: {{ include "balsa.name" . }}, key: groups } } }
-    - { name: REPLICAS, valueFrom: { configMapKeyRef: { name: {{ include "balsa.name" . }}, key: replicas } } }
+    {{- /* A StatefulSet does not replace a first pod whose restore fails, but each retry reads these anew. */}}
+    {{- $name := include "balsa.name" . }}
+    {{- range $variable, $key := dict "GROUP_COUNT" "groups" "REPLICAS" "replicas" "BACKUP" "restore" "BALSA_BACKUP_TO" "restore-from" }}
+    - { name: {{ $variable }}, valueFrom: { configMapKeyRef: { name: {{ $name }}, key: {{ $key }} } } }
+    {{- end }}
     - { name: GROUP, value: {{ quote $group }} }
     - { name: HOME, value: /tmp }
-    - { name: BACKUP, value: {{ quote .Values.restore.backup }} }
-    - { name: BALSA_BACKUP_TO, value: {{ .Values.restore.from | default .Values.backup.to | quote }} }
   {{- with .Values.restore.existingSecret | default .Values.backup.existingSecret }}
   {{- /* Optional, so that the nodes still start when it is deleted after the restore. */}}
   envFrom:

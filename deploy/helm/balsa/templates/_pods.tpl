@@ -7,7 +7,7 @@
 {{- end -}}
 enableServiceLinks: false
 securityContext: {{ include "balsa.override" (list $security .Values.podSecurityContext) }}
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+imagePullSecrets: [{{ range .Values.image.pullSecrets }}{{ kindIs "string" . | ternary (dict "name" .) . | toJson }},{{ end }}]
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- end }}
@@ -15,7 +15,7 @@ tolerations: {{ toJson .Values.tolerations }}
 {{/* The same of a container. */}}
 {{- define "balsa.container" -}}
 {{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
+image: "{{ with .Values.image.registry }}{{ . }}/{{ end }}{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll "\"" }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ include "balsa.override" (list $security .Values.containerSecurityContext) }}
 terminationMessagePolicy: FallbackToLogsOnError

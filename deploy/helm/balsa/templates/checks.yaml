@@ -47,10 +47,10 @@
 {{- end }}
 {{- end }}
 
-{{- if and $restore.backup (ne (sha256sum $restore.backup) (get $before "restore")) }}
+{{- if and $restore.backup (ne $restore.backup (get $before "restore")) }}
 {{- $claim := lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-g0-0" $name) }}
 {{- /* A release whose restore has failed has volumes too, and may try another backup. */}}
-{{- $isRetry := and $before.restore (ne $before.restore (sha256sum "")) (not $ready) }}
+{{- $isRetry := and $before.restore (include "balsa.isRestoring" .) (not $ready) }}
 {{- if and $claim (not $isRetry) }}
 {{- fail (printf "restore.backup fills only new volumes, and %s exists. To keep its data, remove that value. To replace it: 1. helm -n %s uninstall %s 2. kubectl -n %s delete pvc -l app.kubernetes.io/name=balsa,app.kubernetes.io/instance=%s 3. helm install with these values" $claim.metadata.name $namespace .Release.Name $namespace .Release.Name) }}
 {{- end }}

@@ -10,7 +10,8 @@ data:
   {{- range until (int .Values.groups) }}
   peers-g{{ . }}: {{ include "balsa.peers" (list $ .) }}
   {{- end }}
-  restore: {{ (.Values.restore).backup | default "" | sha256sum | quote }}
+  restore: {{ (.Values.restore).backup | default "" | quote }}
+  restore-from: {{ (.Values.restore).from | default .Values.backup.to | quote }}
 {{- if not .Values.auth.existingSecret }}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "balsa.name" .)).data | default dict }}
 {{- $data := dict }}

@@ -21,7 +21,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
           requests: { storage: {{ .Values.persistence.size }} }
