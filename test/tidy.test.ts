@@ -120,6 +120,7 @@ const ENTRY_POINTS: readonly string[] = [
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',
   'raftlog/index.ts',
+  'test/engines/main.ts',
   'test/jepsen/main.ts',
   'test/sim/swarm/main.ts',
   'test/jepsen/matrix.ts',
