@@ -86,7 +86,7 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
   {
     ...text('replicaof|slaveof', '', 'source'),
     change: 'launch',
-    text: 'Host and port of a balsa, Redis or Valkey server that this cluster [follows](migrating.md#a-read-only-copy-or-a-standby-site). Without `raft.peers` it implies `raft.init`.',
+    text: 'Host and port of a balsa, Redis or Valkey server that this cluster [follows](standby.md). Without `raft.peers` it implies `raft.init`.',
   },
 ];
 
