@@ -107,8 +107,8 @@ export class Release {
     await this.settle();
   }
 
-  upgrade(values: string): Promise<string> {
-    const waits = ['--wait', '--wait-for-jobs', TIMEOUT];
+  upgrade(values: string, ...options: string[]): Promise<string> {
+    const waits = ['--wait', '--wait-for-jobs', TIMEOUT, ...options];
     return this.helm('upgrade', 'shop', CHART, '--reuse-values', '--set', values, ...waits);
   }
 

@@ -73,6 +73,17 @@ async function groups(release: Release): Promise<void> {
   assert.deepEqual(await release.processes(), before);
 }
 
+async function timeout(release: Release): Promise<void> {
+  await release.install();
+  await release.startWriting();
+  await release.step('groups=2, which times out', () =>
+    assert.rejects(release.upgrade('groups=2', '--no-hooks', '--timeout=2s')),
+  );
+  await release.refuses('backup.keep=3', /took effect/);
+  await release.change('groups=2');
+  await expectGroups(release, [3, 3]);
+}
+
 async function tls(release: Release, { folder }: Setting): Promise<void> {
   const ca = await createTlsSecret(release, folder, 'tls');
   await createTlsSecret(release, folder, 'other');
@@ -182,6 +193,7 @@ async function restore(release: Release, { folder }: Setting, count: number): Pr
 export const SCENARIOS: Record<string, (release: Release, setting: Setting) => Promise<void>> = {
   replicas,
   groups,
+  timeout,
   tls,
   passwords,
   settings,

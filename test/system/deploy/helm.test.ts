@@ -68,6 +68,8 @@ t.test('values that would lose data are refused, with the remedy', { skip }, asy
   t.match(await render('restore.from=a:b'), { error: /Set it to latest/ });
   for (const line of ['dir /tmp', 'DIR "../tmp"', 'raft.log-filename /tmp/log'])
     t.match(await render(`config=${line}`), { error: /outside the volume/ }, line);
+  t.match(await render('config=bind 127.0.0.1 -::1'), { error: /Remove that line/ });
+  t.has(await render('config=bind * -::*'), { code: 0 });
   t.has(await render('config=dir ./'), { code: 0 });
 });
 

@@ -32,6 +32,13 @@ all_groups() { seq 0 $((GROUP_COUNT - 1)); }
 nodes_of() { for ordinal in $(seq 0 $((REPLICAS - 1))); do node "$1" "$ordinal"; done; }
 all_nodes() { for number in $(all_groups); do nodes_of "$number"; done; }
 
+members_known_to() { cli "$1" CLUSTER NODES | awk 'length($1) == 40 { sub(/@.*/, "", $2); print $2 }'; }
+
+# Of the addresses on standard input, those of this release that the new size leaves out.
+surplus() {
+  grep -Ex "$NAME-g[0-9]+-[0-9]+\\.$DOMAIN:6379" | grep -Fvx "$(all_nodes | sed 's/$/:6379/')" | sort -u
+}
+
 # wait_for WHAT COMMAND...
 wait_for() {
   what=$1

@@ -19,10 +19,15 @@ start_trial_node() {
     "($(cli "$POD_IP" PING)). Correct the values"
 }
 
-is_running() {
-  case $1 in *:*) set -- "[$1]" ;; esac
-  curl -fs -m 5 --noproxy '*' -o /dev/null "http://$1:8001/livez"
+probe() {
+  case $1 in *:*) set -- "[$1]" "$2" ;; esac
+  curl -fs -m 5 --noproxy '*' -o /dev/null "http://$1:8001/$2"
 }
+
+is_running() { probe "$1" livez; }
+
+# New nodes need not be able to talk to one that serves nobody, as after a wrong certificate.
+must_keep_serving() { [ "$ALLOW_DOWNTIME" != true ] && probe "$1" readyz; }
 
 # Logs in to a running node, which may have the former passwords.
 log_in() {
@@ -34,9 +39,10 @@ log_in() {
       *'AUTH failed'* | *NOAUTH* | *NOPERM*) ;;
       *raft_state:*) return 0 ;;
       *)
-        is_running "$1" || return 1
+        must_keep_serving "$1" || return 1
         fail "cannot talk to $1 with the new TLS settings: $reply. Change tls.mode one step at a time" \
-          "(off, allow, prefer, require), and keep a former CA in ca.crt until no node uses it"
+          "(off, allow, prefer, require), and keep a former CA in ca.crt until no node uses it. Renew an expired" \
+          "certificate in its own Secret"
         ;;
     esac
   done
@@ -57,16 +63,11 @@ check_compatible() {
   esac
 }
 
-# Of the addresses on standard input, those of this release that the new size leaves out.
-surplus() {
-  grep -Ex "$NAME-g[0-9]+-[0-9]+\\.$DOMAIN:6379" | grep -Fvx "$(all_nodes | sed 's/$/:6379/')" | sort -u
-}
-
 shrink() {
   seed='' members=''
   for host in $running; do
     log_in "$host" && [ "$(info "$host" raft_state)" = up ] || continue
-    listed=$(cli "$host" CLUSTER NODES | awk 'length($1) == 40 { sub(/@.*/, "", $2); print $2 }')
+    listed=$(members_known_to "$host")
     [ -z "$listed" ] || seed=${seed:-$host} members="$members $listed"
   done
   if [ -z "$seed" ]; then
@@ -101,8 +102,10 @@ set_password() {
 start_trial_node "$@"
 supported_level=$(info "$POD_IP" raft_feature_level_supported)
 if [ -n "$TLS" ] && [ -e /running-tls/ca.crt ]; then
-  [ -n "$(TLS="$TLS --cacert /running-tls/ca.crt" && info "$POD_IP" raft_state)" ] ||
-    fail 'the running nodes do not trust the new certificate. First add its CA to ca.crt of the present Secret'
+  [ -n "$(TLS="$TLS --cacert /running-tls/ca.crt" && info "$POD_IP" raft_state)" ] || for host in $(all_nodes); do
+    ! must_keep_serving "$host" ||
+      fail 'the running nodes do not trust the new certificate. First add its CA to ca.crt of the present Secret'
+  done
 fi
 
 running=

@@ -31,6 +31,14 @@
 {{- fail (printf "config puts the Raft log at %s, outside the volume /data. Remove dir and raft.log-filename" $log) }}
 {{- end }}
 
+{{- /* Lines of a redis.conf from a server that would keep the first pods from ever becoming ready. */}}
+{{- range $directive, $allowed := dict "bind" "\\*|0\\.0\\.0\\.0|::( |$)" "port" "^(6379|0)$" "http-port" "^8001$" "daemonize" "(?i)^no$" }}
+{{- $value := include "balsa.directive" (list $.Values.config $directive) | trimAll "\"'" }}
+{{- if and $value (not $before) (not (regexMatch $allowed $value)) }}
+{{- fail (printf "config has \"%s %s\", with which the pods cannot be reached. Remove that line" $directive $value) }}
+{{- end }}
+{{- end }}
+
 {{- /* The rest compares with the running release. */}}
 {{- $pods := list }}
 {{- $ready := list }}
@@ -53,6 +61,16 @@
 {{- $isRetry := and $before.restore (include "balsa.isRestoring" .) (not $ready) }}
 {{- if and $claim (not $isRetry) }}
 {{- fail (printf "restore.backup fills only new volumes, and %s exists. To keep its data, remove that value. To replace it: 1. helm -n %s uninstall %s 2. kubectl -n %s delete pvc -l app.kubernetes.io/name=balsa,app.kubernetes.io/instance=%s 3. helm install with these values" $claim.metadata.name $namespace .Release.Name $namespace .Release.Name) }}
+{{- end }}
+{{- end }}
+
+{{- /* An upgrade that times out still takes effect, but --reuse-values then starts from the one before it. */}}
+{{- $record := lookup "v1" "Secret" $namespace (printf "sh.helm.release.v1.%s.v%s" .Release.Name (get $before "revision" | default "0")) }}
+{{- if and (eq (dig "metadata" "labels" "status" "" $record) "failed") (ne $before.revision "1") $ready }}
+{{- $password := dig "data" "password" "" (lookup "v1" "Secret" $namespace $name) | b64dec }}
+{{- $shrinks := or (lt (int .Values.groups) (int $before.groups)) (and (lt $replicas (int $before.replicas)) (has (printf "%s-g0-%d" $name (sub $before.replicas 1)) $ready)) }}
+{{- if or $shrinks (ne (.Values.auth.password | default $password) $password) }}
+{{- fail (printf "Revision %s failed or timed out, but took effect, and these values would undo its size (groups=%s, replicas=%s) or its password. Repeat that upgrade first, or undo it with helm rollback" $before.revision $before.groups $before.replicas) }}
 {{- end }}
 {{- end }}
 

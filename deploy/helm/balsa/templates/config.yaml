@@ -5,6 +5,7 @@ data:
   {{- /* Here and not among the arguments, so that a change of size restarts no pod. */}}
   {{- $noSlots := gt (int .Values.groups) 1 | ternary "\nraft.slot-config \"\"\n" "" }}
   balsa.conf: {{ print .Values.config $noSlots | quote }}
+  revision: {{ quote .Release.Revision }}
   groups: {{ quote .Values.groups }}
   replicas: {{ quote .Values.replicas }}
   {{- range until (int .Values.groups) }}

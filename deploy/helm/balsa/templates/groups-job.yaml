@@ -18,8 +18,13 @@ spec:
             {{- include "balsa.scriptEnv" . | nindent 12 }}
             - { name: GROUP_COUNT, value: {{ quote .Values.groups }} }
             - { name: REPLICAS, value: {{ quote .Values.replicas }} }
+            - { name: REVISION, value: {{ quote .Release.Revision }} }
             - { name: CONFIG_COMMAND, value: {{ include "balsa.configCommand" .Values.config | quote }} }
           args: {{- include "balsa.script" (list . "common" "groups") | nindent 12 }}
           resources: {{ include "balsa.jobResources" . }}
-          volumeMounts: {{- include "balsa.mounts" . | nindent 12 }}
-      volumes: {{- include "balsa.volumes" . | nindent 8 }}
+          volumeMounts:
+            - { name: config, mountPath: /etc/balsa }
+            {{- include "balsa.mounts" . | nindent 12 }}
+      volumes:
+        - { name: config, configMap: { name: {{ include "balsa.name" . }} } }
+        {{- include "balsa.volumes" . | nindent 8 }}

@@ -49,6 +49,7 @@ spec:
             - { name: REPLICAS, value: {{ quote .Values.replicas }} }
             - { name: TLS_MODE, value: {{ include "balsa.tlsMode" . | quote }} }
             - { name: IS_RESTORING, value: {{ include "balsa.isRestoring" . | quote }} }
+            - { name: ALLOW_DOWNTIME, value: {{ .Values.allowDowntime | default false | quote }} }
             - { name: MEMORY_LIMIT, value: {{ include "balsa.bytes" (((.Values.resources).limits).memory | default 0) | quote }} }
             - { name: MANAGED_PASSWORDS, value: {{ join " " $managed | quote }} }
             - { name: CONFIG_COMMAND, value: {{ quote $configCommand }} }
