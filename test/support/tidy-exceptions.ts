@@ -20,6 +20,7 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/config/config-get.test.ts',
   'test/replica/snapshot/transfer/transfer.test.ts',
   'test/config/config-set.test.ts',
+  'test/config/launch-defaults.test.ts',
   'test/conformance/acl.test.ts',
   'test/conformance/changes.test.ts',
   'test/conformance/conformance.test.ts',
