@@ -135,7 +135,7 @@ export class GroupAdmin implements ClusterAdmin {
   }
 
   meet(address: HostPort, done: Done): void {
-    const link = (): void => this.#onLeader(['LINK', addressText(address)], done);
+    const link = (then: Done): void => this.#onLeader(['LINK', addressText(address)], then);
     this.#parts.discovery.meet(address, done, link);
   }
 

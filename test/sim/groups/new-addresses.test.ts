@@ -113,3 +113,29 @@ t.test('a snapshot that waits for a member follows it to its new address', async
   s.pass(2000);
   t.equal(away.server.node.replica.keyspace.size, 1);
 });
+
+t.test('a follower that misses nobody meets a server that starts late', async (t) => {
+  for (const [delay, reply] of [
+    [1000, /^OK/],
+    [7000, /cannot link/],
+  ] as const) {
+    const s = sharded(8, [3, 3]);
+    s.pass(1000);
+    restartAt(s, newHosts(s, 1));
+    const [early, late] = s.groups.map(({ nodes }) => nodes);
+    const meet = (from: SimNode, { address }: SimNode) =>
+      s.call(from, 'CLUSTER', 'MEET', address.host, address.port);
+    for (const node of late) node.crash('kill');
+    for (const node of early) meet(early[0], node);
+    s.pass(3000);
+    const follower = early.find(({ leads }) => !leads);
+    s.simulation.after(delay, () => {
+      for (const node of late) node.restart();
+    });
+    t.match(meet(follower, late[0]), reply);
+    s.pass(3000);
+    t.equal(meet(follower, late[1]), 'OK');
+    s.pass(6000);
+    t.ok(late.some(({ leads }) => leads));
+  }
+});

@@ -16,7 +16,7 @@ import { NODES_ONLY } from '../requests.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { AddressBook } from './address-book.ts';
 import { type Greeting, MAX_SERVERS, readGreeting } from './greeting.ts';
-import type { Sightings } from './sightings.ts';
+import { MEMORY, type Sightings } from './sightings.ts';
 
 /** In ms: before the first round of a search, and at most between two. */
 const FIRST_DELAY = 500;
@@ -47,6 +47,8 @@ export class Discovery {
   /** Addresses whose answer the search waits for. A dead one must not delay the others. */
   readonly #awaited: Set<string> = new Set();
   #hasNews = false;
+  /** Until then the server of a failed MEET counts as missing: no other may know its address. */
+  #expectsUntil = 0;
   /** Whether another process runs as this node, at its recorded address. */
   #original: 'unknown' | 'running' | 'gone' = 'unknown';
 
@@ -68,7 +70,7 @@ export class Discovery {
     const { gossip, sightings } = this.#parts;
     const now = this.#host.now();
     sightings.expire(now);
-    let missing = gossip.silentGroups;
+    let missing = gossip.silentGroups + Number(now < this.#expectsUntil);
     for (const { peers } of this.#members)
       for (const { connected } of peers.all()) if (!connected) missing++;
     if (missing > this.#missing) {
@@ -218,7 +220,7 @@ export class Discovery {
   meet(
     address: HostPort,
     done: Done,
-    link: () => void,
+    link: (done: Done) => void,
     until: number = this.#host.now() + MEET_TIMEOUT,
   ): void {
     const { member } = this.#host.node;
@@ -229,12 +231,27 @@ export class Discovery {
     }
     this.#visit([address], (replies) => {
       const isLinked = (reply: Greeting): boolean =>
-        reply.knowsCaller === true && this.#knows(reply) && !(hasLeader && reply.canLink);
+        this.#isMutual(reply) && !(hasLeader && reply.canLink);
       if (isError(replies)) done(replies);
       else if (replies.some(isLinked)) done(OK);
-      else if (hasLeader || replies.length > 0) link();
+      else if (replies.length > 0) link(done);
+      else if (hasLeader)
+        link((reply) => (isError(reply) ? this.#greetAgain(address, reply, done) : done(reply)));
       else if (this.#host.now() >= until) done(noAnswer(address));
       else this.#host.world.timers.after(FIRST_DELAY, () => this.meet(address, done, link, until));
+    });
+  }
+
+  #isMutual(reply: Greeting): boolean {
+    return reply.knowsCaller === true && this.#knows(reply);
+  }
+
+  /** A server that has started since the first greeting has no leader to link with until it is greeted. */
+  #greetAgain(address: HostPort, failure: ErrorReply, done: Done): void {
+    this.#visit([address], (replies) => {
+      const isFound = !isError(replies) && replies.some((reply) => this.#isMutual(reply));
+      if (!isFound) this.#expectsUntil = this.#host.now() + MEMORY;
+      done(isFound ? OK : failure);
     });
   }
 

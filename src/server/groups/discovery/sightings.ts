@@ -4,7 +4,7 @@ import type { GroupNode } from '../../../slots/state.ts';
 import { type Greeting, MAX_SERVERS } from './greeting.ts';
 
 /** Milliseconds for which an address is remembered. A server that still searches calls more often. */
-const MEMORY = 30_000;
+export const MEMORY = 30_000;
 
 interface Sighting extends HostPort {
   /** Who has answered or called from there; null: the address is hearsay. */
