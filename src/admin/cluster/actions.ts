@@ -21,7 +21,7 @@ import {
   shortId,
   survey,
 } from './survey.ts';
-import { placeWitnesses } from './witnesses.ts';
+import { placeWitnesses, requireWitnessHosts } from './witnesses.ts';
 
 const DEFAULT_COPIES = 3;
 /** Milliseconds for which the last report waits for witnesses, and for news to spread. */
@@ -235,6 +235,7 @@ export async function remove(
     if (!isDryRun) await onLeader(nodes, other, ['RAFT.SLOTS', 'FORGET', id]);
     warnOfAbsent(nodes, before);
   } else {
+    requireWitnessHosts(others.groups, before.members);
     const cluster = await atRest(nodes, found);
     const moves = planMoves(cluster.groups, id);
     if (isDryRun) for (const move of moves) out(`would move ${moveText(move)}`);

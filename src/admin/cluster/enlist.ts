@@ -56,7 +56,7 @@ function wipedMembers({ members }: Group, empty: readonly Server[]): Server[] {
 }
 
 /** The members that an empty server at another address can replace. */
-function absentMembers({ members, leader }: Group, empty: readonly Server[]): Member[] {
+export function absentMembers({ members, leader }: Group, empty: readonly Server[]): Member[] {
   // One that loads, or that only this tool cannot reach, still answers its leader.
   const isSilent = ({ id }: Member): boolean =>
     leader?.status.raft.members.some((one) => one.id === id && one.link?.state !== 'connected') ===

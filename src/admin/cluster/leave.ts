@@ -2,8 +2,10 @@ import { AdminError, DONE } from '../tools.ts';
 import { remove, type Wishes } from './actions.ts';
 import { onLeader, resurvey, working } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
+import { witnessesOf } from './problems.ts';
 import { transferLeadership } from './rebalance.ts';
 import { type Cluster, type Group, type Member, shortId, survey } from './survey.ts';
+import { placeWitnesses, requireWitnessHosts } from './witnesses.ts';
 
 /**
  * Takes the members at these addresses out of the cluster. A group that loses all its members first gives
@@ -18,17 +20,30 @@ export async function leave(
   const cluster = await working(nodes, await survey(nodes, seed));
   const members = cluster.groups.flatMap((group) => group.members);
   const unknown = addresses.find((given) => !members.some(({ address }) => address === given));
+  if (cluster.groups.flatMap(witnessesOf).some(({ address }) => address === unknown))
+    throw new AdminError(
+      `${unknown} is a witness: remove it with RAFT.NODE REMOVE and its id from INFO raft`,
+    );
   if (unknown !== undefined)
     throw new AdminError(`${unknown} is no member: use the addresses that cluster status shows`);
   const staying = cluster.groups.filter((group) => !group.members.every(leaves));
   const shrinking = staying.filter((group) => group.members.some(leaves));
   for (const group of shrinking) requireMajority(group, leaves);
+  requireWitnessHosts(staying, members.filter(leaves));
   const anchor = staying[0]?.leader?.address;
   if (anchor === undefined) throw new AdminError('no member would be left: name fewer');
   for (const group of cluster.groups)
     if (!staying.includes(group)) await remove(nodes, [anchor, group.id], wishes);
   for (const group of shrinking)
     await shrink(nodes, { ...cluster, groups: [group] }, leaves, wishes);
+  // The servers that have left are usually stopped next, and with them the witnesses that they host.
+  const rest = staying.map((group) => ({
+    ...group,
+    leader: null,
+    members: group.members.filter((member) => !leaves(member)),
+  }));
+  if (!wishes.isDryRun && rest.length > 1)
+    await placeWitnesses(nodes, { ...cluster, groups: rest });
   return DONE;
 }
 

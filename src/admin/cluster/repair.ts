@@ -1,6 +1,6 @@
 import { DONE } from '../tools.ts';
 import { requireOneCluster, seedAmong, settled, type Wishes } from './actions.ts';
-import { askGiven, enlist, planRepairs, teamText } from './enlist.ts';
+import { absentMembers, askGiven, enlist, planRepairs, teamText } from './enlist.ts';
 import { resurvey } from './leaders.ts';
 import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
@@ -53,6 +53,13 @@ export async function repair(
     return DONE;
   }
   cluster = await ready(nodes, await settled(nodes, cluster));
+  // One whose replacement was interrupted cannot be told from one that will return.
+  for (const group of cluster.groups)
+    for (const { address } of absentMembers(group, []))
+      tools.out(
+        `${address} is down: start it, or name an empty server for its place. If it is replaced already: ` +
+          `balsa-admin cluster leave ${group.leader?.address} ${address}`,
+      );
   tools.out('');
   return showStatus(tools, cluster, false, await failedJoins(nodes, cluster));
 }

@@ -1,11 +1,12 @@
 import { isTransient } from '../../client/errors.ts';
 import { isError } from '../../resp/reply.ts';
 import { Unreachable } from '../connection.ts';
+import { AdminError } from '../tools.ts';
 import { type } from './enlist.ts';
 import { resurvey } from './leaders.ts';
 import type { Nodes } from './nodes.ts';
 import { witnessesOf } from './problems.ts';
-import { type Cluster, type Group, shortId } from './survey.ts';
+import { type Cluster, type Group, type Member, shortId } from './survey.ts';
 
 /** In ms: for how long witnesses are waited for, and between two checks. */
 const PLACEMENT_MS = 30_000;
@@ -56,6 +57,22 @@ export async function replaceWitness(
   const lost = leader.status.raft.members.find(({ isWitness }) => isWitness);
   if (former === undefined && lost !== undefined)
     await type(nodes, leader.address, 'RAFT.NODE', 'REMOVE', `${lost.id}`);
+}
+
+/** A pair with a member down lives on its witness, which cannot move meanwhile. So the host must stay. */
+export function requireWitnessHosts(staying: readonly Group[], leaving: readonly Member[]): void {
+  const hosts = leaving.map(({ address, server }) =>
+    typeof server === 'string' ? address : server.status.server.address,
+  );
+  for (const group of staying) {
+    const witness = witnessesOf(group).find(({ address }) => hosts.includes(address));
+    const down = group.members.find(({ server }) => typeof server === 'string');
+    if (witness === undefined || down === undefined) continue;
+    throw new AdminError(
+      `group ${shortId(group.id)} needs its witness at ${witness.address}, because ${down.address} is down. ` +
+        'Start, replace or remove that member first',
+    );
+  }
 }
 
 /** What the leader has yet to do about the hosted witness. Empty: it is under way. Null: nothing. */

@@ -54,6 +54,14 @@ t.test('it gives a wiped server data only if that is named', async (t) => {
   t.match(await repair(s, [live, wiped]), /no problems\nexit 0/);
 });
 
+t.test('it says how to finish a replacement that was interrupted', async (t) => {
+  const s = sharded(5, [3, 2]);
+  const [live, , dead] = s.nodes;
+  dead.crash('kill');
+  s.pass(2000);
+  t.match(await repair(s, [live]), `cluster leave ${addressOf(live)} ${addressOf(dead)}`);
+});
+
 t.test('afterwards pairs that were in one zone each survive the loss of any zone', async (t) => {
   const s = sharded(3, [2, 2, 2]);
   for (const [i, { nodes }] of s.groups.entries()) {

@@ -32,3 +32,33 @@ t.test('groups that lose all members give their keys to the one that stays', (t)
     t.match(await admin(run, ['cluster', 'status', a.at]), { status: 0, text: /1 group/ });
   }),
 );
+
+const witnessHost = (run, { replica }) =>
+  run.fleet.at(replica.raft.configuration.members.find(({ isWitness }) => isWitness).host);
+
+t.test('the host of a witness stays while a pair lives on that vote', (t) =>
+  story(t, { groups: [2, 2] }, async (run, [a, b]) => {
+    const host = witnessHost(run, a);
+    b.crash('kill');
+    const refusal = { status: 1, text: /needs its witness/ };
+    t.match(await leave(run, [a, host]), refusal);
+    t.match(await admin(run, ['cluster', 'remove', a.at, host.at]), refusal);
+    t.equal((await run.ask(a, 'SET', 'b', '1')).error, '');
+  }),
+);
+
+t.test('when its host has left, a witness is already elsewhere', (t) =>
+  story(t, { groups: [2, 3] }, async (run, [a]) => {
+    const host = witnessHost(run, a);
+    run.hasRemovals = true;
+    t.has(await leave(run, [a, host]), { status: 0 });
+    t.not(witnessHost(run, a).at, host.at);
+    t.has(await admin(run, ['cluster', 'status', a.at]), { status: 0 });
+  }),
+);
+
+t.test('a witness that runs alone is refused with the command that removes it', (t) =>
+  story(t, { groups: [2], witness: true }, async (run, [a, , witness]) => {
+    t.match(await leave(run, [a, witness]), { status: 1, text: /RAFT.NODE REMOVE/ });
+  }),
+);
