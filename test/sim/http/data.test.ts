@@ -151,6 +151,7 @@ t.test('everything runs as the logged-in user', async (t) => {
   }
   t.same(admin.api<UsersView>('users').denials, []);
   t.match(web.post('keys/read', { key: 'secret' }), /^403 .*NOPERM/);
+  t.match(web.post('keys/scan', { pattern: 'absent' }), /^403 .*NOPERM/);
   t.match(web.post('keys/delete', { key: 'ro:1' }), /^403 /);
   t.match(web.post('keys/scan', { db: 1 }), /^403 .*select/);
   t.match(web.get('/api/v1/users'), /^403 /);
@@ -204,4 +205,11 @@ t.test('commands have percentiles, and an evicted key counts once', async (t) =>
   const { points } = web.api<ClusterStatsView>('cluster/stats');
   const evicted = points.reduce((sum, point) => sum + point.evictedPerSecond, 0);
   t.ok(evicted > 17 && evicted < 24, `${evicted} keys`);
+});
+
+t.test('a scan names a disabled command instead of hiding all keys', async (t) => {
+  const { atFollower: web } = plainScene('--rename-command', 'MEMORY', 'MEM');
+  web.run('SET a 1');
+  t.match(web.post('keys/biggest'), /^403 .*'memory' command is renamed/);
+  t.has(web.call<KeyPage>('keys/scan', {}).items, [{ key: 'a', bytes: null }]);
 });

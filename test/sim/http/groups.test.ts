@@ -139,7 +139,9 @@ t.test('the keys of all groups are browsed and edited through one node', async (
   t.match(web.get(clients), /^409 .*no http-port/);
   for (const node of cluster.groups[1]?.nodes ?? []) node.crash('kill');
   t.match(web.post('keys/read', { key: 'a' }), /^503 /);
+  const asked = cluster.simulation.now;
   t.match(web.post('keys/scan'), /^200 /);
+  t.ok(cluster.simulation.now - asked < 2000, 'a page does not wait for the lost group');
   t.match(web.get(clients), /^503 /);
 });
 

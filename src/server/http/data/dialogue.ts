@@ -81,11 +81,15 @@ export class DataRequest {
     return !this.#isRenamed(words) && this.server.access.allows(this.#user, words);
   }
 
-  /** A pipeline that must succeed. Command names are in lower case. */
-  *all(commands: readonly Words[]): Dialogue<readonly Excerpt[]> {
+  requireEnabled(commands: readonly Words[]): void {
     const [name] = commands.find((words) => this.#isRenamed(words)) ?? [];
     if (name !== undefined)
       throw new RequestError(403, `The '${name}' command is renamed or disabled`);
+  }
+
+  /** A pipeline that must succeed. Command names are in lower case. */
+  *all(commands: readonly Words[]): Dialogue<readonly Excerpt[]> {
+    this.requireEnabled(commands);
     return (yield commands).map(checked);
   }
 

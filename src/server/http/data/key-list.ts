@@ -23,6 +23,8 @@ const MAX_MEASURED = 1000;
 /** A request returns its cursor after so many ms, or calls of SCAN. */
 const SLICE_MS = 250;
 const MAX_SCANS = 200;
+/** Milliseconds for which a finished page waits for the number of all keys. */
+const TOTAL_MS = 1000;
 const WITHOUT_WILDCARDS = /^(?:[^*?[\\]|\\.)+$/s;
 
 /** One request's share of a scan over all groups. */
@@ -56,8 +58,12 @@ class Scan {
 
   /** The next names on which the user may run `command`. */
   *next(count: number, ...command: string[]): Dialogue<Excerpt[]> {
+    this.#request.requireEnabled([command]);
     const names = yield* this.#names(count);
     const allowed = names.filter(({ text }) => this.#request.allows([...command, text]));
+    // A name that was typed may not exist, so it gets the server's refusal instead of being counted.
+    if (allowed.length === 0 && WITHOUT_WILDCARDS.test(this.#pattern))
+      yield* this.#request.all(names.map(({ text }) => [...command, text]));
     this.#hidden += names.length - allowed.length;
     return allowed;
   }
@@ -89,7 +95,9 @@ class Scan {
     const keys = yield* describe(this.#request, names);
     const items = keys.filter(({ type }) => type === null || type === (this.#type ?? type));
     // DBSIZE needs all groups. The keys of those that work are shown without it.
-    const [size] = yield this.#isFirst && this.#request.allows(['dbsize']) ? [['dbsize']] : [];
+    const asksSize = this.#isFirst && this.#request.allows(['dbsize']);
+    if (asksSize) this.#request.connection.closeAfter(TOTAL_MS);
+    const [size] = yield asksSize ? [['dbsize']] : [];
     return {
       items,
       cursor: this.#cursor,

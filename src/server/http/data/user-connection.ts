@@ -22,7 +22,7 @@ export class UserConnection {
   readonly session: Session | null;
   readonly #server: HttpHost;
   readonly #events: SocketEvents;
-  readonly #timer: Timer;
+  #timer: Timer;
   readonly #replies: Excerpt[] = [];
   #waiting: { readonly count: number; done(replies: Excerpt[]): void } | null = null;
   /** Once it is closed: the reply to all further commands. */
@@ -47,6 +47,12 @@ export class UserConnection {
     if (!this.isClosed && commands.length > 0)
       this.#events.data(Buffer.concat(commands.map(encodeCommand)));
     this.#deliver();
+  }
+
+  /** Sets a new time limit, for a last command whose reply the request can do without. */
+  closeAfter(ms: number): void {
+    this.#timer.cancel();
+    if (!this.isClosed) this.#timer = this.#server.world.timers.after(ms, () => this.close());
   }
 
   close(why: string = CLOSED): void {
