@@ -115,8 +115,8 @@ function surplusOf(vacancies: readonly Vacancy[], empty: readonly Server[]): num
 
 /**
  * Members that have lost their data return to their groups. Other empty servers first bring the existing
- * groups up to `copies` members, and the rest form new ones. A member that is down may come back, so it is
- * replaced only if the servers do not add up otherwise.
+ * groups up to `copies` members, and the rest form new ones. A member that is down may come back, so only
+ * a repair replaces it.
  */
 export function planTeams(
   groups: readonly Group[],
@@ -131,15 +131,14 @@ export function planTeams(
         'other members. If they are lost too, see "When a group is lost" in docs/sharding.md',
     );
   }
-  const vacancies = (replaces: boolean): Vacancy[] =>
-    groups.map((group) => vacancyOf(group, empty, copies, replaces));
-  const restOf = (old: readonly Vacancy[]): number => Math.max(0, surplusOf(old, empty));
-  const old = [false, true].map(vacancies).find((one) => restOf(one) % copies === 0);
-  const rest = restOf(old ?? vacancies(false));
-  if (old === undefined) {
+  const old = groups.map((group) => vacancyOf(group, empty, copies, false));
+  const rest = Math.max(0, surplusOf(old, empty));
+  if (rest % copies !== 0) {
+    const isShort = groups.some((group) => absentMembers(group, empty).length > 0);
+    const hint = isShort ? '. To replace a member that is down, use cluster repair' : '';
     throw new AdminError(
       `cannot form groups of ${copies} from ${countText(rest, 'empty server')}: ` +
-        `give ${copies - (rest % copies)} more, or choose another --copies`,
+        `give ${copies - (rest % copies)} more, or choose another --copies${hint}`,
     );
   }
   const fresh = splitSlots(free, rest / copies).map((slots) => ({

@@ -54,10 +54,10 @@ t.test('a wiped member of a group without a leader is not used', async (t) => {
   );
 });
 
-t.test('a member that is down is replaced only by a server that forms no group', async (t) => {
+t.test('a member that is down keeps its place when the cluster grows', async (t) => {
   const empty = ['h1:9', 'h2:9', 'h4:9'].map((address) => server(address));
   t.same(plan([degraded('1')], empty), [['new', 'h1:9', 'h2:9', 'h4:9']]);
-  t.same(plan([degraded('1')], empty.slice(2)), [['1', 'h4:9']]);
+  t.throws(() => plan([degraded('1')], empty.slice(2)), /use cluster repair/);
 });
 
 t.test(
