@@ -81,6 +81,9 @@ export const readdress: Feature = {
         ? node.address.host
         : `10.${moves.count}.0.${i + 1}`;
     });
+    // A witness that runs alone has no slot map, so it can only ask the members of its own group.
+    const strandsWitness =
+      kind === 'all but one' && nodes.some((node) => node.isWitness && node.group !== stays?.group);
     const ends = [run.conditions.begin('outage'), run.conditions.begin('no-holder')];
     await naming(run, nodes, async () => {
       restartAt(run, nodes, hosts);
@@ -90,7 +93,7 @@ export const readdress: Feature = {
         if (run.isCalming) calmAt = Math.min(calmAt, run.now);
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
-        if (kind === 'all') await introduce(run, random, nodes);
+        if (kind === 'all' || strandsWitness) await introduce(run, random, nodes);
       } while (
         !(await run.tasks.until(
           () => areFound(run) && nodes.every(({ machine }) => machine.running),
