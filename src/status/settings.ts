@@ -1,6 +1,6 @@
 /**
  * Finds settings that should agree and do not. Anybody who may read a node's status sees these values, so
- * no secret may be listed here, nor anything derived from one.
+ * a secret may be listed only in {@link COMPARED_PASSWORDS}.
  */
 import { listText, type Problem, problem, shortId } from './problems.ts';
 import type { NodeStatus } from './types.ts';
@@ -28,11 +28,14 @@ const OF_GROUP: readonly string[] = [
 
 export const COMPARED_SETTINGS: readonly string[] = [...OF_CLUSTER, ...OF_GROUP];
 
+/** Their values are fingerprints under a group's own secret, so only its members can be compared. */
+export const COMPARED_PASSWORDS: readonly string[] = ['requirepass', 'raft.cluster-password'];
+
 /** Who has which value. Witnesses, and nodes of release 0.2, report none. */
 type Holding = readonly [holder: string, value: string | undefined];
 
 export function differencesInGroup(reports: readonly NodeStatus[]): Problem[] {
-  return COMPARED_SETTINGS.flatMap((name) => {
+  return [...COMPARED_SETTINGS, ...COMPARED_PASSWORDS].flatMap((name) => {
     const values = reports.map(
       ({ server, settings }): Holding => [server.address, settings?.[name]],
     );

@@ -1,6 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { REDIS_VERSION, VERSION } from '../../base/version.ts';
-import { COMPARED_SETTINGS, RENAMED } from '../../status/settings.ts';
+import { COMPARED_PASSWORDS, COMPARED_SETTINGS, RENAMED } from '../../status/settings.ts';
 import type {
   ClientsStatus,
   Counters,
@@ -9,8 +9,12 @@ import type {
   ProxyStatus,
   ServerStatus,
 } from '../../status/types.ts';
+import { proofOf } from '../../world/proof.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import type { StatusSource } from './source.ts';
+
+/** Enough to tell two passwords apart, and too few to confirm a guess. */
+const FINGERPRINT_DIGITS = 4;
 
 export function serverStatus(source: StatusSource): ServerStatus {
   const { world, settings, saving } = source;
@@ -129,11 +133,23 @@ export function databasesStatus({ node }: StatusSource): DatabaseStatus[] {
     .filter(({ keys }) => keys > 0);
 }
 
-export function comparedSettings({ config, settings }: StatusSource): Record<string, string> {
+export function comparedSettings(source: StatusSource): Record<string, string> {
+  const { config, settings } = source;
   if (settings.raftWitness) return {};
   const renamed = config.renames.list().map(([canonical]) => canonical);
   return Object.fromEntries([
     ...config.get(COMPARED_SETTINGS),
     [RENAMED, renamed.sort().join(' ')],
+    ...passwordFingerprints(source),
   ]);
+}
+
+/** None without a cluster secret: anybody could compute them then. */
+function passwordFingerprints({ config, node }: StatusSource): [string, string][] {
+  const secret = node.member?.keys().secret;
+  if (!secret) return [];
+  return config.get(COMPARED_PASSWORDS).map(([name, password]) => {
+    const digits = proofOf(secret, `fingerprint ${name} ${password}`).slice(0, FINGERPRINT_DIGITS);
+    return [name, password && `fingerprint ${digits}`];
+  });
 }

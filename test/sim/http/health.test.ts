@@ -8,7 +8,7 @@ import { Simulation } from '../machine/sim-world.ts';
 import { Pending } from '../scene.ts';
 import type { SimNode } from '../sim-cluster.ts';
 import { clusterStatus } from './cluster-status.ts';
-import { HTTP, nameOf, Web } from './support.ts';
+import { basic, HTTP, nameOf, Web } from './support.ts';
 
 function formed(sizes: readonly number[], options: readonly string[] = []): ShardedCluster {
   const s = new ShardedCluster(new Simulation({ seed: 1 }), [...HTTP, ...options]);
@@ -187,6 +187,25 @@ t.test('settings that differ in a group, or between groups, are a warning', asyn
   s.must(s.leader(1), 'CONFIG', 'SET', 'maxmemory', '1gb');
   s.pass(1000);
   t.has(await judged(t, s, leader), { level: 'ok' }, 'groups may differ in size');
+});
+
+t.test('passwords that differ are a warning before a link breaks, and stay secret', async (t) => {
+  for (const name of ['requirepass', 'raft.cluster-password']) {
+    const s = formed([3]);
+    const web = new Web(s.groups[0], s.nodes[0], basic('default', 'sesame'));
+    t.has(web.cluster, { level: 'ok' });
+    const clients = s.nodes.map((node) => s.client(node));
+    const set = (i: number, value: string) =>
+      s.groups[0].ask(clients[i], ['CONFIG', 'SET', name, value]);
+    for (const [i, value] of ['sesame', 'sesame', 'sesame2'].entries()) set(i, value);
+    s.pass(1000);
+    const text = new RegExp(`^${name} differs .*"fingerprint \\w{4}" on ${nameOf(s.nodes[2])}[;.]`);
+    t.match(web.cluster, { level: 'warning', problems: [{ code: 'settings-differ', text }] });
+    t.notMatch(JSON.stringify(s.nodes[2].server.status.read()), /sesame/);
+    set(2, 'sesame');
+    s.pass(1000);
+    t.has(web.cluster, { level: 'ok' });
+  }
 });
 
 t.test(
