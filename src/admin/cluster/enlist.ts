@@ -219,6 +219,20 @@ export async function link(nodes: Nodes, address: string, other: string): Promis
   await requireMember(nodes, other);
 }
 
+/** Of a server that has joined. It may load its snapshot for any length of time. */
+async function hasVote(nodes: Nodes, address: string): Promise<boolean> {
+  try {
+    const { group, isVoting } = await askServer(nodes, address);
+    if (group !== null) return isVoting;
+  } catch (error) {
+    if (error instanceof Starting) return false;
+    throw error;
+  }
+  throw new AdminError(
+    `${address} has joined, but is empty again: see its log, and repeat the command`,
+  );
+}
+
 async function join(
   nodes: Nodes,
   added: readonly Server[],
@@ -232,8 +246,7 @@ async function join(
     await accepted?.(server);
     // No limit: it copies the whole dataset first.
     nodes.tools.progress(`waiting for ${address} to catch up`);
-    const ask = (): Promise<Server> => nodes.until(address, () => askServer(nodes, address));
-    while (!(await ask()).isVoting) await nodes.pause();
+    while (!(await nodes.until(address, () => hasVote(nodes, address)))) await nodes.pause();
     nodes.tools.progress('');
   }
 }

@@ -54,6 +54,31 @@ t.test('it gives a wiped server data only if that is named', async (t) => {
   t.match(await repair(s, [live, wiped]), /no problems\nexit 0/);
 });
 
+t.test(
+  'it waits for a replacement that loads long, but not for one that is empty again',
+  async (t) => {
+    for (const [state, outcome] of [
+      ['loading', /no problems\nexit 0/],
+      ['uninitialized', /is empty again.*exit 1/s],
+    ]) {
+      const s = new ShardedCluster(new Simulation({ seed: 6 }));
+      s.start(3).form();
+      const wiped = s.nodes[2];
+      loseVolume(wiped);
+      wiped.restart();
+      s.pass(2000);
+      const { status, node } = wiped.server;
+      const [read, end] = [status.read.bind(status), s.simulation.now + 70_000];
+      status.read = () => {
+        const report = read();
+        const pretends = node.member !== null && s.simulation.now < end;
+        return pretends ? { ...report, raft: { ...report.raft, state } } : report;
+      };
+      t.match(await repair(s, s.nodes), outcome);
+    }
+  },
+);
+
 t.test('it says how to finish a replacement that was interrupted', async (t) => {
   const s = sharded(5, [3, 2]);
   const [live, , dead] = s.nodes;
