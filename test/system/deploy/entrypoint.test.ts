@@ -54,3 +54,12 @@ t.test('an unclear password starts no server', async (t) => {
   t.match(await start(''), { code: 1, error: /is empty/ });
   t.match(await start('a'), { code: 1, error: /Remove one of them/ });
 });
+
+t.test('no password in the environment is ignored in silence', async (t) => {
+  const start = (...words: string[]) => run('env', ['BALSA_PASSWORD=', ...words, '--port', 'none']);
+  const direct = await start('BALSA_PASSWORD_FILE=/dev/null', 'balsa-entrypoint', 'balsa-server');
+  t.match(direct.error, /password file .* is empty/);
+  const foreign = ['REDIS_PASSWORD=a', 'balsa-entrypoint'];
+  t.match((await start(...foreign)).error, /REDIS_PASSWORD .* no password/);
+  t.notMatch((await start(...foreign, '--requirepass', 'a')).error, /REDIS_PASSWORD/);
+});
