@@ -1,11 +1,11 @@
 # Build the image from deploy/docker/Dockerfile, and push it to your registry.
 image:
-  registry: ""
+  registry: ""  # Default: global.imageRegistry, unless the repository names one.
   repository: balsa
   tag: ""  # Default: the chart's appVersion.
   digest: ""
   pullPolicy: IfNotPresent
-  pullSecrets: []
+  pullSecrets: []  # Besides global.imagePullSecrets.
 
 # Raft groups, which share the hash slots. Slots move to new groups, and away from those that leave.
 groups: 1

@@ -107,6 +107,19 @@ t.test('the usual values reach the pods', { skip }, async (t) => {
   t.notMatch(openShift.out, 'runAsUser');
 });
 
+t.test("a parent chart's registry and pull secrets apply", { skip }, async (t) => {
+  const pod = async (values: string) => {
+    const shared = 'global.imageRegistry=mirror.example,global.imagePullSecrets={g},image.tag=1';
+    return (await first('StatefulSet', `${shared},${values}`)).spec.template.spec;
+  };
+  t.has(await pod('image.pullSecrets={own}'), {
+    containers: [{ image: 'mirror.example/balsa:1' }],
+    imagePullSecrets: [{ name: 'own' }, { name: 'g' }],
+  });
+  for (const own of ['image.registry=own.example', 'image.repository=own.example/balsa'])
+    t.equal((await pod(own)).containers[0].image, 'own.example/balsa:1');
+});
+
 t.test("the chart's alerts are those of deploy/prometheus; make docs copies them", async (t) => {
   const read = (folder: string): string => readFileSync(path.join(folder, 'alerts.yml'), 'utf8');
   t.equal(read(CHART), read(path.join(DEPLOY, 'prometheus')));

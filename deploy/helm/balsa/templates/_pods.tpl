@@ -7,15 +7,17 @@
 {{- end -}}
 enableServiceLinks: false
 securityContext: {{ include "balsa.override" (list $security .Values.podSecurityContext) }}
-imagePullSecrets: [{{ range .Values.image.pullSecrets }}{{ kindIs "string" . | ternary (dict "name" .) . | toJson }},{{ end }}]
+imagePullSecrets: [{{ range concat (.Values.image.pullSecrets | default list) ((.Values.global).imagePullSecrets | default list) | uniq }}{{ kindIs "string" . | ternary (dict "name" .) . | toJson }},{{ end }}]
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- end }}
 
 {{/* The same of a container. */}}
 {{- define "balsa.container" -}}
-{{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
-image: "{{ with .Values.image.registry }}{{ . }}/{{ end }}{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll "\"" }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
+{{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- /* A repository that names its registry keeps it. */}}
+{{- $shared := regexMatch "^([^/]*[.:][^/]*|localhost)/" .Values.image.repository | ternary "" (.Values.global).imageRegistry -}}
+image: "{{ with .Values.image.registry | default $shared }}{{ . }}/{{ end }}{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll "\"" }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ include "balsa.override" (list $security .Values.containerSecurityContext) }}
 terminationMessagePolicy: FallbackToLogsOnError
