@@ -8,6 +8,7 @@
  * - `failing-snapshots`: a node's snapshots fail.
  * - `shortage`: after such a fault, a node is at its disk reserve or cannot compact its full log.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
+ * - `min-replicas`: a node wants more followers than it can have.
  * - `no-holder`: some slots have no living group, or a group does not know of another.
  * - `moving`: slots change their group.
  * - `wrong-clock`: a wall clock is off. `wrong-rate`: a monotonic clock runs at a wrong rate.
@@ -25,6 +26,7 @@ export type Condition =
   | 'memory'
   | 'load'
   | 'following'
+  | 'min-replicas'
   | 'no-holder'
   | 'moving'
   | 'wrong-clock'

@@ -4,6 +4,7 @@ import { backup } from './actions/backups.ts';
 import { follow } from './actions/following.ts';
 import { halfImport, importFile } from './actions/importing.ts';
 import { join, remove, replace, transfer } from './actions/members.ts';
+import { clientPause, minReplicas } from './actions/refusals.ts';
 import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
 import {
   addGroup,
@@ -14,6 +15,7 @@ import {
   removeGroup,
   unshard,
 } from './actions/sharding.ts';
+import { keyBrowser } from './clients/console.ts';
 import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
 import { families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
@@ -39,14 +41,14 @@ export { SETTINGS } from './settings.ts';
 export const CLIENTS: readonly Feature[] = [
   ...[pipelines, readers, sweep, transactions, watchers],
   ...[locks, queues, families, modelled, scripts, local, flood],
-  ...[standaloneKeys, standaloneCache, standaloneSettings],
+  ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
 ];
 
 export const ACTIONS: readonly Feature[] = [
   ...[join, remove, replace, transfer],
   ...[move, cancel, addGroup, balance, removeGroup, claim, unshard],
   ...[importFile, halfImport, follow, backup],
-  ...[configSet, raiseLevel, snapshot, status],
+  ...[configSet, raiseLevel, snapshot, status, clientPause, minReplicas],
 ];
 
 export const FAULTS: readonly Feature[] = [

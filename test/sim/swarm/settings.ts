@@ -89,4 +89,8 @@ export const SETTINGS: readonly Setting[] = [
     chance: ({ features }) => (features.some((name) => name.startsWith('standalone')) ? 1 : 0.2),
     draw: (random) => ({ 'raft.standalone-port': pick(random, ['6379', '6400', '6400']) }),
   },
+  {
+    chance: ({ features }) => (features.includes('key-browser') ? 1 : 0),
+    draw: () => ({ 'http-port': '8080' }),
+  },
 ];

@@ -12,7 +12,7 @@ const IN_PART = /^TIMEOUT the command has run in only some groups: (?!CLUSTERDOW
 
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
-  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|MISCONF|TRYAGAIN|EXECABORT|ERR leader transfer)/;
+  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|ERR leader transfer)/;
 
 /** Each error, and the conditions of which one must have held while its command was under way. */
 const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
@@ -21,6 +21,7 @@ const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
   [/^LOADING balsa is importing/, ['load']],
   [/^LOADING /, ['outage']],
   [/^READONLY /, ['following']],
+  [/^NOREPLICAS /, ['min-replicas']],
   [/^OOM /, ['memory', 'shortage']],
   [new RegExp(`^${LOG_HANGS.text.slice(0, 60)}`), ['outage']],
   [new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`), ['shortage']],
