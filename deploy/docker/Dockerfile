@@ -2,7 +2,7 @@
 FROM node:24-slim AS build
 WORKDIR /source
 COPY . .
-RUN npm pack && npm install --global --prefix /opt/balsa ./balsa-*.tgz
+RUN npm pack --loglevel warn && npm install --global --prefix /opt/balsa ./balsa-*.tgz
 
 FROM node:24-slim
 RUN apt-get update \
