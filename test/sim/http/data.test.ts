@@ -169,6 +169,16 @@ t.test('everything runs as the logged-in user', async (t) => {
   t.match(web.post('command', { command: 'GET app:1' }), /^401 /);
 });
 
+t.test('a default user that requirepass protects is not shown as open', async (t) => {
+  const { cluster, direct, atLeader } = plainScene();
+  const web = atLeader.with(basic('default', 'p'));
+  const passwords = () => web.api<UsersView>('users').items.map((user) => user.passwords);
+  web.run('ACL SETUSER guest on nopass');
+  t.same(passwords(), [null, null]);
+  cluster.ask(direct, ['CONFIG', 'SET', 'requirepass', 'p']);
+  t.same(passwords(), [1, null]);
+});
+
 t.test('renames and the guards of the port hold for data', async (t) => {
   const { atFollower: web } = plainScene(
     '--rename-command',

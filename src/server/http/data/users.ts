@@ -9,13 +9,15 @@ const MAX_DENIALS = 20;
 const NO_PERMISSION = /^(on|off|nopass|(skip-)?sanitize-payload|resetchannels|#.*)$/;
 
 /** From a line of ACL LIST. The hashes of its passwords are only counted. */
-function userOf({ text, omitted }: Excerpt): UserView {
+function userOf({ text, omitted }: Excerpt, hasRequirepass: boolean): UserView {
   const [, name = '', ...words] = escaped(text).split(' ');
+  // ACL LIST says `nopass` of a default user that `requirepass` protects.
+  const ofNode = name === 'default' && hasRequirepass ? 1 : null;
   return {
     name,
     isOn: words.includes('on'),
     passwords: words.includes('nopass')
-      ? null
+      ? ofNode
       : words.filter((word) => word.startsWith('#')).length,
     rules: words.filter((word) => !NO_PERMISSION.test(word)).join(' ') + (omitted > 0 ? '…' : ''),
   };
@@ -37,7 +39,8 @@ function denialOf(line: Excerpt): DenialView {
 
 export function* listUsers(request: DataRequest): Dialogue<UsersView> {
   const wanted = request.parameters['search']?.toLowerCase() ?? '';
-  const all = (yield* request.one('acl', 'list')).items.map(userOf);
+  const { items } = yield* request.one('acl', 'list');
+  const all = items.map((line) => userOf(line, request.server.settings.requirepass !== ''));
   const found = all.filter(({ name, rules }) => `${name} ${rules}`.toLowerCase().includes(wanted));
   const [log = NIL] = yield* request.optional([['acl', 'log', `${MAX_DENIALS}`]]);
   const denials = log.kind === 'nil' ? null : log.items.map(denialOf);
