@@ -1,5 +1,7 @@
 import t from 'tap';
 import { askNode, type DiskCluster, diskCluster, fill } from '../disks/disk-fixture.ts';
+import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { Simulation } from '../machine/sim-world.ts';
 import { pass } from '../scene.ts';
 
 /** All nodes are stopped. The first has 3,000 keys in its snapshot, and one more in its log. */
@@ -39,4 +41,15 @@ t.test('a disk that fills during a start does not hold it up', async (t) => {
   askNode(scene.cluster, node, ['SET', 'a', '1']);
   node.crash('kill');
   t.equal(keysWhenReady(scene, () => fill(node)).length, 1);
+});
+
+t.test('a lone server that cannot create its log exits, and is never ready', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 1 }));
+  const node = s.start(1, ['--standalone', 'yes']).node(0);
+  s.pass(100);
+  let wasReady = false;
+  node.server.events.ready.add(() => (wasReady = true));
+  fill(node);
+  s.pass(3000);
+  t.same([node.exitCode, wasReady], [1, false]);
 });

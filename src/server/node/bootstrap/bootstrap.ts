@@ -109,8 +109,13 @@ export class Bootstrap {
       );
     } else {
       this.#members.init(null, (reply) => {
-        if (isError(reply)) logger.warning(`${setting} failed: ${reply.text}`);
-        else logger.notice('Created a new cluster with this node as its leader');
+        if (!isError(reply)) logger.notice('Created a new cluster with this node as its leader');
+        // A witness can still join a cluster.
+        else if (settings.raftWitness) logger.warning(`${setting} failed: ${reply.text}`);
+        else
+          this.#server.unfit(
+            `${setting} failed: ${reply.text}. Check the permissions and free space of ${settings.dir}`,
+          );
       });
     }
     held.retry();
