@@ -1,4 +1,4 @@
-import { rmdirSync } from 'node:fs';
+import { rmdirSync, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { readOnlyNodeFiles } from '../../raftlog/index.ts';
 import { openLevelMirror } from '../world/level-mirror.ts';
@@ -15,6 +15,11 @@ async function ask(question: string): Promise<string> {
   } finally {
     lines.close();
   }
+}
+
+function otherOwner(path: string): string | null {
+  const { uid, gid } = statSync(path);
+  return uid === 0 || uid === process.geteuid?.() ? null : `${uid}:${gid}`;
 }
 
 /** Runs the tool on this machine. */
@@ -36,6 +41,7 @@ async function main(): Promise<void> {
     look: readOnlyNodeFiles,
     view: openLevelMirror,
     removeDirectory: rmdirSync,
+    otherOwner,
     out: (text) => stdout.write(`${text}\n`),
     whenWritten: (done) => stdout.write('', (error) => error ?? done()),
     error: (text) => stderr.write(`${text}\n`),

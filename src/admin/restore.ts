@@ -362,8 +362,14 @@ export function newNodeId(random: Random, used: readonly number[]): NodeId {
 }
 
 /** Tells how to start the first node of the new cluster and join others to it. */
-export function sayHowToStart({ out }: AdminTools, { dir, address, logFilename }: NewNode): void {
+export function sayHowToStart(tools: AdminTools, { dir, address, logFilename }: NewNode): void {
+  const { out } = tools;
+  const owner = tools.otherOwner?.(dir);
   out('');
+  if (owner)
+    out(
+      `  chown -R ${owner} ${quoteWord(toByteString(dir))}    # its owner cannot read the new files`,
+    );
   out(`  ${startLine(dir, address, logFilename)}`);
   out('');
   out(CONFIGURATION_HINT);

@@ -14,6 +14,8 @@ export interface AdminTools {
   ) => void;
   /** Removes an empty directory. */
   readonly removeDirectory: (path: string) => void;
+  /** The `uid:gid` of a directory that belongs to neither this user nor root; otherwise null. */
+  readonly otherOwner?: (path: string) => string | null;
   /** Write to standard output and standard error: whole lines, without line feeds. */
   readonly out: (text: string) => void;
   readonly error: (text: string) => void;

@@ -261,3 +261,13 @@ t.test('a backup that an earlier release took during an import is refused', asyn
   t.match(await admin(['restore', '--dir', dir, file]), { status: 1, error: /during an import/ });
   t.notOk(existsSync(dir));
 });
+
+t.test(
+  "after a restore into another user's directory, it says how to hand the files over",
+  async (t) => {
+    const words = ['restore', '--force', '--dir', path.join(folder, 'owned'), backup];
+    t.notMatch((await admin(words)).out, 'chown');
+    const { out } = await admin(words, { otherOwner: () => '999:998' });
+    t.match(out, /chown -R 999:998 \S+owned .*\n {2}balsa-server/);
+  },
+);
