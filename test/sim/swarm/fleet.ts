@@ -157,8 +157,13 @@ export class Group {
     );
   }
 
+  /** It has no slot map, because it is the only group or has ended sharding. */
+  get holdsAll(): boolean {
+    return this.slots === null && (this.lastSlots !== null || this.#fleet.groups.length === 1);
+  }
+
   serves(slot: number): boolean {
-    return this.slots?.serves(slot) ?? (this.lastSlots !== null || this.#fleet.groups.length === 1);
+    return this.slots?.serves(slot) ?? this.holdsAll;
   }
 
   /** False if a node has applied later entries: this one replays or lags. */

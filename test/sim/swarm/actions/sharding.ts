@@ -228,6 +228,7 @@ export const claim: Feature = {
 /** What `cluster status` advises for slots without a group. */
 export async function assignFreeSlots(run: Run): Promise<void> {
   const { groups } = run.fleet;
+  if (groups.some(({ holdsAll }) => holdsAll)) return;
   const known = normalized(groups.flatMap(({ slots }) => slots?.state.ranges ?? []));
   const free = without([{ first: 0, last: SLOTS - 1 }], known);
   const bounds = free.flatMap(({ first, last }) => [`${first}`, `${last}`]);

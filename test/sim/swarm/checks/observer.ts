@@ -87,8 +87,8 @@ export class Observer {
 
   get #hasGap(): boolean {
     const { groups } = this.#run.fleet;
-    const counts = groups.map(({ slots }) => {
-      if (slots === null) return groups.length === 1 ? SLOTS : 0;
+    const counts = groups.map(({ slots, holdsAll }) => {
+      if (slots === null) return holdsAll ? SLOTS : 0;
       const { state } = slots;
       const isStuck = this.#run.fleet.lostGroups.some(({ id }) => id === state.departure?.target);
       return isStuck ? 0 : countSlots(heldBy(state, state.self));
@@ -144,6 +144,7 @@ function isInCluster({ groups }: Fleet, group: Group): boolean {
   const others = groups.filter((other) => other !== group);
   return (
     others.length === 0 ||
+    group.holdsAll ||
     (slots !== null && heldBy(slots.state, id).length > 0) ||
     others.some((other) => other.slots?.group(id) !== undefined)
   );
