@@ -49,6 +49,8 @@ export interface LocalSession {
   /** The user it is logged in as. */
   user: string;
   authenticated: boolean;
+  /** It has shown its certificate before this node knew the users. */
+  readonly isUnidentified?: boolean;
   /** Of its last login, even if its user needed none. */
   passwordHash?: string;
   /** It has asked for the nodes of the cluster. */

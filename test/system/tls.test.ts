@@ -138,6 +138,37 @@ t.test('a certificate names its user, and a new one is taken from its file', asy
   t.equal(await say('alice', 'PING'), 'PONG');
 });
 
+t.test('a node joins where certificates name users, and those of nodes name none', async (t) => {
+  const options = [...certificates.options(), '--tls-auth-clients-user', 'CN'];
+  const cluster = await RealCluster.start(1, [...options, '--tls-cluster', 'yes']);
+  t.teardown(() => cluster.stop());
+  const [first] = cluster.nodes as [RealNode];
+  await first.call('ACL', 'SETUSER', 'carol', 'on', '+@all');
+  await certificates.issue('carol', 'carol');
+  // The leader cannot reach it there, so it gets no users.
+  const hidden = ['--raft.addr', `127.0.0.1:${await freePort()}`];
+  const [joined, waiting] = [
+    await cluster.newcomer([...options, '--tls-cluster', 'yes']),
+    await cluster.newcomer([...options, ...hidden]),
+  ];
+  const connect = ({ port }: RealNode): Promise<RespClient> =>
+    RespClient.connect(port, '127.0.0.1', certificates.client('carol'));
+  await Promise.all([joined.start(), waiting.start()]);
+  await joined.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${first.port}`);
+  await eventually('it votes', async () =>
+    (await joined.info('raft'))['raft_is_voting'] === 'yes' ? true : undefined,
+  );
+  const carol = await connect(joined);
+  t.equal(replyText(await carol.call('ACL', 'WHOAMI')), 'carol');
+  carol.close();
+  await waiting.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${first.port}`);
+  for (const command of ['PING', 'HELLO']) {
+    const early = await connect(waiting);
+    t.match(replyText(await early.call(command)), /^LOADING ACL users/);
+    await t.rejects(early.call('PING'), 'it does not go on as the default user');
+  }
+});
+
 t.test('who is refused is told why, and so is the operator', async (t) => {
   const cluster = await RealCluster.start(1, certificates.options());
   t.teardown(() => cluster.stop());

@@ -11,6 +11,16 @@ const NO_PASSWORD_SET: ErrorReply = new ErrorReply(
   'ERR AUTH <password> called without any password configured for the default user. ' +
     'Are you sure your configuration is correct?',
 );
+const USERS_LOADING: ErrorReply = new ErrorReply(
+  'LOADING ACL users are still loading: connect again',
+);
+
+/** The reply to a client that is not logged in. A certificate is looked up only once per connection. */
+export function refuseStranger(session: LocalContext['session'], noLogin: ErrorReply): ErrorReply {
+  if (session.isUnidentified !== true) return noLogin;
+  session.closeAfterReply();
+  return USERS_LOADING;
+}
 
 /** Logs the connection in, and answers with `welcome`. A failed attempt changes nothing. */
 export function logIn(

@@ -3,7 +3,7 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import type { LocalNode, NamedLogin } from '../local.ts';
-import { logIn } from './auth.ts';
+import { logIn, refuseStranger } from './auth.ts';
 import { isClientAttribute } from './client-attribute.ts';
 import { BAD_CLIENT_NAME } from './client-name.ts';
 
@@ -44,7 +44,7 @@ export const hello: LocalCommand = {
     };
     if (options.login !== null) return logIn(context, options.login, welcome);
     const mayAsk = session.authenticated || context.node.answersStrangers;
-    return mayAsk ? welcome() : NOT_LOGGED_IN;
+    return mayAsk ? welcome() : refuseStranger(session, NOT_LOGGED_IN);
   },
 };
 

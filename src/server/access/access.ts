@@ -363,9 +363,9 @@ export class Access implements LocalUsers {
     this.refresh();
     const isNode = name === raftClusterUser && name !== DEFAULT_USER;
     if (!isNode && !this.#effective.isKnown) {
-      // It would stay somebody else for as long as it is connected.
-      this.#host.complain(`client ${session.clientId} closed: ACL users are still loading`);
-      this.#host.clients.kill(session.id);
+      // It must not act as the default user. But it may be the leader, which brings the users.
+      session.authenticated = false;
+      session.isUnidentified = true;
       return;
     }
     const user = this.#users.get(name);

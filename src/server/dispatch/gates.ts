@@ -1,4 +1,5 @@
 import type { Command } from '../../commands/command.ts';
+import { refuseStranger } from '../../commands/connection/auth.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
@@ -30,7 +31,7 @@ export interface GateFacts {
 function authenticated(command: Command, session: Session): ErrorReply | null {
   if (session.authenticated || command.flags.includes('no_auth')) return null;
   const { port } = session;
-  return port.answersStrangers && port.isPublic(command) ? null : NOAUTH;
+  return port.answersStrangers && port.isPublic(command) ? null : refuseStranger(session, NOAUTH);
 }
 
 /** In RESP2 its client could not tell replies from messages. */

@@ -13,6 +13,8 @@ export class ClientState {
   protocol: 2 | 3 = 2;
   user = 'default';
   authenticated = false;
+  /** It has shown its certificate before this node knew the users. */
+  isUnidentified = false;
   passwordHash = '';
   isSecure = false;
   /** It has asked for the nodes of the cluster, so it understands MOVED. */
@@ -61,6 +63,7 @@ export class ClientState {
     this.noEvict = false;
     this.noTouch = false;
     this.authenticated = isOpen;
+    this.isUnidentified = false;
     this.isNode = false;
     this.passwordHash = '';
     this.user = 'default';
