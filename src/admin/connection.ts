@@ -10,6 +10,8 @@ import { AdminError, UsageError } from './tools.ts';
 /** Milliseconds to connect and log in, and for a reply. */
 const CONNECT_MS = 10_000;
 export const ANSWER_MS = 60_000;
+/** A node that does not know its users yet holds a login for ten seconds, and then says so. */
+const LOGIN_MS = 12_000;
 
 /** The server cannot be reached now, or has not answered in time. */
 export class Unreachable extends AdminError {
@@ -22,6 +24,22 @@ export class Unreachable extends AdminError {
   }
 }
 
+/** A node is loading its data, or joining a group. */
+export class Starting extends Unreachable {}
+
+export function lacksUsers(name: string): Starting {
+  return new Starting(
+    `${name} is loading or repairing its data, and checks no login yet: see its log`,
+  );
+}
+
+function failureToOpen(name: string, error: ErrorReply): AdminError {
+  if (error instanceof ConnectionError)
+    return new Unreachable(`cannot connect to ${name}: ${error.text}`, error.text);
+  if (error.text.startsWith('LOADING')) return lacksUsers(name);
+  return new AdminError(`${name} rejected the login: ${error.text}`);
+}
+
 export function addressOption(options: Options, name: string): Address {
   const text = required(options, name, 'HOST:PORT');
   const address = parseAddress(text);
@@ -32,7 +50,7 @@ export function addressOption(options: Options, name: string): Address {
 export function setupOf(login: Login, timeout: number = CONNECT_MS): ConnectionSetup {
   const { world, tls, user, password } = login;
   const words = user !== '' ? [user, password] : password !== '' ? [password] : [];
-  return { world, tls, login: words, timeout };
+  return { world, tls, login: words, timeout, loginTimeout: Math.max(timeout, LOGIN_MS) };
 }
 
 /** The error for the user if the server called `name` has answered with `reply`. */
@@ -61,12 +79,7 @@ export class Client {
     return new Promise((resolve, reject) => {
       const connection: Connection = new Connection(setupOf(login, timeout), to, {
         ready: () => resolve(new Client(login, name, connection)),
-        failed: (error) =>
-          reject(
-            error instanceof ConnectionError
-              ? new Unreachable(`cannot connect to ${name}: ${error.text}`, error.text)
-              : new AdminError(`${name} rejected the login: ${error.text}`),
-          ),
+        failed: (error) => reject(failureToOpen(name, error)),
       });
     });
   }

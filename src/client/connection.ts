@@ -24,6 +24,8 @@ export interface ConnectionSetup {
   readonly login: readonly string[];
   /** Milliseconds for which the server may neither read nor answer, unless a command has its own. */
   readonly timeout: number;
+  /** Replaces `timeout` for the reply to AUTH. */
+  readonly loginTimeout?: number;
   /** It acts as any application would, and sends no CLIENT CAPA. */
   readonly isPlain?: boolean;
   /** Called after replies or a failure have been passed on. */
@@ -127,7 +129,7 @@ export class Connection {
     this.socket.setKeepAlive(KEEP_ALIVE_SECONDS);
     if (login.length > 0) {
       this.socket.write(encodeCommand(['AUTH', ...login]));
-      this.#watch();
+      this.#watch(this.#setup.loginTimeout);
     } else this.#begin();
   }
 
@@ -166,13 +168,13 @@ export class Connection {
   }
 
   /** Starts the timeout of the oldest command again. */
-  #watch(): void {
+  #watch(untilReady: number = this.#setup.timeout): void {
     this.#timer?.cancel();
-    const timeout = this.#isReady ? this.#awaited.first?.timeout : this.#setup.timeout;
+    const timeout = this.#isReady ? this.#awaited.first?.timeout : untilReady;
     if (!this.isOpen || timeout === undefined || timeout === NO_TIMEOUT) return;
     const unread = this.socket.buffered;
     this.#timer = this.#setup.world.timers.after(Math.min(timeout, MAX_DELAY), () => {
-      if (this.socket.buffered < unread) this.#watch();
+      if (this.socket.buffered < unread) this.#watch(untilReady);
       else this.#broke(`no answer for ${Math.round(timeout) / 1000} seconds`, true);
     });
   }

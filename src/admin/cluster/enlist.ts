@@ -3,11 +3,11 @@ import { outcomeOf } from '../../client/errors.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, formatRanges, type SlotRange } from '../../slots/ranges.ts';
-import { Unreachable } from '../connection.ts';
+import { Starting, Unreachable } from '../connection.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, UsageError } from '../tools.ts';
 import { onLeader } from './leaders.ts';
-import { ACT_MS, type Nodes, Starting } from './nodes.ts';
+import { ACT_MS, type Nodes } from './nodes.ts';
 import { placeServers, splitSlots } from './plans.ts';
 import { witnessesOf } from './problems.ts';
 import { askServer, type Group, type Member, type Server, serversOf, shortId } from './survey.ts';
@@ -25,16 +25,7 @@ export interface Team {
 
 /** Asks the servers given. Waits for one that loads; rejects if one is down, or is named twice. */
 export async function askGiven(nodes: Nodes, addresses: readonly string[]): Promise<Server[]> {
-  const ask = async (address: string): Promise<Server> => {
-    for (; ; await nodes.pause()) {
-      try {
-        return await askServer(nodes, address);
-      } catch (error) {
-        if (!(error instanceof Starting)) throw error;
-        nodes.tools.progress(error.message);
-      }
-    }
-  };
+  const ask = (address: string): Promise<Server> => nodes.started(() => askServer(nodes, address));
   const servers = await Promise.all(addresses.map(ask));
   nodes.tools.progress('');
   for (const server of servers) {

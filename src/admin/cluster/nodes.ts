@@ -1,6 +1,6 @@
 import { addressText, parseAddress } from '../../base/address.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import { Client, sleep, Unreachable } from '../connection.ts';
+import { Client, lacksUsers, Starting, sleep, Unreachable } from '../connection.ts';
 import { type Login, nodeLoginOf } from '../login.ts';
 import type { Options } from '../options.ts';
 import { AdminError, type AdminTools, UsageError } from '../tools.ts';
@@ -11,9 +11,6 @@ export const ACT_MS = 30_000;
 /** For how long {@link Nodes.until} waits, and between two looks. */
 const WAIT_MS = 60_000;
 const LOOK_MS = 100;
-
-/** A node is loading its data, or joining a group. */
-export class Starting extends Unreachable {}
 
 /** Connections to the nodes of a cluster, by `host:port`. A broken one is opened again on its next use. */
 export class Nodes {
@@ -46,12 +43,14 @@ export class Nodes {
         client.close();
         return this.call(address, words, limitMs);
       }
+      if (isError(reply) && reply.text.startsWith('LOADING ACL users')) throw lacksUsers(address);
       if (!client.isOpen) this.#forget(address, opening);
       const isLogin = isError(reply) && /^(NOAUTH|NOPERM|DENIED)/.test(reply.text);
       return isLogin ? client.believe(reply) : reply;
     } catch (error) {
       if (!(error instanceof Unreachable)) throw error;
       this.#forget(address, opening);
+      if (error instanceof Starting) throw error;
       throw new Unreachable(`cannot reach ${address}: ${error.reason}`);
     }
   }
@@ -87,6 +86,21 @@ export class Nodes {
     const endpoint = parseAddress(address);
     if (endpoint === null) throw new AdminError(`'${address}' is no address`);
     return Client.open(this.login, endpoint, ASK_MS);
+  }
+
+  /** Repeats `ask` for as long as its server is starting. */
+  async started<T>(ask: () => Promise<T>): Promise<T> {
+    for (let warnAt = this.now + ACT_MS; ; await this.pause()) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!(error instanceof Starting)) throw error;
+        this.tools.progress(error.message);
+        if (this.now < warnAt) continue;
+        warnAt = Number.POSITIVE_INFINITY;
+        this.tools.error(`balsa-admin: WARNING: still waiting, because ${error.message}`);
+      }
+    }
   }
 
   /** Repeats `look` until it has a result. A node that cannot be reached counts as no result yet. */

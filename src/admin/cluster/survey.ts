@@ -5,9 +5,9 @@ import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, nodeName, type SlotState } from '../../slots/state.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
-import { Unreachable } from '../connection.ts';
+import { Starting, Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
-import { type Nodes, Starting } from './nodes.ts';
+import type { Nodes } from './nodes.ts';
 
 const GROUP_DIGITS = 32;
 

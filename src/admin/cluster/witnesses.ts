@@ -23,7 +23,7 @@ export async function witnessesAmong(
   addresses: readonly string[],
 ): Promise<WitnessServer[]> {
   const ask = async (address: string): Promise<WitnessServer[]> => {
-    const info = String(await nodes.must(address, ['INFO', 'raft']));
+    const info = String(await nodes.started(() => nodes.must(address, ['INFO', 'raft'])));
     const isEmpty = /^raft_state:uninitialized/m.test(info);
     return /^raft_is_witness:yes/m.test(info) ? [{ address, isEmpty }] : [];
   };

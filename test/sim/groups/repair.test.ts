@@ -79,6 +79,19 @@ t.test(
   },
 );
 
+t.test('it waits for a member that checks no login while it loads', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 7 }));
+  s.start(3).form();
+  s.must(s.nodes[0], 'ACL', 'SETUSER', 'boss', 'on', '>secret', '+@all');
+  s.pass(1000);
+  const { access } = s.nodes[2].server;
+  const [accepts, end] = [access.accepts.bind(access), s.simulation.now + 70_000];
+  Object.defineProperty(access, 'knowsUsers', { get: () => s.simulation.now >= end });
+  access.accepts = (name, password) => access.knowsUsers && accepts(name, password);
+  const login = ['--user', 'boss', '--password', 'secret'];
+  t.match(await repair(s, s.nodes, ...login), /checks no login.*no problems\nexit 0/s);
+});
+
 t.test('it says how to finish a replacement that was interrupted', async (t) => {
   const s = sharded(5, [3, 2]);
   const [live, , dead] = s.nodes;
