@@ -224,6 +224,17 @@ async function hasVote(nodes: Nodes, address: string): Promise<boolean> {
   );
 }
 
+/** JOIN's own error only points to the server's log. */
+async function askToJoin(nodes: Nodes, address: string, peer: string): Promise<void> {
+  try {
+    await type(nodes, address, 'RAFT.CLUSTER', 'JOIN', peer);
+  } catch (error) {
+    if (!(error instanceof AdminError) || !error.message.endsWith('check log')) throw error;
+    const why = (await askServer(nodes, address).catch(() => null))?.joinFailure;
+    throw why ? new AdminError(`${error.message} (${why})`) : error;
+  }
+}
+
 async function join(
   nodes: Nodes,
   added: readonly Server[],
@@ -233,7 +244,7 @@ async function join(
   for (const server of added) {
     const { address } = server;
     const peer = await peerAddress(nodes, member);
-    await type(nodes, address, 'RAFT.CLUSTER', 'JOIN', peer);
+    await askToJoin(nodes, address, peer);
     await accepted?.(server);
     // No limit: it copies the whole dataset first.
     nodes.tools.progress(`waiting for ${address} to catch up`);

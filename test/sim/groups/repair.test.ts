@@ -92,6 +92,16 @@ t.test('it waits for a member that checks no login while it loads', async (t) =>
   t.match(await repair(s, s.nodes, ...login), /checks no login.*no problems\nexit 0/s);
 });
 
+t.test('it says why a server cannot join', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 8 }));
+  s.start(3).form();
+  for (const node of s.nodes) s.must(node, 'CONFIG', 'SET', 'raft.cluster-password', 'secret');
+  loseVolume(s.nodes[2]);
+  s.nodes[2].restart();
+  s.pass(2000);
+  t.match(await repair(s, s.nodes), /check log \(.*password.*\)\nexit 1/);
+});
+
 t.test('it says how to finish a replacement that was interrupted', async (t) => {
   const s = sharded(5, [3, 2]);
   const [live, , dead] = s.nodes;
