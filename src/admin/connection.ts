@@ -27,6 +27,8 @@ export class Unreachable extends AdminError {
 /** A node is loading its data, or joining a group. */
 export class Starting extends Unreachable {}
 
+export class LoginRejected extends AdminError {}
+
 export function lacksUsers(name: string): Starting {
   return new Starting(
     `${name} is loading or repairing its data, and checks no login yet: see its log`,
@@ -37,7 +39,7 @@ function failureToOpen(name: string, error: ErrorReply): AdminError {
   if (error instanceof ConnectionError)
     return new Unreachable(`cannot connect to ${name}: ${error.text}`, error.text);
   if (error.text.startsWith('LOADING')) return lacksUsers(name);
-  return new AdminError(`${name} rejected the login: ${error.text}`);
+  return new LoginRejected(`${name} rejected the login: ${error.text}`);
 }
 
 export function addressOption(options: Options, name: string): Address {

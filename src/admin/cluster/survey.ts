@@ -5,7 +5,7 @@ import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, nodeName, type SlotState } from '../../slots/state.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
 import type { NodeStatus } from '../../status/types.ts';
-import { Starting, Unreachable } from '../connection.ts';
+import { LoginRejected, Starting, Unreachable } from '../connection.ts';
 import { AdminError } from '../tools.ts';
 import type { Nodes } from './nodes.ts';
 
@@ -135,7 +135,8 @@ async function askMember(nodes: Nodes, name: string, address: string): Promise<M
         : '';
     return { id, address, server: isIt ? server : `${address} is no longer this node${remedy}` };
   } catch (error) {
-    if (!(error instanceof Unreachable)) throw error;
+    // One that is wiped or cut off may know other passwords than the seed.
+    if (!(error instanceof Unreachable || error instanceof LoginRejected)) throw error;
     return { id, address, server: error.message };
   }
 }

@@ -102,6 +102,19 @@ t.test('it says why a server cannot join', async (t) => {
   t.match(await repair(s, s.nodes), /check log \(.*password.*\)\nexit 1/);
 });
 
+t.test('a member that rejects the login does not hide the others', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 9 }));
+  s.start(3).form();
+  s.must(s.nodes[0], 'ACL', 'SETUSER', 'boss', 'on', '>secret', '+@all');
+  loseVolume(s.nodes[2]);
+  s.nodes[2].restart();
+  s.pass(2000);
+  t.match(
+    await repair(s, [s.nodes[0]], '--user', 'boss', '--password', 'secret'),
+    /leader .*PROBLEM: .*rejected the login.*exit 1/s,
+  );
+});
+
 t.test('it says how to finish a replacement that was interrupted', async (t) => {
   const s = sharded(5, [3, 2]);
   const [live, , dead] = s.nodes;
