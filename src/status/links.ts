@@ -23,7 +23,10 @@ export function brokenLinks(informed: NodeStatus, all: readonly NodeStatus[]): s
       .map((witness) => `cannot reach the witness at ${addressText(witness)}`);
     if (voters.some(({ id, progress }) => id === raft.nodeId && !isHeard(progress)))
       faults.push('runs, but does not answer its leader');
-    return faults.map((fault) => `Node ${server.address} ${fault}: check the network between them`);
+    return faults.map(
+      (fault) =>
+        `Node ${server.address} ${fault}: check the network between them, and its log for refused logins`,
+    );
   });
 }
 

@@ -119,8 +119,8 @@ function ofAdmission({ admission, clients: { connected, max } }: NodeStatus): Fi
     ],
     unreachable !== '' && [
       'group-unreachable',
-      `reaches no leader of group ${unreachable}. Start its nodes, or check the network. If they ` +
-        'have moved, run balsa-admin cluster repair',
+      `reaches no leader of group ${unreachable}. Start its nodes, or check the network and ` +
+        'raft.cluster-password. If they have moved, run balsa-admin cluster repair',
     ],
   ];
 }
