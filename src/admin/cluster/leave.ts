@@ -25,7 +25,9 @@ export async function leave(
       `${unknown} is a witness: remove it with RAFT.NODE REMOVE and its id from INFO raft`,
     );
   if (unknown !== undefined)
-    throw new AdminError(`${unknown} is no member: use the addresses that cluster status shows`);
+    throw new AdminError(
+      `${unknown} is no member: use the addresses that cluster status shows, and omit those that have left`,
+    );
   const staying = cluster.groups.filter((group) => !group.members.every(leaves));
   const shrinking = staying.filter((group) => group.members.some(leaves));
   for (const group of shrinking) requireMajority(group, leaves);
