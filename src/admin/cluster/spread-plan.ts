@@ -63,6 +63,14 @@ function* changesFor<S>(
 }
 
 /**
+ * Two pairs or triples between the halves of an exchange. The first half may have ended all excess, but it
+ * has left one group short, and the other survives no more failures for it.
+ */
+function isLopsided(larger: number, smaller: number): boolean {
+  return smaller <= 2 && larger === smaller + 2;
+}
+
+/**
  * Changes of members after which fewer of a group share a host or a zone, in the order in which to make them.
  * `canRejoin`: the server goes on empty when it leaves its group. Zones count only if all members have one.
  */
@@ -82,11 +90,19 @@ export function planSpread<S extends Place>(
         ? excess(members, kinds) - excess(membersAfter(members, i, change), kinds)
         : 0,
     );
-    return gains.some((gain) => gain < 0) ? 0 : gains.reduce((sum, gain) => sum + gain, 0);
+    return gains.some((gain) => gain < 0) ? -1 : gains.reduce((sum, gain) => sum + gain, 0);
   };
   const usesSpare = ([transfer]: readonly Transfer<S>[]): number => Number(transfer?.from === null);
+  const secondHalves = (): Transfer<S>[][] =>
+    layout.groups.flatMap((members, from) =>
+      layout.groups.flatMap((others, to) =>
+        kinds.length > 0 && isLopsided(members.length, others.length)
+          ? members.filter(canRejoin).map((server) => [{ server, from, to }])
+          : [],
+      ),
+    );
   const plan: Transfer<S>[] = [];
-  // It ends, because each change lowers the excess.
+  // It ends, because each change lowers the excess, or keeps it and evens out two groups.
   for (;;) {
     const [best] = layout.groups
       .flatMap((members, i) =>
@@ -102,8 +118,8 @@ export function planSpread<S extends Place>(
           b.gain - a.gain ||
           a.change.length - b.change.length,
       );
-    if (best === undefined) return plan;
-    const { change } = best;
+    const change = best?.change ?? secondHalves().find((half) => gainOf(half) >= 0);
+    if (change === undefined) return plan;
     const freed = change.filter(({ to }) => to === null).map(({ server }) => server);
     plan.push(...change);
     layout = {

@@ -32,7 +32,8 @@ export async function spreadMembers(
     serversOf(group).toSorted((a, b) => Number(a.isLeader) - Number(b.isLeader));
   const plan = planSpread(
     { groups: groups.map(followersFirst), spares },
-    ({ restartsEmpty }) => restartsEmpty === true,
+    // An orchestrator's groups share no servers.
+    ({ restartsEmpty, state }) => restartsEmpty === true && state?.external === undefined,
   );
   for (const { server, from, to } of plan) {
     const [source, target] = [from, to].map((i) => (i === null ? undefined : groups[i]?.id));

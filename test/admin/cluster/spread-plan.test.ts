@@ -37,6 +37,8 @@ t.test('groups exchange members until no zone has too many', async (t) => {
 t.test('an interrupted exchange is completed', async (t) => {
   t.equal(spread('ab abcc'), 'abc abc');
   t.equal(spread('a abb'), 'ab ab');
+  t.equal(spread('a abc'), 'ab ac', 'also if its first half has ended the crowding');
+  t.equal(spread('-- ----'), '--- ---');
 });
 
 t.test('a spare server takes the place of a crowded member', async (t) => {
@@ -45,7 +47,7 @@ t.test('a spare server takes the place of a crowded member', async (t) => {
 });
 
 t.test('nothing changes without a gain, or if servers cannot change their group', async (t) => {
-  for (const layout of ['aab abb', 'aab abc', 'aabbc abc', 'aaa a', 'aa --'])
+  for (const layout of ['aab abb', 'aab abc', 'aabbc abc', 'aaa aa', 'aa --'])
     t.equal(spread(layout), layout);
   t.equal(spread('aa bb', '', false), 'aa bb');
 });
