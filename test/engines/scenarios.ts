@@ -140,6 +140,25 @@ async function settings(release: Release): Promise<void> {
   assert.equal(await release.shell('redis-cli CONFIG GET maxclients'), 'maxclients\n99');
 }
 
+async function claims(release: Release): Promise<void> {
+  await release.install();
+  await release.startWriting();
+  const before = await release.processes();
+  await release.refuses('persistence.labels.team=shop', /cascade=orphan/);
+  await release.kubectl('delete statefulset shop-balsa-g0 --cascade=orphan');
+  await release.change('persistence.labels.team=shop');
+  await release.change(
+    'global.storageClass=absent,persistentVolumeClaimRetentionPolicy.whenDeleted=Delete',
+  );
+  // This deletes the StatefulSet, which must not take the claims along.
+  await release.change('persistence.size=2Gi,replicas=4');
+  assert.equal(await release.kubectl('get pvc -o jsonpath={..deletionTimestamp}'), '');
+  assert.match(await release.kubectl('get pvc -l team=shop -o name'), /g0-3$/);
+  assert.deepEqual((await release.processes()).slice(0, 3), before);
+  await release.helm('uninstall', 'shop');
+  await release.kubectl('wait --for=delete pvc --all --timeout=120s');
+}
+
 async function upgrade(release: Release, { folder, from, oldImage }: Setting): Promise<void> {
   const archive = path.join(folder, 'chart.tgz');
   await output('git', ['-C', ROOT, 'archive', '-o', archive, `${from}:deploy/helm`]);
@@ -197,6 +216,7 @@ export const SCENARIOS: Record<string, (release: Release, setting: Setting) => P
   tls,
   passwords,
   settings,
+  claims,
   upgrade,
   restore: (release, setting) => restore(release, setting, 1),
   'restore-groups': (release, setting) => restore(release, setting, 2),

@@ -38,7 +38,13 @@ config: ""
 persistence:
   # It can grow if the StorageClass has allowVolumeExpansion.
   size: 10Gi
-  storageClass: ""  # Empty: the default class. "-": none.
+  storageClass: ""  # "-": none. Empty: global.storageClass at the installation, or else the default class.
+  # Of the claims. A later change is refused, with the steps.
+  labels: {}
+  annotations: {}
+persistentVolumeClaimRetentionPolicy:
+  whenDeleted: Retain  # Delete: a group's claims go with its StatefulSet, as in `helm uninstall`.
+  whenScaled: Retain  # The only choice, so that a mistaken `kubectl scale` can be undone.
 
 # A node sizes its heap to the memory limit: allow twice the dataset.
 resources:

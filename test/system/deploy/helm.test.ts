@@ -120,6 +120,29 @@ t.test("a parent chart's registry and pull secrets apply", { skip }, async (t) =
     t.equal((await pod(own)).containers[0].image, 'own.example/balsa:1');
 });
 
+t.test('claims take labels, annotations, a global class and a retention', { skip }, async (t) => {
+  const spec = async (values: string) => (await first('StatefulSet', values)).spec;
+  const plain = await spec('commonLabels.a=b,persistentVolumeClaimRetentionPolicy=null');
+  t.same(plain.volumeClaimTemplates[0].metadata, { name: 'data' }, 'as in the chart of 0.2');
+  t.notOk(plain.persistentVolumeClaimRetentionPolicy);
+  const claim = async (values: string) => (await spec(values)).volumeClaimTemplates[0];
+  t.strictSame((await claim('persistence.labels.a=1,persistence.annotations.b=true')).metadata, {
+    name: 'data',
+    labels: { a: '1' },
+    annotations: { b: 'true' },
+  });
+  for (const [values, name] of [
+    ['global.storageClass=a', 'a'],
+    ['global.defaultStorageClass=a', 'a'],
+    ['global.storageClass=a,persistence.storageClass=b', 'b'],
+    ['global.storageClass=-', ''],
+  ])
+    t.equal((await claim(values)).spec.storageClassName, name, values);
+  const policy = 'persistentVolumeClaimRetentionPolicy';
+  t.same((await spec(`${policy}.whenDeleted=Delete`))[policy], { whenDeleted: 'Delete' });
+  t.has(await render(`${policy}.whenScaled=Delete`), { code: 1 });
+});
+
 t.test("the chart's alerts are those of deploy/prometheus; make docs copies them", async (t) => {
   const read = (folder: string): string => readFileSync(path.join(folder, 'alerts.yml'), 'utf8');
   t.equal(read(CHART), read(path.join(DEPLOY, 'prometheus')));

@@ -96,6 +96,24 @@ annotations: {{ include "balsa.strings" (list .root.Values.commonAnnotations .an
 {{- end }}
 {{- end }}
 
+{{/* A claim template cannot change, so a release that runs without a class does not take the global one. */}}
+{{- define "balsa.storageClass" -}}
+{{- $shared := (.Values.global).storageClass | default (.Values.global).defaultStorageClass }}
+{{- range ((lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "balsa.name" .) "-g0")).spec).volumeClaimTemplates }}
+{{- if not (hasKey .spec "storageClassName") }}{{ $shared = "" }}{{ end }}
+{{- end }}
+{{- .Values.persistence.storageClass | default $shared | default "" }}
+{{- end }}
+
+{{/* The metadata of the claim template, as JSON. Takes a map that may have `labels` and `annotations`. */}}
+{{- define "balsa.claimMetadata" -}}
+{{- $metadata := dict "name" "data" }}
+{{- range $key, $map := pick . "labels" "annotations" }}
+{{- with include "balsa.strings" (list $map) | fromJson }}{{ $_ := set $metadata $key . }}{{ end }}
+{{- end }}
+{{- toJson $metadata }}
+{{- end }}
+
 {{/* A Kubernetes quantity in bytes. */}}
 {{- define "balsa.bytes" -}}
 {{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}

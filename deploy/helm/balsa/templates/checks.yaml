@@ -94,6 +94,11 @@
 
 {{- range $group := until (int .Values.groups) }}
 {{- $set := lookup "apps/v1" "StatefulSet" $namespace (printf "%s-g%d" $name $group) }}
+{{- range ($set.spec).volumeClaimTemplates }}
+{{- if ne (include "balsa.claimMetadata" .metadata) (include "balsa.claimMetadata" $.Values.persistence) }}
+{{- fail (printf "Kubernetes cannot change persistence.labels or persistence.annotations in a StatefulSet. These steps restart no node: 1. kubectl -n %s delete statefulset --cascade=orphan -l app.kubernetes.io/name=balsa,app.kubernetes.io/instance=%s 2. Upgrade with only this change. 3. Use kubectl label or kubectl annotate on the present claims" $namespace $.Release.Name) }}
+{{- end }}
+{{- end }}
 {{- $restarts := ne (dig "metadata" "annotations" "checksum/pod" "" $set) (include "balsa.node" (list $ $group) | sha256sum) }}
 {{- if and $set $restarts (not $.Values.allowDowntime) }}
 {{- /* Pods are replaced from the last to the first. So those above the last ready one return before it stops. */}}

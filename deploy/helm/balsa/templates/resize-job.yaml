@@ -7,7 +7,7 @@
 {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace (printf "%s-g%d" $name .) }}
 {{- $claim := (first .spec.volumeClaimTemplates).spec }}
 {{- $present := include "balsa.bytes" $claim.resources.requests.storage | int64 }}
-{{- if or (lt $size $present) (ne ($claim.storageClassName | default "") ($.Values.persistence.storageClass | default "" | trimPrefix "-")) }}
+{{- if or (lt $size $present) (ne ($claim.storageClassName | default "") (include "balsa.storageClass" $ | trimPrefix "-")) }}
 {{- fail (printf "Volumes of %s cannot shrink or change their storageClass. %s" $claim.resources.requests.storage $steps) }}
 {{- end }}
 {{- if gt $size $present }}{{ $sets = append $sets .metadata.name }}{{ end }}

@@ -16,11 +16,14 @@ spec:
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template: {{- $pod | nindent 4 }}
+  {{- if eq ((.Values.persistentVolumeClaimRetentionPolicy).whenDeleted | toString) "Delete" }}
+  persistentVolumeClaimRetentionPolicy: { whenDeleted: Delete }
+  {{- end }}
   volumeClaimTemplates:
-    - metadata: { name: data }
+    - metadata: {{ include "balsa.claimMetadata" .Values.persistence }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
+        {{- with include "balsa.storageClass" . }}
         storageClassName: {{ trimPrefix "-" . | quote }}
         {{- end }}
         resources:
