@@ -5,11 +5,12 @@ COPY . .
 RUN npm pack --loglevel warn && npm install --global --prefix /opt/balsa ./balsa-*.tgz
 
 FROM node:24-slim
+# A new volume gets the mode of /data, so that any --user can write to it.
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates curl rclone redis-tools tini \
  && rm -rf /var/lib/apt/lists/* \
  && ln -s balsa-entrypoint /usr/local/bin/redis-server \
- && install -d -o node -g node -m 0700 /data
+ && install -d -o node -g node -m 1777 /data
 COPY --from=build /opt/balsa /opt/balsa
 COPY deploy/backup/balsa-backup deploy/docker/balsa-entrypoint /usr/local/bin/
 ENV PATH=/opt/balsa/bin:$PATH
@@ -20,5 +21,5 @@ USER 1000:1000
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 8001
-HEALTHCHECK --interval=10s --start-period=1m CMD ["curl", "-fsS", "http://127.0.0.1:8001/readyz"]
+HEALTHCHECK --interval=10s --start-period=1m CMD ["curl", "-fsS", "--noproxy", "*", "http://127.0.0.1:8001/readyz"]
 ENTRYPOINT ["balsa-entrypoint"]
