@@ -108,8 +108,12 @@ export class Release {
   }
 
   upgrade(values: string, ...options: string[]): Promise<string> {
-    const waits = ['--wait', '--wait-for-jobs', TIMEOUT, ...options];
-    return this.helm('upgrade', 'shop', CHART, '--reuse-values', '--set', values, ...waits);
+    return this.beginUpgrade(values, '--wait', '--wait-for-jobs', TIMEOUT, ...options);
+  }
+
+  /** Returns while pods still start and slots still move. */
+  beginUpgrade(values: string, ...options: string[]): Promise<string> {
+    return this.helm('upgrade', 'shop', CHART, '--reuse-values', '--set', values, ...options);
   }
 
   /** Waits until the nodes' pods are just those that the StatefulSets want, and are ready. */

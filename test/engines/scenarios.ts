@@ -73,6 +73,21 @@ async function groups(release: Release): Promise<void> {
   assert.deepEqual(await release.processes(), before);
 }
 
+/** A growth is taken back while it is under way. */
+async function undo(release: Release): Promise<void> {
+  await release.install();
+  await release.startWriting();
+  for (const values of ['groups=2', 'replicas=7'])
+    for (const delay of [0, 4000]) {
+      await release.step(`${values}, and a rollback after ${delay} ms`, async () => {
+        await release.beginUpgrade(values);
+        await sleep(delay);
+        await release.helm('rollback', 'shop', '1');
+      });
+      await expectGroups(release, [3]);
+    }
+}
+
 async function timeout(release: Release): Promise<void> {
   await release.install();
   await release.startWriting();
@@ -212,6 +227,7 @@ async function restore(release: Release, { folder }: Setting, count: number): Pr
 export const SCENARIOS: Record<string, (release: Release, setting: Setting) => Promise<void>> = {
   replicas,
   groups,
+  undo,
   timeout,
   tls,
   passwords,

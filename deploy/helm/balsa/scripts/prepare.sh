@@ -63,6 +63,41 @@ check_compatible() {
   esac
 }
 
+# Tells the groups job of a larger size to end; see groups.sh. Succeeds if none is left.
+dismiss_growth() {
+  for channel in "$NAME:groups=$GROUP_COUNT" "$NAME:replicas=$REPLICAS"; do
+    cli "$1" PUBSUB NUMSUB "$channel" | grep -qx '[1-9][0-9]*' || continue
+    cli "$1" PUBLISH "$channel" shrink >/dev/null
+    return 1
+  done
+}
+
+# Succeeds if this pod has joined its group, or will not. The next groups job that wants it sets its peers again.
+stop_joining() {
+  getent hosts "$1" >/dev/null || return 0
+  is_running "$1" && log_in "$1" || return 1
+  [ "$(info "$1" raft_state)" != up ] || return 0
+  cli "$1" RAFT.CONFIG SET peers '' >/dev/null
+  [ "$(info "$1" raft_state)" != joining ]
+}
+
+# An earlier change may still add the members that this one drops, after they have been counted.
+stop_growth() {
+  for host in $running; do
+    log_in "$host" && [ "$(info "$host" raft_state)" = up ] || continue
+    wait_for 'the groups job of the former size to end' dismiss_growth "$host"
+    while sleep 1; do dismiss_growth "$host" || true; done &
+    break
+  done
+  deadline=$(($(date +%s) + 30))
+  for group in $(all_groups); do
+    for ordinal in $(seq "$REPLICAS" $((${RUNNING_REPLICAS:-0} - 1))); do
+      # A subshell, so that a pod that refuses the login can still be removed.
+      until (stop_joining "$(node "$group" "$ordinal")") || [ "$(date +%s)" -ge $deadline ]; do sleep 1; done
+    done
+  done
+}
+
 shrink() {
   seed='' members=''
   for host in $running; do
@@ -116,6 +151,7 @@ for host in $(all_nodes); do
   check_compatible "$host"
   running="$running $host"
 done
+stop_growth
 shrink
 for parameter in $MANAGED_PASSWORDS; do
   case $parameter in

@@ -47,6 +47,9 @@ spec:
             {{- include "balsa.scriptEnv" . | nindent 12 }}
             - { name: GROUP_COUNT, value: {{ quote .Values.groups }} }
             - { name: REPLICAS, value: {{ quote .Values.replicas }} }
+            - name: RUNNING_REPLICAS
+              valueFrom:
+                configMapKeyRef: { name: {{ $name }}, key: replicas, optional: true }
             - { name: TLS_MODE, value: {{ include "balsa.tlsMode" . | quote }} }
             - { name: IS_RESTORING, value: {{ include "balsa.isRestoring" . | quote }} }
             - { name: ALLOW_DOWNTIME, value: {{ .Values.allowDowntime | default false | quote }} }
