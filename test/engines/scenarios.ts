@@ -179,6 +179,7 @@ async function upgrade(release: Release, { folder, from, oldImage }: Setting): P
   await output('git', ['-C', ROOT, 'archive', '-o', archive, `${from}:deploy/helm`]);
   await release.install(`groups=2,${imageValues(oldImage)}`, archive);
   await release.startWriting('shop-balsa');
+  await release.refuses('backup.keep=3', /standaloneService.enabled=false/);
   await release.change(imageValues(release.image));
   await expectGroups(release, [3, 3]);
   await release.refuses(

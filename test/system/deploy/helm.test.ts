@@ -55,7 +55,8 @@ t.test('a Service leads to the standalone ports, unless it is turned off', { ski
     const { containerPort } = pod.ports.find(({ name }) => name === 'standalone');
     t.match(pod.args.join(' '), `--raft.standalone-port ${containerPort}`);
   }
-  t.notMatch((await render('standaloneService.enabled=false')).out, /standalone/);
+  const { out } = await render('standaloneService.enabled=false');
+  t.notMatch(out, /(-|: |--raft\.)standalone|7379/);
 });
 
 t.test('values that would lose data are refused, with the remedy', { skip }, async (t) => {

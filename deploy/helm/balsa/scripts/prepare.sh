@@ -15,6 +15,8 @@ start_trial_node() {
     sleep 1
   done
   cat /tmp/trial.log >&2
+  ! grep -q 'raft.standalone-port' /tmp/trial.log || command -v redis-server >/dev/null ||
+    fail 'an image of 0.2 has no standalone port. Set a newer image.tag, or standaloneService.enabled=false'
   fail "a node with the new image and config does not start, or cannot be reached on ports 6379 and 8001" \
     "($(cli "$POD_IP" PING)). Correct the values"
 }
