@@ -116,7 +116,8 @@ function isDurable({ log }: NodeStatus): boolean {
   return log.durability === 'fsync' && log.checksum !== 'disputed';
 }
 
-function canStore({ raft, log }: NodeStatus): boolean {
+function canStore({ raft, log, serving }: NodeStatus): boolean {
+  if (serving?.isLeftBehind === true) return false;
   return raft.state === 'up' && log.disk === 'ok' && log.checksum !== 'diverged';
 }
 

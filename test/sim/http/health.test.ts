@@ -164,6 +164,22 @@ for (const { code, reply, sizes = [1], options, isReady = true, exit = 1, provok
   });
 }
 
+t.test('a follower that has no room for entries is no spare voter', async (t) => {
+  const s = formed([3]);
+  const leader = s.groups[0].leader();
+  const web = new Web(s.groups[0], leader);
+  const { volume } = s.nodes.find((node) => node !== leader).machine.disk;
+  volume.capacity = 8_000_000;
+  s.pass(1000);
+  t.has(web.cluster, { failuresTolerated: 1 });
+  volume.fill();
+  s.pass(8000);
+  s.must(leader, 'SET', 'a', '1');
+  t.has(web.cluster, { failuresTolerated: 0 });
+  t.has(web.metrics, { balsa_failures_tolerated: 0 });
+  t.has(await judged(t, s, leader), { codes: ['disk-reserve'], acceptsWrites: true });
+});
+
 t.test('slots without a group are named', async (t) => {
   const s = formed([1], ['--raft.slot-config', '0:9999']);
   const node = s.leader(0);
