@@ -35,7 +35,8 @@ balsa-admin cluster unshard HOST:PORT [--dry-run]
             several slots
 
 Members of a group are put on different hosts, and in different zones (availability-zone).
-Clients are served throughout. After an interruption, run the same command again.
+Clients are served throughout. After an interruption, run the same command again;
+for leave, omit the members that have left.
 
   --copies N            members of a group; default: 3, and for balance and repair that of the largest group
   --dry-run             show the plan and change nothing
