@@ -3,6 +3,7 @@ import { ACTIONS, CLIENTS, FAULTS } from './features.ts';
 import { play } from './play.ts';
 import { drawScenario, scenarioText } from './scenario.ts';
 import { shrink } from './shrink.ts';
+import { story } from './story.ts';
 
 /** `make swarm` searches further. */
 const FIRST = Number(process.env['SEED'] ?? 1);
@@ -52,6 +53,26 @@ t.test('a cluster stops being sharded under load, and is sharded again', async (
   t.equal(problem, null);
   t.ok(counts['ends of sharding'] >= 2, JSON.stringify(counts));
 });
+
+t.test('a disk shortage between two polls is seen, and counts only after a disk fault', (t) =>
+  story(t, { groups: [1] }, async (run, [node]) => {
+    await run.sleep(100);
+    const { space, snapshots } = node.replica;
+    const { budget } = snapshots.reserve;
+    const dip = () => {
+      for (const level of ['low', budget.level]) {
+        snapshots.reserve.budget = { ...budget, level };
+        space.shortage.look(node.machine.world.clock.monotonic(), false);
+      }
+      return run.conditions.held(['shortage'], run.now);
+    };
+    t.equal(dip(), false);
+    run.conditions.mark('full-disk');
+    t.equal(dip(), true);
+    await run.sleep(400);
+    t.equal(run.conditions.held(['shortage'], run.now), false);
+  }),
+);
 
 t.test('a failure shrinks to what it needs', async (t) => {
   const scenario = drawScenario(5, { features: ['pipelines', 'locks', 'crash', 'pause', 'cut'] });

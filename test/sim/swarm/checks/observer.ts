@@ -1,4 +1,5 @@
 import type { Log } from '../../../../raftlog/index.ts';
+import type { Shortage } from '../../../../src/replica/space/shortage.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
@@ -20,6 +21,7 @@ export class Observer {
   readonly symptoms: Map<string, number> = new Map();
   /** Nodes that have lifted their log's bound after a fault, and have not made up for that yet. */
   readonly #unbounded: Set<Node> = new Set();
+  readonly #watched: WeakSet<Shortage> = new WeakSet();
 
   constructor(run: Run) {
     this.#run = run;
@@ -100,12 +102,25 @@ export class Observer {
     const { fleet, conditions } = this.#run;
     const isFailing = ({ server }: Node): boolean => server?.settings.raftSnapshotFail === true;
     conditions.observe('failing-snapshots', fleet.nodes.some(isFailing));
-    if (!conditions.held(['full-disk', 'failing-snapshots'], 0)) return;
     const members = fleet.nodes.flatMap(({ members }) => members);
+    for (const { space } of members) this.#watch(space.shortage);
+    if (!conditions.held(['full-disk', 'failing-snapshots'], 0)) return;
     conditions.observe(
       'shortage',
       members.some(({ space }) => space.shortage.verdict !== 'none'),
     );
+  }
+
+  /** At the edge of the disk reserve, a shortage can begin and end between two polls. */
+  #watch(shortage: Shortage): void {
+    if (this.#watched.has(shortage)) return;
+    this.#watched.add(shortage);
+    const look = shortage.look.bind(shortage);
+    shortage.look = (now, isStuck) => {
+      const before = shortage.verdict;
+      look(now, isStuck);
+      if (shortage.verdict !== before) this.#observeShortage();
+    };
   }
 
   #observeConditions(): void {
