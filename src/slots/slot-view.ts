@@ -1,4 +1,4 @@
-import { SLOTS } from './key-slot.ts';
+import { SLOTS, slotOfKey } from './key-slot.ts';
 import { rangeAt } from './ranges.ts';
 import { type GroupRecord, groupOf, type SlotState, served } from './state.ts';
 
@@ -12,6 +12,11 @@ export class SlotView {
     for (const { first, last } of served(state)) this.#isServed.fill(1, first, last + 1);
     for (const { first, last, group } of state.external?.importing ?? [])
       if (group === state.self) this.#isServed.fill(1, first, last + 1);
+  }
+
+  /** The slot that a key of this database belongs to. */
+  slotOf(_db: number, key: string): number {
+    return slotOfKey(key);
   }
 
   serves(slot: number): boolean {

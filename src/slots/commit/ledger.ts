@@ -1,0 +1,147 @@
+import { assert } from '../../base/assert.ts';
+import { slotOfKey } from '../key-slot.ts';
+import { rangeAt, type SlotRange } from '../ranges.ts';
+import { type Claim, LockTable } from './lock-table.ts';
+
+/** Per group. Further transactions wait. */
+export const MAX_LOCKS = 10_000;
+export const MAX_DECISIONS = 100_000;
+/** Ids share this many fences. A collision costs a transaction another attempt. */
+const FENCES = 1024;
+
+/** A transaction's promise in one group: these slots do not change until its home has decided. */
+export interface Lock extends Claim {
+  readonly id: string;
+  readonly home: string;
+  /** The index and the time of the entry that took it. */
+  readonly index: number;
+  readonly time: number;
+  /** Milliseconds after which the group asks the home for the outcome. */
+  readonly timeout: number;
+}
+
+/** At the home: the transaction has committed, and these groups may not have applied it yet. */
+export interface Decision {
+  readonly id: string;
+  readonly writers: readonly string[];
+  readonly time: number;
+}
+
+/** Stores a record under a name, or deletes it. */
+export type SaveRecord = (name: string, json: string | null) => void;
+
+/** One group's replicated state of the commit protocol, and the rules for it: see SPEC.md. */
+export class Ledger {
+  readonly #save: SaveRecord;
+  readonly #table: LockTable<Lock> = new LockTable();
+  readonly #locks: Map<string, Lock> = new Map();
+  readonly #decisions: Map<string, Decision> = new Map();
+  readonly #fences: Map<number, number> = new Map();
+  /** False, nearly always: then a command pays one comparison. */
+  hasLocks = false;
+
+  /** `records`: all that `save` has stored before. */
+  constructor(save: SaveRecord, records: Iterable<readonly [string, string]> = []) {
+    this.#save = save;
+    for (const [name, json] of records) {
+      const [kind, id = ''] = name.split(':');
+      if (kind === 'lock') this.#add(JSON.parse(json));
+      else if (kind === 'decision') this.#decisions.set(id, JSON.parse(json));
+      else this.#fences.set(Number(id), Number(json));
+    }
+  }
+
+  /** Their order differs between nodes. */
+  get locks(): ReadonlyMap<string, Lock> {
+    return this.#locks;
+  }
+
+  get decisions(): ReadonlyMap<string, Decision> {
+    return this.#decisions;
+  }
+
+  /** A lock of another transaction than `id` that excludes the claim. */
+  conflict(claim: Claim, id = ''): Lock | undefined {
+    return this.#table.conflict(claim, this.#locks.get(id));
+  }
+
+  /** Slots with a lock cannot leave the group. */
+  locksAnyOf(ranges: readonly SlotRange[]): boolean {
+    return this.#table.all().some((lock) => touches(lock, ranges));
+  }
+
+  /** No keys may arrive then: the transaction would flush or count those that are later than it. */
+  get locksAllSlots(): boolean {
+    return this.#table.all().some(({ slots }) => slots === 'all');
+  }
+
+  mayLock(id: string, claim: Claim): boolean {
+    return this.#locks.size < MAX_LOCKS && this.conflict(claim, id) === undefined;
+  }
+
+  /** Replaces an earlier lock of the same transaction. */
+  lock(lock: Lock): void {
+    assert(this.mayLock(lock.id, lock), 'locks that exclude each other are never held together');
+    this.unlock(lock.id);
+    this.#add(lock);
+    this.#save(`lock:${lock.id}`, JSON.stringify(lock));
+  }
+
+  /** Only for a transaction whose outcome is known. Undefined: it has no lock here, or no longer. */
+  unlock(id: string): Lock | undefined {
+    const lock = this.#locks.get(id);
+    if (lock === undefined) return undefined;
+    this.#locks.delete(id);
+    this.#table.delete(lock);
+    this.hasLocks = this.#locks.size > 0;
+    this.#save(`lock:${id}`, null);
+    return lock;
+  }
+
+  /** `since`: an index that this group had applied before the transaction asked for its first lock. */
+  mayDecide(id: string, claim: Claim, since: number): 'ok' | 'busy' | 'fenced' {
+    if ((this.#fences.get(fenceOf(id)) ?? 0) > since) return 'fenced';
+    const isFull = this.#decisions.size >= MAX_DECISIONS;
+    return isFull || this.conflict(claim, id) !== undefined ? 'busy' : 'ok';
+  }
+
+  /** The commit point. Groups that only read need no record: to them both outcomes are the same. */
+  commit(decision: Decision): void {
+    this.unlock(decision.id);
+    if (decision.writers.length === 0) return;
+    this.#decisions.set(decision.id, decision);
+    this.#save(`decision:${decision.id}`, JSON.stringify(decision));
+  }
+
+  /** Whether the transaction has committed. If not, it never will. `index`: of this entry. */
+  inquire(id: string, index: number): boolean {
+    if (this.#decisions.has(id)) return true;
+    this.fence(id, index);
+    return false;
+  }
+
+  /** Refuses all that was begun under this id before the entry at `index`. */
+  fence(id: string, index: number): void {
+    this.#fences.set(fenceOf(id), index);
+    this.#save(`fence:${fenceOf(id)}`, String(index));
+  }
+
+  /** All its writers have applied the commit. */
+  forget(id: string): void {
+    if (this.#decisions.delete(id)) this.#save(`decision:${id}`, null);
+  }
+
+  #add(lock: Lock): void {
+    this.#locks.set(lock.id, lock);
+    this.#table.add(lock);
+    this.hasLocks = true;
+  }
+}
+
+export function touches({ slots }: Claim, ranges: readonly SlotRange[]): boolean {
+  return slots === 'all' || slots.some((slot) => rangeAt(ranges, slot) !== undefined);
+}
+
+function fenceOf(id: string): number {
+  return slotOfKey(id) % FENCES;
+}
