@@ -44,7 +44,8 @@ export class Ledger {
   constructor(save: SaveRecord, records: Iterable<readonly [string, string]> = []) {
     this.#save = save;
     for (const [name, json] of records) {
-      const [kind, id = ''] = name.split(':');
+      const [kind = ''] = name.split(':');
+      const id = name.slice(kind.length + 1);
       if (kind === 'lock') this.#add(JSON.parse(json));
       else if (kind === 'decision') this.#decisions.set(id, JSON.parse(json));
       else this.#fences.set(Number(id), Number(json));
