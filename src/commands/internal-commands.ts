@@ -17,6 +17,7 @@ import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
 import { debugPopulate } from './server/debug-populate.ts';
+import { placementCommands } from './slots/placement-entry.ts';
 import { servedSlots } from './slots/served.ts';
 import { slotEntry } from './slots/slot-entry.ts';
 import { slotScan } from './slots/slot-scan.ts';
@@ -41,6 +42,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     stored,
     evict,
     slotEntry,
+    ...placementCommands,
     servedSlots,
     slotScan,
     mergeDefinitions,

@@ -1,6 +1,5 @@
 import { SECOND_LEVEL } from '../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
-import { slotOfKey } from '../slots/key-slot.ts';
 import { accessWord } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import { Expiry } from './expiry.ts';
@@ -338,7 +337,7 @@ export class Database extends ReadableDatabase {
     if (this.#journal !== undefined) this.#keysOf(this.#journal).beforeSet(key, value);
     this.#pages.beforeKey(this.size);
     const id = this.table.add(key, value);
-    this.slotIndex?.add(id, slotOfKey(key));
+    this.slotIndex?.add(id, this.slotOf(key));
     this.#placed(id, key, value);
     this.#changed(id, key, changes, 'added');
   }

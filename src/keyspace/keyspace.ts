@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { type FeatureLevel, FIRST_LEVEL } from '../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
+import { isSamePlacement } from '../slots/placement.ts';
 import { SlotView } from '../slots/slot-view.ts';
 import type { SlotState } from '../slots/state.ts';
 import type { Accesses } from './accesses.ts';
@@ -129,6 +130,8 @@ export class Keyspace {
 
   /** Never under a journal: a rollback would not restore {@link slots}. */
   setSlots(state: SlotState): void {
+    if (!isSamePlacement(state.placement, this.slots?.state.placement))
+      for (const database of this.#databases) database.dropSlotIndex();
     this.programs.set(SLOTS_KEY, JSON.stringify(state), 0);
     this.#state.slots = new SlotView(state);
     if (this.#state.formerSlots !== null) this.programs.delete(FORMER_SLOTS_KEY, 0);
@@ -140,10 +143,14 @@ export class Keyspace {
     const { slots } = this.#state;
     assert(slots?.servesAll === true, 'only a group with all slots can do without its map');
     this.programs.delete(SLOTS_KEY, 0);
-    this.programs.set(FORMER_SLOTS_KEY, JSON.stringify(slots.state), 0);
+    this.setFormerSlots(slots.state);
     this.#state.slots = null;
-    this.#state.formerSlots = slots;
     for (const database of this.#databases) database.dropSlotIndex();
+  }
+
+  setFormerSlots(state: SlotState): void {
+    this.programs.set(FORMER_SLOTS_KEY, JSON.stringify(state), 0);
+    this.#state.formerSlots = new SlotView(state);
   }
 
   /** A snapshot is loaded. */
@@ -154,6 +161,7 @@ export class Keyspace {
     };
     this.#state.slots = viewAt(SLOTS_KEY);
     this.#state.formerSlots = viewAt(FORMER_SLOTS_KEY);
+    for (const database of this.#databases) database.dropSlotIndex();
   }
 
   /** Whether {@link FOLLOW_STATE_KEY} exists. Nothing expires then, and only the source may write. */

@@ -65,6 +65,10 @@ export abstract class ReadableDatabase {
     return size;
   }
 
+  slotOf(key: string): number {
+    return this.state.slots?.slotOf(this.index, key) ?? slotOfKey(key);
+  }
+
   get slotKeys(): SlotKeys {
     return new SlotKeys(this.#bySlot(), this.entries);
   }
@@ -75,14 +79,18 @@ export abstract class ReadableDatabase {
   }
 
   #bySlot(): SlotIndex {
-    this.slotIndex ??= new SlotIndex(this.entries);
+    this.slotIndex ??= new SlotIndex(this.entries, this.state.slots?.rules ?? null, this.index);
     return this.slotIndex;
   }
 
   /** Whether the key is in a slot that this group does not serve: no command may see it. */
   isForeign(key: string): boolean {
     const { slots } = this.state;
-    return slots !== null && this.index !== PROGRAMS_INDEX && !slots.serves(slotOfKey(key));
+    return (
+      slots !== null &&
+      this.index !== PROGRAMS_INDEX &&
+      !slots.serves(slots.slotOf(this.index, key))
+    );
   }
 
   #isHidden(id: number): boolean {

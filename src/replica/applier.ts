@@ -211,7 +211,7 @@ export class Applier {
       this.#isSkippable = skip !== 'entry';
     }
     if (this.#waiters.count > 0) {
-      if (this.#keyspace.slots !== slots) this.#waits.interruptForeign();
+      if (this.#keyspace.slots !== slots) this.#waits.interruptForeign(slots?.rulesVersion);
       this.#waits.serve();
     }
     this.#feed.applied(feed);

@@ -106,8 +106,14 @@ export class WaitRunner {
     for (const waiter of [...this.#waiters.all()]) this.#interrupt(waiter, UNBLOCKED);
   }
 
-  /** Commands that wait in a slot that has left go on where it is now. */
-  interruptForeign(): void {
+  /**
+   * Commands that wait in a slot that has left go on where it is now. If the placement rules are no longer
+   * those of `rulesVersion`, all are routed again: also a destination may have another slot.
+   */
+  interruptForeign(rulesVersion: number | undefined): void {
+    const { slots } = this.#keyspace;
+    if (slots !== null && rulesVersion !== undefined && slots.rulesVersion !== rulesVersion)
+      this.interruptAll();
     for (const waiter of [...this.#waiters.all()]) {
       const db = this.#keyspace.database(waiter.db);
       if (waiter.keys.some((key) => db.isForeign(key))) this.#interrupt(waiter, UNBLOCKED);

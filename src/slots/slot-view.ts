@@ -1,22 +1,37 @@
-import { SLOTS, slotOfKey } from './key-slot.ts';
+import { NO_SLOT, SLOTS, slotOfKey } from './key-slot.ts';
+import { RuleTable } from './placement.ts';
 import { rangeAt } from './ranges.ts';
 import { type GroupRecord, groupOf, type SlotState, served } from './state.ts';
 
 /** One version of a group's {@link SlotState}, prepared for the questions of every command. */
 export class SlotView {
   readonly state: SlotState;
+  /** Null: there are no placement rules. */
+  readonly rules: RuleTable | null;
+  /** A slot that was computed at another version, here or on another node, must be computed again. */
+  readonly rulesVersion: number;
   readonly #isServed: Uint8Array = new Uint8Array(SLOTS);
 
   constructor(state: SlotState) {
     this.state = state;
+    const { rules = [], version = 0 } = state.placement ?? {};
+    this.rules = rules.length === 0 ? null : new RuleTable(rules);
+    this.rulesVersion = version;
     for (const { first, last } of served(state)) this.#isServed.fill(1, first, last + 1);
     for (const { first, last, group } of state.external?.importing ?? [])
       if (group === state.self) this.#isServed.fill(1, first, last + 1);
   }
 
   /** The slot that a key of this database belongs to. */
-  slotOf(_db: number, key: string): number {
-    return slotOfKey(key);
+  slotOf(db: number, key: string): number {
+    return this.rules === null ? slotOfKey(key) : this.rules.slotOf(db, key);
+  }
+
+  /** The slot of all keys that begin with `start`; {@link NO_SLOT}: they have several. */
+  slotOfAll(db: number, start: string): number {
+    const kept = this.rules?.keptSlot(db, start) ?? NO_SLOT;
+    if (kept !== NO_SLOT || this.rules?.hasPrefixUnder(start) === true) return kept;
+    return /^[^{]*\{[^}]+\}/.test(start) ? slotOfKey(start) : NO_SLOT;
   }
 
   serves(slot: number): boolean {

@@ -1,3 +1,4 @@
+import type { Placement } from './placement.ts';
 import { joined, normalized, type SlotRange, segments, without } from './ranges.ts';
 
 /** A slot's epoch rises with each change of its holder, so slot and epoch name one group for ever. */
@@ -75,6 +76,8 @@ export interface SlotState extends News {
   readonly stale: readonly SlotRange[];
   /** Slots that this group will never take from these epochs. From feature level 3 on. */
   readonly declined?: readonly EpochRange[];
+  /** Absent until the first rule is added. From feature level 3 on. */
+  readonly placement?: Placement;
   /** Present if an orchestrator makes the map. */
   readonly external?: {
     readonly importing: readonly OpenRange[];

@@ -32,5 +32,5 @@ export function wholeState(self: string, former: SlotState | undefined): SlotSta
   const groups = former.groups.map((group) =>
     group.id === self || group.status === 'forgotten' ? group : forgotten(group),
   );
-  return { ...first, ranges, groups };
+  return { ...first, ranges, groups, ...(former.placement && { placement: former.placement }) };
 }

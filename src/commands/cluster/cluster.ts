@@ -20,7 +20,9 @@ const clusterKeySlot: LocalCommand = {
   summary: 'Returns the hash slot of a key.',
   complexity: 'O(N) with N bytes of the key',
   syntax: 'key',
-  run: (_context, args) => keySlot(args.buffer, args.start(2), args.end(2)),
+  run: ({ node, session }, args) =>
+    node.groups.shownView()?.slotOf(session.db, args.string(2)) ??
+    keySlot(args.buffer, args.start(2), args.end(2)),
 };
 
 const subcommands: readonly LocalCommand[] = [

@@ -5,7 +5,6 @@ import type { Value } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { MAX_BULK_BYTES } from '../../resp/parser-limits.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { slotOfKey } from '../../slots/key-slot.ts';
 import { readNumber } from '../args.ts';
 import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
@@ -82,13 +81,13 @@ function parseSort(args: Args, canStore: boolean): SortRequest | ErrorReply {
 
 /** In a sharded cluster, patterns must have the hash tag of the key. */
 function foreignPattern(
-  { keyspace }: RunContext,
+  { keyspace: { slots }, db }: RunContext,
   { key, by, gets }: SortRequest,
 ): ErrorReply | null {
-  if (keyspace.slots === null) return null;
+  if (slots === null) return null;
   const isForeign = (pattern: SortPattern | undefined): boolean =>
     pattern?.kind === 'key' &&
-    !(/^[^{]*\{[^}]+\}/.test(pattern.prefix) && slotOfKey(pattern.prefix) === slotOfKey(key));
+    slots.slotOfAll(db.index, pattern.prefix) !== slots.slotOf(db.index, key);
   if (isForeign(by)) return deniedSortOption('BY');
   return gets.some(isForeign) ? deniedSortOption('GET') : null;
 }

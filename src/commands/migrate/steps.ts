@@ -60,7 +60,7 @@ const read = dataCommand<readonly string[]>({
       if (payload === null) continue;
       const deadline = db.deadline(key);
       const ttl = deadline === undefined ? 0 : Math.max(1, Math.ceil(deadline - now));
-      const version = withEpoch(keyspace, key, db.version(key));
+      const version = withEpoch(keyspace, db.index, key, db.version(key));
       found.push([key, String(version), fingerprint(context, key, payload), String(ttl), payload]);
     }
     return found;
@@ -87,7 +87,7 @@ const remove = dataCommand<readonly string[]>({
     const unchanged: string[] = [];
     for (let i = 0; i < words.length; i += 3) {
       const key = words[i] as string;
-      const version = withoutEpoch(keyspace, key, Number(words[i + 1]));
+      const version = withoutEpoch(keyspace, db.index, key, Number(words[i + 1]));
       if (!db.has(key)) fates.push(isOnlyMigration && version !== null ? 'gone' : 'done');
       else if (
         version !== null &&

@@ -146,7 +146,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
       return new ErrorReply(`ERR ACL failure in script: ${denial}`);
     }
     if (command.kind === 'local') return null;
-    if (reachesForeignKey(this.context.keyspace, command, args)) return NON_LOCAL_KEY;
+    if (reachesForeignKey(this.context.keyspace, command, args, this.db)) return NON_LOCAL_KEY;
     if (reachesLockedKey(this.context.keyspace, this.db, command, args)) return TRY_AGAIN;
     if (!hasEffect(command)) return null;
     if (this.#isReadOnly) return ONLY_READS;

@@ -1,6 +1,5 @@
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, PONG, type Reply } from '../../resp/reply.ts';
-import { keySlot } from '../../slots/key-slot.ts';
 import { readInt32, readNumber, readStrings, readTimeout } from '../args.ts';
 import type { Command, RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, wrongArity } from '../errors.ts';
@@ -74,7 +73,10 @@ export const LOCAL_HANDLERS: ReadonlyMap<string, Handler> = new Map<string, Hand
   ['asking', () => OK],
   ['readonly', () => OK],
   ['readwrite', () => OK],
-  ['cluster|keyslot', (_session, args) => keySlot(args.buffer, args.start(2), args.end(2))],
+  [
+    'cluster|keyslot',
+    ({ context, db }, args) => context.keyspace.database(db).slotOf(args.string(2)),
+  ],
   ['pubsub|channels', names('channel')],
   ['pubsub|shardchannels', names('shard')],
   ['pubsub|numsub', counts('channel')],

@@ -19,7 +19,7 @@ import {
   tidied,
 } from '../../slots/hand-over.ts';
 import { assertChange, type Licence } from '../../slots/invariants.ts';
-import { SLOTS, slotOfKey } from '../../slots/key-slot.ts';
+import { SLOTS } from '../../slots/key-slot.ts';
 import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
 import {
   type Attempt,
@@ -229,7 +229,8 @@ function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buf
   if (isNew) {
     const refusal = entryExclusion(keyspace, 'move-in');
     if (refusal !== null) return refusal;
-    const belongs = (key: string): boolean => rangeAt(piece.slots, slotOfKey(key)) !== undefined;
+    const belongs = (key: string, db: number): boolean =>
+      rangeAt(piece.slots, keyspace.database(db).slotOf(key)) !== undefined;
     if (!applyMovedKeys(keyspace, keys, limitsOf(keyspace), belongs)) {
       const { state: begun } = receive(before, { ...piece, isLast: false }, () => false);
       store(keyspace, dropArrival(begun, piece), { kind: 'piece', piece });
@@ -249,6 +250,7 @@ function sweep(
 ): SlotState {
   const slots = sweepable(state);
   const database = keyspace.database(db);
-  for (const key of keys) if (rangeAt(slots, slotOfKey(key)) !== undefined) database.delete(key);
+  for (const key of keys)
+    if (rangeAt(slots, database.slotOf(key)) !== undefined) database.delete(key);
   return { ...state, stale: normalized(occupied(keyspace, slots)) };
 }

@@ -1,26 +1,32 @@
 import { NEVER_EQUAL } from '../../keyspace/history.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { slotOfKey } from '../../slots/key-slot.ts';
 
 // A key's version is a position in one group's log, and means nothing once its slot has moved. So the
 // version that WATCH keeps also has the slot's epoch, above the bits of the position.
 const POSITIONS = 2 ** 46;
-const EPOCHS = NEVER_EQUAL / POSITIONS;
+export const EPOCHS: number = NEVER_EQUAL / POSITIONS;
 
 /** 0 in the first epoch, as in a group that has never been sharded. */
-function markOf(keyspace: Keyspace, key: string): number {
+function markOf(keyspace: Keyspace, db: number, key: string): number {
   const slots = keyspace.slots ?? keyspace.formerSlots;
-  return slots === null ? 0 : ((slots.epoch(slotOfKey(key)) + EPOCHS - 1) % EPOCHS) * POSITIONS;
+  if (slots === null) return 0;
+  const epoch = slots.epoch(slots.slotOf(db, key)) + (slots.state.placement?.epochShift ?? 0);
+  return ((epoch + EPOCHS - 1) % EPOCHS) * POSITIONS;
 }
 
-export function withEpoch(keyspace: Keyspace, key: string, version: number): number {
+export function withEpoch(keyspace: Keyspace, db: number, key: string, version: number): number {
   if (version === NEVER_EQUAL) return version;
-  return version > 0 ? version + markOf(keyspace, key) : version - markOf(keyspace, key);
+  return version > 0 ? version + markOf(keyspace, db, key) : version - markOf(keyspace, db, key);
 }
 
-/** Null: the slot has moved since the key was watched. */
-export function withoutEpoch(keyspace: Keyspace, key: string, version: number): number | null {
+/** Null: the slot has moved, or the placement rules have changed, since the key was watched. */
+export function withoutEpoch(
+  keyspace: Keyspace,
+  db: number,
+  key: string,
+  version: number,
+): number | null {
   if (keyspace.slots === null && keyspace.formerSlots === null) return version;
-  const position = Math.abs(version) - markOf(keyspace, key);
+  const position = Math.abs(version) - markOf(keyspace, db, key);
   return position >= 0 && position < POSITIONS ? Math.sign(version) * position : null;
 }

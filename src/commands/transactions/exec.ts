@@ -36,7 +36,7 @@ export function failedCheck(keyspace: Keyspace, request: ExecRequest): Reply {
   if (request.watches.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   if (request.steps.some(({ db }) => db >= count)) return DATABASE_OUT_OF_RANGE;
   for (const { db, key, version } of request.watches) {
-    const own = withoutEpoch(keyspace, key, version);
+    const own = withoutEpoch(keyspace, db, key, version);
     if (own === null || !keyspace.database(db).isUnchanged(key, own)) return NULL_ARRAY;
   }
   return null;
@@ -87,7 +87,7 @@ function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean
 }
 
 /** Why a step may not run; null: it may. */
-type StepGate = (command: DataCommand, args: Args) => ErrorReply | null;
+type StepGate = (command: DataCommand, args: Args, db: number) => ErrorReply | null;
 
 /** The first refusal that a step of an encoded transaction meets; null: there is none. */
 export function refusedStep(table: CommandTable, args: Args, gate: StepGate): ErrorReply | null {
@@ -136,7 +136,7 @@ class ExecReader {
     const command = this.#table.resolve(this.#part);
     if (isError(command)) return command;
     if (command.kind === 'local' || arityError(command, this.#part) !== null) return MALFORMED;
-    const request = this.#gate?.(command, this.#part) ?? command.parse(this.#part);
+    const request = this.#gate?.(command, this.#part, db) ?? command.parse(this.#part);
     const bytes = this.#part.totalSize();
     return isError(request) ? request : { db, command, request, words: count, bytes, source };
   }
@@ -199,7 +199,7 @@ export const version: DataCommand = dataCommand<readonly string[]>({
     return keys;
   },
   run: (context, keys) =>
-    keys.map((key) => withEpoch(context.keyspace, key, context.db.version(key))),
+    keys.map((key) => withEpoch(context.keyspace, context.db.index, key, context.db.version(key))),
 });
 
 export function execCommands(table: CommandTable): readonly DataCommand[] {

@@ -1,4 +1,5 @@
 import { SLOTS } from '../../slots/key-slot.ts';
+import type { RuleTable } from '../../slots/placement.ts';
 import type { KeyEntries } from './key-entries.ts';
 
 const NONE = -1;
@@ -17,11 +18,12 @@ export class SlotIndex {
   /** The entry that {@link take} returns next. */
   #cursor = NONE;
 
-  constructor(entries: KeyEntries) {
+  constructor(entries: KeyEntries, rules: RuleTable | null, db: number) {
     const capacity = Math.max(FIRST_CAPACITY, entries.count);
     this.#slots = new Uint16Array(capacity);
     this.#links = new Int32Array(2 * capacity);
-    for (let id = 0; id < entries.count; id++) this.add(id, entries.slot(id));
+    for (let id = 0; id < entries.count; id++)
+      this.add(id, rules === null ? entries.slot(id) : rules.slotOf(db, entries.key(id)));
   }
 
   count(slot: number): number {

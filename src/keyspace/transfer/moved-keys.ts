@@ -92,7 +92,7 @@ export function applyMovedKeys(
   keyspace: Keyspace,
   bytes: Buffer,
   limits: DataLimits,
-  accepts: (key: string) => boolean,
+  accepts: (key: string, db: number) => boolean,
 ): boolean {
   const reader = new Reader(bytes, 0, bytes.length, new Allowance());
   const context = { hash: keyspace.hash, now: keyspace.clock, limits };
@@ -101,7 +101,7 @@ export function applyMovedKeys(
       const kind = reader.byte();
       const index = reader.length();
       const key = reader.text();
-      demand(index < keyspace.count && accepts(key), 'a key that does not belong here');
+      demand(index < keyspace.count && accepts(key, index), 'a key that does not belong here');
       const db = keyspace.database(index);
       if (kind === VALUE) {
         const built = buildValue(decodeValue(reader.byte(), reader), context);

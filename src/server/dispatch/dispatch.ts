@@ -296,7 +296,8 @@ export class Dispatcher {
   #redirect(session: Session, task: Task): void {
     const { command, args } = task;
     this.#host.demotion.redirected(session);
-    const slot = command.kind === 'local' ? 0 : Math.max(task.slot, firstKeySlot(command, args));
+    let { slot } = task;
+    if (slot < 0) slot = command.kind === 'local' ? 0 : firstKeySlot(command, args);
     this.#answer(session, task, redirect(this.#replica, session.isSecure, slot));
   }
 

@@ -32,14 +32,22 @@ export function firstKeySlot(command: DataCommand, args: Args): number {
   return first < args.count ? keySlot(args.buffer, args.start(first), args.end(first)) : 0;
 }
 
-/** In a sharded group: computes the slot of a read that arrived before the slot map, if that is possible. */
-export function findSlot(table: CommandTable, read: PendingReply): void {
-  const { command, sent } = read;
+/** Computes the slot of a read that arrived before the slot map or its rules, if possible. */
+export function findSlot(table: CommandTable, slots: SlotView, read: PendingReply): void {
+  const { command, sent, route, db } = read;
+  if (read.rulesVersion !== slots.rulesVersion) {
+    read.rulesVersion = slots.rulesVersion;
+    read.predatesSlots ||= read.slot !== NO_SLOT;
+  }
   if (!read.predatesSlots || command.kind === 'local') return;
-  if (sent !== null) read.slot = slotOfCommand(table, command, decodeCommand(sent));
+  if (sent !== null) read.slot = slotOfCommand(table, command, decodeCommand(sent), slots, db);
   // Without its arguments, only its first key is known.
   else if (command.hasSeveralKeys === true || command.runsOthers === true) return;
-  else if (command.keys !== undefined) read.slot = slotOf(read);
+  else if (typeof route === 'string') read.slot = slots.slotOf(db, route);
+  else if (command.keys !== undefined) {
+    if (slots.rules !== null) return;
+    read.slot = route;
+  }
   read.predatesSlots = false;
 }
 
@@ -49,7 +57,7 @@ export function slotRefusal(
   slots: SlotView,
   read: PendingReply,
 ): ErrorReply | null {
-  findSlot(table, read);
+  findSlot(table, slots, read);
   const { slot, predatesSlots, session } = read;
   if (predatesSlots) return slots.servesAll ? null : SLOTS_CHANGED;
   if (slot === NO_SLOT) return null;

@@ -248,9 +248,10 @@ export class Reads {
 
   /** Runs the waiting reads of these slots now. An entry appended after they arrived is committed. */
   runWaiting(isWanted: (slot: number) => boolean): void {
+    const slots = this.#attached?.replica.keyspace.slots ?? null;
     for (const session of this.#waiting) {
       for (const pending of session.waitingReads()) {
-        findSlot(this.#host.table, pending);
+        if (slots !== null) findSlot(this.#host.table, slots, pending);
         if (pending.state !== REPLY_OF_READ || !isWanted(pending.slot)) continue;
         session.finish(pending, session.host.runRead(pending));
       }

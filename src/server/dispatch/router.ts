@@ -185,7 +185,13 @@ export class Router {
     const { transaction } = session;
     if (replica?.keyspace.slots)
       return refuseQueued(groups, replica.keyspace, session, command, args);
-    if (transaction !== null) transaction.slot = groups.noteQueued(command, args, transaction.slot);
+    if (transaction !== null)
+      transaction.slot = groups.noteQueued(
+        command,
+        args,
+        transaction.db ?? session.db,
+        transaction.slot,
+      );
     // A node that is opening its files holds the EXEC.
     return command.kind === 'local' || replica !== null || state === 'loading'
       ? null

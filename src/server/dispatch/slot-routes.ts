@@ -138,7 +138,7 @@ export function replyOfGuest(
 ): Reply | undefined {
   const view = groups.shownView();
   if (view === null || command.kind === 'local') return undefined;
-  const slot = slotOfKeys(command, args);
+  const slot = slotOfKeys(command, args, view, session.db);
   if (slot === NO_SLOT) return session.isStandalone ? undefined : EMPTY_SERVER.get(command.name);
   if (view.state.groups.length === 1) return undefined;
   return slot === SEVERAL_SLOTS ? CROSS_SLOT : movedTo(view, slot, session.isSecure);
@@ -154,7 +154,10 @@ export function refuseQueued(
 ): ErrorReply | null {
   const { slots } = keyspace;
   assert(slots !== null, 'only a sharded group refuses a command for its slot');
-  const slot = command.kind === 'local' ? NO_SLOT : slotOfKeys(command, args);
+  const slot =
+    command.kind === 'local'
+      ? NO_SLOT
+      : slotOfKeys(command, args, slots, session.transaction?.db ?? session.db);
   if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? CROSS_SLOT : null;
   if (session.isStandalone && slot === NO_SLOT && !slots.servesAll) {
     if (policyOf(command) !== null) return ALL_KEYS_IN_TRANSACTION;

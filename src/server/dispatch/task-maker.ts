@@ -28,7 +28,7 @@ export class TaskMaker {
   }
 
   task(
-    { remote }: Session,
+    { remote, db }: Session,
     command: Task['command'],
     args: Args,
     sent: Args,
@@ -41,7 +41,7 @@ export class TaskMaker {
     }
     // With an origin a message is an entry, so that the log tells whether it was published.
     const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
-    const slot = this.#slotOf(command, args);
+    const slot = this.#slotOf(command, args, db);
     return { command, args, sent, internal, waits, isRead: isRead && !this.isOpen(slot), slot };
   }
 
@@ -50,29 +50,33 @@ export class TaskMaker {
     return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
   }
 
-  #slotOf(command: Task['command'], args: Args): number {
+  #slotOf(command: Task['command'], args: Args, db: number): number {
     const { node, table, groups } = this.#host;
     if (command.kind === 'local' || node.replica === null) return NO_SLOT;
-    if (node.replica.keyspace.slots !== null) return slotOfCommand(table, command, args);
-    if (command.hasSeveralKeys === true) groups.noteKeys(command, args);
+    const { slots } = node.replica.keyspace;
+    if (slots !== null) return slotOfCommand(table, command, args, slots, db);
+    if (command.hasSeveralKeys === true || command.runsOthers === true)
+      groups.noteKeys(command, args, db);
     return NO_SLOT;
   }
 
-  get #isUnsharded(): boolean {
-    return this.#host.node.replica?.keyspace.slots === null;
+  #noteMap(pending: PendingReply): void {
+    const slots = this.#host.node.replica?.keyspace.slots;
+    pending.predatesSlots = slots === null;
+    pending.rulesVersion = slots?.rulesVersion ?? 0;
   }
 
   /** For a command that has been away: the group may have become sharded meanwhile. */
   renewSlot(pending: PendingReply, args: Args): void {
-    pending.slot = this.#slotOf(pending.command, args);
-    pending.predatesSlots = this.#isUnsharded;
+    pending.slot = this.#slotOf(pending.command, args, pending.db);
+    this.#noteMap(pending);
   }
 
   /** The place of a command's reply, which arrives later. */
   pending(session: Session, { command, args, internal, waits, slot }: Task): PendingReply {
     const pending = new PendingReply(session, REPLY_FROM_ELSEWHERE, command, null);
     pending.slot = slot;
-    pending.predatesSlots = this.#isUnsharded;
+    this.#noteMap(pending);
     this.#host.statistics.observer.prepare(pending, args);
     if (internal !== null) {
       internal.sent();

@@ -3,7 +3,6 @@ import { Prng } from '../../base/prng.ts';
 import type { EvictionPolicy } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { slotOfKey } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { EvictionPool } from './pool.ts';
 
@@ -136,7 +135,7 @@ export class Victims {
       const candidates = this.#databases[db];
       const id = candidates?.find(key) ?? -1;
       if (candidates === undefined || id === -1 || this.#chosen.has(key)) continue;
-      if (this.#slots?.serves(slotOfKey(key)) === false) continue;
+      if (this.#slots?.serves(this.#slots.slotOf(db, key)) === false) continue;
       // It was used since.
       if (candidates.rank(id, order, now) < rank) continue;
       this.#chosen.add(key);

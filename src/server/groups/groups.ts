@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { Command } from '../../commands/command.ts';
 import type { Deferred, LocalSession } from '../../commands/local.ts';
 import type { LocalGroups } from '../../commands/slots/local-groups.ts';
-import { commonSlot, slotOfKeys } from '../../commands/slots/slot-of.ts';
+import { allKeysOf, commonSlot, slotOfCommand, slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
@@ -29,6 +29,7 @@ import { policyOf } from './keyspace/merging.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
+import { Suggestions } from './placement/suggestions.ts';
 import { GroupProxy } from './proxy/group-proxy.ts';
 import { InboundLinks } from './proxy/inbound-links.ts';
 import { Quarantine } from './quarantine.ts';
@@ -52,6 +53,7 @@ export class Groups implements LocalGroups {
   readonly definitions: Definitions;
   readonly shardGroups: ShardGroups;
   readonly migrations: Migrations;
+  readonly suggestions: Suggestions = new Suggestions();
   readonly #channels: Channels;
   readonly #gossip: Gossip;
   /** The first command with keys of several slots that this node has seen before it was sharded. */
@@ -112,6 +114,7 @@ export class Groups implements LocalGroups {
       (pending.isPatient && this.proxy.resumes(pending, reply)) ||
       (definitions.isComplete && definitions.delays(pending, reply));
     host.events.memberTick.add(() => this.#warnOfCrossSlot());
+    host.events.memberTick.add(() => this.suggestions.refill());
   }
 
   get isAwaited(): boolean {
@@ -166,16 +169,25 @@ export class Groups implements LocalGroups {
     return this.#channels.refusal(session as Session, names);
   }
 
-  /** In a group that is not sharded: notes a command that would fail if it were. */
-  noteKeys(command: Command, args: Args): void {
-    if (this.crossSlotCommand !== null || slotOfKeys(command, args) !== SEVERAL_SLOTS) return;
-    this.crossSlotCommand = command.name;
+  /** In a group that is not sharded: notes a command that would have several slots if it were. */
+  noteKeys(command: Command, args: Args, db: number): void {
+    const { table } = this.#host;
+    const rules = this.store.lastView;
+    if (this.crossSlotCommand === null) {
+      if (slotOfKeys(command, args, rules, db) !== SEVERAL_SLOTS) return;
+      this.crossSlotCommand = command.name;
+    }
+    if (
+      this.suggestions.takesSample() &&
+      slotOfCommand(table, command, args, rules, db) === SEVERAL_SLOTS
+    )
+      this.suggestions.count(allKeysOf(table, command, args, db));
   }
 
   /** The same in a transaction whose keys so far are in the slot `before`. Returns the common slot. */
-  noteQueued(command: Command, args: Args, before: number): number {
+  noteQueued(command: Command, args: Args, db: number, before: number): number {
     if (this.crossSlotCommand !== null) return NO_SLOT;
-    const slot = commonSlot(before, slotOfKeys(command, args));
+    const slot = commonSlot(before, slotOfKeys(command, args, this.store.lastView, db));
     if (slot === SEVERAL_SLOTS) this.crossSlotCommand = 'exec';
     return slot;
   }
@@ -186,7 +198,8 @@ export class Groups implements LocalGroups {
     this.#hasWarned = true;
     this.#host.logger.warning(
       `This cluster is sharded now, but clients have sent ${this.crossSlotCommand.toUpperCase()} with keys ` +
-        'of several slots, which fails with CROSSSLOT from now on. Give such keys a common {hash tag}',
+        'of several slots. The main port answers CROSSSLOT from now on. The standalone port runs such ' +
+        'commands, more slowly across groups. A placement rule or a common {hash tag} gives keys one slot',
     );
   }
 
@@ -197,6 +210,8 @@ export class Groups implements LocalGroups {
       isLeader: replica?.isLeader === true,
       moves: this.moves.list(),
       crossSlotCommand: this.crossSlotCommand,
+      placement: this.store.lastView?.state.placement,
+      suggestions: this.suggestions.list(),
       ...(replica === null && { joinFailure }),
       isAwaited: this.isAwaited,
       restartsEmpty: this.#host.restartsEmpty,

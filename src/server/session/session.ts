@@ -378,6 +378,8 @@ export class PendingReply implements Proposal {
   slot: number = NO_SLOT;
   /** Read: it arrived before this node had a slot map, so {@link slot} is not computed yet. */
   predatesSlots = false;
+  /** Of the placement rules by which {@link slot} was computed. */
+  rulesVersion = 0;
   /** Set if its entry needs more than the database. */
   header: EntryHeader | null = null;
   record: Buffer | null = null;

@@ -32,6 +32,8 @@ export class Transaction {
   isAborted = false;
   /** The slot of its keys so far, while the group looks for cross-slot commands. */
   slot: number = NO_SLOT;
+  /** The database of its last SELECT; null: it has none. */
+  db: number | null = null;
   #bytes = 0;
 
   /** Memory used by the queued commands, in bytes. */
@@ -55,6 +57,7 @@ export class Transaction {
     const copy = args.copy();
     this.#bytes += copy.buffer.length + COMMAND_OVERHEAD;
     if (this.#bytes > MAX_TRANSACTION_BYTES) return TOO_LARGE;
+    if (command.name === 'select') this.db = Number(args.string(1));
     if (!this.isAborted) this.commands.push({ command, args: copy });
     return null;
   }

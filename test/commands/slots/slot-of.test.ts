@@ -45,7 +45,7 @@ t.test(
     for (const [line, reply] of Object.entries(replies)) {
       const args = Args.of(line.split(' '));
       const back = Args.of(table.resolve(args).blocking.putBack(args, reply));
-      t.equal(slotOfCommand(table, table.resolveInternal(back), back), 3300, line);
+      t.equal(slotOfCommand(table, table.resolveInternal(back), back, null, 0), 3300, line);
     }
   },
 );

@@ -117,6 +117,6 @@ export class Channels {
     const { view } = this.#parts.store;
     if (view === null) return null;
     const isServed = this.#host.node.replica !== null && this.#parts.proxy.isPlain(session);
-    return slotRefusal(view, session, names, isServed);
+    return slotRefusal(view, session, names.map(slotOfKey), isServed);
   }
 }

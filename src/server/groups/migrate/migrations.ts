@@ -109,7 +109,9 @@ export class Migrations implements LocalMigrations {
     if (this.#running.size >= MAX_MIGRATIONS) return TOO_MANY;
     if (keyspace === undefined || keyspace.slots === null || keys.length === 0) return null;
     if (definitions.keepsOut(keyspace, keyspace.slots)) return NO_USERS;
-    return slotRefusal(keyspace.slots, session, keys, proxy.isPlain(session));
+    const view = keyspace.slots;
+    const slots = keys.map((key) => view.slotOf(session.db, key));
+    return slotRefusal(view, session, slots, proxy.isPlain(session));
   }
 
   toImporter(session: LocalSession, options: MigrateOptions, done: Done): void {

@@ -46,7 +46,8 @@ export class OutgoingKeys implements KeyObserver {
   }
 
   changed(db: number, key: string): void {
-    if (rangeAt(this.#slots, slotOfKey(key)) === undefined) return;
+    if (rangeAt(this.#slots, this.#keyspace.slots?.slotOf(db, key) ?? slotOfKey(key)) === undefined)
+      return;
     this.#changed.set(`${db}:${key}`, { db: this.#keyspace.database(db), key });
   }
 

@@ -11,6 +11,7 @@ import { interruptedAt, interruption } from '../../../replica/outcomes/interrupt
 import type { Replica } from '../../../replica/replica.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { NO_SLOT } from '../../../slots/key-slot.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import {
   ANSWERED_LATE,
@@ -105,9 +106,15 @@ export class GroupProxy {
   wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
     const { view, isAwaited } = this.#store;
     if (view === null && !isAwaited) return false;
-    if (pending.slot === NO_SLOT)
-      pending.slot = slotOfCommand(this.#host.table, pending.command, decodeCommand(body));
+    if (pending.slot === NO_SLOT || pending.rulesVersion !== view?.rulesVersion)
+      this.#findSlot(pending, body, view);
     return pending.slot >= 0 && (wasRefused || this.isPlain(pending.session));
+  }
+
+  #findSlot(pending: PendingReply, body: Buffer, view: SlotView | null): void {
+    const { command, db } = pending;
+    pending.slot = slotOfCommand(this.#host.table, command, decodeCommand(body), view, db);
+    pending.rulesVersion = view?.rulesVersion ?? 0;
   }
 
   /** Its reply always comes, sooner or later. All earlier commands of its session are here or answered. */
@@ -123,14 +130,16 @@ export class GroupProxy {
     this.#send(lane);
   }
 
-  /** A command that was blocked on this leader has ended. True: its slot has left, and it follows. */
+  /** A command that was blocked on this leader has ended. True: it goes on where its slot is now. */
   resumes(pending: PendingReply, reply: Reply): boolean {
     const position = interruptedAt(reply);
     const { session, sent, isGone } = pending;
     if (position === null || sent === null || session.remote !== null || isGone) return false;
     const { view } = this.#store;
-    if (view === null || !this.wants(pending, sent, true) || view.serves(pending.slot))
-      return false;
+    if (view === null) return false;
+    const hasNewRules = pending.rulesVersion !== view.rulesVersion;
+    const hasLeft = this.wants(pending, sent, true) && !view.serves(pending.slot);
+    if (!hasLeft && !hasNewRules) return false;
     pending.sent = resumedAt(sent, position);
     this.forward(pending, pending.sent);
     return true;
@@ -153,9 +162,11 @@ export class GroupProxy {
   /** Sends or answers the first waiting command of its lane. False: it must wait. */
   #dispose(forward: Forward): boolean {
     const { pending, lane } = forward;
-    const { slot, session } = pending;
     const view = this.#store.lastView;
     if (view === null || lane.isBackingOff) return false;
+    if (pending.rulesVersion !== view.rulesVersion && pending.slot >= 0)
+      this.#findSlot(pending, forward.body, view);
+    const { slot, session } = pending;
     const { self } = view.state;
     let group = slot < 0 ? (forward.group ?? self) : view.destination(slot);
     const replica = group === undefined ? this.#followed : null;

@@ -27,7 +27,6 @@ import {
   SnapshotRecords,
   type Translating,
 } from '../../../replica/snapshot/store/snapshot-records.ts';
-import { slotOfKey } from '../../../slots/key-slot.ts';
 import { SlotView } from '../../../slots/slot-view.ts';
 import { TextsApart } from './texts-apart.ts';
 
@@ -108,7 +107,8 @@ export class Translation {
       const slices = encodeRecord(saved, version, writer);
       return slices === null && writer.size < SLICE_BYTES ? null : rest(slices ?? []);
     };
-    const isServed = (key: string): boolean => this.slots?.serves(slotOfKey(key)) ?? true;
+    const isServed = (key: string, db: number): boolean =>
+      this.slots?.serves(this.slots.slotOf(db, key)) ?? true;
     yield* this.#walk(this.#stored.meta.keyspace.databases, isServed, visit);
     if (writer.size > 0) yield writer.take();
     return count;
@@ -116,7 +116,7 @@ export class Translation {
 
   *#walk(
     databases: readonly SavedDatabase[],
-    wanted: (key: string) => boolean,
+    wanted: (key: string, db: number) => boolean,
     visit: Visit,
   ): Translating<void> {
     const large = new Map<number, Saved<Reference>>();
@@ -128,7 +128,7 @@ export class Translation {
         if (record?.part !== done >>> PAGE_BITS) throw new Malformed(`database ${db} lacks keys`);
         for (const saved of this.#page(db, record.payload, Math.min(PAGE_KEYS, keys - done))) {
           const { key, value } = saved;
-          if (!wanted(key)) continue;
+          if (!wanted(key, db)) continue;
           if (value instanceof Reference) large.set(value.id, { ...saved, value });
           else if (value instanceof TextReference) texts.want(value, saved.deadline);
           else yield* visit(saved as Saved<Value>) ?? NOTHING;

@@ -99,7 +99,7 @@ export class StreamCutter {
     if (item.kind === 'select' && item.db >= this.#keyspace.count) {
       return `it uses database ${item.db}, which this cluster lacks`;
     }
-    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args)) {
+    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args, 0)) {
       const what = `${quoted(args.string(0))} on ${quoted(args.string(1))}`;
       return `${what} is for a slot that this group does not serve`;
     }

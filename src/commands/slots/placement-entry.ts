@@ -1,0 +1,3 @@
+import type { DataCommand } from '../command.ts';
+
+export const placementCommands: readonly DataCommand[] = [];
