@@ -1,4 +1,5 @@
 import { learn } from './hand-over.ts';
+import { isSamePlacement } from './placement.ts';
 import { formatRanges, overlap, type SlotRange, segments, within, without } from './ranges.ts';
 import {
   type GroupNode,
@@ -144,6 +145,18 @@ export function conflict(ours: News, theirs: News): string | null {
   return (
     `groups ${first.a?.group} and ${first.b?.group} both hold slots ${formatRanges(same)}. ` +
     'Start a new group without slots, and move slots to it'
+  );
+}
+
+/** The same if one side would serve slots by older placement rules. `sender`: the other, if it is known. */
+export function rulesConflict(ours: SlotState, theirs: News, sender: string | null): string | null {
+  if (isSamePlacement(ours.placement, theirs.placement)) return null;
+  const [own, other] = [ours.placement?.version ?? 0, theirs.placement?.version ?? 0];
+  const older = own > other ? sender : ours.self;
+  if (!newest(ours.ranges, theirs.ranges).some(({ group }) => group === older)) return null;
+  return (
+    `the placement rules differ (versions ${own} and ${other}), so keys of group ${older} could be hidden. ` +
+    'Restore all groups from one backup, or give up that group with RAFT.SLOTS SEIZE'
   );
 }
 

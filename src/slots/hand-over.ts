@@ -1,3 +1,4 @@
+import type { Placement } from './placement.ts';
 import { countSlots, joined, overlap, type SlotRange, segments, without } from './ranges.ts';
 import {
   type Arrival,
@@ -24,6 +25,8 @@ export interface Piece {
   readonly isLast: boolean;
   /** When it was sent, by the target's clock; for the last piece, when the slots were released. */
   readonly clock: number;
+  /** The rules by which the source has chosen the keys. */
+  readonly placement?: Placement | undefined;
 }
 
 /**

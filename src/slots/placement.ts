@@ -7,6 +7,8 @@ export const MAX_PREFIX_BYTES = 128;
 /** The keys that a rule is about. A prefix is a byte string, and holds in every database without a rule. */
 export type Scope = { readonly db: number } | { readonly prefix: string };
 export type Rule = Scope & { readonly slot: number };
+/** A rule that would have given one slot to so many sampled commands. */
+export type Suggestion = Scope & { readonly samples: number };
 
 /** The rules of a cluster. No prefix begins with another. */
 export interface Placement {

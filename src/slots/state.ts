@@ -63,6 +63,8 @@ export interface OpenRange extends SlotRange {
 export interface News {
   readonly ranges: readonly HeldRange[];
   readonly groups: readonly GroupRecord[];
+  /** Absent until the first rule is added. From feature level 3 on. No merge changes it. */
+  readonly placement?: Placement | undefined;
 }
 
 /** A group's replicated knowledge of slots and groups. Stored as JSON: see SPEC.md. */
@@ -76,8 +78,6 @@ export interface SlotState extends News {
   readonly stale: readonly SlotRange[];
   /** Slots that this group will never take from these epochs. From feature level 3 on. */
   readonly declined?: readonly EpochRange[];
-  /** Absent until the first rule is added. From feature level 3 on. */
-  readonly placement?: Placement;
   /** Present if an orchestrator makes the map. */
   readonly external?: {
     readonly importing: readonly OpenRange[];

@@ -36,6 +36,9 @@ const ENVELOPE_BYTES = 13;
 
 export const NOT_IMPORTING: ErrorReply = new ErrorReply('ERR not an importing slot');
 const NOT_MIGRATING = new ErrorReply('ERR keys are not migratable');
+const HAS_RULES = new ErrorReply(
+  'ERR listed groups would not have the placement rules of this one. Use CLUSTER MEET, or drop the rules',
+);
 const COMMON = { kind: 'write', flags: ['write'], group: 'raft', since: '0.2.0' } as const;
 
 export interface ShardGroupChange {
@@ -52,6 +55,7 @@ export function changedMap(
   excluded: (keyspace: Keyspace, wanted: Operation) => ErrorReply | null,
 ): SlotState | ErrorReply {
   const before = keyspace.slots?.state ?? wholeState(cluster, keyspace.formerSlots?.state);
+  if ((before.placement?.rules.length ?? 0) > 0) return HAS_RULES;
   const isOrchestrated = isExternal || before.external !== undefined;
   const state =
     'add' in change

@@ -69,7 +69,7 @@ export const EFFECTS: ReadonlyMap<string, Effect | null> = new Map([
     `eval evalsha fcall raft.exec raft.sparing raft.answers raft.as raft.follow raft.load-step
     function|load function|delete function|flush function|restore raft.definitions raft.evict
     raft.slot-entry raft.shardgroup-entry raft.lock-keys script|load script|flush raft.subscribers
-    raft.script-keep raft.scripts-used
+    raft.script-keep raft.scripts-used raft.rules-set
     raft.stream-node raft.data-limits raft.policy raft.user-set raft.user-password raft.user-delete
     raft.user-replace raft.user-first raft.user-source raft.user-of-directory raft.feed
     raft.settings`,

@@ -11,6 +11,7 @@ export type Operation =
   | 'first-sharding'
   | 'unsharding'
   | 'new-map'
+  | 'new-rules'
   | 'leaving'
   | 'backup'
   | 'export';
@@ -44,6 +45,11 @@ const EXCLUSIVE: readonly (readonly [Operation, Lasting])[] = [
   ['unsharding', 'move-in'],
   ['unsharding', 'following'],
   ['unsharding', 'import'],
+  // Each has chosen its keys by their slots.
+  ['new-rules', 'move-out'],
+  ['new-rules', 'move-in'],
+  ['new-rules', 'following'],
+  ['new-rules', 'import'],
   // The file would have a part of a dataset.
   ['backup', 'import'],
   ['backup', 'full-sync'],
@@ -74,6 +80,7 @@ const ACTIONS: Readonly<Record<Operation, string>> = {
   'first-sharding': 'shard the cluster',
   unsharding: 'stop sharding',
   'new-map': 'change the slots of this group',
+  'new-rules': 'change the placement rules',
   leaving: 'dissolve the group',
   backup: 'make a backup',
   export: 'export',

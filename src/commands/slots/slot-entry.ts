@@ -20,12 +20,14 @@ import {
 } from '../../slots/hand-over.ts';
 import { assertChange, type Licence } from '../../slots/invariants.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
+import { isSamePlacement, type Placement } from '../../slots/placement.ts';
 import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
 import {
   type Attempt,
   type EpochRange,
   heldBy,
   type News,
+  outdated,
   type SlotState,
   served,
 } from '../../slots/state.ts';
@@ -34,6 +36,7 @@ import { type DataCommand, dataCommand } from '../command.ts';
 import { stampAnew } from '../definitions/merge.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
+import { learnsRules, RULES_CHANGED, setPlacement, setRulesAlone } from './placement-entry.ts';
 
 /** What a leader appends to change its group's {@link SlotState}. Stored in logs as JSON. */
 export type SlotOperation =
@@ -42,7 +45,12 @@ export type SlotOperation =
   | { readonly kind: 'claim'; readonly slots: readonly SlotRange[] }
   | { readonly kind: 'seize'; readonly group: string }
   | { readonly kind: 'restored'; readonly cluster: string }
-  | { readonly kind: 'release'; readonly target: string; readonly slots: readonly EpochRange[] }
+  | {
+      readonly kind: 'release';
+      readonly target: string;
+      readonly slots: readonly EpochRange[];
+      readonly rulesVersion?: number | undefined;
+    }
   /** Its keys follow as another argument. */
   | { readonly kind: 'piece'; readonly piece: Piece }
   /** From level 3 on. */
@@ -52,6 +60,9 @@ export type SlotOperation =
   | { readonly kind: 'sweep'; readonly db: number; readonly keys: readonly string[] }
   /** From level 3 on: the only group stops being sharded. */
   | { readonly kind: 'unshard' }
+  /** From level 3 on: an operator's rules for a group with all slots, and the cluster's for one with none. */
+  | { readonly kind: 'rules'; readonly cluster: string; readonly placement: Placement }
+  | { readonly kind: 'heard-rules'; readonly placement: Placement }
   /** Changes nothing: the entry only marks a place in the log. */
   | { readonly kind: 'fence' };
 
@@ -61,11 +72,14 @@ export interface SlotEntry {
 }
 
 const NAME = 'raft.slot-entry';
-const NOT_SHARDED = new ErrorReply('ERR this group is not sharded');
+export const NOT_SHARDED: ErrorReply = new ErrorReply('ERR this group is not sharded');
 const HAS_KEYS = new ErrorReply('ERR a group that has keys must begin with all slots');
 const NOT_RELEASED = new ErrorReply('ERR the slots are no longer served by this group');
 const IN_THE_WAY = new ErrorReply('TRYAGAIN keys of an unfinished move are still being deleted');
 const ORCHESTRATED = new ErrorReply('ERR cannot stop sharding: an orchestrator makes the slot map');
+const OTHER_RULES = new ErrorReply(
+  'ERR it has other placement rules: see balsa-admin cluster status',
+);
 const MALFORMED = new ErrorReply('ERR malformed keys in a slot move');
 
 export function slotEntryArgs({ operation, keys }: SlotEntry): Args {
@@ -104,6 +118,8 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     const isWhole = countSlots(served(operation.state)) === SLOTS;
     return isWhole || keyspace.size === 0 ? change(operation.state) : HAS_KEYS;
   }
+  if (operation.kind === 'rules')
+    return setRulesAlone(keyspace, operation.cluster, operation.placement);
   if (state === undefined) {
     const isDone = operation.kind === 'unshard';
     return isDone || (operation.kind === 'fence' && keyspace.formerSlots !== null)
@@ -126,12 +142,12 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     }
     case 'restored':
       return change(restoredAs(state, operation.cluster));
-    case 'release': {
-      const refusal = entryExclusion(keyspace, 'move-out');
-      if (refusal !== null) return refusal;
-      const next = release(state, operation.target, operation.slots, keyspace.clock);
-      return next === null ? NOT_RELEASED : change(next);
-    }
+    case 'release':
+      return runRelease(keyspace, state, operation);
+    case 'heard-rules':
+      if (learnsRules(keyspace, operation.placement))
+        setPlacement(keyspace, state, operation.placement);
+      return OK;
     case 'piece':
       return runPiece(keyspace, state, operation.piece, keys);
     case 'decline': {
@@ -150,6 +166,20 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     default:
       return unreachable(operation);
   }
+}
+
+function runRelease(
+  keyspace: Keyspace,
+  state: SlotState,
+  operation: Extract<SlotOperation, { readonly kind: 'release' }>,
+): Reply {
+  const refusal = entryExclusion(keyspace, 'move-out');
+  if (refusal !== null) return refusal;
+  if (operation.rulesVersion !== state.placement?.version) return RULES_CHANGED;
+  const next = release(state, operation.target, operation.slots, keyspace.clock);
+  if (next === null) return NOT_RELEASED;
+  store(keyspace, next, operation);
+  return OK;
 }
 
 function unshard(keyspace: Keyspace, state: SlotState): Reply {
@@ -224,6 +254,17 @@ function occupied(keyspace: Keyspace, slots: readonly SlotRange[]): SlotRange[] 
 }
 
 function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buffer): Reply {
+  if (
+    isSamePlacement(before.placement, piece.placement) ||
+    outdated(before, piece.slots).length > 0
+  )
+    return storePiece(keyspace, before, piece, keys);
+  if (piece.number > 0) return 'lost';
+  if (heldBy(before, before.self).length > 0) return OTHER_RULES;
+  return storePiece(keyspace, setPlacement(keyspace, before, piece.placement), piece, keys);
+}
+
+function storePiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buffer): Reply {
   const hasKeys = (slots: readonly SlotRange[]): boolean => occupied(keyspace, slots).length > 0;
   const { state, verdict, isNew } = receive(before, piece, hasKeys);
   if (isNew) {

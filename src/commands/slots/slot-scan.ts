@@ -9,20 +9,24 @@ const PARTS = 64;
 /** The keys that a call should get for that price, whatever COUNT says. */
 const LEAST_OF_LARGE_SLOT = 100;
 const END: number = SLOTS * PARTS;
+/** A cursor at position 0 that does not end the scan. */
+const START_OVER: string = String(END * SCAN_POSITIONS);
 
 interface SlotScan {
   /** A slot times {@link PARTS}, plus a part. */
   readonly position: number;
+  readonly rulesVersion: number;
   readonly options: ScanOptions;
 }
 
 /**
  * These cursors are multiples of {@link SCAN_POSITIONS}, which an unsharded scan takes for 0, and the other
  * way round. So a scan starts again when the cluster begins or stops being sharded, and misses nothing.
+ * The version of the placement rules is added: a change may put keys behind the cursor.
  */
 function positionOf(cursor: number): number {
-  const position = cursor / SCAN_POSITIONS;
-  return Number.isInteger(position) && position < END ? position : 0;
+  const position = Math.floor(cursor / SCAN_POSITIONS);
+  return position < END ? position : 0;
 }
 
 export function slotOfCursor(cursor: number): number {
@@ -39,6 +43,8 @@ function partOf(key: string): number {
 function run({ keyspace: { slots }, db, budget }: RunContext, request: SlotScan): Reply {
   const { pattern, type, count } = request.options;
   let { position } = request;
+  const version = slots?.rulesVersion ?? 0;
+  if (position > 0 && request.rulesVersion !== version) return [START_OVER, []];
   if (slots?.serves(Math.floor(position / PARTS)) === false) return null;
   const { slotKeys } = db;
   const isWanted = filterOf(budget, pattern);
@@ -61,7 +67,7 @@ function run({ keyspace: { slots }, db, budget }: RunContext, request: SlotScan)
       if ((type === undefined || found === type) && isWanted(key)) keys.push(key);
     });
   }
-  return [String(position === END ? 0 : position * SCAN_POSITIONS), keys];
+  return [String(position === END ? 0 : position * SCAN_POSITIONS + version), keys];
 }
 
 /**
@@ -82,7 +88,9 @@ export const slotScan: DataCommand = dataCommand<SlotScan>({
     const cursor = readCursor(args, 1);
     if (isError(cursor)) return cursor;
     const options = readScanOptions(args, 2, 'TYPE');
-    return isError(options) ? options : { position: positionOf(cursor), options };
+    return isError(options)
+      ? options
+      : { position: positionOf(cursor), rulesVersion: cursor % SCAN_POSITIONS, options };
   },
   run,
 });

@@ -1,17 +1,17 @@
 import { NEVER_EQUAL } from '../../keyspace/history.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { WATCHED_EPOCHS } from '../../slots/rule-changes.ts';
 
 // A key's version is a position in one group's log, and means nothing once its slot has moved. So the
 // version that WATCH keeps also has the slot's epoch, above the bits of the position.
-const POSITIONS = 2 ** 46;
-export const EPOCHS: number = NEVER_EQUAL / POSITIONS;
+const POSITIONS = NEVER_EQUAL / WATCHED_EPOCHS;
 
 /** 0 in the first epoch, as in a group that has never been sharded. */
 function markOf(keyspace: Keyspace, db: number, key: string): number {
   const slots = keyspace.slots ?? keyspace.formerSlots;
   if (slots === null) return 0;
   const epoch = slots.epoch(slots.slotOf(db, key)) + (slots.state.placement?.epochShift ?? 0);
-  return ((epoch + EPOCHS - 1) % EPOCHS) * POSITIONS;
+  return ((epoch + WATCHED_EPOCHS - 1) % WATCHED_EPOCHS) * POSITIONS;
 }
 
 export function withEpoch(keyspace: Keyspace, db: number, key: string, version: number): number {

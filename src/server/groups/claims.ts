@@ -1,5 +1,6 @@
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
+import type { Placement } from '../../slots/placement.ts';
 import { type SlotRange, within } from '../../slots/ranges.ts';
 import type { GroupRecord, SlotState } from '../../slots/state.ts';
 import type { Calls } from './calls/calls.ts';
@@ -13,6 +14,9 @@ export const ALSO_LOST = 'ALSO-LOST';
 const MAX_CLAIMS = 1000;
 const TOO_MANY = new ErrorReply(`ERR ${MAX_CLAIMS} claims of slots are already waiting`);
 const UNDECIDED = new ErrorReply('TRYAGAIN this group is claiming some of these slots too');
+const LACKS_RULES = new ErrorReply(
+  'ERR Slot holders need the placement rules of the cluster, which this group lacks. Try again at feature level 3',
+);
 /** Election timeouts that a group gets if the claim can do without its answer. */
 const SHORT_ELECTIONS = 2;
 
@@ -60,7 +64,8 @@ export class Claims {
     done: Done,
   ): void {
     const others = rivalsOf(state).filter(({ id }) => !lost.includes(id));
-    const message = JSON.stringify({ ranges: state.ranges, groups: state.groups, claim });
+    const { ranges, groups, placement } = state;
+    const message = JSON.stringify({ ranges, groups, placement, claim });
     let awaited = others.length + 1;
     const finish: Done = (reply) => {
       awaited = -1;
@@ -111,18 +116,19 @@ export class Claims {
   }
 
   /** Another group's map has come, and perhaps its claim. The answer is this group's map. */
-  heard({ claim, ranges, groups }: NewsMessage, done: Done): void {
+  heard({ claim, ranges, groups, placement }: NewsMessage, done: Done): void {
     const answer = (fenced: Reply): void => {
-      const refusal = isError(fenced) ? fenced : claim && this.#objection(claim);
+      const refusal = isError(fenced) ? fenced : claim && this.#objection(claim, placement);
       if (isError(refusal)) done(refusal);
-      else this.#gossip.heard({ ranges, groups }, done);
+      else this.#gossip.heard({ ranges, groups, placement }, done);
     };
     // The entry shows that no later leader has a claim of which this one knows nothing.
     if (claim === undefined || this.#store.leader === null) answer(OK);
     else this.#store.change({ kind: 'fence' }, answer);
   }
 
-  #objection(theirs: Claim): ErrorReply | null {
+  #objection(theirs: Claim, placement: Placement | undefined): ErrorReply | null {
+    if ((placement?.version ?? 0) < (this.#store.view?.rulesVersion ?? 0)) return LACKS_RULES;
     for (const own of this.#open) {
       const [both] = within(own.slots, theirs.slots);
       if (both !== undefined) return own.group < theirs.group ? slotIsBusy(both.first) : UNDECIDED;

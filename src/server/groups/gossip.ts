@@ -1,7 +1,15 @@
 import type { HostPort } from '../../commands/local.ts';
+import { learnsRules } from '../../commands/slots/placement-entry.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
-import { conflict, disputes, isInUse, merge, partnerOf } from '../../slots/directory.ts';
+import {
+  conflict,
+  disputes,
+  isInUse,
+  merge,
+  partnerOf,
+  rulesConflict,
+} from '../../slots/directory.ts';
 import { formatRanges } from '../../slots/ranges.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { type GroupRecord, groupOf, type News, type SlotState } from '../../slots/state.ts';
@@ -101,7 +109,9 @@ export class Gossip {
   #changed(view: SlotView, leader: Replica | null): void {
     const before = this.#seen?.state;
     this.#seen = view;
-    if (before?.ranges === view.state.ranges && before.groups === view.state.groups) return;
+    const { ranges, groups, placement } = view.state;
+    if (before?.ranges === ranges && before.groups === groups && before.placement === placement)
+      return;
     const text = newsText(view.state);
     if (text === this.#text) return;
     // The other side of a hand-over learns of it from the hand-over itself.
@@ -228,12 +238,25 @@ export class Gossip {
     const { view } = this.#store;
     if (view === null) return;
     const text = newsText(view.state);
-    if (newsText(merge({ ...view.state, ...theirs }, view.state)) === contact.known)
+    if (
+      newsText(merge({ ...view.state, ...theirs, placement: theirs.placement }, view.state)) ===
+      contact.known
+    )
       contact.known = text;
     else this.#look();
   }
 
-  #takeIn({ ranges, groups }: News, done: Done): void {
+  #takeIn(news: News, done: Done): void {
+    const { placement } = news;
+    this.#mergeIn(news, (reply) => {
+      const keyspace = this.#store.leader?.keyspace;
+      if (!isError(reply) && placement && keyspace && learnsRules(keyspace, placement))
+        this.#store.change({ kind: 'heard-rules', placement }, done);
+      else done(reply);
+    });
+  }
+
+  #mergeIn({ ranges, groups }: News, done: Done): void {
     const news = { ranges, groups };
     const { view, decides } = this.#store;
     if (view !== null && decides) this.#noteDispute(view.state, news);
@@ -301,7 +324,7 @@ export class Gossip {
         const news = reply === null ? null : newsIn(reply);
         if (news === null) done(OK);
         else if (isError(news)) done(cannotLink(address, news));
-        else this.#link(news, (linked) => done(isError(linked) ? linked : OK));
+        else this.#link(news, null, (linked) => done(isError(linked) ? linked : OK));
       },
     );
   }
@@ -309,25 +332,26 @@ export class Gossip {
   /** The other side of {@link meet}. Answers null if the two are the same group. */
   met(from: string, news: News, done: Done): void {
     if (this.#introduction()?.self === from) done(null);
-    else this.#link(news, done);
+    else this.#link(news, from, done);
   }
 
   /** One at a time: two strangers may each fit this group's map, and not each other's. */
-  #link(theirs: News, done: Done): void {
+  #link(theirs: News, sender: string | null, done: Done): void {
     if (this.#isLinking) {
       done(LINKING);
       return;
     }
     this.#isLinking = true;
-    this.#linkAlone(theirs, (reply) => {
+    this.#linkAlone(theirs, sender, (reply) => {
       this.#isLinking = false;
       done(reply);
     });
   }
 
-  #linkAlone(theirs: News, done: Done): void {
+  #linkAlone(theirs: News, sender: string | null, done: Done): void {
     const ours = this.#introduction();
-    const why = ours === null ? null : conflict(ours, theirs);
+    const why =
+      ours === null ? null : (conflict(ours, theirs) ?? rulesConflict(ours, theirs, sender));
     if (ours === null || why !== null) {
       done(why === null ? LEADER_CHANGED : new ErrorReply(`ERR ${why}`));
       return;
@@ -337,7 +361,7 @@ export class Gossip {
     const { ranges, groups } = own === null ? both : merge(both, { ranges: [], groups: [own] });
     this.#founding.ensureSharded((reply) => {
       if (isError(reply)) done(reply);
-      else this.heard({ ranges, groups }, done);
+      else this.heard({ ranges, groups, placement: theirs.placement }, done);
     });
   }
 }

@@ -29,6 +29,7 @@ import { policyOf } from './keyspace/merging.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
+import { ruleRequest } from './placement/rule-requests.ts';
 import { Suggestions } from './placement/suggestions.ts';
 import { GroupProxy } from './proxy/group-proxy.ts';
 import { InboundLinks } from './proxy/inbound-links.ts';
@@ -90,6 +91,7 @@ export class Groups implements LocalGroups {
     this.#gossip = gossip;
     this.moves = moves;
     this.requests = requests;
+    requests.add('RULE', 'operator', -1, (args, done) => ruleRequest(host, this, args, done));
     const discovery = new Discovery(host, { store, gossip, sightings });
     this.discovery = discovery;
     this.admin = new GroupAdmin(host, {

@@ -3,6 +3,7 @@ import { lazyValidator } from '../../base/json-schema.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Piece } from '../../slots/hand-over.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
+import { MAX_PREFIX_BYTES, MAX_RULES } from '../../slots/placement.ts';
 import { isOrdered, type SlotRange } from '../../slots/ranges.ts';
 import type { News } from '../../slots/state.ts';
 
@@ -78,6 +79,9 @@ const RECORD = object({
   status: { enum: ['active', 'guest', 'forgotten'] },
   nodes: list(NODE, MAX_NODES),
 });
+const PREFIX = { type: 'string', minLength: 1, maxLength: MAX_PREFIX_BYTES };
+const RULE = { oneOf: [object({ db: COUNT, slot: SLOT }), object({ prefix: PREFIX, slot: SLOT })] };
+const PLACEMENT = object({ version: COUNT, epochShift: COUNT, rules: list(RULE, MAX_RULES) });
 const NEWS = object(
   {
     ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
@@ -85,23 +89,27 @@ const NEWS = object(
   },
   {
     claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }),
+    placement: PLACEMENT,
     wouldClaim: { type: 'boolean' },
   },
 );
 const PIECE = object(
   {
-    piece: object({
-      source: GROUP,
-      attempt: { type: 'array', items: COUNT, minItems: 2, maxItems: 2 },
-      number: COUNT,
-      slots: {
-        type: 'array',
-        items: object({ first: SLOT, last: SLOT, epoch: EPOCH }),
-        minItems: 1,
+    piece: object(
+      {
+        source: GROUP,
+        attempt: { type: 'array', items: COUNT, minItems: 2, maxItems: 2 },
+        number: COUNT,
+        slots: {
+          type: 'array',
+          items: object({ first: SLOT, last: SLOT, epoch: EPOCH }),
+          minItems: 1,
+        },
+        isLast: { type: 'boolean' },
+        clock: { type: 'number', minimum: 0 },
       },
-      isLast: { type: 'boolean' },
-      clock: { type: 'number', minimum: 0 },
-    }),
+      { placement: PLACEMENT },
+    ),
     needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
   },
   { shift: { type: 'number' }, asks: { enum: ['time', 'decline'] } },
@@ -143,6 +151,6 @@ export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<Pie
   ({ piece }) => [piece.slots],
 );
 
-export function newsText({ ranges, groups }: News, wouldClaim = false): string {
-  return JSON.stringify({ ranges, groups, ...(wouldClaim && { wouldClaim }) });
+export function newsText({ ranges, groups, placement }: News, wouldClaim = false): string {
+  return JSON.stringify({ ranges, groups, placement, ...(wouldClaim && { wouldClaim }) });
 }

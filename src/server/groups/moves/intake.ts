@@ -27,6 +27,10 @@ const SWEEP_BYTES = 256 * 1024;
 /** Milliseconds after the last such entry before the next, so that many small moves share one. */
 const SWEEP_PAUSE = 100;
 
+export const TOO_OLD_FOR_RULES: ErrorReply = new ErrorReply(
+  'ERR it needs feature level 3 for the placement rules. Upgrade its nodes, and check raft.max-feature-level',
+);
+
 /** On a leader: admits the pieces that other groups send, and deletes the keys that moves leave behind. */
 export class Intake {
   readonly #host: GroupsHost;
@@ -60,6 +64,8 @@ export class Intake {
         : this.#store.isExternal;
     if (leader === null) done(LEADER_CHANGED);
     else if (isExternal) done(EXTERNAL);
+    else if (message.piece.placement && leader.keyspace.level <= SECOND_LEVEL)
+      done(TOO_OLD_FOR_RULES);
     else if (message.asks === 'time') done(leader.clock.read());
     else if (message.asks !== 'decline') this.#admit(leader, message, keys, done);
     else if (leader.keyspace.level <= SECOND_LEVEL) done('lost');

@@ -1,9 +1,11 @@
 import { isTransient } from '../../../client/errors.ts';
+import { RULES_CHANGED } from '../../../commands/slots/placement-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { handedTo, type Piece, returnedTo } from '../../../slots/hand-over.ts';
+import type { Placement } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
@@ -11,6 +13,7 @@ import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { ClockOffset } from './clock-offset.ts';
+import { TOO_OLD_FOR_RULES } from './intake.ts';
 import { OutgoingKeys } from './outgoing-keys.ts';
 
 /** Building or applying a piece takes a few milliseconds. */
@@ -60,6 +63,9 @@ export class Transfer {
   #phase: 'copying' | 'releasing' | 'released' | 'sent' | 'withdrawing' | 'over';
   #releasedAt: number | null;
   readonly #startedAt: number;
+  readonly #placement: Placement | undefined;
+  /** 0.2 ignores the rules in a piece. A target that tells its time despite them will heed them. */
+  #isTargetFit: boolean;
   #sent = 0;
   #stored = 0;
   /** The last piece had room to spare. */
@@ -70,6 +76,8 @@ export class Transfer {
 
   constructor(setup: TransferSetup) {
     this.#setup = setup;
+    this.#placement = setup.replica.keyspace.slots?.state.placement;
+    this.#isTargetFit = this.#placement === undefined;
     this.#keys = new OutgoingKeys(setup.replica.keyspace, setup.slots);
     this.#releasedAt = setup.releasedAt;
     this.#phase = setup.releasedAt === null ? 'copying' : 'released';
@@ -98,6 +106,10 @@ export class Transfer {
   /** Sends one piece, or releases the slots. */
   advance(): void {
     if (this.#phase !== 'copying' && this.#phase !== 'released') return;
+    if (this.#setup.store.view?.state.placement?.version !== this.#placement?.version) {
+      this.end(RULES_CHANGED);
+      return;
+    }
     if (this.#keys.isVoid) {
       this.end('again');
       return;
@@ -109,14 +121,18 @@ export class Transfer {
     if (this.#isAskingTime) return;
     if (this.#phase === 'copying' && (this.#hasCaughtUp || (isLate && this.#stored > 0))) {
       if (inFlight === 0) this.#release();
-    } else if (offset.isFresh(replica.clock.read())) this.#send();
+    } else if (this.#isTargetFit && offset.isFresh(replica.clock.read())) this.#send();
     // Behind a piece, the answer would be late.
     else if (inFlight === 0) this.#askTime();
   }
 
   #call(message: PieceMessage, keys: Buffer, done: Done): void {
     const { calls, replica, target } = this.#setup;
-    calls.toGroup(target, ['RAFT.SLOTS', 'PIECE', target, JSON.stringify(message), keys], done);
+    const text = JSON.stringify({
+      ...message,
+      piece: { ...message.piece, placement: this.#placement },
+    });
+    calls.toGroup(target, ['RAFT.SLOTS', 'PIECE', target, text, keys], done);
     replica.turns.request();
   }
 
@@ -130,7 +146,9 @@ export class Transfer {
       if (this.#phase === 'over') return;
       const time = timeIn(reply);
       if (time === null) this.#refused(reply, 0);
+      else if (!this.#isTargetFit && isError(reply)) this.#refused(TOO_OLD_FOR_RULES, 0);
       else {
+        this.#isTargetFit = true;
         offset.observe(askedAt, time, replica.clock.read());
         this.advance();
       }
@@ -221,7 +239,8 @@ export class Transfer {
     // They arrived before this entry was appended, so its commit confirms them.
     const runReads = (): void =>
       host.reads.runWaiting((slot) => rangeAt(slots, slot) !== undefined);
-    store.change({ kind: 'release', target, slots }, released, undefined, runReads);
+    const rulesVersion = this.#placement?.version;
+    store.change({ kind: 'release', target, slots, rulesVersion }, released, undefined, runReads);
   }
 
   #taken(): void {

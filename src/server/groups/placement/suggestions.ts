@@ -1,11 +1,9 @@
 import type { KeyInDb } from '../../../commands/slots/slot-of.ts';
-import { MAX_PREFIX_BYTES, type Scope } from '../../../slots/placement.ts';
+import { MAX_PREFIX_BYTES, type Suggestion } from '../../../slots/placement.ts';
 
 export const MAX_SUGGESTIONS = 32;
 /** Commands that are looked at between two calls of {@link Suggestions.refill}. */
 export const SAMPLES_PER_TICK = 16;
-
-export type Suggestion = Scope & { readonly samples: number };
 
 /** The placement rules that would give this node's cross-slot commands one slot, from a sample of them. */
 export class Suggestions {

@@ -262,6 +262,7 @@ export class SourceLink implements SourceEvents {
       this.#replica.keyspace,
       this.#start,
       (item, args) => this.#show(item, args),
+      this.#db,
     );
     this.#replica.touch();
   }
@@ -344,7 +345,15 @@ export class SourceLink implements SourceEvents {
     if (next.done === true) {
       this.#endSync();
       this.space.syncEnds();
-    } else if (next.value !== null) this.#append(next.value);
+    } else if (next.value !== null) {
+      const { step } = next.value;
+      if (step.kind === 'loaded') {
+        // Only the file says which database the stream begins in.
+        this.#db = step.position.db;
+        this.#beginStream();
+      }
+      this.#append(next.value);
+    }
     return true;
   }
 

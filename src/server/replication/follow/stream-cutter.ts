@@ -41,17 +41,21 @@ export class StreamCutter {
   /** How many of them are complete: the rest are an open transaction. */
   #complete = 0;
   #isInTransaction = false;
+  /** The database that the source has selected. */
+  #db: number;
 
   constructor(
     { table, renames }: { readonly table: CommandTable; readonly renames: Renames },
     keyspace: Keyspace,
     offset: number,
     seen: Seen,
+    db = 0,
   ) {
     this.#table = table;
     this.#renames = renames;
     this.#keyspace = keyspace;
     this.#seen = seen;
+    this.#db = db;
     this.#from = offset;
     this.#to = offset;
     this.#pushed = offset;
@@ -99,7 +103,8 @@ export class StreamCutter {
     if (item.kind === 'select' && item.db >= this.#keyspace.count) {
       return `it uses database ${item.db}, which this cluster lacks`;
     }
-    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args, 0)) {
+    if (item.kind === 'select') this.#db = item.db;
+    if (item.kind === 'run' && reachesForeignKey(this.#keyspace, item.command, args, this.#db)) {
       const what = `${quoted(args.string(0))} on ${quoted(args.string(1))}`;
       return `${what} is for a slot that this group does not serve`;
     }

@@ -1,0 +1,133 @@
+import {
+  CHECK_RULES,
+  cannotChangeRules,
+  mapWithRules,
+  RULES_CHANGED,
+  rulesRefusal,
+  SET_RULES,
+} from '../../../commands/slots/placement-entry.ts';
+import { NOT_SHARDED } from '../../../commands/slots/slot-entry.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { Args } from '../../../resp/args.ts';
+import { ErrorReply, isError, OK } from '../../../resp/reply.ts';
+import { SLOTS } from '../../../slots/key-slot.ts';
+import type { Placement, Scope } from '../../../slots/placement.ts';
+import {
+  changedRules,
+  nextPlacement,
+  type RuleChange,
+  scopeText,
+} from '../../../slots/rule-changes.ts';
+import { whenAllKnow } from '../../access/news.ts';
+import { NO_CLUSTER } from '../../errors.ts';
+import type { Founding } from '../founding.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import type { Moves } from '../moves/moves.ts';
+import { LEADER_CHANGED } from '../own-proposal.ts';
+import type { SlotStore } from '../slot-store.ts';
+
+const SYNTAX = new ErrorReply(
+  'ERR RAFT.SLOTS RULE takes LIST, ADD <PREFIX prefix | DB index>... [SLOT slot], or DROP <PREFIX prefix | DB index>...',
+);
+const MOVING = cannotChangeRules('slots are being moved. Try again when that has ended');
+
+interface RuleParts {
+  readonly store: SlotStore;
+  readonly founding: Pick<Founding, 'isPending'>;
+  readonly moves: Pick<Moves, 'isIdle'>;
+  readonly crossGroup?: {
+    inAllGroups(check: readonly string[], write: readonly string[], done: Done): void;
+  };
+}
+
+/** RAFT.SLOTS RULE, on a leader. A change may be repeated. */
+export function ruleRequest(host: GroupsHost, parts: RuleParts, args: Args, done: Done): void {
+  const { leader, decides, lastView } = parts.store;
+  if (leader === null) done(NO_CLUSTER);
+  else if (leader.keyspace.slots === null ? parts.founding.isPending : !decides)
+    done(LEADER_CHANGED);
+  else if (args.count === 1 && args.is(0, 'LIST')) {
+    const rules = lastView?.state.placement?.rules ?? [];
+    done(
+      rules.map((rule) =>
+        'db' in rule
+          ? ['db', rule.db, 'slot', rule.slot]
+          : ['prefix', rule.prefix, 'slot', rule.slot],
+      ),
+    );
+  } else {
+    const change = parseChange(args, leader.keyspace.count);
+    const next = isError(change) ? change : placementAfter(leader, change);
+    if (next === null) confirmUnchanged(parts.store, done);
+    else if (isError(next)) done(next);
+    else if (!parts.moves.isIdle) done(MOVING);
+    else commit(host, parts, leader, next, done);
+  }
+}
+
+function parseChange(args: Args, databases: number): RuleChange | ErrorReply {
+  const action = args.string(0).toLowerCase();
+  if ((action !== 'add' && action !== 'drop') || args.count % 2 === 0) return SYNTAX;
+  const scopes: Scope[] = [];
+  let slot: number | undefined;
+  for (let i = 1; i < args.count; i += 2) {
+    const value = args.string(i + 1);
+    const isBelow = (limit: number): boolean => /^\d{1,10}$/.test(value) && Number(value) < limit;
+    if (args.is(i, 'PREFIX')) scopes.push({ prefix: value });
+    else if (args.is(i, 'DB')) {
+      if (!isBelow(databases)) return cannotChangeRules(`databases go from 0 to ${databases - 1}`);
+      scopes.push({ db: Number(value) });
+    } else if (args.is(i, 'SLOT') && action === 'add' && slot === undefined) {
+      if (!isBelow(SLOTS)) return cannotChangeRules(`slots go from 0 to ${SLOTS - 1}`);
+      slot = Number(value);
+    } else return SYNTAX;
+  }
+  return scopes.length === 0 ? SYNTAX : { action, scopes, slot };
+}
+
+/** Null: nothing changes. */
+function placementAfter(
+  { keyspace, clusterId }: Replica,
+  change: RuleChange,
+): Placement | ErrorReply | null {
+  const state = mapWithRules(keyspace, clusterId);
+  const before = state.placement?.rules ?? [];
+  const rules = changedRules(before, change);
+  if (typeof rules === 'string') return cannotChangeRules(rules);
+  const next = nextPlacement(state, rules);
+  return rulesRefusal(keyspace, state, next) ?? (rules.length === before.length ? null : next);
+}
+
+/** Only an entry proves that this node still leads. Without a map the entry answers with an error. */
+function confirmUnchanged(store: SlotStore, done: Done): void {
+  const version = store.lastView?.rulesVersion;
+  store.change({ kind: 'fence' }, (reply) => {
+    if (store.lastView?.rulesVersion !== version) done(RULES_CHANGED);
+    else done(reply === NOT_SHARDED ? OK : reply);
+  });
+}
+
+function commit(
+  { world, logger }: GroupsHost,
+  { store, crossGroup }: RuleParts,
+  leader: Replica,
+  placement: Placement,
+  done: Done,
+): void {
+  const finish: Done = (reply) => {
+    if (isError(reply)) {
+      done(reply);
+      return;
+    }
+    const rules = placement.rules.map((rule) => `${scopeText(rule)} in slot ${rule.slot}`);
+    logger.notice(`The placement rules are now: ${rules.join(', ') || 'none'}`);
+    // Followers refuse keys of several slots by themselves.
+    whenAllKnow(world, leader, leader.applied, () => done(OK));
+  };
+  const text = JSON.stringify(placement);
+  if (store.view?.servesAll !== false)
+    store.change({ kind: 'rules', cluster: leader.clusterId, placement }, finish);
+  else if (store.isApart || crossGroup === undefined)
+    done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
+  else crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);
+}

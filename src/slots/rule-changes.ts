@@ -1,0 +1,94 @@
+/** How an operator's wish becomes the next {@link Placement}. */
+import { slotOfKey } from './key-slot.ts';
+import {
+  MAX_PREFIX_BYTES,
+  MAX_RULES,
+  NO_PLACEMENT,
+  type Placement,
+  type Rule,
+  type Scope,
+} from './placement.ts';
+import type { SlotState } from './state.ts';
+
+/** WATCH keeps a slot's epoch modulo this. */
+export const WATCHED_EPOCHS = 64;
+/** In the refusal that balsa-admin overcomes by moving all slots to one group. */
+export const STRANDED = 'would belong to another group';
+
+export interface RuleChange {
+  readonly action: 'add' | 'drop';
+  readonly scopes: readonly Scope[];
+  /** For all rules that are added; undefined: each gets the slot of its name. */
+  readonly slot?: number | undefined;
+}
+
+/** Printable, and different for different scopes. */
+export function scopeText(scope: Scope): string {
+  return 'db' in scope ? `database ${scope.db}` : `prefix ${nameText(scope.prefix)}`;
+}
+
+export function nameText(name: string): string {
+  const escaped = (char: string): string =>
+    `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
+  return `'${name.replace(/[^ -~]|['\\]/g, escaped)}'`;
+}
+
+export function ruleFor(rules: readonly Rule[], scope: Scope): Rule | undefined {
+  return rules.find((rule) => scopeText(rule) === scopeText(scope));
+}
+
+/** The rules after a change, or why it is invalid. What is so already is no error, and keeps their number. */
+export function changedRules(
+  before: readonly Rule[],
+  { action, scopes, slot }: RuleChange,
+): readonly Rule[] | string {
+  if (action === 'drop') {
+    const dropped = new Set(scopes.map(scopeText));
+    return before.filter((rule) => !dropped.has(scopeText(rule)));
+  }
+  const rules = [...before];
+  for (const scope of scopes) {
+    const known = ruleFor(rules, scope);
+    if (known !== undefined) {
+      if (slot === undefined || slot === known.slot) continue;
+      return `${scopeText(scope)} is kept in slot ${known.slot}. Drop that rule first`;
+    }
+    const why = 'prefix' in scope ? whyInvalid(rules, scope.prefix) : null;
+    if (why !== null) return why;
+    if (rules.length === MAX_RULES)
+      return `a cluster has at most ${MAX_RULES} rules. Drop some, or use shorter prefixes`;
+    rules.push({
+      ...scope,
+      slot: slot ?? slotOfKey('db' in scope ? `db${scope.db}` : scope.prefix),
+    });
+  }
+  return rules;
+}
+
+function whyInvalid(rules: readonly Rule[], prefix: string): string | null {
+  if (prefix === '' || prefix.length > MAX_PREFIX_BYTES)
+    return `a prefix has 1 to ${MAX_PREFIX_BYTES} bytes, not ${prefix.length}`;
+  const rival = rules.find(
+    (rule) =>
+      'prefix' in rule && (rule.prefix.startsWith(prefix) || prefix.startsWith(rule.prefix)),
+  );
+  return rival === undefined
+    ? null
+    : `${scopeText({ prefix })} overlaps ${scopeText(rival)}. Keep only one of them`;
+}
+
+/** The shift rises by more than any two epochs differ, so a key's sum rises whichever slot it gets. */
+export function nextPlacement(
+  { placement = NO_PLACEMENT, ranges }: SlotState,
+  rules: readonly Rule[],
+): Placement {
+  const epochs = [...new Set(ranges.map(({ epoch }) => (epoch - 1) % WATCHED_EPOCHS))].sort(
+    (a, b) => a - b,
+  );
+  // They lie on a circle, and span all of it but the widest gap.
+  const gaps = epochs.map(
+    (epoch, i) => (epochs[i + 1] ?? (epochs[0] ?? 0) + WATCHED_EPOCHS) - epoch,
+  );
+  const span = WATCHED_EPOCHS - Math.max(0, ...gaps);
+  return { version: placement.version + 1, epochShift: placement.epochShift + span + 1, rules };
+}
