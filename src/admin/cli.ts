@@ -47,7 +47,7 @@ const HELP = `balsa-admin ${VERSION}: manage balsa clusters and their data
   balsa-admin export --from HOST:PORT FILE   write an RDB file for Redis or Valkey
   balsa-admin follow --from HOST:PORT        print a server's writes, or archive them
   balsa-admin compare HOST:PORT HOST:PORT    compare the data of two servers or clusters
-  balsa-admin cluster create | status | balance | repair | remove | leave | unshard
+  balsa-admin cluster create | status | balance | keep | unkeep | repair | remove | leave | unshard
                                              form, inspect, grow, repair and shrink a cluster
   balsa-admin COMMAND --help                 show the options of a command
   balsa-admin --help | --version

@@ -11,6 +11,7 @@ import {
 import { Reader } from '../keyspace/rdb/reader.ts';
 import { Writer } from '../keyspace/rdb/writer.ts';
 import { keySlot, SLOTS } from '../slots/key-slot.ts';
+import type { RuleTable } from '../slots/placement.ts';
 import type { SlotView } from '../slots/slot-view.ts';
 import { FileProblem, placeText } from './problem.ts';
 import type { RdbReader } from './rdb-reader.ts';
@@ -28,6 +29,7 @@ export interface Routing {
   readonly groups: number;
   /** By slot: the number of its group, or -1. Null: there is one group, and it takes every key. */
   readonly holders: Int16Array | null;
+  readonly rules?: RuleTable | null;
 }
 
 export const ONE_GROUP: Routing = { groups: 1, holders: null };
@@ -36,7 +38,7 @@ export const ONE_GROUP: Routing = { groups: 1, holders: null };
 export function routingOf(slots: SlotView | null): Routing {
   if (slots === null) return ONE_GROUP;
   const holders = Int16Array.from({ length: SLOTS }, (_, slot) => (slots.serves(slot) ? 0 : -1));
-  return { groups: 1, holders };
+  return { groups: 1, holders, rules: slots.rules };
 }
 
 export interface RoutedPiece extends Piece {
@@ -47,15 +49,17 @@ export interface RoutedPiece extends Piece {
 export type KeyCounts = ReadonlyMap<number, number>;
 
 /** The group of the key that the reader is at. */
-export function groupOf(reader: RdbReader, { holders }: Routing): number {
+export function groupOf(reader: RdbReader, { holders, rules }: Routing): number {
   if (holders === null) return 0;
-  const { bytes, start, end } = reader;
+  const { bytes, start, end, db } = reader;
   const length = bytes[start + 1] as number;
   let slot: number;
-  if (length < SHORT_STRING) slot = keySlot(bytes, start + 2, start + 2 + length);
-  else {
+  if (length < SHORT_STRING) {
+    const from = start + 2;
+    slot = rules?.slotAt(db, bytes, from, from + length) ?? keySlot(bytes, from, from + length);
+  } else {
     const key = new Reader(bytes, start + 1, end, new Allowance()).bytes();
-    slot = keySlot(key, 0, key.length);
+    slot = rules?.slotAt(db, key, 0, key.length) ?? keySlot(key, 0, key.length);
   }
   const group = holders[slot] ?? -1;
   if (group >= 0) return group;

@@ -1,6 +1,8 @@
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { formatRanges, normalized, without } from '../../slots/ranges.ts';
+import type { RuleChange } from '../../slots/rule-changes.ts';
+import { STRANDED } from '../../slots/rule-changes.ts';
 import { heldBy } from '../../slots/state.ts';
 import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { AdminError, DONE } from '../tools.ts';
@@ -11,6 +13,7 @@ import type { Nodes } from './nodes.ts';
 import { planMoves } from './plans.ts';
 import { awaitsWitness, crossSlotWarnings, obstaclesOf } from './problems.ts';
 import { atRest, moveText, runMoves, spreadLeaders } from './rebalance.ts';
+import { changeRules, gatheringMoves, plannedRules, suggestionTexts } from './rules.ts';
 import { showStatus } from './status.ts';
 import {
   type Cluster,
@@ -188,6 +191,7 @@ export async function balance(
   nodes: Nodes,
   addresses: readonly string[],
   wishes: Wishes,
+  rules: RuleChange,
 ): Promise<number> {
   const servers = await findMoved(nodes, await askGiven(nodes, addresses), wishes.isDryRun);
   if (servers === null) return DONE;
@@ -199,7 +203,10 @@ export async function balance(
   const empty = servers.filter(({ group }) => group === null);
   const teams = planTeams(groups, empty, { copies, free: [] });
   const fresh = teams.filter(({ group }) => group === null);
+  const suggestions = suggestionTexts(cluster, plannedRules(cluster, rules));
   announce(nodes, groups, teams);
+  await changeRules(nodes, cluster, rules, wishes.isDryRun);
+  for (const line of suggestions) nodes.tools.out(line);
   if (wishes.isDryRun) {
     const planned = fresh.map((_, i) => ({ id: `new ${i + 1}`, slots: [] }));
     for (const move of planMoves([...groups, ...planned]))
@@ -213,6 +220,30 @@ export async function balance(
   await runMoves(nodes, cluster, planMoves(cluster.groups));
   await spreadLeaders(nodes, await working(nodes, await resurvey(nodes, cluster)));
   await placeWitnesses(nodes, cluster);
+  return finish(nodes, cluster);
+}
+
+/** Adds or drops placement rules. `gathers`: if keys are in the way, all slots go to one group meanwhile. */
+export async function keep(
+  nodes: Nodes,
+  seed: string,
+  change: RuleChange,
+  { isDryRun, gathers }: { readonly isDryRun: boolean; readonly gathers: boolean },
+): Promise<number> {
+  let cluster = await atRest(nodes, await survey(nodes, seed));
+  try {
+    await changeRules(nodes, cluster, change, isDryRun);
+  } catch (error) {
+    if (!(gathers && error instanceof AdminError && error.message.includes(STRANDED))) throw error;
+    await runMoves(nodes, cluster, gatheringMoves(cluster));
+    cluster = await working(nodes, await resurvey(nodes, cluster));
+    await changeRules(nodes, cluster, change, false);
+  }
+  if (isDryRun && gathers)
+    for (const move of gatheringMoves(cluster))
+      nodes.tools.out(`would move, if keys are in the way, ${moveText(move)}`);
+  if (isDryRun) return DONE;
+  if (gathers) await runMoves(nodes, cluster, planMoves(cluster.groups));
   return finish(nodes, cluster);
 }
 

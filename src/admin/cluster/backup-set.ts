@@ -1,4 +1,5 @@
 import { SLOTS } from '../../slots/key-slot.ts';
+import { isSamePlacement } from '../../slots/placement.ts';
 import { formatRanges, normalized, type SlotRange, segments, without } from '../../slots/ranges.ts';
 import { heldBy, outdated, type SlotState, served } from '../../slots/state.ts';
 import type { AdminTools } from '../tools.ts';
@@ -35,6 +36,9 @@ export function misfit(maps: readonly (SlotState | null)[]): string | null {
   const ids = states.map(({ self }) => self);
   const twice = ids.find((id, i) => ids.indexOf(id) < i);
   if (twice !== undefined) return `group ${shortId(twice)} is there twice`;
+  const [first, ...others] = states.filter((state) => heldBy(state, state.self).length > 0);
+  if (others.some(({ placement }) => !isSamePlacement(placement, first?.placement)))
+    return 'the placement rules changed between the snapshots';
   const ranges = mergedRanges(states);
   const present: SlotRange[] = [];
   for (const state of states) {

@@ -1,10 +1,11 @@
 import { LOGIN_HELP, LOGIN_OPTIONS } from '../login.ts';
 import { type Options, readOptions } from '../options.ts';
 import { type AdminCommand, UsageError } from '../tools.ts';
-import { balance, create, remove, unshard, type Wishes } from './actions.ts';
+import { balance, create, keep, remove, unshard, type Wishes } from './actions.ts';
 import { leave } from './leave.ts';
 import { Nodes, readAddresses } from './nodes.ts';
 import { repair } from './repair.ts';
+import { readRuleChange } from './rules.ts';
 import { showStatus } from './status.ts';
 import { failedJoins, survey } from './survey.ts';
 
@@ -13,6 +14,9 @@ const MAX_COPIES = 9;
 const HELP = `balsa-admin cluster create HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster status HOST:PORT [--json]
 balsa-admin cluster balance HOST:PORT [NEW-HOST:PORT...] [--copies N] [--dry-run]
+                            [--keep-prefix PREFIX]... [--keep-db N]...
+balsa-admin cluster keep HOST:PORT [--prefix PREFIX]... [--db N]... [--slot N] [--gather] [--dry-run]
+balsa-admin cluster unkeep HOST:PORT [--prefix PREFIX]... [--db N]... [--gather] [--dry-run]
 balsa-admin cluster repair HOST:PORT... [--copies N] [--dry-run]
 balsa-admin cluster remove HOST:PORT GROUP [--dry-run]
 balsa-admin cluster leave HOST:PORT MEMBER-HOST:PORT... [--dry-run]
@@ -20,10 +24,13 @@ balsa-admin cluster unshard HOST:PORT [--dry-run]
 
   create    forms groups from empty servers and shares the slots among them. Groups that exist
             among the servers, such as restored ones, are linked and filled up
-  status    shows groups, slots, keys, running moves and problems, and of each member its role,
+  status    shows groups, slots, keys, rules, running moves and problems, and of each member its role,
             version, memory, lag and readiness
   balance   forms more groups from the empty servers given, then evens out slots and leaders.
-            An empty server at the address of a member replaces that member
+            An empty server at the address of a member replaces that member. It suggests
+            placement rules, and adds those given before any slot moves
+  keep      adds placement rules: all keys with PREFIX, or of database N, count as one slot
+  unkeep    drops such rules. Both are refused if an existing key would change its group
   repair    finds members that have moved to the addresses given, puts the empty servers given in
             the places of members that are wiped or down, and spreads members and witnesses over
             hosts and zones. It moves no slots
@@ -39,6 +46,8 @@ Clients are served throughout. After an interruption, run the same command again
 for leave, omit the members that have left.
 
   --copies N            members of a group; default: 3, and for balance and repair that of the largest group
+  --slot N              the slot of all rules given; default: one for each, by its name
+  --gather              if keys are in the way, move all slots to one group first; then even out the slots
   --dry-run             show the plan and change nothing
   --json                print one JSON object
 ${LOGIN_HELP}
@@ -49,6 +58,7 @@ status exits with 1 if it finds a problem, and repair if one remains.
 interface Action {
   readonly values: readonly string[];
   readonly flags: readonly string[];
+  readonly lists?: readonly string[];
   run(nodes: Nodes, options: Options): Promise<number>;
 }
 
@@ -74,8 +84,17 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   balance: {
     values: ['copies'],
     flags: ['dry-run'],
-    run: (nodes, options) => balance(nodes, readAddresses(options.words), wishesOf(options)),
+    lists: ['keep-prefix', 'keep-db'],
+    run: (nodes, options) =>
+      balance(
+        nodes,
+        readAddresses(options.words),
+        wishesOf(options),
+        readRuleChange(options, 'add', 'keep-'),
+      ),
   },
+  keep: ruleAction('add'),
+  unkeep: ruleAction('drop'),
   repair: {
     values: ['copies'],
     flags: ['dry-run'],
@@ -106,6 +125,23 @@ const ACTIONS: Readonly<Record<string, Action>> = {
   },
 };
 
+function ruleAction(action: 'add' | 'drop'): Action {
+  return {
+    values: action === 'add' ? ['slot'] : [],
+    flags: ['dry-run', 'gather'],
+    lists: ['prefix', 'db'],
+    run(nodes, options) {
+      const seed = seedOf(options.words, 1);
+      const change = readRuleChange(options, action);
+      if (change.scopes.length === 0) throw new UsageError('missing --prefix PREFIX or --db N');
+      return keep(nodes, seed, change, {
+        ...wishesOf(options),
+        gathers: options.values.has('gather'),
+      });
+    },
+  };
+}
+
 /** The address that comes first of at most `count` words. */
 function seedOf(words: readonly string[], count: number): string {
   if (words.length > count) throw new UsageError(`unexpected argument '${words[count]}'`);
@@ -126,10 +162,13 @@ export const clusterCommand: AdminCommand = {
   run: async ([name = '', ...args], tools) => {
     const action = Object.hasOwn(ACTIONS, name) ? ACTIONS[name] : undefined;
     if (action === undefined)
-      throw new UsageError('expected create, status, balance, repair, remove, leave or unshard');
+      throw new UsageError(
+        'expected create, status, balance, keep, unkeep, repair, remove, leave or unshard',
+      );
     const options = readOptions(args, {
       values: [...action.values, ...LOGIN_OPTIONS],
       flags: [...action.flags, 'tls'],
+      lists: action.lists ?? [],
     });
     const nodes = new Nodes(tools, options);
     try {

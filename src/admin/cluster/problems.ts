@@ -82,7 +82,8 @@ export function crossSlotWarnings(servers: readonly Server[]): string[] {
       ? []
       : [
           `clients have sent ${crossSlotCommand.toUpperCase()} with keys of several slots to ${address}. ` +
-            'In a sharded cluster that fails with CROSSSLOT: give such keys a common {hash tag}',
+            'In a sharded cluster the main port answers CROSSSLOT, unless a placement rule or a common {hash tag} ' +
+            'gives them one slot. The standalone port runs such commands, more slowly across groups',
         ],
   );
 }

@@ -6,6 +6,7 @@ import type { DatabaseStatus } from '../../status/types.ts';
 import { countText, plainText, sizeText } from '../sizes.ts';
 import { type AdminTools, DONE, FAILED } from '../tools.ts';
 import { allProblems, crossSlotWarnings, healthOf, type Witness, witnessesOf } from './problems.ts';
+import { ruleReports, ruleText, ruleWarnings } from './rules.ts';
 import {
   type Cluster,
   type Group,
@@ -147,11 +148,14 @@ export function showStatus(
   const warnings = [
     ...findings.filter((one) => !isFault(one)).map(({ text }) => text),
     ...health.notes,
+    ...ruleWarnings(cluster),
     ...crossSlotWarnings(cluster.groups.flatMap(serversOf)),
   ];
   const keys = groups.reduce((sum, group) => sum + (group.keys ?? 0), 0);
+  const rules = ruleReports(cluster);
   const lines = [
     ...groups.flatMap(groupLines),
+    ...rules.map(ruleText),
     ...guests.map((address) => `server ${address} is in no group yet`),
     ...warnings.map((text) => `warning: ${text}`),
     ...problems.map((text) => `PROBLEM: ${text}`),
@@ -159,7 +163,9 @@ export function showStatus(
       (problems.length === 0 ? 'no problems' : countText(problems.length, 'problem')),
   ];
   if (asJson)
-    out(JSON.stringify({ isSharded, groups, guests, warnings, problems, findings }, null, 2));
+    out(
+      JSON.stringify({ isSharded, groups, rules, guests, warnings, problems, findings }, null, 2),
+    );
   else for (const line of lines) out(plainText(line));
   return problems.length === 0 ? DONE : FAILED;
 }

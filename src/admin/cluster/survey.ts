@@ -1,6 +1,7 @@
 import { addressText, parseAddress } from '../../base/address.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
+import type { Placement, Suggestion } from '../../slots/placement.ts';
 import { normalized, type SlotRange } from '../../slots/ranges.ts';
 import { type HeldRange, heldBy, newest, nodeName, type SlotState } from '../../slots/state.ts';
 import { STALLED_REPAIR } from '../../status/node-problems.ts';
@@ -25,6 +26,9 @@ export interface SlotFacts {
   readonly isLeader: boolean;
   readonly moves: readonly RunningMove[];
   readonly crossSlotCommand: string | null;
+  /** Also of a group that is not sharded. Both are absent in 0.2. */
+  readonly placement?: Placement;
+  readonly suggestions?: readonly Suggestion[];
   /** Why an empty server could not join a group. */
   readonly joinFailure?: string | null;
   /** It is sharded, but has not applied its slot map since its start. Absent in 0.2. */

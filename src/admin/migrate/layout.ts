@@ -1,6 +1,7 @@
 import { ONE_GROUP, type Routing } from '../../redis-files/pieces.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
+import { RuleTable } from '../../slots/placement.ts';
 import { type GroupNode, heldBy, type SlotState } from '../../slots/state.ts';
 import type { Address } from '../../world/world.ts';
 import { Client, listOf, textOf, Unreachable } from '../connection.ts';
@@ -57,14 +58,21 @@ export async function readLayout(
     const isMember = only.some((node) => node.id === id);
     if (isMember) return { groups: [[entrance, ...only]], routing: ONE_GROUP };
   }
-  return { groups, routing: { groups: groups.length, holders } };
+  const placement = (await slotState(login, given))?.placement;
+  const rules = placement === undefined ? null : new RuleTable(placement.rules);
+  return { groups, routing: { groups: groups.length, holders, rules } };
+}
+
+/** Null: the server is not sharded, is no balsa, or does not tell this user. */
+async function slotState(login: Login, given: Address): Promise<SlotState | null> {
+  const connection = await Client.open(login, given);
+  const reply = await connection.call(['RAFT.SLOTS', 'STATE']).finally(() => connection.close());
+  return typeof reply === 'string' ? JSON.parse(reply).state : null;
 }
 
 /** The groups of a balsa cluster that hold no slots, which CLUSTER SLOTS leaves out. */
 export async function groupsWithoutSlots(login: Login, given: Address): Promise<NodePlace[][]> {
-  const connection = await Client.open(login, given);
-  const reply = await connection.call(['RAFT.SLOTS', 'STATE']).finally(() => connection.close());
-  const state: SlotState | null = typeof reply === 'string' ? JSON.parse(reply).state : null;
+  const state = await slotState(login, given);
   if (state === null) return [];
   const place = ({ name, host, port, tlsPort = port }: GroupNode): NodePlace => ({
     address: { host, port: login.tls ? tlsPort : port },

@@ -1,7 +1,7 @@
 import { addressText } from '../../base/address.ts';
 import type { Routing } from '../../redis-files/pieces.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import { keySlot } from '../../slots/key-slot.ts';
+import { slotOfKey } from '../../slots/key-slot.ts';
 import type { Address } from '../../world/world.ts';
 import { type Client, fieldsOf, listOf, textOf, Unreachable } from '../connection.ts';
 import type { Login } from '../login.ts';
@@ -102,9 +102,9 @@ export class Side {
   }
 
   #holder(key: string): Client | undefined {
-    const { holders } = this.#routing;
+    const { holders, rules } = this.#routing;
     if (holders === null) return this.#connections[0];
-    return this.#connections[holders[keySlot(Buffer.from(key, 'latin1'), 0, key.length)] ?? -1];
+    return this.#connections[holders[rules?.slotOf(this.#selected, key) ?? slotOfKey(key)] ?? -1];
   }
 
   /** A server that knows the command misses its arguments. */
