@@ -112,6 +112,7 @@ export class Database extends ReadableDatabase {
     const version = this.entries.version(id);
     this.#edited(id, key, changes);
     this.entries.setVersion(id, version);
+    this.state.crossGroup.noteUnversioned(this.entries.word(id, HASH), this.state.index);
   }
 
   /** Notes that the value of an existing key has another encoding, but the same content. */
@@ -135,6 +136,7 @@ export class Database extends ReadableDatabase {
    * Returns whether it did.
    */
   evict(key: string, version: LogIndex): boolean {
+    if (this.state.isPromised(this.index, key)) return false;
     const id = this.#findLive(key);
     if (id === -1 || this.entries.version(id) !== version || this.isForeign(key)) return false;
     this.#remove(id, 'evicted');

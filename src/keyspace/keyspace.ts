@@ -7,6 +7,7 @@ import type { SlotState } from '../slots/state.ts';
 import type { Accesses } from './accesses.ts';
 import { WEIGHT_UNIT } from './candidates.ts';
 import type { ChangeChecksum } from './change-checksum.ts';
+import type { CrossGroupState } from './cross-group.ts';
 import { Database } from './database.ts';
 import { both, type FeedRecorder, type FeedState, type SavedWithFeed } from './feed.ts';
 import type { Interests } from './interests.ts';
@@ -47,6 +48,9 @@ export class Keyspace {
   readonly #hash: KeyHash;
   /** Messages for subscribers, from the commands that run now. */
   readonly outbox: Outbox = new Outbox();
+  readonly crossGroup: CrossGroupState = this.#state.crossGroup;
+  readonly at: SharedState['at'] = (time, work) => this.#state.at(time, work);
+  readonly within: SharedState['within'] = (scope, work) => this.#state.within(scope, work);
   /**
    * Scripts and functions, as keys of a database that no client can select: so that they are
    * replicated, saved and compared like all other keys.
@@ -77,6 +81,7 @@ export class Keyspace {
   constructor(databases: number = DEFAULT_DATABASES, seed: HashSeed = { high: 0, low: 0 }) {
     this.#hash = new KeyHash(seed);
     this.programs = new Database(PROGRAMS_INDEX, this.#state, this.#hash);
+    this.crossGroup.open(this.programs, NO_INDEX);
     this.resize(databases);
   }
 
@@ -134,6 +139,7 @@ export class Keyspace {
       for (const database of this.#databases) database.dropSlotIndex();
     this.programs.set(SLOTS_KEY, JSON.stringify(state), 0);
     this.#state.slots = new SlotView(state);
+    this.crossGroup.slotsChanged(this.index);
     if (this.#state.formerSlots !== null) this.programs.delete(FORMER_SLOTS_KEY, 0);
     this.#state.formerSlots = null;
   }
@@ -161,6 +167,7 @@ export class Keyspace {
     };
     this.#state.slots = viewAt(SLOTS_KEY);
     this.#state.formerSlots = viewAt(FORMER_SLOTS_KEY);
+    this.crossGroup.open(this.programs, this.index);
     for (const database of this.#databases) database.dropSlotIndex();
   }
 
@@ -384,6 +391,7 @@ export class Keyspace {
     });
     this.programs = new Database(PROGRAMS_INDEX, state, this.#hash, saved.programs?.id);
     this.usersVersion++;
+    this.crossGroup.open(this.programs, saved.index);
   }
 
   get hash(): KeyHash {
@@ -439,9 +447,17 @@ export class Keyspace {
     return count;
   }
 
+  /** The next key to expire is locked. It and those behind it count as gone, and are deleted later. */
+  get isExpiryHeld(): boolean {
+    const database = this.crossGroup.ledger.hasLocks ? this.#earliest() : undefined;
+    return (
+      database !== undefined && this.#state.isPromised(database.index, database.nextToExpire())
+    );
+  }
+
   #expire(): void {
     for (let left = MAX_EXPIRED_PER_ENTRY; left > 0; ) {
-      const gone = this.#earliest()?.expireSome(left) ?? 0;
+      const gone = this.isExpiryHeld ? 0 : (this.#earliest()?.expireSome(left) ?? 0);
       if (gone === 0) break;
       left -= gone;
     }

@@ -62,6 +62,8 @@ export abstract class ReadableDatabase {
     const index = this.#bySlot();
     let size = 0;
     for (let slot = 0; slot < SLOTS; slot++) if (slots.serves(slot)) size += index.count(slot);
+    for (const key of this.state.crossGroup.scope?.loansIn(this.index) ?? [])
+      if (this.has(key)) size++;
     return size;
   }
 
@@ -96,9 +98,9 @@ export abstract class ReadableDatabase {
   #isHidden(id: number): boolean {
     const { slots } = this.state;
     if (this.expiry.isGone(id)) return true;
-    return (
-      slots !== null && this.index !== PROGRAMS_INDEX && !slots.serves(this.#bySlot().slotOf(id))
-    );
+    if (slots === null || this.index === PROGRAMS_INDEX) return false;
+    if (slots.serves(this.#bySlot().slotOf(id))) return false;
+    return this.state.crossGroup.scope?.hasLoan(this.index, this.entries.key(id)) !== true;
   }
 
   /** Number of keys with a deadline. */
@@ -189,6 +191,20 @@ export abstract class ReadableDatabase {
     if (version > 0) return false;
     const gone = this.state.lastOfDeleted(this.index, this.hash.of(key));
     return Math.max(changed, gone, this.history.clearedAt) <= -version;
+  }
+
+  /** No entry after this one has created, changed or deleted the key. Nodes may name different ones. */
+  lastChange(key: string): number {
+    const id = this.table.find(key);
+    const { crossGroup, index } = this.state;
+    // It has expired at some entry that did not delete it.
+    if (id !== -1 && (this.expiry.isGone(id) || this.expiry.isPartlyGone(id))) return index;
+    const changed = this.history.present(id === -1 ? NO_INDEX : this.entries.version(id));
+    return Math.max(
+      changed,
+      this.history.clearedAt,
+      crossGroup.lastUnversioned(this.hash.of(key), index),
+    );
   }
 
   /**

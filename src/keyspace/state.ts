@@ -3,6 +3,8 @@ import { asUnixMs, type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { SlotView } from '../slots/slot-view.ts';
 import { Accesses } from './accesses.ts';
 import { ChangeChecksum } from './change-checksum.ts';
+import { CrossGroupState, type Scope } from './cross-group.ts';
+import { both } from './feed.ts';
 import { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Changes } from './snapshot/changes.ts';
@@ -52,6 +54,7 @@ export class SharedState {
   slots: SlotView | null = null;
   /** The last slot map of a group that has stopped being sharded. */
   formerSlots: SlotView | null = null;
+  readonly crossGroup: CrossGroupState = new CrossGroupState();
   /** Null, nearly always: then a change costs one comparison. */
   observer: KeyObserver | null = null;
   narrator: CommandObserver | null = null;
@@ -86,6 +89,37 @@ export class SharedState {
     this.deletions = new SlotPages(changes, this.#deletions, deletionsId);
   }
 
+  /** Whether a transaction across groups is yet to write to the key, which must then stay as it is. */
+  isPromised(db: number, key: string): boolean {
+    const { ledger } = this.crossGroup;
+    if (!ledger.hasLocks || this.slots === null) return false;
+    return ledger.conflict({ slots: [this.slots.slotOf(db, key)], isShared: true }) !== undefined;
+  }
+
+  /** Runs `work` with the clock set back to `time`. It may use only keys that are locked since then. */
+  at<T>(time: UnixMs, work: () => T): T {
+    const { clock } = this;
+    this.clock = time;
+    try {
+      return work();
+    } finally {
+      this.clock = clock;
+    }
+  }
+
+  /** Runs `work` with the keys of `scope`, which hears of all changes. */
+  within<T>(scope: Scope, work: () => T): T {
+    const { observer } = this;
+    this.crossGroup.scope = scope;
+    if (scope.hasLoans) this.observer = both(scope, observer);
+    try {
+      return work();
+    } finally {
+      this.crossGroup.scope = null;
+      this.observer = observer;
+    }
+  }
+
   /** Keys and fields with a deadline up to this count as gone. */
   get goneBy(): number {
     return this.isForSource ? 0 : this.clock;
@@ -97,6 +131,7 @@ export class SharedState {
 
   /** A key that was last changed at `version` is deleted. */
   noteDeletion(db: number, hash: number, version: LogIndex): void {
+    this.crossGroup.noteUnversioned(hash, this.index);
     const slot = slotOf(db, hash);
     if ((this.#deletions[slot] as number) >= version) return;
     this.deletions.beforeSlot(slot);

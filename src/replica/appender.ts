@@ -172,6 +172,7 @@ export class Appender {
     if (
       activeExpire &&
       this.#keyspace.hasDue(this.#keyspace.clock) &&
+      !this.#keyspace.isExpiryHeld &&
       this.#proposals.count === 0
     ) {
       return this.#lastTimeIndex <= this.#raft.commit;
