@@ -93,7 +93,7 @@ function ruleOf(name: string, group: string): Rule {
 export class KeyEvents implements KeyObserver, CommandObserver {
   readonly #outbox: Outbox;
   readonly #classes: string;
-  readonly #isForeign: (key: string) => boolean;
+  readonly #isForeign: (db: number, key: string) => boolean;
   readonly #isReplica: () => boolean;
   readonly #rules: Map<string, Rule> = new Map();
   #rule: Rule = ruleOf('', '');
@@ -105,7 +105,7 @@ export class KeyEvents implements KeyObserver, CommandObserver {
   constructor(
     outbox: Outbox,
     classes: string,
-    isForeign: (key: string) => boolean = () => false,
+    isForeign: (db: number, key: string) => boolean = () => false,
     isReplica: () => boolean = () => false,
   ) {
     this.#isReplica = isReplica;
@@ -159,7 +159,7 @@ export class KeyEvents implements KeyObserver, CommandObserver {
 
   told(db: number, key: string, event: string): void {
     const classes = this.#classes;
-    if (db === PROGRAMS_INDEX || this.#isForeign(key)) return;
+    if (db === PROGRAMS_INDEX || this.#isForeign(db, key)) return;
     if (!classes.includes(OTHER_CLASSES.get(event) ?? this.#rule.kind)) return;
     if (classes.includes('K')) {
       this.#outbox.add({

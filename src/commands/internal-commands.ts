@@ -3,6 +3,9 @@ import { userCommands } from './acl/internal-users.ts';
 import type { DataCommand } from './command.ts';
 import type { CommandTable } from './command-table.ts';
 import { stored } from './connection/wait.ts';
+import { awaitChange } from './cross-group/await-change.ts';
+import { outcomeCommand } from './cross-group/outcome.ts';
+import { partCommands } from './cross-group/part.ts';
 import { mergeDefinitions } from './definitions/merge.ts';
 import { externalEntries } from './external/entries.ts';
 import { feedEntry } from './feed/feed-entry.ts';
@@ -29,6 +32,9 @@ import { sparing } from './transactions/sparing.ts';
 export function internalCommands(table: CommandTable): readonly DataCommand[] {
   return [
     ...execCommands(table),
+    ...partCommands(table),
+    outcomeCommand(table),
+    awaitChange,
     sparing(table),
     withAnswers(table),
     setSubscribers,

@@ -17,6 +17,7 @@ import { ApplyContext } from '../commands/apply-context.ts';
 import { refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
+import { SLOT_LOCKED } from '../commands/cross-group/scope.ts';
 import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
 import { refusalInOpenSlot } from '../commands/external/open-slots.ts';
@@ -271,6 +272,8 @@ export class Applier {
     const { slot } = this.#header;
     const { slots } = this.#keyspace;
     if (slot === NO_SLOT || slots === null) return null;
+    const { ledger } = this.#keyspace.crossGroup;
+    if (ledger.hasLocks && ledger.conflict({ slots: [slot], isShared: false })) return SLOT_LOCKED;
     const refusal = slots.isOpen(slot)
       ? refusalInOpenSlot(this.#keyspace, this.#table, this.#header, buffer.subarray(start, end))
       : null;

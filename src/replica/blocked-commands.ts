@@ -1,5 +1,6 @@
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
+import { awaitChange } from '../commands/cross-group/await-change.ts';
 import { interestName } from '../keyspace/interests.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -39,7 +40,9 @@ export class BlockedCommands {
   /** What INFO reports about this node's waiting clients. */
   facts(ofWholeGroup = false): BlockedFacts {
     const { proposals, waiters } = this.#setup;
-    const ids = ofWholeGroup ? [...waiters.all()].map(({ id }) => id) : proposals.waiting();
+    const all = ofWholeGroup ? [...waiters.all()].map(({ id }) => id) : proposals.waiting();
+    // Those are waits of nodes, which count their clients themselves.
+    const ids = all.filter((id) => waiters.get(id)?.command.name !== awaitChange.name);
     const keys = new Set<string>();
     const noticing = new Set<string>();
     let withTimeout = 0;

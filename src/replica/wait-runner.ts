@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { SECOND_LEVEL } from '../base/feature-level.ts';
 import { type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { DataCommand, Stopwatch } from '../commands/command.ts';
 import type { TypeName } from '../keyspace/collection.ts';
@@ -116,8 +117,27 @@ export class WaitRunner {
       this.interruptAll();
     for (const waiter of [...this.#waiters.all()]) {
       const db = this.#keyspace.database(waiter.db);
-      if (waiter.keys.some((key) => db.isForeign(key))) this.#interrupt(waiter, UNBLOCKED);
+      if (waiter.keys.some((key) => db.isForeign(key)) || this.#crossesSlots(waiter))
+        this.#interrupt(waiter, UNBLOCKED);
     }
+  }
+
+  /** It began before the group was sharded. From level 3 on it goes to its node's coordinator. */
+  #crossesSlots(waiter: Waiter): boolean {
+    return this.#keyspace.level > SECOND_LEVEL && new Set(this.#slotsOf(waiter)).size > 1;
+  }
+
+  #slotsOf({ db, keys, request }: Waiter): number[] {
+    const { slots } = this.#keyspace;
+    const { destination = [] } = (request as { inner?: { destination?: string } }).inner ?? {};
+    return slots === null ? [] : keys.concat(destination).map((key) => slots.slotOf(db, key));
+  }
+
+  /** No element can arrive in a locked slot, so only a command that takes nothing has reason to run. */
+  #isLockedOut(waiter: Waiter): boolean {
+    const { ledger } = this.#keyspace.crossGroup;
+    if (!ledger.hasLocks || waiter.command.kind === 'read') return false;
+    return ledger.conflict({ slots: this.#slotsOf(waiter), isShared: false }) !== undefined;
   }
 
   /** Ends a wait so that its origin can resume it. Without an origin it ends as by {@link #end}. */
@@ -177,6 +197,7 @@ export class WaitRunner {
 
   /** Whether the command is done. */
   #retry(waiter: Waiter): boolean {
+    if (this.#isLockedOut(waiter)) return false;
     const proposal = this.#resume(waiter);
     const reply = this.#applying.rerun(waiter);
     const isDone = !(reply instanceof WaitReply);

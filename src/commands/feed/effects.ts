@@ -72,6 +72,6 @@ export const EFFECTS: ReadonlyMap<string, Effect | null> = new Map([
     raft.script-keep raft.scripts-used raft.rules-set
     raft.stream-node raft.data-limits raft.policy raft.user-set raft.user-password raft.user-delete
     raft.user-replace raft.user-first raft.user-source raft.user-of-directory raft.feed
-    raft.settings`,
+    raft.settings raft.part raft.outcome`,
   ),
 ]);

@@ -9,6 +9,7 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import type { DataCommand, RunContext } from '../command.ts';
 import { LIBRARY } from '../scripting/libraries.ts';
+import { keysOfCommand } from '../slots/keys-of.ts';
 import { unwrapped } from '../transactions/wrappers.ts';
 import type { Call } from './call.ts';
 import { EffectWriter, type Word } from './effect-writer.ts';
@@ -80,6 +81,11 @@ export class Recorder implements FeedRecorder, Call {
     const effect = EFFECTS.get(command.name);
     if (effect === undefined || effect === null) return command.run(context, request);
     this.sendResults();
+    if (this.#usesLoan(context, command, words)) {
+      const reply = command.run(context, request);
+      this.sendResults();
+      return reply;
+    }
     this.#context = context;
     this.command = command;
     this.request = request;
@@ -88,6 +94,15 @@ export class Recorder implements FeedRecorder, Call {
     if (isError(this.reply)) this.sendResults();
     else this.#forget();
     return this.reply;
+  }
+
+  /** Replicas do not have the keys that another group has lent, so they cannot repeat such a command. */
+  #usesLoan({ db }: RunContext, command: DataCommand, words: Words): boolean {
+    const { scope } = this.keyspace.crossGroup;
+    if (scope?.hasLoans !== true || !(words?.source instanceof Args)) return false;
+    return keysOfCommand(command, words.source, db.index).some((one) =>
+      scope.hasLoan(one.db, one.key),
+    );
   }
 
   get db(): Database {

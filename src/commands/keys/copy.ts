@@ -5,6 +5,7 @@ import { readInt32 } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, SAME_OBJECT, SYNTAX_ERROR } from '../errors.ts';
 import { NO_SWAPDB } from '../slots/errors.ts';
+import { swapRefusal } from '../slots/placement.ts';
 import { copyKey, moveKey, spendCopy } from './move-key.ts';
 
 interface CopyRequest {
@@ -87,7 +88,12 @@ function parseSwapdb(args: Args): SwapRequest | ErrorReply {
 function runSwapdb(context: RunContext, request: SwapRequest): Reply {
   const { keyspace } = context;
   const { first, second } = request;
-  if (keyspace.slots !== null) return NO_SWAPDB;
+  if (keyspace.slots !== null) {
+    // Only a step of a command across groups runs in all of them.
+    if (keyspace.crossGroup.scope === null || context.isInScript === true) return NO_SWAPDB;
+    const refusal = swapRefusal(keyspace.slots, first, second);
+    if (refusal !== null) return refusal;
+  }
   if (!isDatabase(first, keyspace.count) || !isDatabase(second, keyspace.count)) {
     return DATABASE_OUT_OF_RANGE;
   }

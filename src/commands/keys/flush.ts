@@ -1,6 +1,7 @@
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 
 /** A database is emptied by creating another. */
@@ -18,7 +19,13 @@ function parseFlush(args: Args): FlushRequest | ErrorReply {
   return args.is(1, 'ASYNC') ? 'async' : SYNTAX_ERROR;
 }
 
+/** A command across groups has locked all slots itself, and a followed source cannot be refused. */
+function meetsLocks({ keyspace: { crossGroup, isFollowing } }: RunContext): boolean {
+  return crossGroup.ledger.hasLocks && crossGroup.scope === null && !isFollowing;
+}
+
 function runFlushdb(context: RunContext, how: FlushRequest): Reply {
+  if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(STEPS_OF_A_DATABASE);
   const keys = context.db.flush();
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
@@ -26,6 +33,7 @@ function runFlushdb(context: RunContext, how: FlushRequest): Reply {
 }
 
 function runFlushall(context: RunContext, how: FlushRequest): Reply {
+  if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(context.keyspace.count * STEPS_OF_A_DATABASE);
   const keys = context.keyspace.clear();
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);

@@ -8,6 +8,7 @@ import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { scopeOf } from '../cross-group/scope.ts';
 import { STRING_TOO_LONG, SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
 import { chargesWholeValue } from '../level-1/data-rules.ts';
 import { spendSeek } from '../list/read.ts';
@@ -81,15 +82,21 @@ function parseSort(args: Args, canStore: boolean): SortRequest | ErrorReply {
 
 /** In a sharded cluster, patterns must have the hash tag of the key. */
 function foreignPattern(
-  { keyspace: { slots }, db }: RunContext,
+  { keyspace: { slots, crossGroup }, db }: RunContext,
   { key, by, gets }: SortRequest,
 ): ErrorReply | null {
-  if (slots === null) return null;
+  if (slots === null || crossGroup.scope !== null) return null;
   const isForeign = (pattern: SortPattern | undefined): boolean =>
     pattern?.kind === 'key' &&
     slots.slotOfAll(db.index, pattern.prefix) !== slots.slotOf(db.index, key);
   if (isForeign(by)) return deniedSortOption('BY');
   return gets.some(isForeign) ? deniedSortOption('GET') : null;
+}
+
+/** In a command across groups, the key that a pattern makes may have to be fetched first. */
+function used({ keyspace, db }: RunContext, key: string): string {
+  scopeOf(keyspace)?.useKey(db.index, key);
+  return key;
 }
 
 function runSort(context: RunContext, request: SortRequest): Reply {
@@ -98,7 +105,7 @@ function runSort(context: RunContext, request: SortRequest): Reply {
   if (refusal !== null) return refusal;
   const value = db.lookupWrite(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
-  const lookup = chargedLookup(budget, (key) => db.peek(key));
+  const lookup = chargedLookup(budget, (key) => db.peek(used(context, key)));
   const elements = sorted(context, value, request, lookup);
   if (isError(elements)) return elements;
   if (request.store === undefined) return answers({ elements, gets: request.gets, lookup, budget });
@@ -113,7 +120,7 @@ function runSortReadOnly(context: RunContext, request: SortRequest): Reply {
   const { budget, db, now } = context;
   const refusal = foreignPattern(context, request);
   if (refusal !== null) return refusal;
-  const lookup = chargedLookup(budget, (key) => db.lookupRead(key, now));
+  const lookup = chargedLookup(budget, (key) => db.lookupRead(used(context, key), now));
   const value = lookup(request.key);
   if (value !== undefined && !isSortable(value)) return WRONG_TYPE;
   const elements = sorted(context, value, request, lookup);

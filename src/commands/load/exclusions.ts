@@ -3,7 +3,14 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 
 /** Operations that last, and that a group's replicated state shows while they do. */
-type Lasting = 'move-out' | 'move-in' | 'key-migration' | 'import' | 'following' | 'full-sync';
+type Lasting =
+  | 'move-out'
+  | 'move-in'
+  | 'key-migration'
+  | 'import'
+  | 'following'
+  | 'full-sync'
+  | 'transaction';
 
 /** The others are one entry or work on a snapshot, so nothing that begins later disturbs them. */
 export type Operation =
@@ -50,6 +57,11 @@ const EXCLUSIVE: readonly (readonly [Operation, Lasting])[] = [
   ['new-rules', 'move-in'],
   ['new-rules', 'following'],
   ['new-rules', 'import'],
+  // A prepared write must find its keys, and its slot map, as they were.
+  ['import', 'transaction'],
+  ['following', 'transaction'],
+  ['new-map', 'transaction'],
+  ['unsharding', 'transaction'],
   // The file would have a part of a dataset.
   ['backup', 'import'],
   ['backup', 'full-sync'],
@@ -67,6 +79,8 @@ const IS_RUNNING: Readonly<Record<Lasting, (keyspace: Keyspace) => boolean>> = {
   following: ({ isFollowing }) => isFollowing,
   import: ({ isImporting, isFollowing }) => isImporting && !isFollowing,
   'full-sync': ({ isImporting, isFollowing }) => isImporting && isFollowing,
+  transaction: ({ crossGroup }) =>
+    crossGroup.ledger.conflict({ slots: 'all', isShared: true }) !== undefined,
 };
 const LASTING = Object.keys(IS_RUNNING) as readonly Lasting[];
 
@@ -84,6 +98,7 @@ const ACTIONS: Readonly<Record<Operation, string>> = {
   leaving: 'dissolve the group',
   backup: 'make a backup',
   export: 'export',
+  transaction: 'prepare a transaction',
 };
 
 const OBSTACLES: Readonly<Record<Lasting, string>> = {
@@ -93,6 +108,8 @@ const OBSTACLES: Readonly<Record<Lasting, string>> = {
   import: 'an import is under way. Let it end, or run balsa-admin import --abort',
   following: 'the group follows a source. End that with REPLICAOF NO ONE',
   'full-sync': "an import is under way, of the source's dataset. Try again when it is loaded",
+  transaction:
+    'a transaction across groups has locked slots. Stop the clients that write, and try again',
 };
 
 const FOLLOWS =

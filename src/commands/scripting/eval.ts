@@ -2,6 +2,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type CommandFlag, type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { scopeOf } from '../cross-group/scope.ts';
 import {
   findOnFollower,
   findScript,
@@ -97,7 +98,7 @@ function runEval(
   const mode = context.scriptNode?.mode ?? 'entry';
   const hash = form.isHash ? request.script.toLowerCase() : hashOf(request.script);
   const known = visibleScript(context, hash);
-  const source = form.isHash ? known : (known ?? request.script);
+  const source = known ?? (form.isHash ? scopeOf(keyspace)?.script(hash) : request.script);
   if (source === undefined) return NO_SCRIPT;
   const shebang = readShebang(source);
   if (isError(shebang)) return shebang;

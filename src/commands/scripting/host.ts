@@ -2,6 +2,7 @@ import type { Message } from '../../keyspace/outbox.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { NO_SLOT } from '../../slots/key-slot.ts';
 import type {
   CommandLookup,
   DataCommand,
@@ -10,12 +11,14 @@ import type {
   ScriptNode,
 } from '../command.ts';
 import { arityError } from '../command-table.ts';
+import { SLOT_LOCKED, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
 import type { Renames } from '../policy/renames.ts';
 import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { NON_LOCAL_KEY } from '../slots/errors.ts';
+import { keysOfCommand } from '../slots/keys-of.ts';
 import { reachesForeignKey } from '../slots/slot-of.ts';
 import { runStep, StepContext } from '../step.ts';
 import { correctionFor, inPlaceRefund, replySteps, spendOnScript } from './costs.ts';
@@ -56,6 +59,8 @@ export class CommandHost implements ScriptHost, ScriptSession {
   readonly context: StepContext;
   db: number;
   time: Reply = null;
+  /** Of a script that reads, set while the group has locks. */
+  declaredSlot: number = NO_SLOT;
   readonly #table: CommandLookup;
   readonly #mode: ScriptNode['mode'];
   readonly #isReadOnly: boolean;
@@ -146,13 +151,37 @@ export class CommandHost implements ScriptHost, ScriptSession {
       return new ErrorReply(`ERR ACL failure in script: ${denial}`);
     }
     if (command.kind === 'local') return null;
-    if (reachesForeignKey(this.context.keyspace, command, args, this.db)) return NON_LOCAL_KEY;
+    const unreachable = this.#keyRefusal(command, args);
+    if (unreachable !== null) return unreachable;
     if (reachesLockedKey(this.context.keyspace, this.db, command, args)) return TRY_AGAIN;
     if (!hasEffect(command)) return null;
     if (this.#isReadOnly) return ONLY_READS;
     if (this.#mode === 'follower-read') throw new NeedsLeader();
     if (this.#lacksReplicas && command.flags.includes('write')) return NO_REPLICAS;
     return this.#deniesOom && command.flags.includes('denyoom') ? OOM : null;
+  }
+
+  /** In a command across groups no key is refused: one that is missing makes the script run again. */
+  #keyRefusal(command: DataCommand, args: Args): ErrorReply | null {
+    const { keyspace } = this.context;
+    const { slots } = keyspace;
+    if (slots === null) return null;
+    const scope = scopeOf(keyspace);
+    if (scope !== null) {
+      if (command.keys === undefined) scope.useKeyless(command, args, this.db);
+      else for (const { db, key } of keysOfCommand(command, args, this.db)) scope.useKey(db, key);
+      return null;
+    }
+    if (reachesForeignKey(keyspace, command, args, this.db)) return NON_LOCAL_KEY;
+    const { ledger } = keyspace.crossGroup;
+    if (!ledger.hasLocks) return null;
+    // The slot of its declared keys was checked before it began.
+    const keys = keysOfCommand(command, args, this.db).map(({ db, key }) => slots.slotOf(db, key));
+    const claim = {
+      slots: keys.filter((slot) => slot !== this.declaredSlot),
+      isShared: command.kind === 'read',
+    };
+    return ledger.conflict(claim) === undefined ? null : SLOT_LOCKED;
   }
 
   #denial(command: DataCommand | LocalCommand, args: Args): string | null {

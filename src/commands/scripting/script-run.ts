@@ -53,6 +53,9 @@ export class ScriptEngine {
       mustRead || flags.isReadOnly,
       flags.allowsOom,
     );
+    const [key] = script.keys;
+    if (mustRead && key !== undefined && context.keyspace.crossGroup.ledger.hasLocks)
+      host.declaredSlot = context.db.slotOf(key);
     try {
       const reply = this.scripts(context.keyspace.level).run(script, host);
       host.finish(reply);

@@ -21,7 +21,14 @@ import {
 import { assertChange, type Licence } from '../../slots/invariants.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { isSamePlacement, type Placement } from '../../slots/placement.ts';
-import { countSlots, normalized, rangeAt, type SlotRange, slotsOf } from '../../slots/ranges.ts';
+import {
+  countSlots,
+  normalized,
+  rangeAt,
+  type SlotRange,
+  slotsOf,
+  without,
+} from '../../slots/ranges.ts';
 import {
   type Attempt,
   type EpochRange,
@@ -33,6 +40,7 @@ import {
 } from '../../slots/state.ts';
 import { whyMapIsNeeded } from '../../slots/unsharding.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
+import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { stampAnew } from '../definitions/merge.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { entryExclusion } from '../load/exclusions.ts';
@@ -173,13 +181,22 @@ function runRelease(
   state: SlotState,
   operation: Extract<SlotOperation, { readonly kind: 'release' }>,
 ): Reply {
-  const refusal = entryExclusion(keyspace, 'move-out');
+  const refusal = entryExclusion(keyspace, 'move-out') ?? releaseRefusal(keyspace, operation.slots);
   if (refusal !== null) return refusal;
   if (operation.rulesVersion !== state.placement?.version) return RULES_CHANGED;
   const next = release(state, operation.target, operation.slots, keyspace.clock);
   if (next === null) return NOT_RELEASED;
   store(keyspace, next, operation);
   return OK;
+}
+
+/** Locked slots stay. So do the last ones of a group with decisions: without slots it may be dissolved. */
+export function releaseRefusal(
+  { slots: view, crossGroup: { ledger } }: Keyspace,
+  slots: readonly SlotRange[],
+): ErrorReply | null {
+  const areLast = view !== null && without(served(view.state), slots).length === 0;
+  return ledger.locksAnyOf(slots) || (areLast && ledger.decisions.size > 0) ? SLOT_LOCKED : null;
 }
 
 function unshard(keyspace: Keyspace, state: SlotState): Reply {
@@ -268,6 +285,7 @@ function storePiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: B
   const hasKeys = (slots: readonly SlotRange[]): boolean => occupied(keyspace, slots).length > 0;
   const { state, verdict, isNew } = receive(before, piece, hasKeys);
   if (isNew) {
+    if (keyspace.crossGroup.ledger.locksAllSlots) return 'busy';
     const refusal = entryExclusion(keyspace, 'move-in');
     if (refusal !== null) return refusal;
     const belongs = (key: string, db: number): boolean =>

@@ -7,6 +7,7 @@ import type { Command } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
 import { EXEC_READ, EXEC_WRITE, refusedStep } from '../transactions/exec.ts';
+import { type KeyInDb, keysOfCommand, namesDatabase } from './keys-of.ts';
 
 /** The slot of two things together. */
 export function commonSlot(a: number, b: number): number {
@@ -29,26 +30,7 @@ function slotAt(args: Args, i: number, rules: RuleTable | null, db: number): num
     : rules.slotAt(db, args.buffer, args.start(i), args.end(i));
 }
 
-export interface KeyInDb {
-  readonly db: number;
-  readonly key: string;
-}
-
-function namesDatabase({ name }: Command): boolean {
-  return name === 'move' || name === 'copy';
-}
-
-/** A command's keys, with the targets of MOVE and COPY in their own database, which may not exist. */
-export function keysOfCommand(command: Command, args: Args, db: number): KeyInDb[] {
-  const keys = getKeys(command, args).map((i) => ({ db, key: args.string(i) }));
-  if (command.kind !== 'write' || !namesDatabase(command)) return keys;
-  const request = command.parse(args) as { readonly database?: number };
-  const target = request.database ?? -1;
-  if (target < 0 || target === db) return keys;
-  return [keys[0] as KeyInDb, { db: target, key: (keys.at(-1) as KeyInDb).key }];
-}
-
-/** The same, also for a transaction: its watched keys, and those of its steps. */
+/** The keys of a command. For a transaction: its watched keys, and those of its steps. */
 export function allKeysOf(
   table: CommandTable,
   command: Command,

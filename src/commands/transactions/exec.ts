@@ -69,7 +69,7 @@ function runBounded(context: StepContext, steps: readonly Step[]): Reply[] {
   });
 }
 
-function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean): Reply[] {
+export function runSteps(context: StepContext, steps: readonly Step[], isWrite: boolean): Reply[] {
   const { budget } = context;
   const texts = new SharedTexts();
   const replies: Reply[] = [];
@@ -91,20 +91,26 @@ type StepGate = (command: DataCommand, args: Args, db: number) => ErrorReply | n
 
 /** The first refusal that a step of an encoded transaction meets; null: there is none. */
 export function refusedStep(table: CommandTable, args: Args, gate: StepGate): ErrorReply | null {
-  const request = new ExecReader(table, args, gate).read();
+  const request = new ExecReader(table, args, { gate }).read();
   return isError(request) ? request : null;
 }
 
 /** Reads the words of {@link encodeExec} and checks everything, since another node wrote them. */
-class ExecReader {
+export class ExecReader {
   readonly #table: CommandTable;
   readonly #args: Args;
   readonly #part = new Args();
   readonly #gate: StepGate | undefined;
+  readonly #allowsInternal: boolean;
   #at = 1;
 
-  constructor(table: CommandTable, args: Args, gate?: StepGate) {
-    this.#gate = gate;
+  constructor(
+    table: CommandTable,
+    args: Args,
+    options?: { readonly gate?: StepGate; readonly allowsInternal?: boolean },
+  ) {
+    this.#gate = options?.gate;
+    this.#allowsInternal = options?.allowsInternal === true;
     this.#table = table;
     this.#args = args;
   }
@@ -133,7 +139,9 @@ class ExecReader {
     const source = this.#at;
     this.#args.part(source, count, this.#part);
     this.#at += count;
-    const command = this.#table.resolve(this.#part);
+    const command = this.#allowsInternal
+      ? this.#table.resolveInternal(this.#part)
+      : this.#table.resolve(this.#part);
     if (isError(command)) return command;
     if (command.kind === 'local' || arityError(command, this.#part) !== null) return MALFORMED;
     const request = this.#gate?.(command, this.#part, db) ?? command.parse(this.#part);

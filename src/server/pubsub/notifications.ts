@@ -30,7 +30,8 @@ export class Notifications {
   #configure(keyspace: Keyspace, classes: string): void {
     if (this.#events !== null) this.#observers.set(this.#events, false);
     // Without a channel there is nothing to publish.
-    const isForeign = (key: string): boolean => keyspace.database(0).isForeign(key);
+    const isForeign = (db: number, key: string): boolean =>
+      keyspace.database(db).isForeign(key) && keyspace.crossGroup.scope?.hasLoan(db, key) !== true;
     const events = /[KE]/.test(classes)
       ? new KeyEvents(keyspace.outbox, classes, isForeign, this.#isReplica)
       : null;

@@ -1,4 +1,4 @@
-import type { KeyInDb } from '../../../commands/slots/slot-of.ts';
+import type { KeyInDb } from '../../../commands/slots/keys-of.ts';
 import { MAX_PREFIX_BYTES, type Suggestion } from '../../../slots/placement.ts';
 
 export const MAX_SUGGESTIONS = 32;

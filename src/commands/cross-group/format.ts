@@ -1,0 +1,117 @@
+/** The commands and answers of the commit protocol, as FORMAT.md describes them. They are in logs. */
+
+import type { Args } from '../../resp/args.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import type { Status } from '../../slots/commit/calls.ts';
+import type { SlotRange } from '../../slots/ranges.ts';
+import type { KeyInDb } from '../slots/keys-of.ts';
+import type { Step } from '../step.ts';
+import type { Watch } from '../transactions/exec.ts';
+
+export const PART_WRITE = 'raft.part';
+export const PART_READ = 'raft.part.read';
+export const OUTCOME = 'raft.outcome';
+/** Arguments of a part between its name and those that it shares with `raft.exec`. */
+export const PART_HEAD = 2;
+/** In place of a pattern's database. */
+export const ALL_DATABASES = -1;
+
+export function isPart(name: string): boolean {
+  return name === PART_WRITE || name === PART_READ;
+}
+
+/** A key, or a pattern of keys. */
+export type KeyName = KeyInDb;
+
+export function nameOf({ db, key }: KeyName): string {
+  return `${db}:${key}`;
+}
+
+/** Keys that a group has locked and sent to the home. Missing ones count too. */
+export interface Loan {
+  readonly group: string;
+  readonly keys: readonly KeyName[];
+  /** The lender's time. */
+  readonly time: number;
+  /** Bytes of the values: encoded, and in memory. */
+  readonly size: number;
+  readonly memory: number;
+  /** The lender is out of memory. */
+  readonly isShort: boolean;
+}
+
+/** What one group is to do for a transaction, besides its watches and steps. */
+export interface Terms {
+  readonly isShared: boolean;
+  /** So many of the first steps are checks. One fails with an error, or if EXISTS finds a key. */
+  readonly checks?: number;
+  /** Locked too. Unless this group is the home, they are lent. */
+  readonly keys?: readonly KeyName[];
+  /** The same for all keys that match. */
+  readonly patterns?: readonly KeyName[];
+  /** The group must serve these slots, and all its slots are locked. */
+  readonly ranges?: readonly SlotRange[];
+  /** More memory than this is not lent. */
+  readonly maxLoan?: number;
+  readonly loans?: readonly Loan[];
+  /** By hash: sources that other groups have cached; null: none has. */
+  readonly scripts?: Readonly<Record<string, string | null>>;
+  /** Of random numbers, so that a script that runs again makes the same keys. */
+  readonly seed?: number;
+  /** The client's command, if the steps are others. Permissions are checked against it. */
+  readonly original?: readonly string[];
+}
+
+export interface PartHead extends Terms {
+  readonly call: 'prepare' | 'decide' | 'read';
+  readonly id: string;
+  readonly home?: string;
+  /** Absent in a read that need not fit those of other groups. */
+  readonly since?: number;
+  readonly writers?: readonly string[];
+  readonly mayWait: boolean;
+  readonly timeout?: number;
+  readonly protocol?: 2 | 3;
+  /** Later commands of its client follow under the same id. If it does not run, neither do they. */
+  readonly isChained?: boolean;
+}
+
+export interface PartStep extends Step {
+  readonly source: Args;
+}
+
+export interface PartRequest {
+  readonly head: PartHead;
+  readonly watches: readonly Watch[];
+  readonly steps: readonly PartStep[];
+  /** All its arguments. */
+  readonly args: Args;
+}
+
+/** What a script has used and was not given. */
+export interface Missing {
+  readonly keys: readonly KeyName[];
+  readonly patterns: readonly KeyName[];
+  readonly scripts: readonly string[];
+}
+
+export interface Detail {
+  /** `error`: it is the first reply. `large`: see {@link Terms.maxLoan}. `paused`: for a backup. */
+  readonly reason?: 'watch' | 'check' | 'missing' | 'large' | 'error' | 'paused';
+  readonly missing?: Missing;
+  readonly loan?: Loan;
+}
+
+/** `values`: a group's id and its encoded keys, in turns. */
+export function answer(
+  status: Status,
+  detail: Detail | null = null,
+  replies: Reply = [],
+  values: readonly Reply[] = [],
+): Reply[] {
+  return [status, detail === null ? '' : JSON.stringify(detail), replies, ...values];
+}
+
+export function refusedWith(error: ErrorReply): Reply[] {
+  return answer('refused', { reason: 'error' }, [error]);
+}

@@ -1,0 +1,149 @@
+/** Values that a command needs together go to its home for one entry, and return if they have changed. */
+import { assert } from '../../base/assert.ts';
+import { asUnixMs } from '../../base/ids.ts';
+import { Keyspace } from '../../keyspace/keyspace.ts';
+import { applyMovedKeys, MovedKeys } from '../../keyspace/transfer/moved-keys.ts';
+import { keyBytes } from '../../keyspace/weight.ts';
+import { Overspent } from '../budget.ts';
+import type { RunContext } from '../command.ts';
+import { limitsOf } from '../limits/stored.ts';
+import { filterOf } from '../scan-options.ts';
+import { ALL_DATABASES, type KeyName, type Loan, nameOf, type Terms } from './format.ts';
+
+/** Memory of the values that one command may take to its home, and of those that it may send back. */
+const MAX_LENT_BYTES: number = 128 * 1024 * 1024;
+/** Counted for each key besides its value: it is listed, locked and looked up several times. */
+const BYTES_OF_A_KEY = 512;
+/** Milliseconds. A smaller difference of two clocks may be the way of the loan, so deadlines stay exact. */
+const SAME_TIME = 1000;
+
+export const KEEP_TOGETHER: string =
+  'Give the keys a common {hash tag}, or keep their prefix or database in one group: see balsa-admin cluster';
+
+export function memoryOf(keyspace: Keyspace, keys: readonly KeyName[]): number {
+  let bytes = 0;
+  for (const { db, key } of keys) {
+    const value = keyspace.database(db).peek(key);
+    bytes += BYTES_OF_A_KEY + (value === undefined ? key.length : keyBytes(key, value));
+  }
+  return bytes;
+}
+
+/** Throws if so much may not cross. A small heap lowers the limit. */
+export function requireLendable({ entryBytes = MAX_LENT_BYTES }: Keyspace, bytes: number): void {
+  const limit = Math.min(entryBytes, MAX_LENT_BYTES);
+  if (bytes <= limit) return;
+  throw new Overspent(
+    `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,
+  );
+}
+
+/** The named keys, and those that match a pattern. */
+export function keysToLend(
+  { keyspace, budget }: RunContext,
+  { keys = [], patterns = [] }: Terms,
+): KeyName[] {
+  const found = new Map(
+    keys.filter(({ db }) => db < keyspace.count).map((key) => [nameOf(key), key]),
+  );
+  for (const pattern of patterns) {
+    const matches = filterOf(budget, pattern.key === '*' ? undefined : pattern.key);
+    for (const [db, database] of keyspace.databases().entries()) {
+      if (pattern.db !== db && pattern.db !== ALL_DATABASES) continue;
+      budget.look(database.size);
+      database.forEachName((key) => {
+        if (matches(key)) found.set(nameOf({ db, key }), { db, key });
+        requireLendable(keyspace, found.size * BYTES_OF_A_KEY);
+      });
+    }
+  }
+  return [...found.values()];
+}
+
+/** `shift`: milliseconds by which the receiver's clock is ahead. */
+export function encodeKeys(keyspace: Keyspace, keys: readonly KeyName[], shift = 0): Buffer {
+  const out = new MovedKeys(shift);
+  for (const { db, key } of keys) {
+    const database = keyspace.database(db);
+    const value = database.peek(key);
+    if (value === undefined) out.deletion(db, key);
+    else out.value(db, key, value);
+    const deadline = database.deadline(key);
+    if (deadline !== undefined) out.deadline(db, key, deadline);
+  }
+  return out.bytes;
+}
+
+/** Without notifications: the home publishes those of the command itself. */
+export function storeKeys(keyspace: Keyspace, bytes: Buffer): void {
+  const messages = keyspace.outbox.length;
+  const isRead = applyMovedKeys(keyspace, bytes, limitsOf(keyspace), () => true);
+  assert(isRead, 'a group reads the keys that another has encoded');
+  keyspace.outbox.truncate(messages);
+}
+
+function shiftOf({ clock }: Keyspace, { time }: Loan): number {
+  return Math.abs(clock - time) < SAME_TIME ? 0 : clock - time;
+}
+
+/** The loan's values, with times by this group's clock. */
+function inLocalTime(keyspace: Keyspace, loan: Loan, bytes: Buffer): Buffer {
+  const shift = shiftOf(keyspace, loan);
+  if (shift === 0) return bytes;
+  const lender = new Keyspace(keyspace.count);
+  lender.advance(asUnixMs(loan.time), keyspace.index);
+  storeKeys(lender, bytes);
+  return encodeKeys(lender, loan.keys, shift);
+}
+
+/** Runs `work` while the lent keys are in the dataset. A move may have left copies under their names. */
+export function withLoans<T>(
+  keyspace: Keyspace,
+  loans: readonly Loan[],
+  bytes: Buffer,
+  work: () => T,
+): T {
+  requireLendable(
+    keyspace,
+    loans.reduce((sum, { memory }) => sum + memory, 0),
+  );
+  const copies = loans
+    .flatMap(({ keys }) => keys)
+    .map(({ db, key }) => {
+      const database = keyspace.database(db);
+      return { database, key, value: database.lookupWrite(key), deadline: database.deadline(key) };
+    });
+  for (const { database, key } of copies) database.delete(key, 0);
+  let at = 0;
+  for (const loan of loans) {
+    storeKeys(keyspace, inLocalTime(keyspace, loan, bytes.subarray(at, at + loan.size)));
+    at += loan.size;
+  }
+  try {
+    return work();
+  } finally {
+    for (const { database, key, value, deadline } of copies) {
+      database.delete(key, 0);
+      if (value !== undefined) database.set(key, value, 0);
+      if (deadline !== undefined) database.expireAt(key, deadline, 0);
+    }
+  }
+}
+
+/** For each lender, its keys that have changed. */
+export function changesOf(
+  keyspace: Keyspace,
+  loans: readonly Loan[],
+  hasChanged: (key: KeyName) => boolean,
+): Map<string, string> {
+  const changes = new Map<string, string>();
+  let memory = 0;
+  for (const loan of loans) {
+    const keys = loan.keys.filter(hasChanged);
+    if (keys.length === 0) continue;
+    memory += memoryOf(keyspace, keys);
+    requireLendable(keyspace, memory);
+    changes.set(loan.group, encodeKeys(keyspace, keys, -shiftOf(keyspace, loan)).latin1Slice());
+  }
+  return changes;
+}

@@ -1,0 +1,68 @@
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import { Args } from '../../resp/args.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
+import type { Claim } from '../../slots/commit/lock-table.ts';
+import type { CommandTable } from '../command-table.ts';
+import { keysOfCommand } from '../slots/keys-of.ts';
+import { ExecReader } from '../transactions/exec.ts';
+import { type KeyName, nameOf, PART_HEAD, type PartHead, type PartRequest } from './format.ts';
+
+const MALFORMED = new ErrorReply('ERR malformed part of a transaction');
+
+export function readPart(table: CommandTable, given: Args): PartRequest | ErrorReply {
+  const args = given.copy();
+  const head = headIn(args.string(1));
+  if (head === null) return MALFORMED;
+  const words = args.rest(PART_HEAD);
+  const request = new ExecReader(table, words, { allowsInternal: true }).read();
+  if (isError(request)) return request;
+  const steps = request.steps.map((step) => {
+    const source = new Args();
+    words.part(step.source as number, step.words, source);
+    return { ...step, source };
+  });
+  return { head, watches: request.watches, steps, args };
+}
+
+function headIn(json: string): PartHead | null {
+  try {
+    const head = JSON.parse(json);
+    const isValid =
+      ['prepare', 'decide', 'read'].includes(head.call) && typeof head.id === 'string';
+    return isValid ? head : null;
+  } catch {
+    return null;
+  }
+}
+
+/** The keys of a part that its group must serve. */
+export function ownKeys({ count }: Keyspace, { head, watches, steps }: PartRequest): KeyName[] {
+  const keys = [
+    ...watches,
+    ...(head.keys ?? []),
+    ...steps.flatMap(({ command, source, db }) => keysOfCommand(command, source, db)),
+  ].filter(({ db }) => db < count);
+  if (head.loans === undefined) return keys;
+  const lent = new Set(head.loans.flatMap((loan) => loan.keys.map(nameOf)));
+  return keys.filter((key) => !lent.has(nameOf(key)));
+}
+
+export function slotsOfPart(keyspace: Keyspace, part: PartRequest): number[] {
+  const { slots } = keyspace;
+  return slots === null
+    ? []
+    : [...new Set(ownKeys(keyspace, part).map(({ db, key }) => slots.slotOf(db, key)))];
+}
+
+export function claimOf({ ranges, isShared }: PartHead, slots: readonly number[]): Claim {
+  return { slots: ranges === undefined ? slots : 'all', isShared };
+}
+
+/** The client's commands that a part stands for. */
+export function commandsOfPart(table: CommandTable, args: Args): Args[] {
+  const part = readPart(table, args);
+  if (isError(part)) return [];
+  const { original } = part.head;
+  if (original === undefined) return part.steps.map(({ source }) => source);
+  return original.length === 0 ? [] : [Args.of(original)];
+}

@@ -1,0 +1,120 @@
+import type { Scope } from '../../keyspace/cross-group.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
+import { Overspent } from '../budget.ts';
+import type { DataCommand } from '../command.ts';
+import { readScanOptions } from '../scan-options.ts';
+import { ALL_DATABASES, type KeyName, type Missing, nameOf, type PartHead } from './format.ts';
+
+/** A script goes on after a missing key, to show what else it needs. On wrong data it might never end. */
+const MAX_USES_AFTER_MISS = 50_000;
+
+export const SLOT_LOCKED: ErrorReply = new ErrorReply(
+  'TRYAGAIN a slot is locked by a transaction across groups. If this lasts, a group is down: see ' +
+    'balsa-admin cluster status',
+);
+
+/** Watches the keys that the steps of a part use. If any is missing, the run is rolled back. */
+export class KeyScope implements Scope {
+  readonly #keyspace: Keyspace;
+  readonly #head: PartHead;
+  /** By database and name: whether the lent key has changed. */
+  readonly #loans: Map<number, Map<string, boolean>> = new Map();
+  #missing: { keys: Map<string, KeyName>; patterns: KeyName[]; scripts: string[] } | null = null;
+  #usesAfterMiss = 0;
+
+  constructor(keyspace: Keyspace, head: PartHead) {
+    this.#keyspace = keyspace;
+    this.#head = head;
+    for (const { keys } of head.loans ?? []) {
+      for (const { db, key } of keys)
+        this.#loans.set(db, (this.#loans.get(db) ?? new Map<string, boolean>()).set(key, false));
+    }
+  }
+
+  get hasLoans(): boolean {
+    return this.#loans.size > 0;
+  }
+
+  hasLoan(db: number, key: string): boolean {
+    return this.#loans.get(db)?.has(key) === true;
+  }
+
+  loansIn(db: number): Iterable<string> {
+    return this.#loans.get(db)?.keys() ?? [];
+  }
+
+  hasChanged({ db, key }: KeyName): boolean {
+    return this.#loans.get(db)?.get(key) === true;
+  }
+
+  changed(db: number, key: string): void {
+    if (this.hasLoan(db, key)) this.#loans.get(db)?.set(key, true);
+  }
+
+  replaced(db: number): void {
+    for (const key of this.loansIn(db)) this.changed(db, key);
+  }
+
+  get missing(): Missing | null {
+    return this.#missing && { ...this.#missing, keys: [...this.#missing.keys.values()] };
+  }
+
+  useKey(db: number, key: string): void {
+    this.#count();
+    const { slots, crossGroup } = this.#keyspace;
+    if (slots === null || this.hasLoan(db, key) || db >= this.#keyspace.count) return;
+    const slot = slots.slotOf(db, key);
+    const { isShared, id } = this.#head;
+    const { ledger } = crossGroup;
+    const isLocked = ledger.hasLocks && ledger.conflict({ slots: [slot], isShared }, id);
+    if (isLocked || !slots.serves(slot)) this.#miss().keys.set(nameOf({ db, key }), { db, key });
+  }
+
+  /** For a command without keys, which may be about all. */
+  useKeyless(command: DataCommand, args: Args, db: number): void {
+    const wanted = patternOf(command, args, db);
+    if (wanted === null) return;
+    this.#count();
+    const { slots, crossGroup } = this.#keyspace;
+    if (slots === null || (slots.servesAll && !crossGroup.ledger.hasLocks)) return;
+    const covers = (given: KeyName): boolean =>
+      [wanted.db, ALL_DATABASES].includes(given.db) && [wanted.key, '*'].includes(given.key);
+    if (this.#head.patterns?.some(covers) || this.#missing?.patterns.some(covers)) return;
+    this.#miss().patterns.push(wanted);
+  }
+
+  /** The source of a script that this group has not cached. */
+  script(hash: string): string | undefined {
+    const { scripts = {} } = this.#head;
+    if (Object.hasOwn(scripts, hash)) return scripts[hash] ?? undefined;
+    if (/^[0-9a-f]{40}$/.test(hash)) this.#miss().scripts.push(hash);
+    return undefined;
+  }
+
+  #miss(): { keys: Map<string, KeyName>; patterns: KeyName[]; scripts: string[] } {
+    this.#missing ??= { keys: new Map(), patterns: [], scripts: [] };
+    return this.#missing;
+  }
+
+  #count(): void {
+    if (this.#missing !== null && ++this.#usesAfterMiss > MAX_USES_AFTER_MISS)
+      throw new Overspent('keys of other groups are missing');
+  }
+}
+
+/** Null: no command across groups is running. */
+export function scopeOf({ crossGroup: { scope } }: Keyspace): KeyScope | null {
+  return scope instanceof KeyScope ? scope : null;
+}
+
+/** The keys that a command lists, counts or flushes; null: it does none of that. */
+export function patternOf({ name }: DataCommand, args: Args, db: number): KeyName | null {
+  if (name === 'flushall') return { db: ALL_DATABASES, key: '*' };
+  if (name === 'flushdb' || name === 'dbsize' || name === 'randomkey') return { db, key: '*' };
+  if (name === 'keys') return { db, key: args.string(1) };
+  if (name !== 'scan') return null;
+  const options = readScanOptions(args, 2, 'TYPE');
+  return isError(options) ? null : { db, key: options.pattern ?? '*' };
+}

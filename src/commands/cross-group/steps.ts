@@ -1,0 +1,80 @@
+import type { UnixMs } from '../../base/ids.ts';
+import { Prng } from '../../base/prng.ts';
+import { Journal } from '../../keyspace/undo/journal.ts';
+import { type Reply, WaitReply } from '../../resp/reply.ts';
+import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
+import type { RunContext, Stopwatch } from '../command.ts';
+import { runUncharged, StepContext } from '../step.ts';
+import { isBounded } from '../transactions/bounded.ts';
+import { runSteps } from '../transactions/exec.ts';
+import { hasUndeclaredKeys } from './confined.ts';
+import type { PartHead, PartStep } from './format.ts';
+
+/** The context of a part's steps. */
+export class PartContext extends StepContext {
+  declare now: UnixMs;
+  declare stopwatch: Stopwatch | undefined;
+  readonly #prng: Prng | undefined;
+
+  constructor(whole: RunContext, { seed, loans }: PartHead) {
+    super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
+    this.#prng = seed === undefined ? undefined : new Prng(0, seed);
+  }
+
+  override random(): Prng {
+    return this.#prng ?? super.random();
+  }
+}
+
+/** Whether no budget can stop these steps half way. Internal ones may change what no journal restores. */
+function isSureToFinish(steps: readonly PartStep[]): boolean {
+  const [only] = steps;
+  if (only === undefined || steps.length > 1) return isBounded(steps);
+  const { name, emptiesDatabases } = only.command;
+  return emptiesDatabases === true || name === 'swapdb' || /^raft\./.test(name) || isBounded(steps);
+}
+
+/** Whether the steps may have to be taken back. One command pays before it changes anything. */
+export function needsJournal(head: PartHead, steps: readonly PartStep[]): boolean {
+  if (head.call === 'read') return false;
+  if (head.loans !== undefined) return true;
+  if (steps.some(({ command, source }) => hasUndeclaredKeys(command, source))) return true;
+  return steps.length > 1 && !isSureToFinish(steps);
+}
+
+/** Throws if the budget runs out. */
+export function runCharged(context: PartContext, steps: readonly PartStep[]): Reply[] {
+  if (isSureToFinish(steps)) return runGranted(context, steps);
+  if (steps.length === 1) return steps.map((step) => runOne(context, step));
+  const isWrite = steps.some(({ command }) => command.kind === 'write');
+  return runSteps(context, steps, isWrite);
+}
+
+/** For steps that are known to fit a budget. Each gets the largest, because the dataset may have grown. */
+export function runGranted(context: PartContext, steps: readonly PartStep[]): Reply[] {
+  return steps.map((step) => {
+    context.budget.begin(DEFAULT_ENTRY_BYTES);
+    try {
+      return runOne(context, step);
+    } catch (error) {
+      return refusalOf(error);
+    }
+  });
+}
+
+function runOne(context: PartContext, step: PartStep): Reply {
+  const reply = runUncharged(context, step);
+  return reply instanceof WaitReply ? (step.command.blocking?.empty ?? null) : reply;
+}
+
+/** Throws if the steps do not fit the budget. It changes nothing. */
+export function rehearse(context: PartContext, steps: readonly PartStep[]): void {
+  if (isSureToFinish(steps)) return;
+  const journal = new Journal(context.keyspace);
+  context.stopwatch = undefined;
+  try {
+    runCharged(context, steps);
+  } finally {
+    journal.rollBack();
+  }
+}
