@@ -6,6 +6,8 @@ import { DEFAULT_USER } from '../../commands/acl/stored-users.ts';
 import type { User } from '../../commands/acl/user.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { isPart } from '../../commands/cross-group/format.ts';
+import { commandsOfPart } from '../../commands/cross-group/part-reader.ts';
 import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.ts';
 import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
@@ -165,6 +167,13 @@ export class Access implements LocalUsers {
     const { table } = this.#host;
     if (command.name === EXEC_WRITE || command.name === EXEC_READ) {
       return refusedStep(table, args, (step, words) => this.#refuse(rights, session, step, words));
+    }
+    if (isPart(command.name)) {
+      for (const words of commandsOfPart(table, args)) {
+        const step = table.resolveInternal(words);
+        const refusal = isError(step) ? step : this.#refuse(rights, session, step, words);
+        if (refusal !== null) return refusal;
+      }
     }
     const name = command.kind === 'write' ? command.changesUsersFor : undefined;
     const typed = name === undefined ? undefined : table.get(name);

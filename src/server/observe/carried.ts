@@ -1,3 +1,4 @@
+import { isPart, PART_HEAD } from '../../commands/cross-group/format.ts';
 import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import { Args } from '../../resp/args.ts';
@@ -14,10 +15,17 @@ export function decodeCommand(bytes: Buffer): Args {
   return args;
 }
 
+/** A transaction, or a group's part of one, with the arguments of `raft.exec`; null: it is neither. */
+export function execWords(args: Args): Args | null {
+  const name = args.string(0);
+  if (isPart(name)) return args.rest(PART_HEAD);
+  return isExec(name) ? args : null;
+}
+
 /** The commands that a client has sent for this one: those of a transaction, or just one. */
 export function clientCommands(given: Args): readonly Args[] {
-  const args = unwrapped(given);
-  if (!isExec(args.string(0))) return [args];
+  const args = execWords(unwrapped(given));
+  if (args === null) return [unwrapped(given)];
   const steps: Args[] = [];
   // Three arguments for each watched key; then for each step its database, length and arguments.
   for (let at = 2 + 3 * Number(args.string(1)); at < args.count; ) {

@@ -1,4 +1,5 @@
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { isPart } from '../../commands/cross-group/format.ts';
 import { isAudited } from './audit.ts';
 import { isExec } from './carried.ts';
 import { Distribution } from './distribution.ts';
@@ -27,7 +28,7 @@ export class CommandTime {
   #last = 0;
 
   constructor(command: DataCommand | LocalCommand) {
-    this.isExec = isExec(command.name);
+    this.isExec = isExec(command.name) || isPart(command.name);
     this.isAudited = isAudited(command.name);
     const isCheap = command.flags.includes('fast') || command.complexity === 'O(1)';
     // Only a call that is measured can be audited.

@@ -13,7 +13,7 @@ import { type ClientEvent, MEASURE, MONITOR, NO_TOUCH, TRACK } from '../session/
 import { PendingReply, Session } from '../session/session.ts';
 import { addressOf } from './address.ts';
 import { auditText } from './audit.ts';
-import { clientCommands, decodeCommand, isExec } from './carried.ts';
+import { clientCommands, decodeCommand, execWords } from './carried.ts';
 import { modesOf } from './client-modes.ts';
 import { CommandTime } from './command-time.ts';
 import { Delays } from './delays.ts';
@@ -276,9 +276,9 @@ export class Observer implements Stopwatch, LocalObserver {
       const words = typeof what === 'number' ? shortened(commands[what]?.strings() ?? []) : what;
       this.#logSlow(words, microseconds, session);
     }
-    const isTransaction = isExec(args.string(0));
-    if (isTransaction && inside.length > 0) return;
-    const words = isTransaction ? transactionOf(args.strings()) : withoutSecrets(args);
+    const transaction = execWords(args);
+    if (transaction !== null && inside.length > 0) return;
+    const words = transaction ? transactionOf(transaction.strings()) : withoutSecrets(args);
     this.#logSlow(shortened(words), this.#microseconds, session);
   }
 

@@ -109,6 +109,7 @@ class ProxiedClient implements Transport, RemoteClient {
   /** For each of them, what was applied when it arrived: its entry, if it gets one, is later. */
   readonly #arrivals: LogIndex[] = [];
   #held: Args | null = null;
+  #parked: Args | null = null;
   #attempt = 0;
   #term: Term = NO_TERM;
   #deadline = 0;
@@ -162,6 +163,12 @@ class ProxiedClient implements Transport, RemoteClient {
 
   /** Whether the command may run: not behind a refused one, not late, and not for another leader. */
   admits({ request, attempt, term, deadline }: ProxyCommandHead): boolean {
+    // A parked command may have become a held one, while another's release lets the link go on.
+    if (this.#parked !== null || this.#held !== null) {
+      this.#refusedAttempt = attempt;
+      this.#link.refuse(request, NOT_RUN);
+      return false;
+    }
     const isLate = this.#host.now() > deadline;
     this.#attempt = attempt;
     this.#term = term;
@@ -202,10 +209,27 @@ class ProxiedClient implements Transport, RemoteClient {
     const args = this.#held;
     this.#held = null;
     if (args === null || this.#link.isClosed) return;
+    this.#dispatchLate(args);
+    if (this.#held === null) this.#link.resume();
+  }
+
+  #dispatchLate(args: Args): void {
     if (!this.#isWelcome) this.session.reply(NOT_RUN_HERE);
     else if (this.#host.now() > this.#deadline) this.bounce();
     else if (!this.session.gone) this.dispatch(args);
-    if (this.#held === null) this.#link.resume();
+  }
+
+  park(args: Args): void {
+    this.#parked = args.copy();
+  }
+
+  /** `mayRun` false: it goes back to its node. */
+  unpark(mayRun = true): void {
+    const args = this.#parked;
+    this.#parked = null;
+    if (args === null || this.#link.isClosed) return;
+    if (mayRun) this.#dispatchLate(args);
+    else this.bounce();
   }
 
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
@@ -413,6 +437,7 @@ export class ProxyServer implements ProxyLink {
   /** CLIENT UNBLOCK on the other node, or its client has hung up. */
   #unblock(header: Buffer): void {
     const [id = 0, number = 0] = unpackNumbers(header, 2) ?? [];
+    this.#clients.get(id)?.unpark(false);
     const session = this.#clients.get(id)?.session;
     const why = UNBLOCK_WHYS[number];
     if (session === undefined || session.blockedOn === null) return;

@@ -1,4 +1,5 @@
 import type { EntryHeader } from '../../replica/entry-header.ts';
+import type { Args } from '../../resp/args.ts';
 
 // The bits of `PendingReply.observation`. They are fixed when a command arrives, because its client
 // may change modes before it runs, and they travel with a proxied command.
@@ -45,5 +46,8 @@ export interface RemoteClient {
   readonly isAbandoned: boolean;
   /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */
   bounce(): void;
+  /** Keeps the present command until {@link unpark}. Unlike a held one, it stops no other client. */
+  park(args: Args): void;
+  unpark(): void;
   report(event: ClientEvent): void;
 }
