@@ -35,6 +35,7 @@ const IMPACTS = {
   'checksum-disputed': 'danger',
   'repair-stalled': 'danger',
   'slots-disputed': 'danger',
+  'slots-locked': 'danger',
   'second-cluster': 'danger',
   'certificate-expired': 'danger',
   'node-down': 'degraded',

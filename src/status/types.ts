@@ -316,6 +316,34 @@ export interface ShardingStatus {
   /** On the leader: the moves from this group that run or wait, and the first few of them. */
   readonly openMoves: number;
   readonly moves: readonly MoveStatus[];
+  /** Absent on a node of 0.2. */
+  readonly crossGroup?: CrossGroupStatus;
+}
+
+export interface CrossGroupStatus {
+  /** Commands that this node has coordinated: in one group, and reads and writes in several. */
+  readonly oneGroup: number;
+  readonly reads: number;
+  readonly writes: number;
+  /** Those reads and writes in the last second. */
+  readonly perSecond: number;
+  readonly retries: number;
+  /** Commands that were refused as a whole, or whose outcome is unknown. */
+  readonly failures: number;
+  readonly lentBytes: number;
+  /** Transactions with locks in this group, and those of them that write. */
+  readonly locks: number;
+  readonly writeLocks: number;
+  readonly oldestLock: { readonly ageMs: number; readonly home: string } | null;
+  /** Commits that this group has decided and not yet forgotten. */
+  readonly decisions: number;
+  /** On the leader: commands that wait for a lock now, and all that have. */
+  readonly waiting: number;
+  readonly waits: number;
+  /** On the leader: times that a lock was held for so long that its home was asked. */
+  readonly inquiries: number;
+  /** A log index that changes with each write across groups. */
+  readonly writtenAt: number;
 }
 
 export type SlotRange = readonly [first: number, last: number];

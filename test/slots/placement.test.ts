@@ -1,6 +1,7 @@
 import t from 'tap';
+import { keysOfCommand } from '../../src/commands/slots/keys-of.ts';
 import { swapRefusal } from '../../src/commands/slots/placement.ts';
-import { allKeysOf, keysOfCommand, slotOfCommand } from '../../src/commands/slots/slot-of.ts';
+import { allKeysOf, slotOfCommand } from '../../src/commands/slots/slot-of.ts';
 import { wholeTable } from '../../src/commands/whole-table.ts';
 import { Args } from '../../src/resp/args.ts';
 import {

@@ -28,7 +28,7 @@ import type { ElectionHold } from './election-hold.ts';
 import type { NodeFacts } from './facts.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
-import { firstKeySlot, slotRefusal } from './read-slots.ts';
+import { firstKeySlot, lockOf, slotRefusal } from './read-slots.ts';
 import type { Reads } from './reads.ts';
 import { ownCommand } from './returns.ts';
 import { Router, type RouterHost } from './router.ts';
@@ -302,11 +302,28 @@ export class Dispatcher {
   }
 
   #here(session: Session, task: Task): void {
+    const request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
+    const replica = this.#replica;
+    if (
+      this.#host.groups.locks.concerns(replica, task.command) &&
+      this.#isLockedOut(session, task, request)
+    )
+      return;
     const pending = this.#tasks.pending(session, task);
     session.enqueue(pending);
     session.isServed = true;
-    pending.request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
+    pending.request = request;
     this.#run(pending, task.args, task.isRead);
+  }
+
+  /** True: the command waits for a locked slot, or is refused. */
+  #isLockedOut(session: Session, task: Task, request: unknown): boolean {
+    const verdict = this.#host.groups.locks.admit(this.#replica, session, task, request);
+    if (verdict === undefined) return false;
+    if (verdict === 'held') return true;
+    if (task.waits && session.remote !== null) session.remote.bounce();
+    else this.#giveUp(session, task, verdict);
+    return true;
   }
 
   /** Runs a command that was to be proxied, and that no other node has run: this one leads now. */
@@ -342,7 +359,9 @@ export class Dispatcher {
     this.#tasks.renewSlot(pending, args);
     const { slots } = this.#replica.keyspace;
     const hasLeft = slots !== null && slotRefusal(this.#host.table, slots, pending) !== null;
-    return hasLeft ? undefined : reads.run(pending);
+    return hasLeft || lockOf(this.#replica.keyspace, pending) !== undefined
+      ? undefined
+      : reads.run(pending);
   }
 
   /** On the leader. The command is parsed, and has its place in the session's order. */

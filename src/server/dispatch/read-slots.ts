@@ -3,8 +3,10 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import type { Lock } from '../../slots/commit/ledger.ts';
 import { keySlot, NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { decodeCommand } from '../observe/carried.ts';
@@ -65,4 +67,14 @@ export function slotRefusal(
   if (!slots.serves(slot)) return movedTo(slots, slot, session.isSecure);
   // Its keys may have left one by one.
   return slots.isOpen(slot) ? SLOTS_CHANGED : null;
+}
+
+/**
+ * The lock that a read must wait for, because its transaction may have committed in other groups. A leader
+ * holds such reads when they arrive, so this is for those of followers, and those that have met an election.
+ */
+export function lockOf({ crossGroup: { ledger } }: Keyspace, read: PendingReply): Lock | undefined {
+  if (!ledger.hasLocks || read.slot === NO_SLOT || (read.session.readOnly && read.barrier === 0))
+    return undefined;
+  return ledger.conflict({ slots: read.slot < 0 ? 'all' : [read.slot], isShared: true });
 }

@@ -8,6 +8,7 @@ import {
   type UnixMs,
 } from '../../base/ids.ts';
 import type { DataCommand, KeySpec } from '../../commands/command.ts';
+import { SLOT_LOCKED } from '../../commands/cross-group/scope.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -17,6 +18,7 @@ import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { World } from '../../world/world.ts';
 import { NO_LEADER, NOT_RUN_HERE } from '../errors.ts';
+import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Shared } from '../node/shared.ts';
@@ -27,7 +29,7 @@ import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
 import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
-import { findSlot, routeOf, slotOf, slotRefusal } from './read-slots.ts';
+import { findSlot, lockOf, routeOf, slotOf, slotRefusal } from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
@@ -82,6 +84,9 @@ export class Reads {
       if (!replica.isLeader) this.#leaveTo(replica);
     });
     host.events.memberTick.add((replica) => this.#moveStalled(replica));
+    host.events.memberTick.add(({ keyspace }) => {
+      if (keyspace.crossGroup.ledger.hasLocks) this.progressed();
+    });
   }
 
   attach(replica: Replica): void {
@@ -224,10 +229,17 @@ export class Reads {
   isReady(pending: PendingReply): boolean {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
+    if (replica.keyspace.crossGroup.ledger.hasLocks && this.#awaitsLock(replica, pending))
+      return false;
     if (pending.barrier === 0) return !replica.snapshots.isLoading;
     if (!pending.isFollowerRead) return replica.raft.readConfirmed >= pending.barrier;
     const { readIndexes, applied, snapshots } = replica;
     return readIndexes.allows(pending.barrier, applied) && !snapshots.isLoading;
+  }
+
+  #awaitsLock({ keyspace, clock }: Replica, pending: PendingReply): boolean {
+    const lock = lockOf(keyspace, pending);
+    return lock !== undefined && clock.read() - lock.time < lockWaitTime(this.#host.settings);
   }
 
   run(pending: PendingReply): Reply {
@@ -236,6 +248,11 @@ export class Reads {
     const slots = this.#attached?.replica.keyspace.slots ?? null;
     const moved = slots === null ? null : slotRefusal(this.#host.table, slots, pending);
     if (moved !== null) return moved;
+    const lock =
+      slots === null ? undefined : lockOf(this.#attached?.replica.keyspace as Keyspace, pending);
+    // A read that came before the lock may run ahead of its transaction.
+    if (lock !== undefined && (pending.isFollowerRead || lock.index <= pending.index))
+      return SLOT_LOCKED;
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;
     return this.#runner.run(command, pending, pending);

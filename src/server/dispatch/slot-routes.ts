@@ -49,13 +49,19 @@ export function routeBySlot(
 ): Route | null {
   const { slot, command } = task;
   // A node that replays its log may yet learn that the group has stopped being sharded.
-  if (slot === SEVERAL_SLOTS) return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
+  if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session))
+    return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
     if (session.transport.kind === 'socket') return holdForChange(NO_USERS);
     return slot === NO_SLOT ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
   }
   if (session.groupLane?.isIdle === false) {
     return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
+  }
+  if (slot === SEVERAL_SLOTS) {
+    // The client's node coordinates it, once it has learned that the group is sharded.
+    if (session.transport.kind === 'proxy') return BOUNCE;
+    return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
   }
   if (slot === NO_SLOT) {
     if (session.isStandalone) return toAllGroups(groups, replica, session, task);
@@ -154,6 +160,7 @@ export function refuseQueued(
 ): ErrorReply | null {
   const { slots } = keyspace;
   assert(slots !== null, 'only a sharded group refuses a command for its slot');
+  if (groups.crossGroup.serves(session)) return null;
   const slot =
     command.kind === 'local'
       ? NO_SLOT

@@ -15,7 +15,7 @@ interface TaskMakerHost extends Pick<Shared, 'node'> {
   now(): number;
   readonly statistics: Pick<Shared['statistics'], 'observer'>;
   readonly table: CommandTable;
-  readonly groups: Pick<Groups, 'noteKeys'>;
+  readonly groups: Pick<Groups, 'noteKeys' | 'crossGroup'>;
   onBug(command: string, error: unknown): ErrorReply;
 }
 
@@ -28,12 +28,13 @@ export class TaskMaker {
   }
 
   task(
-    { remote, db }: Session,
+    session: Session,
     command: Task['command'],
     args: Args,
     sent: Args,
     internal: Internal | null,
   ): Task {
+    const { remote, db } = session;
     let waits = false;
     if (command.kind !== 'local' && command.blocking !== undefined && internal === null) {
       const request = this.parse(command, args);
@@ -41,7 +42,7 @@ export class TaskMaker {
     }
     // With an origin a message is an entry, so that the log tells whether it was published.
     const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
-    const slot = this.#slotOf(command, args, db);
+    const slot = this.#slotOf(session, command, args, db);
     return { command, args, sent, internal, waits, isRead: isRead && !this.isOpen(slot), slot };
   }
 
@@ -50,11 +51,17 @@ export class TaskMaker {
     return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
   }
 
-  #slotOf(command: Task['command'], args: Args, db: number): number {
+  #slotOf(session: Session, command: Task['command'], args: Args, db: number): number {
     const { node, table, groups } = this.#host;
     if (command.kind === 'local' || node.replica === null) return NO_SLOT;
     const { slots } = node.replica.keyspace;
-    if (slots !== null) return slotOfCommand(table, command, args, slots, db);
+    if (slots !== null)
+      return groups.crossGroup.slotFor(
+        session,
+        command,
+        args,
+        slotOfCommand(table, command, args, slots, db),
+      );
     if (command.hasSeveralKeys === true || command.runsOthers === true)
       groups.noteKeys(command, args, db);
     return NO_SLOT;
@@ -68,7 +75,7 @@ export class TaskMaker {
 
   /** For a command that has been away: the group may have become sharded meanwhile. */
   renewSlot(pending: PendingReply, args: Args): void {
-    pending.slot = this.#slotOf(pending.command, args, pending.db);
+    pending.slot = this.#slotOf(pending.session, pending.command, args, pending.db);
     this.#noteMap(pending);
   }
 

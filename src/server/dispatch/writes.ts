@@ -1,6 +1,7 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { PART_WRITE, type PartRequest } from '../../commands/cross-group/format.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
@@ -9,6 +10,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
+import type { Groups } from '../groups/groups.ts';
 import type { Observer } from '../observe/observer.ts';
 import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
@@ -21,6 +23,7 @@ export interface WritesHost {
   readonly table: CommandTable;
   readonly settings: Settings;
   readonly facts: GateFacts;
+  readonly groups: Groups;
   readonly access: { restricts(pending: PendingReply): boolean };
   readonly statistics: { readonly observer: Observer };
   now(): number;
@@ -66,6 +69,8 @@ export class Writes {
     }
     pending.state = REPLY_OF_WRITE;
     session.lastWrite = replica.propose(pending, args);
+    if (command.name === PART_WRITE)
+      this.#host.groups.locks.appended(replica, request as PartRequest);
     return null;
   }
 
@@ -78,6 +83,16 @@ export class Writes {
     if (args.end(args.count - 1) - args.start(0) > largestEntry) return NO_SPACE_FOR_ENTRY;
     const { command } = pending;
     if (leastGain === 0 || command.kind === 'local') return null;
+    const steps = command.name === PART_WRITE ? (pending.request as PartRequest).steps : null;
+    // A DEL or a flush across groups makes room like any other.
+    if (steps !== null && steps.length <= 1) {
+      const [step] = steps;
+      if (step === undefined || step.db >= keyspace.count) return null;
+      return lastRoomRefusal(
+        { command: step.command, args: step.source, db: keyspace.database(step.db) },
+        leastGain,
+      );
+    }
     // Users, and the entries that end an import or a move, are too few to matter.
     const isClientWrite = command.flags.includes('write') && !this.#host.table.isInternal(command);
     if (!isClientWrite && command.runsOthers !== true && !command.flags.includes('may_replicate'))

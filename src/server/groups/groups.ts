@@ -15,6 +15,9 @@ import { OwnCommands } from './calls/own-commands.ts';
 import { Channels } from './channels/channels.ts';
 import { Claims } from './claims.ts';
 import { GroupAdmin } from './cluster-admin.ts';
+import { Coordinator } from './cross-group/coordinator.ts';
+import { LockQueue } from './cross-group/lock-queue.ts';
+import { stuckLock } from './cross-group/status.ts';
 import { Definitions } from './definitions/definitions.ts';
 import { Discovery } from './discovery/discovery.ts';
 import { Sightings } from './discovery/sightings.ts';
@@ -25,6 +28,7 @@ import type { Done, GroupsHost } from './host.ts';
 import { AllGroupsCommand } from './keyspace/all-groups.ts';
 import { ChangeSender } from './keyspace/change-sender.ts';
 import { ChangeWatch } from './keyspace/change-watch.ts';
+import { GroupSessions } from './keyspace/group-session.ts';
 import { policyOf } from './keyspace/merging.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
@@ -50,6 +54,9 @@ export class Groups implements LocalGroups {
   readonly admin: GroupAdmin;
   readonly discovery: Discovery;
   readonly proxy: GroupProxy;
+  readonly crossGroup: Coordinator;
+  readonly locks: LockQueue;
+  readonly #sessions: GroupSessions;
   readonly changes: ChangeWatch;
   readonly definitions: Definitions;
   readonly shardGroups: ShardGroups;
@@ -69,7 +76,8 @@ export class Groups implements LocalGroups {
     const calls = new Calls(host, store, sightings);
     const founding = new Founding(host, store, waits);
     const gossip = new Gossip(host, store, calls, founding);
-    const moves = new Moves(host, store, calls);
+    this.locks = new LockQueue(host);
+    const moves = new Moves(host, store, calls, this.locks);
     const intake = new Intake(host, store);
     const inbound = new InboundLinks(host, store, new ChangeSender(host));
     this.quarantine = new Quarantine(host);
@@ -104,6 +112,8 @@ export class Groups implements LocalGroups {
       discovery,
     });
     this.proxy = new GroupProxy(host, store, calls);
+    this.#sessions = new GroupSessions(host, this.proxy);
+    this.crossGroup = new Coordinator(host, this, this.#sessions);
     this.changes = new ChangeWatch(host, store, this.proxy);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
@@ -129,6 +139,7 @@ export class Groups implements LocalGroups {
     return [
       ...alarm('quarantined', this.quarantine.problem),
       ...alarm('slots-disputed', this.#gossip.dispute),
+      ...alarm('slots-locked', stuckLock(this.#host)),
     ];
   }
 
@@ -159,7 +170,7 @@ export class Groups implements LocalGroups {
       return;
     }
     pending.receiver = new LoginReceiver(session);
-    const parts = { host: this.#host, store: this.store, proxy: this.proxy };
+    const parts = { host: this.#host, store: this.store, sessions: this.#sessions };
     new AllGroupsCommand(parts, pending, this.calls.timeout).start(policy, args);
   }
 

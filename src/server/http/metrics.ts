@@ -1,6 +1,6 @@
 import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import type { NodeStatus, ShardingStatus } from '../../status/types.ts';
+import type { CrossGroupStatus, NodeStatus, ShardingStatus } from '../../status/types.ts';
 import type { MetricFamily } from '../../world/http/http.ts';
 import type { Durations } from './durations.ts';
 import { healthMetrics, type OwnHealth } from './health-metrics.ts';
@@ -99,8 +99,10 @@ function consensus({ raft, log }: NodeStatus): MetricFamily[] {
 }
 
 function slots({ sharding }: NodeStatus): MetricFamily[] {
-  const of = (field: Exclude<keyof ShardingStatus, 'moves'>, unsharded: number): number =>
-    sharding?.[field] ?? unsharded;
+  const of = (
+    field: Exclude<keyof ShardingStatus, 'moves' | 'crossGroup'>,
+    unsharded: number,
+  ): number => sharding?.[field] ?? unsharded;
   const unreachable = of('unreachableGroups', 0);
   return [
     gauge('balsa_groups', 'Raft groups of the cluster.', of('groups', 1)),
@@ -110,6 +112,26 @@ function slots({ sharding }: NodeStatus): MetricFamily[] {
     gauge('balsa_slots_released', 'Slots that wait for their new group.', of('releasedSlots', 0)),
     gauge('balsa_slot_moves', 'On the leader: moves that run or wait.', of('openMoves', 0)),
     counter('balsa_slots_moved_total', 'Slots that this node handed over.', of('movedSlots', 0)),
+    ...crossGroup(sharding?.crossGroup),
+  ];
+}
+
+function crossGroup(status: CrossGroupStatus | undefined): MetricFamily[] {
+  const total = (name: string, help: string, value = 0): MetricFamily =>
+    counter(`balsa_cross_group_${name}_total`, help, value);
+  const now = (name: string, help: string, value = 0): MetricFamily =>
+    gauge(`balsa_cross_group_${name}`, help, value);
+  return [
+    total('reads', 'Reads in several groups that this node coordinated.', status?.reads),
+    total('writes', 'Writes in several groups that this node coordinated.', status?.writes),
+    total('retries', 'Further attempts that commands across slots needed.', status?.retries),
+    total('failures', 'Such commands that were refused or timed out.', status?.failures),
+    total('lent_bytes', 'Bytes of values that they copied between groups.', status?.lentBytes),
+    total('lock_waits', 'On the leader: commands that waited for a lock.', status?.waits),
+    total('inquiries', 'On the leader: questions about overdue locks.', status?.inquiries),
+    now('locks', 'Transactions that hold locks in this group.', status?.locks),
+    now('waiting', 'On the leader: commands that wait for a lock.', status?.waiting),
+    now('oldest_lock_seconds', 'Age of the oldest lock.', (status?.oldestLock?.ageMs ?? 0) / 1000),
   ];
 }
 

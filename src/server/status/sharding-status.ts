@@ -2,6 +2,7 @@ import type { MoveFacts } from '../../commands/slots/local-groups.ts';
 import { countSlots } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import type { MoveStatus, ShardingStatus } from '../../status/types.ts';
+import { crossGroupStatus } from '../groups/cross-group/status.ts';
 import type { StatusSource } from './source.ts';
 
 /** Of those that wait, so many are listed. */
@@ -11,7 +12,7 @@ export const isOpenMove = ({ state }: MoveFacts): boolean =>
   state === 'waiting' || state === 'copying';
 
 /** Null: the cluster is one group with all slots. */
-export function shardingStatus({ groups }: StatusSource): ShardingStatus | null {
+export function shardingStatus({ groups, node }: StatusSource): ShardingStatus | null {
   const state = groups.store.view?.state;
   if (state === undefined) return null;
   const active = state.groups.filter(({ status }) => status === 'active');
@@ -39,5 +40,6 @@ export function shardingStatus({ groups }: StatusSource): ShardingStatus | null 
     movedSlots: groups.moves.movedSlots,
     openMoves: open.length,
     moves: open.slice(0, MAX_LISTED_MOVES).map(moveOf),
+    crossGroup: crossGroupStatus(node.replica, groups.crossGroup, groups.locks),
   };
 }

@@ -53,10 +53,7 @@ t.test('commands about all keys reach all groups, as the client', async (t) => {
   client.call('SELECT', 2);
   fill(client, ['a', 'b', 'c']);
   t.same([...new Set(names('', 40).map(() => client.call('RANDOMKEY')))].sort(), ['a', 'b', 'c']);
-  client.call('MULTI');
-  t.match(client.call('FLUSHDB'), /^-CROSSSLOT/);
-  client.call('DISCARD');
-  t.match(client.call('EVAL', "return redis.call('FLUSHDB')", 0), /^-CROSSSLOT .* FLUSHDB/);
+  t.equal(client.call('EVAL', "return redis.call('DBSIZE')", 0), 3);
   t.same(client.call('EVAL', "return redis.call('keys', KEYS[1])", 1, 'a'), ['a']);
   for (const words of [['SET', 'd', 1], ['FLUSHDB'], ['SET', 'a', 2], ['DBSIZE']])
     client.send(...words);
@@ -188,7 +185,7 @@ t.test('what covers only some groups is refused, or says so', async (t) => {
   for (const command of ['SYNC', 'PSYNC ? -1', 'REPLICAOF NO ONE', 'SLAVEOF 10.9.9.9 1'])
     t.match(client.call(...command.split(' ')), /^-ERR .* covers one group/);
   s.must(s.leader(1), 'CONFIG', 'SET', 'min-replicas-to-write', 1);
-  t.match(client.call('FLUSHALL'), /^-TIMEOUT the command has run in only some groups: NOREPLICAS/);
+  t.match(client.call('FLUSHALL'), /^-NOREPLICAS/);
   s.must(s.leader(0), 'CONFIG', 'SET', 'min-replicas-to-write', 5);
   t.match(client.call('FLUSHALL'), /^-NOREPLICAS/);
   t.equal(client.call('EVAL', "-- redis.call('keys')\nreturn 1", 0), 1);

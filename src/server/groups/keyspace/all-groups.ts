@@ -18,9 +18,8 @@ import type { PendingReply } from '../../session/session.ts';
 import { fanOut } from '../calls/fan-out.ts';
 import { listIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
-import type { GroupProxy } from '../proxy/group-proxy.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { runInGroup, type Step } from './group-session.ts';
+import type { GroupSessions, Step } from './group-session.ts';
 import type { Part, Policy } from './merging.ts';
 
 /** Milliseconds between two attempts while slots change hands. */
@@ -34,7 +33,7 @@ const TOO_OLD = new ErrorReply(
 export interface AllGroupsParts {
   readonly host: GroupsHost;
   readonly store: SlotStore;
-  readonly proxy: GroupProxy;
+  readonly sessions: GroupSessions;
 }
 
 /** What one group has answered, and for which slots. */
@@ -77,7 +76,7 @@ export class AllGroupsCommand {
       this.#retry([{ first: slot, last: slot }], () => this.#scan(slot, step));
     if (group === undefined) retry();
     else
-      runInGroup(this.#parts, this.#pending, { group, steps: [step] }, ([reply = null]) => {
+      this.#parts.sessions.runAll(this.#pending, { group, steps: [step] }, ([reply = null]) => {
         if (reply === null || (isError(reply) && !this.#holdsSlots(group))) retry();
         else this.#finish(reply);
       });
@@ -107,7 +106,7 @@ export class AllGroupsCommand {
     then: (answers: Answer[], missing: readonly SlotRange[]) => void,
   ): void {
     const ask = (group: string, answer: (replies: readonly Reply[]) => void): void =>
-      runInGroup(this.#parts, this.#pending, { group, steps }, answer);
+      this.#parts.sessions.runAll(this.#pending, { group, steps }, answer);
     fanOut(this.#holders(this.#missing), ask, (results) => {
       const isWrite = steps[1]?.command.kind === 'write';
       this.#hasWritten ||=

@@ -14,6 +14,7 @@ import {
 } from '../../../slots/ranges.ts';
 import { type EpochRange, heldBy, type SlotState, served } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
+import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
 import { EXTERNAL, type SlotStore } from '../slot-store.ts';
@@ -50,6 +51,7 @@ export class Moves {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #calls: Calls;
+  readonly #locks: LockQueue;
   readonly #queue: Move[] = [];
   readonly #finished: Move[] = [];
   #transfer: Transfer | null = null;
@@ -62,13 +64,15 @@ export class Moves {
   /** Slots that this process has handed over. */
   movedSlots = 0;
 
-  constructor(host: GroupsHost, store: SlotStore, calls: Calls) {
+  constructor(host: GroupsHost, store: SlotStore, calls: Calls, locks: LockQueue) {
+    this.#locks = locks;
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
     host.events.turnEnded.add(({ keyspace }) => {
       if (keyspace.slots !== null) this.#advance();
     });
+    host.events.memberTick.add(() => this.#transfer?.advance());
     host.events.leadershipChanged.add(() => this.#abandon());
     host.events.loaded.add(() => this.#abandon());
   }
@@ -149,9 +153,10 @@ export class Moves {
     return moves.length;
   }
 
-  /** Begins no new batch for this long, so that backups of all groups fit together. 0 ends a pause. */
+  /** Begins no batch or write across groups for this long, for a backup. 0 ends a pause. */
   pause(milliseconds: number): void {
     this.#pausedUntil = this.#host.now() + milliseconds;
+    this.#locks.pausedUntil = this.#pausedUntil;
     this.#host.world.timers.after(milliseconds + 1, () => this.#advance());
   }
 
@@ -238,6 +243,7 @@ export class Moves {
       host: this.#host,
       store: this.#store,
       calls: this.#calls,
+      locks: this.#locks,
       replica,
       source: this.#store.view?.state.self ?? '',
       attempt: [replica.raft.term, this.#attempts],

@@ -1,5 +1,7 @@
 import { isTransient } from '../../../client/errors.ts';
+import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { RULES_CHANGED } from '../../../commands/slots/placement-entry.ts';
+import { releaseRefusal } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -9,6 +11,7 @@ import type { Placement } from '../../../slots/placement.ts';
 import { formatRanges, rangeAt } from '../../../slots/ranges.ts';
 import type { Attempt, EpochRange } from '../../../slots/state.ts';
 import type { Calls } from '../calls/calls.ts';
+import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { PieceMessage } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -25,6 +28,8 @@ const MAX_CATCH_UP = 120_000;
 /** The least `proto-max-bulk-len`. A target may close the connection at a larger piece, without a reply. */
 const SURE_BYTES = 1024 * 1024;
 
+/** Election timeouts for which a release waits for locks. */
+const DRAIN_ELECTIONS = 2;
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NOT_HOLDER = new ErrorReply('ERR the target knows a later holder of these slots');
 
@@ -40,6 +45,7 @@ export interface TransferSetup {
   readonly host: GroupsHost;
   readonly store: SlotStore;
   readonly calls: Calls;
+  readonly locks: LockQueue;
   readonly replica: Replica;
   readonly source: string;
   readonly target: string;
@@ -70,6 +76,7 @@ export class Transfer {
   #stored = 0;
   /** The last piece had room to spare. */
   #hasCaughtUp = false;
+  #drainsSince: number | null = null;
   #isAskingTime = false;
   /** Bytes that the target has stored. */
   bytes = 0;
@@ -120,7 +127,7 @@ export class Transfer {
     const { offset, replica } = this.#setup;
     if (this.#isAskingTime) return;
     if (this.#phase === 'copying' && (this.#hasCaughtUp || (isLate && this.#stored > 0))) {
-      if (inFlight === 0) this.#release();
+      if (inFlight === 0 && this.#isUnlocked()) this.#release();
     } else if (this.#isTargetFit && offset.isFresh(replica.clock.read())) this.#send();
     // Behind a piece, the answer would be late.
     else if (inFlight === 0) this.#askTime();
@@ -222,6 +229,18 @@ export class Transfer {
     });
   }
 
+  /** Keeps new locks off the slots until the old ones are gone, but not for as long as a group is down. */
+  #isUnlocked(): boolean {
+    const { host, locks, replica, slots } = this.#setup;
+    locks.draining = slots;
+    if (!locks.locksAnyOf(replica, slots) && releaseRefusal(replica.keyspace, slots) === null)
+      return true;
+    this.#drainsSince ??= host.now();
+    if (host.now() - this.#drainsSince > DRAIN_ELECTIONS * host.settings.raftElectionTimeout)
+      this.end('again');
+    return false;
+  }
+
   #release(): void {
     const { host, store, target, slots } = this.#setup;
     this.#phase = 'releasing';
@@ -229,10 +248,11 @@ export class Transfer {
       if (this.#phase === 'over') return;
       if (isError(reply)) {
         this.#phase = 'copying';
-        this.end(reply);
+        this.end(reply === SLOT_LOCKED ? 'again' : reply);
         return;
       }
       this.#releasedAt = store.view?.state.departure?.clock ?? 0;
+      this.#setup.locks.draining = [];
       this.#phase = 'released';
       this.advance();
     };
@@ -264,6 +284,7 @@ export class Transfer {
         () => {},
       );
     }
+    this.#setup.locks.draining = [];
     this.#phase = 'over';
     host.pubsub.observers.set(this.#keys, false);
     this.#keys.close();

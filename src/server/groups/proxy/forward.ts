@@ -1,5 +1,8 @@
 import { assert } from '../../../base/assert.ts';
+import type { DataCommand } from '../../../commands/command.ts';
 import { publishes } from '../../../commands/pubsub/publish.ts';
+import type { Args } from '../../../resp/args.ts';
+import type { Reply } from '../../../resp/reply.ts';
 import { ClientQueue } from '../../proxy/client-queue.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
@@ -14,6 +17,8 @@ export class Forward {
   readonly isWrite: boolean;
   /** For a command without keys: the group that runs it; undefined: this node's. */
   readonly group: string | undefined;
+  /** Whom it is sent for, if its session is a borrowed one. */
+  readonly client: Session;
   /** Of its present attempt; 0 while it waits. */
   sequence = 0;
   /** When it was last sent, or began to wait for a group. */
@@ -25,8 +30,9 @@ export class Forward {
   /** Set once its client wants a blocking command to end. */
   unblocked: UnblockWhy | null = null;
 
-  constructor(pending: PendingReply, body: Buffer, now: number, group?: string) {
+  constructor(pending: PendingReply, body: Buffer, now: number, group?: string, client?: Session) {
     this.group = group;
+    this.client = client ?? pending.session;
     const { command, session, isPatient } = pending;
     this.pending = pending;
     this.lane = groupLaneOf(session);
@@ -36,6 +42,18 @@ export class Forward {
     this.waitsSince = now;
     if (isPatient) this.lane.blocked = this;
   }
+}
+
+/** In place of a group: the commands are with this node's coordinator. */
+export const COORDINATOR = 'coordinator';
+
+/** Runs the commands that are not confined to one slot. */
+export interface Coordinating {
+  serves(session: Session): boolean;
+  slotFor(session: Session, command: DataCommand, args: Args, slot: number): number;
+  /** It keeps the order of a session's commands, and never calls `done` at once. */
+  start(forward: Forward, done: (reply: Reply) => void): void;
+  unblock(session: Session, why: UnblockWhy): void;
 }
 
 /**

@@ -34,6 +34,7 @@ import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../prox
 import { NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Forward } from './forward.ts';
+import { groupLaneOf } from './forward.ts';
 import { FRAME_OUTCOME, FRAME_READY, FRAME_SETTLED } from './frames.ts';
 
 /** Milliseconds before another node is tried, and after a redirect. */
@@ -75,6 +76,8 @@ export class GroupLink {
   readonly #incarnation: number;
   /** Sent over this connection or an earlier one, by sequence number. */
   readonly unanswered: Map<number, Forward> = new Map();
+  /** What the group had applied when it was last heard. */
+  applied = 0;
   isReady = false;
   /** The leader remembers keys for clients of this node, as long as the connection lasts. */
   hasTracked = false;
@@ -117,13 +120,20 @@ export class GroupLink {
   send(forward: Forward, attempt: number): void {
     assert(this.isReady, 'nothing is sent before the outcomes of earlier connections are known');
     const { pending, body, isWrite } = forward;
-    const { user, session, db, protocol } = pending;
+    const { user, db, protocol } = pending;
+    const observation = forward.client.isStandalone ? pending.observation & OF_CLIENT : 0;
+    // The leader tracks keys for the session that has read them.
+    const session =
+      (observation & (TRACK | NO_LOOP)) === 0 || forward.client.gone
+        ? pending.session
+        : forward.client;
+    if (session !== pending.session) groupLaneOf(session).groups.add(forward.lane.group);
     const now = this.#host.now();
     if (user !== this.#user) {
       this.#user = user;
       this.#writer.add(frameHead(FRAME_PROXY_USER, Buffer.from(user, 'latin1'), 0));
     }
-    this.#observe(session.isStandalone ? pending.observation & OF_CLIENT : 0);
+    this.#observe(observation);
     const request = ++this.#sequence;
     const deadline = Math.max(
       0,
@@ -254,18 +264,23 @@ export class GroupLink {
     if (type === FRAME_PROXY_REPLY) {
       const head = unpackReplyHead(header);
       const forward = head === null ? undefined : this.unanswered.get(head.request);
+      this.applied = Math.max(this.applied, head?.applied ?? 0);
       if (head !== null && forward !== undefined) this.#events.reply(forward, head, body);
       return;
     }
     const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];
     if (type === FRAME_PROXY_CLOCK) this.#clockOffset = first - this.#host.now();
-    else if (type === FRAME_SETTLED) this.#acknowledged = asLogIndex(first);
-    else if (type === FRAME_OUTCOME && this.unanswered.has(first)) this.#outcomes.set(first, body);
+    else if (type === FRAME_SETTLED) {
+      this.#acknowledged = asLogIndex(first);
+      this.applied = Math.max(this.applied, first);
+    } else if (type === FRAME_OUTCOME && this.unanswered.has(first))
+      this.#outcomes.set(first, body);
     else if (type === FRAME_READY) {
       const recovery = { outcomes: this.#outcomes, isComplete: droppedUpTo <= this.#acknowledged };
       this.#outcomes = new Map();
       this.#term = asTerm(first);
       this.#acknowledged = asLogIndex(applied);
+      this.applied = applied;
       this.isReady = true;
       this.readyAt = this.#host.now();
       this.#events.ready(this, recovery);

@@ -10,7 +10,7 @@ import {
 import { interruptedAt, interruption } from '../../../replica/outcomes/interruption.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import { NO_SLOT } from '../../../slots/key-slot.ts';
+import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import {
@@ -28,7 +28,7 @@ import type { PendingReply, Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { Forward, type GroupLane, groupLaneOf } from './forward.ts';
+import { COORDINATOR, type Coordinating, Forward, type GroupLane, groupLaneOf } from './forward.ts';
 import { GroupLink, type Recovery } from './group-link.ts';
 
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that serves the slot');
@@ -61,6 +61,7 @@ export class GroupProxy {
   /** What the leader of this node's group had applied when it sent its last reply. */
   leaderApplied = 0;
   watcher: LinkWatcher | null = null;
+  coordinator: Coordinating | null = null;
   readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
     requests: 0,
     resent: 0,
@@ -108,22 +109,26 @@ export class GroupProxy {
     if (view === null && !isAwaited) return false;
     if (pending.slot === NO_SLOT || pending.rulesVersion !== view?.rulesVersion)
       this.#findSlot(pending, body, view);
+    if (pending.slot === SEVERAL_SLOTS) return this.coordinator?.serves(pending.session) === true;
     return pending.slot >= 0 && (wasRefused || this.isPlain(pending.session));
   }
 
   #findSlot(pending: PendingReply, body: Buffer, view: SlotView | null): void {
-    const { command, db } = pending;
-    pending.slot = slotOfCommand(this.#host.table, command, decodeCommand(body), view, db);
+    const { command, db, session } = pending;
+    const args = decodeCommand(body);
+    pending.slot = slotOfCommand(this.#host.table, command, args, view, db);
+    if (command.kind !== 'local' && this.coordinator !== null)
+      pending.slot = this.coordinator.slotFor(session, command, args, pending.slot);
     pending.rulesVersion = view?.rulesVersion ?? 0;
   }
 
   /** Its reply always comes, sooner or later. All earlier commands of its session are here or answered. */
-  forward(pending: PendingReply, body: Buffer, group?: string): void {
+  forward(pending: PendingReply, body: Buffer, group?: string, client?: Session): void {
     this.stats.requests++;
     pending.state = REPLY_FROM_ELSEWHERE;
     pending.header = null;
     pending.record = null;
-    const forward = new Forward(pending, body, this.#host.now(), group);
+    const forward = new Forward(pending, body, this.#host.now(), group, client);
     const { lane } = forward;
     lane.count(body.length);
     lane.wait(forward);
@@ -167,6 +172,8 @@ export class GroupProxy {
     if (pending.rulesVersion !== view.rulesVersion && pending.slot >= 0)
       this.#findSlot(pending, forward.body, view);
     const { slot, session } = pending;
+    if (slot === SEVERAL_SLOTS && this.coordinator?.serves(session) === true)
+      return this.#coordinate(this.coordinator, forward);
     const { self } = view.state;
     let group = slot < 0 ? (forward.group ?? self) : view.destination(slot);
     const replica = group === undefined ? this.#followed : null;
@@ -190,6 +197,20 @@ export class GroupProxy {
     lane.waiting.shift();
     lane.take(forward, group);
     link.send(forward, lane.attempt);
+    return true;
+  }
+
+  #coordinate(coordinator: Coordinating, forward: Forward): boolean {
+    const { pending, lane } = forward;
+    if (!lane.mayTake(forward, COORDINATOR) || (pending.isPatient && lane.sent > 0)) return false;
+    lane.waiting.shift();
+    lane.take(forward, COORDINATOR);
+    forward.sequence = lane.attempt;
+    coordinator.start(forward, (reply) => {
+      lane.settle(forward);
+      pending.session.finish(pending, reply);
+      this.#send(lane);
+    });
     return true;
   }
 
@@ -322,7 +343,9 @@ export class GroupProxy {
     const forward = lane.blocked;
     if (forward === null || forward.pending !== session.blockedOn) return false;
     forward.unblocked = why;
-    if (forward.sequence !== 0) {
+    if (forward.sequence !== 0 && lane.group === COORDINATOR)
+      this.coordinator?.unblock(session, why);
+    else if (forward.sequence !== 0) {
       this.#links
         .get(lane.group)
         ?.tell(FRAME_PROXY_UNBLOCK, [session.id, UNBLOCK_WHYS.indexOf(why)]);

@@ -1,0 +1,141 @@
+import { outcomeOf } from '../../../client/errors.ts';
+import type { Blocking } from '../../../commands/command.ts';
+import { interruption } from '../../../replica/outcomes/interruption.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
+import type { Timer } from '../../../world/world.ts';
+import type { UnblockWhy } from '../../proxy/protocol.ts';
+import { unblockedReply } from '../../proxy/resending.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
+import type { Done } from '../host.ts';
+import { type Job, type JobParts, persist } from './job.ts';
+import { isNothing } from './recipes.ts';
+import type { Signal, Signals, Sleeper } from './signals.ts';
+import { type Operation, operation } from './work.ts';
+
+/** Milliseconds. A change to a stream's group leaves its version alone, so consumers poll. */
+const GROUP_INTERVAL = 1000;
+/** Timers cannot wait longer. */
+const MAX_DELAY: number = 2 ** 31 - 1;
+
+/**
+ * A blocking command on keys of several slots. It waits without taking anything, and after each signal runs
+ * atomically over all its keys, which keeps their priority.
+ */
+export class BlockedJob implements Sleeper {
+  readonly #parts: JobParts;
+  readonly #job: Job;
+  readonly #blocking: Blocking;
+  readonly #done: Done;
+  readonly #signals: readonly Signal[];
+  readonly #deadline: number;
+  /** Those that have woken it since its last attempt began, and those that this attempt answers. */
+  #woken: Set<Signal> = new Set();
+  #answering: Set<Signal> = new Set();
+  #isTrying = true;
+  #timer: Timer | null = null;
+  #unblocked: UnblockWhy | null = null;
+
+  constructor(parts: JobParts, signals: Signals, job: Job, done: Done) {
+    const { command, db } = job.work.operations[0] as Operation;
+    const blocking = command.blocking as Blocking;
+    this.#parts = parts;
+    this.#job = job;
+    this.#blocking = blocking;
+    this.#done = done;
+    this.#deadline =
+      job.pending.arrivedAt + (blocking.timeout(job.request) || Number.POSITIVE_INFINITY);
+    const keys = new Set(blocking.keys(job.request));
+    this.#signals = [...keys].map((key) => signals.of({ db, key }, blocking.type));
+    for (const signal of this.#signals) signal.add(this);
+  }
+
+  /** XREAD first finds out which ids `$` means. */
+  start(): void {
+    const job = this.#job;
+    const { table } = this.#parts.host;
+    const { command, args, keys, db } = job.work.operations[0] as Operation;
+    const words = args.strings();
+    const ids = words.slice(-keys.length);
+    if (command.name !== 'xread' || !ids.includes('$')) {
+      this.#try();
+      return;
+    }
+    const operations = keys.map(({ key }) => operation(table, db, ['xinfo', 'stream', key]));
+    persist(
+      this.#parts,
+      'node',
+      () => job.transaction.run({ operations }),
+      (result) => {
+        if (result.kind !== 'done') return this.#tried(job.replyOf(result));
+        const fixed = ids.map((id, i) => (id === '$' ? lastIdIn(result.replies[i]) : id));
+        job.work = {
+          operations: [operation(table, db, [...words.slice(0, -ids.length), ...fixed])],
+        };
+        this.#try();
+      },
+    );
+  }
+
+  wake(signal: Signal): void {
+    this.#woken.add(signal);
+    if (!this.#isTrying) this.#try();
+  }
+
+  /** An attempt that is under way may take an element, so it ends first. */
+  unblock(why: UnblockWhy): void {
+    this.#unblocked = why;
+    if (!this.#isTrying) this.#finish(unblockedReply(this.#job.pending, why));
+  }
+
+  #try(): void {
+    this.#isTrying = true;
+    this.#timer?.cancel();
+    this.#answering = this.#woken;
+    this.#woken = new Set();
+    this.#job.run((reply) => this.#tried(reply));
+  }
+
+  #tried(reply: Reply): void {
+    const { pending } = this.#job;
+    this.#isTrying = false;
+    if (!isNothing(reply)) {
+      // Workers exit on errors, but survive a lost connection.
+      const isOutage =
+        isError(reply) &&
+        (outcomeOf(reply) === 'unknown' || /^(TRYAGAIN|CLUSTERDOWN|NOTLEADER) /.test(reply.text));
+      this.#finish(isOutage ? interruption() : reply);
+      return;
+    }
+    this.#answering.clear();
+    pending.hasWaited = true;
+    if (this.#unblocked !== null) this.#finish(unblockedReply(pending, this.#unblocked));
+    else if (this.#parts.host.now() >= this.#deadline) this.#finish(this.#blocking.timedOut);
+    else if (this.#woken.size > 0) this.#try();
+    else this.#sleep();
+  }
+
+  #sleep(): void {
+    const { host } = this.#parts;
+    for (const signal of this.#signals) signal.watch();
+    const interval = this.#blocking.noticesDeletion === true ? GROUP_INTERVAL : MAX_DELAY;
+    this.#timer = host.world.timers.after(Math.min(interval, this.#deadline - host.now()), () => {
+      if (host.now() < this.#deadline) this.#try();
+      else this.#finish(this.#blocking.timedOut);
+      host.touch();
+    });
+  }
+
+  #finish(reply: Reply): void {
+    this.#timer?.cancel();
+    for (const signal of this.#signals) signal.remove(this);
+    if (this.#blocking.type !== 'stream')
+      for (const signal of new Set([...this.#answering, ...this.#woken])) signal.wake();
+    this.#done(reply);
+  }
+}
+
+/** From the reply of XINFO STREAM, which is an error for a missing key. */
+function lastIdIn(info: Reply | undefined): string {
+  const fields = listIn(info);
+  return textIn(fields[fields.indexOf('last-generated-id') + 1]) || '0-0';
+}

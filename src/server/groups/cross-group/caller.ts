@@ -1,0 +1,155 @@
+import { outcomeOf } from '../../../client/errors.ts';
+import {
+  OUTCOME,
+  PART_READ,
+  PART_WRITE,
+  type PartHead,
+} from '../../../commands/cross-group/format.ts';
+import { encodeCommand } from '../../../resp/command-encoder.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import type { Call, Status } from '../../../slots/commit/calls.ts';
+import type { PendingReply, Session } from '../../session/session.ts';
+import { fanOut } from '../calls/fan-out.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
+import type { GroupsHost } from '../host.ts';
+import type { GroupSessions } from '../keyspace/group-session.ts';
+import { ANY_INDEX } from './transaction.ts';
+import type { GroupAnswer, GroupPart, Steps, Word } from './work.ts';
+
+/** Ids in one entry that forgets decisions. */
+const MAX_FORGOTTEN = 1000;
+const SENT: GroupAnswer = { status: 'ok', replies: [] };
+
+export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
+  'CROSSSLOT commands across slots need feature level 3 in every group. Upgrade all nodes, and see ' +
+    'raft.max-feature-level',
+);
+
+/** Whom calls are made for: a client's command, this node, or the recovery of another's transaction. */
+export type Principal = PendingReply | 'node' | 'recovery';
+
+/** Sends the calls of the commit protocol over the proxy links, also those for this node's own group. */
+export class Caller {
+  readonly #host: GroupsHost;
+  readonly #sessions: GroupSessions;
+  /** By home. */
+  readonly #forgotten: Map<string, string[]> = new Map();
+  /** Of values that this node has carried between groups. */
+  lentBytes = 0;
+
+  constructor(host: GroupsHost, sessions: GroupSessions) {
+    this.#host = host;
+    this.#sessions = sessions;
+    host.events.tick.add(() => {
+      for (const group of this.#forgotten.keys()) this.#forget(group);
+    });
+  }
+
+  run<Result>(flow: Steps<Result>, principal: Principal, done: (result: Result) => void): void {
+    const step = (answers: readonly GroupAnswer[]): void => {
+      const next = flow.next(answers);
+      if (next.done) done(next.value);
+      else
+        fanOut<Call<GroupPart>, GroupAnswer>(
+          next.value,
+          (call, answer) => this.send(call, principal, answer),
+          (results) => step([...results.values()]),
+        );
+    };
+    step([]);
+  }
+
+  /** `chain`: the session of earlier calls that this one must follow, and run only if they have. */
+  send(
+    call: Call<GroupPart>,
+    principal: Principal,
+    done: (answer: GroupAnswer) => void,
+    chain?: Session,
+  ): void {
+    const { group } = call;
+    if (call.kind === 'forget') {
+      const ids = this.#forgotten.get(group) ?? [];
+      this.#forgotten.set(group, ids);
+      if (ids.push(call.id) >= MAX_FORGOTTEN) this.#forget(group);
+      done(SENT);
+      return;
+    }
+    if (call.kind === 'abort') {
+      this.#tell(group, [OUTCOME, 'abort', call.id]);
+      done(SENT);
+      return;
+    }
+    const client = typeof principal === 'string' ? null : principal;
+    let words: Word[];
+    if ('part' in call) words = partWords(call, client?.protocol ?? 2, chain !== undefined);
+    else if (call.kind !== 'commit') words = [OUTCOME, call.kind, call.id];
+    else words = [OUTCOME, principal === 'recovery' ? 'recover' : 'commit', call.id, call.changes];
+    const command = this.#host.table.internal(words[0] as string);
+    // A commit goes through even if its user has been deleted since.
+    const request = {
+      command,
+      body: encodeCommand(words),
+      group,
+      client,
+      asNode: !('part' in call),
+    };
+    this.#sessions.send(request, (reply) => done(this.#answerIn(reply)), chain);
+  }
+
+  #forget(group: string): void {
+    this.#tell(group, [OUTCOME, 'forget', ...(this.#forgotten.get(group) ?? [])]);
+    this.#forgotten.delete(group);
+  }
+
+  #tell(group: string, words: readonly string[]): void {
+    const command = this.#host.table.internal(OUTCOME);
+    this.#sessions.send({ command, body: encodeCommand(words), group, client: null }, () => {});
+  }
+
+  #answerIn(reply: Reply): GroupAnswer {
+    if (isError(reply)) {
+      const isOld =
+        reply.text.startsWith("ERR unknown command 'raft.") || reply.text === LEVEL_TOO_LOW.text;
+      const status = outcomeOf(reply) === 'unknown' ? 'unknown' : 'refused';
+      return { status, reason: 'error', replies: [isOld ? LEVEL_TOO_LOW : reply] };
+    }
+    const [status, detail, replies, ...values] = listIn(reply);
+    const changes = new Map<string, string>();
+    for (let i = 0; i < values.length; i += 2)
+      changes.set(textIn(values[i]), textIn(values[i + 1]));
+    for (const { length } of changes.values()) this.lentBytes += length;
+    return {
+      ...(detail === '' ? null : JSON.parse(textIn(detail))),
+      status: textIn(status) as Status,
+      replies: listIn(replies),
+      changes,
+    };
+  }
+}
+
+function partWords(
+  call: Extract<Call<GroupPart>, { part: GroupPart }>,
+  protocol: 2 | 3,
+  isChained: boolean,
+): Word[] {
+  const { isShared, terms, watches, steps, values = '' } = call.part;
+  let head: PartHead;
+  if (call.kind === 'read') {
+    const since = call.since === ANY_INDEX ? null : { since: call.since };
+    head = { call: 'read', id: '', mayWait: true, isShared, ...since, ...terms };
+  } else if (call.kind === 'prepare') {
+    const { id, home, mayWait } = call;
+    head = { call: 'prepare', id, mayWait, isShared, home, protocol, ...terms };
+  } else {
+    const { id, since, writers, mayWait } = call;
+    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, ...terms };
+  }
+  const name = call.kind === 'read' ? PART_READ : PART_WRITE;
+  const words: Word[] = [name, JSON.stringify(head), values, `${watches.length}`];
+  for (const { db, version, key } of watches) words.push(`${db}`, `${version}`, key);
+  for (const step of steps) {
+    words.push(`${step.db}`, `${step.words.length}`);
+    for (const word of step.words) words.push(word);
+  }
+  return words;
+}

@@ -1,0 +1,181 @@
+import { assert, fail } from '../../../base/assert.ts';
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import type { DataCommand } from '../../../commands/command.ts';
+import type { CommandTable } from '../../../commands/command-table.ts';
+import type { KeyName } from '../../../commands/cross-group/format.ts';
+import type { Args } from '../../../resp/args.ts';
+import { isError, OK, type Reply } from '../../../resp/reply.ts';
+import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
+import type { UnblockWhy } from '../../proxy/protocol.ts';
+import { STANDALONE } from '../../session/observation.ts';
+import type { Session } from '../../session/session.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import type { GroupSessions } from '../keyspace/group-session.ts';
+import type { Coordinating, Forward } from '../proxy/forward.ts';
+import type { GroupProxy } from '../proxy/group-proxy.ts';
+import type { SlotStore } from '../slot-store.ts';
+import { BlockedJob } from './blocked-job.ts';
+import { Caller } from './caller.ts';
+import { type Counters, Job, type JobParts, persist } from './job.ts';
+import { Pipeline } from './pipeline.ts';
+import { isPlain, Reach } from './reach.ts';
+import { Resolver } from './resolver.ts';
+import { Signals } from './signals.ts';
+import { type Cluster, Transaction } from './transaction.ts';
+import { operation, type Word } from './work.ts';
+
+export interface CoordinatorParts {
+  readonly store: SlotStore;
+  readonly proxy: GroupProxy;
+
+  readonly suggestions: { note(keys: readonly KeyName[]): void };
+}
+
+/** Runs the commands of the standalone port that are not confined to one slot: see slots/commit/SPEC.md. */
+export class Coordinator implements Cluster, Coordinating {
+  readonly #host: GroupsHost;
+  readonly #others: CoordinatorParts;
+  readonly #parts: JobParts;
+  readonly #reach: Reach;
+  readonly #signals: Signals;
+  readonly #pipelines: WeakMap<Session, Pipeline> = new WeakMap();
+  readonly #blocked: Map<Session, BlockedJob> = new Map();
+  #attempts = 0;
+  /** A node has no map while it loads a snapshot. */
+  #lastView: SlotView | null = null;
+  #sample = { at: 0, count: 0 };
+  /** Commands across groups in the last second. */
+  perSecond = 0;
+  readonly table: CommandTable;
+  readonly caller: Caller;
+  readonly resolver: Resolver;
+  readonly counters: Counters = { oneGroup: 0, reads: 0, writes: 0, retries: 0, failures: 0 };
+
+  constructor(host: GroupsHost, others: CoordinatorParts, sessions: GroupSessions) {
+    const { store, proxy } = others;
+    const caller = new Caller(host, sessions);
+    const timeout = (): number => host.settings.raftProxyResponseTimeout;
+    this.#host = host;
+    this.#others = others;
+    this.table = host.table;
+    this.caller = caller;
+    this.resolver = new Resolver(host, store, caller);
+    this.#parts = { host, cluster: this, caller, sessions, counters: this.counters, timeout };
+    this.#reach = new Reach(host.table);
+    this.#signals = new Signals(this.#parts);
+    proxy.coordinator = this;
+    host.events.tick.add(() => this.#measure());
+  }
+
+  #measure(): void {
+    const seconds = (this.#host.now() - this.#sample.at) / 1000;
+    if (seconds < 1) return;
+    const count = this.counters.reads + this.counters.writes;
+    this.perSecond = Math.round((count - this.#sample.count) / seconds);
+    this.#sample = { at: this.#host.now(), count };
+  }
+
+  get view(): SlotView {
+    return this.#others.store.lastView ?? this.#lastView ?? fail('a transaction has a slot map');
+  }
+
+  get electionTimeout(): number {
+    return this.#host.settings.raftElectionTimeout;
+  }
+
+  applied(group: string): number {
+    return this.#others.proxy.linkTo(group).applied;
+  }
+
+  newId(): string {
+    return `${this.#host.runId.slice(0, 16)}-${(++this.#attempts).toString(36)}`;
+  }
+
+  /** Whether the session's commands may cross slots. A follower's client counts as it does there. */
+  serves({ isStandalone, transport, remote }: Session): boolean {
+    const isProxied = remote !== null && (remote.observation & STANDALONE) !== 0;
+    if (!isStandalone && !isProxied && transport.kind !== 'own') return false;
+    const { store } = this.#others;
+    return (this.#host.node.level > SECOND_LEVEL || store.isAwaited) && !store.isApart;
+  }
+
+  /** `slot`, or {@link SEVERAL_SLOTS} if the command is for the coordinator although it names only one. */
+  slotFor(session: Session, command: DataCommand, args: Args, slot: number): number {
+    if (isPlain(command) || slot === SEVERAL_SLOTS || !this.serves(session)) return slot;
+    const keyspace = this.#host.node.replica?.keyspace;
+    if (keyspace === undefined || session.transport.kind === 'own') return slot;
+    return this.#reach.exceeds(keyspace, command, args, slot) ? SEVERAL_SLOTS : slot;
+  }
+
+  start(forward: Forward, done: Done): void {
+    const { pending, body } = forward;
+    const { session } = pending;
+    this.#lastView = this.view;
+    const job: Job = new Job(this.#parts, pending, body, (reply) => {
+      this.#count(job, forward, reply);
+      done(reply);
+    });
+    let pipeline = this.#pipelines.get(session);
+    if (pipeline === undefined) {
+      pipeline = new Pipeline(this.#parts, this.#runAlone);
+      this.#pipelines.set(session, pipeline);
+    }
+    pipeline.add(job);
+  }
+
+  readonly #runAlone = (job: Job, done: Done): void => {
+    const { session, isPatient } = job.pending;
+    if (!isPatient) {
+      job.run(done);
+      return;
+    }
+    assert(!this.#blocked.has(session), 'a client blocks in one command at a time');
+    const blocked = new BlockedJob(this.#parts, this.#signals, job, (reply) => {
+      this.#blocked.delete(session);
+      done(reply);
+    });
+    this.#blocked.set(session, blocked);
+    blocked.start();
+  };
+
+  unblock(session: Session, why: UnblockWhy): void {
+    this.#blocked.get(session)?.unblock(why);
+  }
+
+  #count({ plan, work, pending, transaction }: Job, { since, body }: Forward, reply: Reply): void {
+    const host = this.#host;
+    const found = [...transaction.needs.keys.values()];
+    const isSpread = plan.parts.size > 1 || found.some((key) => plan.ownerOf(key) !== plan.home);
+    if (!isSpread) this.counters.oneGroup++;
+    else {
+      this.counters[pending.command.kind === 'read' ? 'reads' : 'writes']++;
+      this.#others.suggestions.note([...work.operations.flatMap(({ keys }) => keys), ...found]);
+    }
+    host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
+    // This node counts the steps that it runs itself.
+    const runsHere = !plan.isRead || host.node.replica?.isLeader === true;
+    if (runsHere && plan.parts.get(this.view.state.self)?.steps.length) return;
+    host.statistics.observer.ranElsewhere(pending.command, host.now() - since, isError(reply));
+  }
+
+  /** Locks all slots, and runs `write` in each group that has any, unless `check` fails in one. */
+  inAllGroups(check: readonly Word[], write: readonly Word[], done: Done): void {
+    this.#lastView = this.view;
+    const operations = [
+      { ...operation(this.table, 0, check), isForAll: true, isCheck: true },
+      { ...operation(this.table, 0, write), isForAll: true },
+    ];
+    const transaction = new Transaction(this, 0);
+    transaction.isOrdered = true;
+    persist(
+      this.#parts,
+      'node',
+      () => transaction.run({ operations }),
+      (result) => {
+        if ('error' in result) done(result.error);
+        else done(('replies' in result && result.replies.find(isError)) || OK);
+      },
+    );
+  }
+}

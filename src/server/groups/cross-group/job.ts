@@ -1,0 +1,153 @@
+import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
+import { discardedFor, type ExecRequest } from '../../../commands/transactions/exec.ts';
+import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
+import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
+import { clientCommands, decodeCommand, isExec } from '../../observe/carried.ts';
+import type { PendingReply } from '../../session/session.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import type { GroupSessions } from '../keyspace/group-session.ts';
+import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
+import type { Plan } from './plan.ts';
+import { Recipe } from './recipes.ts';
+import { type Cluster, type Result, Transaction } from './transaction.ts';
+import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
+
+/** Milliseconds between two attempts grow up to this. */
+const MAX_BACKOFF = 20;
+/** Refusals that an unsharded cluster reports as a discarded transaction. */
+const DISCARDS = /^(ERR|OOM|MISCONF|NOREPLICAS|NOPERM) /;
+
+export interface Counters {
+  /** Commands whose keys were in one group; and in several, without and with an entry. */
+  oneGroup: number;
+  reads: number;
+  writes: number;
+  retries: number;
+  failures: number;
+}
+
+export interface JobParts {
+  readonly host: GroupsHost;
+  readonly cluster: Cluster;
+  readonly caller: Caller;
+  readonly sessions: GroupSessions;
+  readonly counters: Counters;
+  /** Milliseconds after which no new attempt begins. */
+  timeout(): number;
+}
+
+/** Makes attempts until one has a result, or the time is over. */
+export function persist(
+  { host, caller, counters, timeout }: JobParts,
+  principal: Principal,
+  attempt: () => Steps<Result>,
+  done: (result: Result) => void,
+): void {
+  let deadline = host.now() + timeout();
+  let backoff = 0;
+  const start = (): void => caller.run(attempt(), principal, ended);
+  const retry = (isAtOnce: boolean): void => {
+    counters.retries++;
+    if (isAtOnce) start();
+    else host.world.timers.after(Math.min(MAX_BACKOFF, ++backoff), start);
+  };
+  const ended = (result: Result): void => {
+    if (result.kind === 'paused') deadline = host.now() + timeout();
+    const isGone = typeof principal !== 'string' && principal.isGone;
+    if (!('error' in result) || result.kind === 'failed') done(result);
+    else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
+    else retry(result.kind === 'again');
+  };
+  start();
+}
+
+/** A client's command or transaction that the coordinator runs. */
+export class Job {
+  readonly #parts: JobParts;
+  readonly pending: PendingReply;
+  readonly #body: Buffer;
+  /** Parsed, or the error in its arguments. */
+  readonly request: unknown;
+  readonly done: Done;
+  work: Work;
+  transaction: Transaction;
+  /** By the slot map at its arrival. */
+  readonly plan: Plan;
+  /** The answer of the one group that it was sent to, if it has not run there. */
+  refusal: GroupAnswer | null = null;
+
+  constructor(parts: JobParts, pending: PendingReply, body: Buffer, done: Done) {
+    const { table } = parts.host;
+    const whole = operation(table, pending.db, decodeCommand(body));
+    this.#parts = parts;
+    this.pending = pending;
+    this.#body = body;
+    this.done = done;
+    this.request = whole.command.parse(whole.args);
+    if (isError(this.request)) this.work = { operations: [] };
+    else if (isExec(whole.command.name)) {
+      const { watches, steps } = this.request as ExecRequest;
+      const operations = clientCommands(whole.args).map((args, i) =>
+        operation(table, steps[i]?.db ?? 0, args),
+      );
+      this.work = { watches, operations };
+    } else this.work = { operations: [whole] };
+    this.transaction = this.#newTransaction();
+    this.plan = this.transaction.plan(this.work);
+  }
+
+  #newTransaction(): Transaction {
+    return new Transaction(this.#parts.cluster, this.#parts.host.world.random.uint32());
+  }
+
+  /** Whether one entry in one group is expected to do, so that others may be sent behind it. */
+  get isOneEntry(): boolean {
+    const { plan, pending, refusal } = this;
+    const isWrite = !plan.isRead && !pending.isPatient;
+    return isWrite && refusal === null && plan.parts.size === 1 && plan.unserved === null;
+  }
+
+  /** Runs it without blocking. */
+  run(done: Done): void {
+    if (isError(this.request)) {
+      const error = this.request;
+      this.#parts.host.later(() => done(error));
+      return;
+    }
+    persist(this.#parts, this.pending, this.#attempt, (result) => {
+      if (this.pending.isPatient) this.transaction = this.#newTransaction();
+      if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
+      else done(this.replyOf(result));
+    });
+  }
+
+  readonly #attempt = (): Steps<Result> => {
+    const { refusal, transaction, work } = this;
+    this.refusal = null;
+    if (refusal !== null) return transaction.failed(this.plan, refusal);
+    const [only] = work.operations;
+    if (only === undefined || isExec(this.pending.command.name)) return transaction.run(work);
+    const recipe = new Recipe(this.#parts.host.table, transaction, only).steps();
+    return recipe !== null && transaction.plan(work).parts.size > 1
+      ? recipe
+      : transaction.run(work);
+  };
+
+  /** During an upgrade, a script on one slot still runs in a group of an earlier level. */
+  #runByOldRules(done: Done): void {
+    const { host, sessions, cluster } = this.#parts;
+    const { command, args, db } = operation(host.table, this.pending.db, decodeCommand(this.#body));
+    const slot = slotOfCommand(host.table, command, args, cluster.view, db);
+    if (slot === SEVERAL_SLOTS || this.plan.parts.size > 1) done(LEVEL_TOO_LOW);
+    else sessions.send({ command, body: this.#body, client: this.pending, slot }, done);
+  }
+
+  replyOf(result: Result): Reply {
+    const isTransaction = isExec(this.pending.command.name);
+    if (result.kind === 'watch') return NULL_ARRAY;
+    if ('replies' in result) return isTransaction ? result.replies : (result.replies[0] ?? null);
+    this.#parts.counters.failures++;
+    const error: ErrorReply = result.error;
+    return isTransaction && DISCARDS.test(error.text) ? discardedFor(error) : error;
+  }
+}

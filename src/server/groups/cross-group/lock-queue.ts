@@ -1,0 +1,173 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import type { DataCommand, LocalCommand } from '../../../commands/command.ts';
+import { awaitChange } from '../../../commands/cross-group/await-change.ts';
+import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cross-group/format.ts';
+import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
+import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { Args } from '../../../resp/args.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
+import { touches } from '../../../slots/commit/ledger.ts';
+import { type Claim, EVERYTHING, LockTable } from '../../../slots/commit/lock-table.ts';
+import type { SlotRange } from '../../../slots/ranges.ts';
+import { clientCommands } from '../../observe/carried.ts';
+import type { Session } from '../../session/session.ts';
+import type { GroupsHost } from '../host.ts';
+import { LEVEL_TOO_LOW } from './caller.ts';
+
+/** Each has its connection, or one of another node's. Further commands are refused. */
+const MAX_WAITING = 50_000;
+/** Of `raft.proxy-response-timeout`: a proxied command must be refused before its node gives it up. */
+const WAIT_SHARE = 0.8;
+
+interface Request extends Claim {
+  /** Of the transaction, whose own lock is not in its way. */
+  readonly id: string;
+  /** It would take a lock or record a decision, so it lets earlier commands and moves go first. */
+  readonly yields: boolean;
+}
+
+interface Waiter extends Request {
+  readonly session: Session;
+  readonly since: number;
+}
+
+export interface Arriving {
+  readonly command: DataCommand | LocalCommand;
+  readonly args: Args;
+  /** What is kept if it waits. */
+  readonly sent: Args;
+  readonly slot: number;
+  readonly isRead: boolean;
+}
+
+/** On a leader: commands that wait for locked slots, in the order of their arrival. */
+export class LockQueue {
+  readonly #host: GroupsHost;
+  /** Locks count from the moment that they are appended, so that no command follows one in the log. */
+  #appended: LockTable<Claim & { readonly index: number }> = new LockTable();
+  #waiting: LockTable<Waiter> = new LockTable();
+  #lookedAt = 0;
+  #isRefusing = false;
+  /** Slots that a move is about to release. They get no new locks. */
+  draining: readonly SlotRange[] = [];
+  /** Until then no write is prepared, so that the backups of all groups fit together. */
+  pausedUntil = 0;
+  /** Commands that have had to wait. */
+  waits = 0;
+
+  constructor(host: GroupsHost) {
+    this.#host = host;
+    host.events.turnEnded.add((replica) => {
+      if (this.#appended.size + this.#waiting.size > 0 && replica.applied !== this.#lookedAt)
+        this.#look(replica);
+    });
+    host.events.memberTick.add((replica) => this.#look(replica));
+    host.events.leadershipChanged.add(() => {
+      this.#appended = new LockTable();
+    });
+  }
+
+  get count(): number {
+    return this.#waiting.size;
+  }
+
+  /** Whether a command needs {@link admit}. */
+  concerns({ keyspace }: Replica, command: DataCommand | LocalCommand): boolean {
+    return keyspace.crossGroup.ledger.hasLocks || this.#appended.size > 0 || isOfProtocol(command);
+  }
+
+  /** Undefined: the command may run now. `held`: it is dispatched again later. Anything else is its reply. */
+  admit(
+    replica: Replica,
+    session: Session,
+    arriving: Arriving,
+    parsed: unknown,
+  ): Reply | undefined {
+    const { command, slot, isRead, sent } = arriving;
+    const { keyspace } = replica;
+    if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return LEVEL_TOO_LOW;
+    if (isError(parsed)) return undefined;
+    let request: Request = {
+      slots: slot < 0 ? [] : [slot],
+      isShared: isRead,
+      id: '',
+      yields: false,
+    };
+    let mayWait = true;
+    if (isPart(command.name)) {
+      const { head } = parsed as PartRequest;
+      const { call, id, writers = [] } = head;
+      if (call === 'prepare' && !head.isShared && this.#host.now() < this.pausedUntil)
+        return answer('busy', { reason: 'paused' });
+      const yields =
+        (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
+      request = { ...claimOf(head, slotsOfPart(keyspace, parsed as PartRequest)), id, yields };
+      mayWait = head.mayWait;
+    } else if (this.#flushes(arriving)) request = { ...request, ...EVERYTHING };
+    if (!this.#isBlocked(replica, request)) return undefined;
+    if (!mayWait) return answer('busy');
+    if (this.#isRefusing || this.#waiting.size >= MAX_WAITING) return SLOT_LOCKED;
+    this.waits++;
+    this.#waiting.add({ ...request, session, since: this.#host.now() });
+    if (session.remote === null) session.transport.hold(sent);
+    else session.remote.park(sent);
+    return 'held';
+  }
+
+  /** A part is the last entry of the log. */
+  appended({ keyspace, raft }: Replica, part: PartRequest): void {
+    if (part.head.call !== 'prepare') return;
+    this.#appended.add({ ...claimOf(part.head, slotsOfPart(keyspace, part)), index: raft.last });
+  }
+
+  /** Whether a lock on one of these slots is held or on its way. */
+  locksAnyOf({ keyspace }: Replica, slots: readonly SlotRange[]): boolean {
+    const isAppended = this.#appended.all().some((claim) => touches(claim, slots));
+    return isAppended || keyspace.crossGroup.ledger.locksAnyOf(slots);
+  }
+
+  #flushes({ command, args }: Arriving): boolean {
+    if (command.group !== 'transactions') return command.emptiesDatabases === true;
+    return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
+  }
+
+  #isBlocked({ keyspace }: Replica, request: Request): boolean {
+    if (keyspace.crossGroup.ledger.conflict(request, request.id) !== undefined) return true;
+    if (this.#appended.conflict(request) !== undefined) return true;
+    if (!request.yields) return false;
+    const isDraining = this.draining.length > 0 && touches(request, this.draining);
+    return isDraining || this.#waiting.conflict(request) !== undefined;
+  }
+
+  #look(replica: Replica): void {
+    this.#lookedAt = replica.applied;
+    for (const lock of this.#appended.all())
+      if (lock.index <= replica.applied) this.#appended.delete(lock);
+    if (this.#waiting.size === 0) return;
+    const waiters = this.#waiting.all();
+    this.#waiting = new LockTable();
+    const limit = this.#host.now() - lockWaitTime(this.#host.settings);
+    for (const waiter of waiters) {
+      const { session, since } = waiter;
+      if (session.gone) continue;
+      if (replica.isLeader && since > limit && this.#isBlocked(replica, waiter)) {
+        this.#waiting.add(waiter);
+        continue;
+      }
+      this.#isRefusing = since <= limit;
+      if (session.remote === null) session.transport.release();
+      else session.remote.unpark();
+      this.#isRefusing = false;
+    }
+  }
+}
+
+/** Milliseconds for which a command waits for a lock. */
+export function lockWaitTime(settings: GroupsHost['settings']): number {
+  return WAIT_SHARE * settings.raftProxyResponseTimeout;
+}
+
+function isOfProtocol({ name }: DataCommand | LocalCommand): boolean {
+  return isPart(name) || name === OUTCOME || name === awaitChange.name;
+}

@@ -1,0 +1,206 @@
+import { hasUndeclaredKeys } from '../../../commands/cross-group/confined.ts';
+import { type KeyName, nameOf } from '../../../commands/cross-group/format.ts';
+import { patternOf } from '../../../commands/cross-group/scope.ts';
+import { publishes } from '../../../commands/pubsub/publish.ts';
+import { ErrorReply, type Reply } from '../../../resp/reply.ts';
+import { ALL_SLOTS, formatRanges, normalized, without } from '../../../slots/ranges.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
+import { heldBy } from '../../../slots/state.ts';
+import { isSplittable, merged, type Split, splitByGroup, splitByKey, whole } from './splitting.ts';
+import type { GroupPart, Operation, Work } from './work.ts';
+
+/** Stands for the group of a slot that has none. */
+const NOWHERE = '';
+
+/** What earlier runs have shown that a transaction needs. */
+export interface Needs {
+  readonly keys: Map<string, KeyName>;
+  readonly patterns: KeyName[];
+  /** The home, if it is among the transaction's groups. */
+  home: string | undefined;
+  readonly seed: number;
+}
+
+/** Divides a transaction among the groups, by one version of the slot map. It is pure. */
+export class Plan {
+  readonly #view: SlotView;
+  readonly #work: Work;
+  readonly #needs: Needs;
+  /** The keys whose values must be at the home, by {@link nameOf}. */
+  readonly #joint: Map<string, KeyName>;
+  /** Empty unless the transaction is about all keys. */
+  readonly #all: string[];
+  readonly #splits: readonly Split[];
+  readonly home: string;
+  /** Values go from one group to another. */
+  readonly lends: boolean;
+  readonly parts: Map<string, GroupPart> = new Map();
+
+  constructor(view: SlotView, work: Work, needs: Needs) {
+    this.#view = view;
+    this.#work = work;
+    this.#needs = needs;
+    const { operations, watches = [] } = work;
+    const hasPatterns = needs.patterns.length > 0;
+    this.#all = hasPatterns || operations.some(isAboutAll) ? holdersOf(view) : [];
+    this.#joint = this.#jointKeys();
+    const keys = [...watches, ...needs.keys.values(), ...operations.flatMap(({ keys }) => keys)];
+    const groups = [...new Set([...this.#all, ...keys.map(this.ownerOf)])].sort();
+    this.home = this.#chooseHome(groups);
+    this.lends = hasPatterns || this.jointKeys.some((key) => this.ownerOf(key) !== this.home);
+    this.#splits = operations.map((operation) => this.#split(operation));
+    for (const group of new Set([...groups, this.home])) this.parts.set(group, this.#part(group));
+  }
+
+  readonly ownerOf = ({ db, key }: KeyName): string =>
+    this.#view.destination(this.#view.slotOf(db, key)) ?? NOWHERE;
+
+  get jointKeys(): KeyName[] {
+    return [...this.#joint.values()];
+  }
+
+  /** Why it cannot run by this map; null: it can. */
+  get unserved(): ErrorReply | null {
+    if (this.parts.has(NOWHERE)) return new ErrorReply('CLUSTERDOWN Hash slot not served');
+    const free = this.#all.length === 0 ? [] : without(ALL_SLOTS, this.#view.state.ranges);
+    if (free.length === 0) return null;
+    return new ErrorReply(`CLUSTERDOWN Hash slots ${formatRanges(free)} are not served`);
+  }
+
+  /** Whether it can do without an entry. */
+  get isRead(): boolean {
+    const { operations } = this.#work;
+    if (this.lends || operations.some(writes)) return false;
+    // Versions tell only of keys that are known in advance.
+    return this.parts.size === 1 || !(this.#all.length > 0 || operations.some(isOpen));
+  }
+
+  /** The replies of the operations, from those of each group's steps. */
+  replies(byGroup: ReadonlyMap<string, readonly Reply[]>): Reply[] {
+    const next = new Map([...byGroup].map(([group, replies]) => [group, replies.values()]));
+    return this.#splits.map((split) =>
+      merged(
+        split,
+        split.pieces.map(({ group }) => next.get(group)?.next().value ?? null),
+      ),
+    );
+  }
+
+  /** An operation on a key that is at the home runs there, and takes its other keys along. */
+  #jointKeys(): Map<string, KeyName> {
+    const joint = new Map(this.#needs.keys);
+    const hasPatterns = this.#needs.patterns.length > 0;
+    const users = new Map<string, Operation[]>();
+    const add = ({ keys }: Operation): void => {
+      for (const key of keys) joint.set(nameOf(key), key);
+    };
+    for (const operation of this.#work.operations) {
+      const { keys } = operation;
+      if (hasPatterns || isOpen(operation)) add(operation);
+      else if (keys.length < 2 || isSplittable(operation)) continue;
+      else if (new Set(keys.map(this.ownerOf)).size > 1) add(operation);
+      else
+        for (const name of keys.map(nameOf))
+          users
+            .set(name, users.get(name) ?? [])
+            .get(name)
+            ?.push(operation);
+    }
+    // The loop also visits what it adds.
+    for (const name of joint.keys()) users.get(name)?.forEach(add);
+    return joint;
+  }
+
+  /** The last group, unless values would then travel, or a group would commit without need. */
+  #chooseHome(groups: readonly string[]): string {
+    const { home, patterns } = this.#needs;
+    // A script's SCAN cursor holds in one group only.
+    if (patterns.length > 0) return groups.at(-1) ?? NOWHERE;
+    if (home !== undefined && groups.includes(home)) return home;
+    const written = this.#work.operations.filter(writes).flatMap(({ keys }) => keys);
+    const counts = new Map(written.map((key) => [this.ownerOf(key), 0.5]));
+    for (const group of this.jointKeys.map(this.ownerOf))
+      counts.set(group, (counts.get(group) ?? 0) + 1);
+    const countOf = (group: string): number => counts.get(group) ?? 0;
+    return groups.toSorted((a, b) => countOf(a) - countOf(b)).at(-1) ?? this.#view.state.self;
+  }
+
+  readonly #placeOf = (key: KeyName): string =>
+    this.#joint.size > 0 && this.#joint.has(nameOf(key)) ? this.home : this.ownerOf(key);
+
+  #split(operation: Operation): Split {
+    if (isAboutAll(operation)) {
+      // A lent key would be counted twice. So the home answers alone, once it has borrowed all that match.
+      const groups = this.lends && !writes(operation) ? [this.home] : this.#all;
+      return splitByGroup(operation, groups, this.#needs.seed / 2 ** 32);
+    }
+    const [key] = operation.keys;
+    if (key === undefined) return whole(operation, this.home);
+    if (isSplittable(operation)) return splitByKey(operation, this.#placeOf);
+    return whole(operation, this.#placeOf(key));
+  }
+
+  #part(group: string): GroupPart {
+    const { operations, watches = [], original } = this.#work;
+    const { patterns, seed } = this.#needs;
+    const isHome = group === this.home;
+    const mine = operations.flatMap((operation, i) =>
+      (this.#splits[i] as Split).pieces
+        .filter((piece) => piece.group === group)
+        .map(({ words }) => ({ operation, words })),
+    );
+    const keys = this.jointKeys.filter((key) => this.ownerOf(key) === group);
+    const hasJoint = keys.length > 0 || patterns.length > 0;
+    const checks = mine.filter(({ operation }) => operation.isCheck === true).length;
+    const terms: GroupPart['terms'] = {
+      ...(checks > 0 && { checks }),
+      ...(keys.length > 0 && (!isHome || this.#needs.keys.size > 0) && { keys }),
+      ...(patterns.length > 0 && { patterns: [...patterns] }),
+      ...(this.#all.length > 0 && { ranges: normalized(heldBy(this.#view.state, group)) }),
+      ...(isHome && { seed }),
+      ...(original !== undefined && { original }),
+    };
+    return {
+      isShared: !(hasJoint ? operations : mine.map(({ operation }) => operation)).some(writes),
+      terms,
+      watches: watches.filter((watch) => this.ownerOf(watch) === group),
+      steps: mine.map(({ operation, words }) => ({ db: operation.db, words })),
+    };
+  }
+
+  /** Takes the place of the home's part, to lock its slots ahead of the decision. */
+  get homeLock(): GroupPart {
+    const { isShared, terms, watches } = this.parts.get(this.home) as GroupPart;
+    const all = [...this.jointKeys, ...this.#work.operations.flatMap(({ keys }) => keys)];
+    const keys = all.filter((key) => this.ownerOf(key) === this.home);
+    const { ranges } = terms;
+    return { isShared, terms: { keys, ...(ranges && { ranges }) }, watches, steps: [] };
+  }
+
+  /** The patterns of operations that list or count keys while others are lent. */
+  get lentPatterns(): KeyName[] {
+    if (!this.lends) return [];
+    const known = new Set(this.#needs.patterns.map(nameOf));
+    return this.#work.operations
+      .flatMap(
+        ({ command, args, db }) => (command.kind === 'read' && patternOf(command, args, db)) || [],
+      )
+      .filter((pattern) => !known.has(nameOf(pattern)));
+  }
+}
+
+export function holdersOf({ state }: SlotView): string[] {
+  return [...new Set(state.ranges.map(({ group }) => group))].sort();
+}
+
+function isAboutAll({ command, args, db, isForAll }: Operation): boolean {
+  return isForAll === true || command.name === 'swapdb' || patternOf(command, args, db) !== null;
+}
+
+function isOpen({ command, args }: Operation): boolean {
+  return hasUndeclaredKeys(command, args);
+}
+
+function writes({ command }: Operation): boolean {
+  return command.kind === 'write' || publishes(command);
+}

@@ -1,0 +1,77 @@
+import { keptChanges } from '../../../commands/cross-group/records.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { Flow } from '../../../slots/commit/calls.ts';
+import type { Decision, Lock } from '../../../slots/commit/ledger.ts';
+import { completeDecision, resolveLock } from '../../../slots/commit/recovery.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
+import type { GroupsHost } from '../host.ts';
+import type { SlotStore } from '../slot-store.ts';
+import type { Caller } from './caller.ts';
+
+/** Transactions that are resolved at a time. */
+const MAX_RUNNING = 1000;
+
+/** On a leader: finishes the transactions that their coordinators have left. */
+export class Resolver {
+  readonly #host: GroupsHost;
+  readonly #store: SlotStore;
+  readonly #caller: Caller;
+  /** When each record is next looked into, by the monotonic clock. The log's may stand still. */
+  readonly #dueAt: WeakMap<Lock | Decision, number> = new WeakMap();
+  #running = 0;
+  /** Times that a lock was held for so long that its home was asked. */
+  inquiries = 0;
+
+  constructor(host: GroupsHost, store: SlotStore, caller: Caller) {
+    this.#host = host;
+    this.#store = store;
+    this.#caller = caller;
+    host.events.memberTick.add((replica) => this.#look(replica));
+  }
+
+  #look({ keyspace }: Replica): void {
+    const { locks, decisions } = keyspace.crossGroup.ledger;
+    const view = this.#store.lastView;
+    if (locks.size + decisions.size === 0 || view === null || this.#store.leader === null) return;
+    const { self } = view.state;
+    for (const lock of locks.values()) {
+      if (!this.#isDue(lock, lock.timeout)) continue;
+      this.inquiries++;
+      this.#run(lock, isGone(view, lock.home) ? this.#giveUp(self, lock) : resolveLock(self, lock));
+    }
+    for (const decision of decisions.values()) {
+      if (!this.#isDue(decision, this.#host.settings.raftProxyResponseTimeout)) continue;
+      const writers = decision.writers.filter((group) => group !== self && !isGone(view, group));
+      const changes = keptChanges(keyspace, decision);
+      this.#run(decision, completeDecision(self, { id: decision.id, writers }, changes));
+    }
+  }
+
+  #isDue(record: Lock | Decision, timeout: number): boolean {
+    const dueAt = this.#dueAt.get(record) ?? this.#host.now() + timeout;
+    this.#dueAt.set(record, dueAt);
+    return dueAt <= this.#host.now() && this.#running < MAX_RUNNING;
+  }
+
+  #run(record: Lock | Decision, flow: Flow<void>): void {
+    this.#running++;
+    this.#dueAt.set(record, Number.POSITIVE_INFINITY);
+    this.#caller.run(flow, 'recovery', () => {
+      this.#running--;
+      this.#dueAt.set(record, this.#host.now() + this.#host.settings.raftElectionTimeout);
+    });
+  }
+
+  /** A group that leaves in order has no decisions. Those of one that was seized are lost with its keys. */
+  *#giveUp(self: string, { id, home }: Lock): Flow<void> {
+    this.#host.logger.warning(
+      `Aborting transaction ${id}: group ${home}, which was to decide it, is no longer in the cluster. ` +
+        'If that group was seized, others may have applied their parts',
+    );
+    yield [{ kind: 'abort', group: self, id }];
+  }
+}
+
+function isGone(view: SlotView, group: string): boolean {
+  return group !== view.state.self && view.group(group)?.status === 'forgotten';
+}

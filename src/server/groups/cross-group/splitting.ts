@@ -1,0 +1,111 @@
+/** Commands that pass no value between their keys, so that each group can run a piece of them. */
+import type { KeyName } from '../../../commands/cross-group/format.ts';
+import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
+import { listIn } from '../calls/own-commands.ts';
+import { type Operation, type Word, wordsOf } from './work.ts';
+
+export interface Piece {
+  readonly group: string;
+  readonly words: readonly Word[];
+}
+
+export interface Split {
+  readonly pieces: readonly Piece[];
+  /** From the replies of the pieces, none of which is an error. */
+  merge(replies: readonly Reply[]): Reply;
+}
+
+const first = ([reply = null]: readonly Reply[]): Reply => reply;
+const sum = (replies: readonly Reply[]): Reply =>
+  replies.reduce<number>((total, reply) => total + Number(reply), 0);
+const joined = (replies: readonly Reply[]): Reply => replies.flatMap(listIn);
+
+/** Arguments for each key, and what the replies become. Null: one element for each key. */
+const BY_KEY: ReadonlyMap<string, readonly [number, Split['merge'] | null]> = new Map([
+  ['mget', [1, null]],
+  ['raft.version', [1, null]],
+  ['mset', [2, first]],
+  ['del', [1, sum]],
+  ['unlink', [1, sum]],
+  ['exists', [1, sum]],
+  ['touch', [1, sum]],
+]);
+
+export function isSplittable({ command: { name } }: Operation): boolean {
+  return BY_KEY.has(name) || name === 'xread';
+}
+
+export function whole({ args }: Operation, group: string): Split {
+  return { pieces: [{ group, words: wordsOf(args) }], merge: first };
+}
+
+export function splitByKey(operation: Operation, placeOf: (key: KeyName) => string): Split {
+  const { command, args, keys } = operation;
+  const places = keys.map(placeOf);
+  const groups = [...new Set(places)];
+  if (groups.length === 1) return whole(operation, groups[0] as string);
+  const rule = BY_KEY.get(command.name);
+  if (rule === undefined) {
+    const pieces = places.map((group, i) => ({ group, words: oneStream(operation, i) }));
+    return { pieces, merge: mergeStreams };
+  }
+  const [width, merge] = rule;
+  const pieces = groups.map((group) => ({ group, words: wordsOf(args, 0, 1) }));
+  const pieceOf = places.map((group) => groups.indexOf(group));
+  for (const [i, piece] of pieceOf.entries())
+    pieces[piece]?.words.push(...wordsOf(args, 1 + i * width, 1 + (i + 1) * width));
+  const inOrder = (replies: readonly Reply[]): Reply => {
+    const elements = replies.map((reply) => listIn(reply).values());
+    return pieceOf.map((piece) => elements[piece]?.next().value ?? null);
+  };
+  return { pieces, merge: merge ?? inOrder };
+}
+
+/** XREAD or XREADGROUP for its `i`th stream alone. */
+export function oneStream({ args, keys }: Operation, i: number): Word[] {
+  const at = args.count - 2 * keys.length;
+  return [...wordsOf(args, 0, at), args.string(at + i), args.string(at + keys.length + i)];
+}
+
+export function mergeStreams(replies: readonly Reply[]): Reply {
+  const pairs = replies.flatMap((reply) =>
+    reply instanceof MapReply ? reply.pairs : (listIn(reply) as readonly [Reply, Reply][]),
+  );
+  return pairs.length === 0 ? NULL_ARRAY : new MapReply(pairs, true);
+}
+
+/** A command about all keys, in each of these groups. `random`: from 0 up to, but without, 1. */
+export function splitByGroup(
+  { command, args }: Operation,
+  groups: string[],
+  random: number,
+): Split {
+  const each = (words: readonly Word[]): Piece[] => groups.map((group) => ({ group, words }));
+  const pieces = each(wordsOf(args));
+  switch (command.name) {
+    case 'dbsize':
+      return { pieces, merge: sum };
+    case 'keys':
+      return { pieces, merge: joined };
+    case 'scan':
+      // A group's cursor would mean nothing to the next SCAN, so this page is the last.
+      return {
+        pieces: each(['scan', '0', ...wordsOf(args, 2), 'COUNT', `${2 ** 31}`]),
+        merge: (pages) => ['0', joined(pages.map((page) => listIn(page)[1] ?? null))],
+      };
+    case 'randomkey':
+      return {
+        pieces,
+        merge(replies) {
+          const found = replies.filter((reply) => reply !== null);
+          return found[Math.floor(random * found.length)] ?? null;
+        },
+      };
+    default:
+      return { pieces, merge: first };
+  }
+}
+
+export function merged({ merge }: Split, replies: readonly Reply[]): Reply {
+  return replies.find(isError) ?? merge(replies);
+}

@@ -1,0 +1,281 @@
+import type { CommandTable } from '../../../commands/command-table.ts';
+import { type Missing, nameOf } from '../../../commands/cross-group/format.ts';
+import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
+import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { Attempt } from '../../../slots/commit/attempt.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
+import { textIn } from '../calls/own-commands.ts';
+import { holdersOf, type Needs, Plan } from './plan.ts';
+import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } from './work.ts';
+
+/** Rounds of a read without locks, before it takes them. */
+const OPTIMISTIC_ROUNDS = 3;
+/** Times that a script may run again because it has used a key that it was not given. */
+const MAX_RERUNS = 1000;
+/** Beyond this many bytes from one group, it pays to find out first where the large values are. */
+const SMALL_LOAN: number = 64 * 1024;
+/** In election timeouts: the longest that a lock is held before its group asks the home. */
+const MAX_LOCK_TIMEOUT = 8;
+/** Lent bytes for which a lock gets one more election timeout. */
+const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
+/** In place of an index: the read need not fit those of other groups. */
+export const ANY_INDEX = -1;
+
+const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
+const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all answer in time');
+const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
+const UNAPPLIED = new ErrorReply(
+  'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
+);
+const TOO_MANY_RERUNS = new ErrorReply(
+  `ERR the script has used new keys of other groups in each of ${MAX_RERUNS} runs. Declare them. Or: ${KEEP_TOGETHER}`,
+);
+const SWAPS_LOANS = new ErrorReply(
+  'ERR SWAPDB cannot share a transaction with a command that needs values of several groups. Send it alone',
+);
+
+export interface Cluster {
+  readonly table: CommandTable;
+  readonly view: SlotView;
+  readonly electionTimeout: number;
+  /** An index that the group has applied. */
+  applied(group: string): number;
+  newId(): string;
+}
+
+/** Only `done`, and a `failed` with TIMEOUT, may have had an effect. */
+export type Result =
+  /** `check`: the replies are those of the checks in the group where one has failed. */
+  | { readonly kind: 'done' | 'check'; readonly replies: readonly Reply[] }
+  | { readonly kind: 'watch' }
+  /** `again`: at once. `later`: after a while. `paused`: that time does not count. */
+  | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
+
+export const AGAIN: Result = { kind: 'again', error: SLOT_LOCKED };
+
+/** Changes the home's part by what the other groups' checks have found. A result ends the transaction. */
+export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPart | Result;
+
+/** Runs the work of one command, and remembers for the next attempt what has stopped the last. */
+export class Transaction {
+  readonly #cluster: Cluster;
+  readonly needs: Needs;
+  #scripts: Record<string, string | null> | undefined;
+  #isMeasured = false;
+  #reruns = 0;
+  #lockTimeout = 1;
+  /** Locks are taken one by one, the home's too. */
+  isOrdered = false;
+
+  constructor(cluster: Cluster, seed: number) {
+    this.#cluster = cluster;
+    this.needs = { keys: new Map(), patterns: [], home: undefined, seed };
+  }
+
+  plan(work: Work, needs: Needs = this.needs): Plan {
+    const plan = new Plan(this.#cluster.view, work, needs);
+    const { lentPatterns } = plan;
+    if (lentPatterns.length === 0) return plan;
+    needs.patterns.push(...lentPatterns);
+    return this.plan(work, needs);
+  }
+
+  *run(work: Work, complete?: Completion): Steps<Result> {
+    const plan = this.plan(work);
+    const { unserved } = plan;
+    if (unserved !== null) return { kind: 'later', error: unserved };
+    for (let round = 0; plan.isRead && round < OPTIMISTIC_ROUNDS; round++) {
+      const result = yield* this.#read(plan, plan.parts.size > 1);
+      if (result !== null) return result;
+    }
+    return yield* this.#commit(work, plan, complete);
+  }
+
+  /** Reads each group at a moment of its own. */
+  *peek(work: Work): Steps<Result> {
+    const plan = this.plan(work, { ...this.needs, keys: new Map(), patterns: [] });
+    const { unserved } = plan;
+    if (unserved !== null) return { kind: 'later', error: unserved };
+    return (yield* this.#read(plan, false)) ?? AGAIN;
+  }
+
+  /** Null: a key has changed or is locked. */
+  *#read(plan: Plan, isAtomic: boolean): Steps<Result | null> {
+    const groups = [...plan.parts.keys()];
+    const answers = yield groups.map((group) => ({
+      kind: 'read',
+      group,
+      part: this.#withScripts(plan.parts.get(group) as GroupPart),
+      since: isAtomic ? this.#cluster.applied(group) : ANY_INDEX,
+    }));
+    const failure = answers.find(({ status }) => status !== 'ok');
+    if (failure?.status === 'changed' || failure?.status === 'busy') return null;
+    if (failure !== undefined) return yield* this.failed(plan, failure);
+    const replies = new Map(groups.map((group, i) => [group, answers[i]?.replies ?? []]));
+    return { kind: 'done', replies: plan.replies(replies) };
+  }
+
+  /** A script that finds another key keeps its locks, so that it finds the same one in its next run. */
+  *#commit(work: Work, first: Plan, complete?: Completion): Steps<Result> {
+    const { home } = first;
+    const { isOrdered } = this;
+    const setup = {
+      id: this.#cluster.newId(),
+      home,
+      since: this.#cluster.applied(home),
+      isOrdered,
+    };
+    const attempt = new Attempt<GroupPart, GroupAnswer>(setup);
+    const { view } = this.#cluster;
+    const locked = new Map<string, string>();
+    for (let plan = first; ; ) {
+      const swaps = plan.lends && work.operations.some(({ command }) => command.name === 'swapdb');
+      if (swaps) return yield* aborted(attempt, { kind: 'failed', error: SWAPS_LOANS });
+      let failure = yield* attempt.prepare(this.#newLocks(plan, locked));
+      if (failure === null) {
+        const part = this.#homePart(plan, attempt.prepared, complete);
+        if ('kind' in part) return yield* aborted(attempt, part);
+        failure = yield* attempt.decide(part);
+        if (failure.status === 'ok') return yield* committed(attempt, plan, failure);
+        if (failure.status === 'unknown') return { kind: 'failed', error: UNKNOWN };
+      }
+      if (failure.missing === undefined) {
+        yield* attempt.abort();
+        return yield* this.failed(plan, failure);
+      }
+      const result = yield* this.#learn(failure.missing);
+      plan = this.plan(work, { ...this.needs, home });
+      const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
+      if (result !== AGAIN || !fits || locked.size === 0) return yield* aborted(attempt, result);
+    }
+  }
+
+  /** The parts that are not prepared as the plan has them. `locked` remembers those that are. */
+  #newLocks(plan: Plan, locked: Map<string, string>): Map<string, GroupPart> {
+    const parts = new Map<string, GroupPart>();
+    const locksHome = this.isOrdered || (this.needs.keys.size > 0 && plan.parts.size > 1);
+    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    for (const [group, planned] of plan.parts) {
+      if (group === plan.home && !locksHome) continue;
+      const part = group === plan.home ? plan.homeLock : planned;
+      // Within one map, a part changes only because more keys go to the home.
+      const extent = `${part.terms.keys?.length} ${this.needs.patterns.length} ${part.steps.length} ${part.isShared}`;
+      if (locked.get(group) === extent) continue;
+      locked.set(group, extent);
+      const isLimited = plan.lends && !this.#isMeasured && this.needs.patterns.length === 0;
+      const terms = { ...part.terms, timeout, ...(isLimited && { maxLoan: SMALL_LOAN }) };
+      parts.set(group, { ...part, terms });
+    }
+    return parts;
+  }
+
+  #homePart(
+    plan: Plan,
+    prepared: ReadonlyMap<string, GroupAnswer>,
+    complete?: Completion,
+  ): GroupPart | Result {
+    const part = this.#withScripts(plan.parts.get(plan.home) as GroupPart);
+    const answers = [...prepared.values()];
+    if (complete !== undefined)
+      return complete(
+        part,
+        answers.flatMap(({ replies }) => replies),
+      );
+    const loans = answers.flatMap(({ loan }) => loan ?? []);
+    if (loans.length === 0) return part;
+    const values = loans.map(({ group }) => prepared.get(group)?.changes?.get(group)).join('');
+    return { ...part, terms: { ...part.terms, loans }, values };
+  }
+
+  #withScripts(part: GroupPart): GroupPart {
+    const scripts = this.#scripts;
+    return scripts === undefined ? part : { ...part, terms: { ...part.terms, scripts } };
+  }
+
+  /** What follows from an answer that has ended an attempt without any effect. */
+  *failed(plan: Plan, { status, reason, missing, replies }: GroupAnswer): Steps<Result> {
+    if (missing !== undefined) return yield* this.#learn(missing);
+    if (reason === 'watch') return { kind: 'watch' };
+    if (reason === 'check') return { kind: 'check', replies };
+    if (reason === 'large') return yield* this.#measure(plan);
+    if (reason === 'paused') return { kind: 'paused', error: SLOT_LOCKED };
+    if (status === 'moved') return { kind: 'later', error: MOVING };
+    if (status === 'refused') return { kind: 'failed', error: replies.find(isError) ?? ABORTED };
+    if (status !== 'busy') {
+      this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
+      return { kind: 'again', error: ABORTED };
+    }
+    const kind = this.isOrdered ? 'later' : 'again';
+    this.isOrdered = true;
+    return { kind, error: SLOT_LOCKED };
+  }
+
+  *#learn({ keys, patterns, scripts }: Missing): Steps<Result> {
+    if (++this.#reruns > MAX_RERUNS) return { kind: 'failed', error: TOO_MANY_RERUNS };
+    for (const key of keys) this.needs.keys.set(nameOf(key), key);
+    for (const pattern of patterns) this.needs.patterns.push(pattern);
+    if (scripts.length > 0) yield* this.#findScripts([...new Set(scripts)]);
+    return AGAIN;
+  }
+
+  /** EVAL caches a script only in the group that runs it. A silent group counts as not having it. */
+  *#findScripts(hashes: readonly string[]): Steps<void> {
+    const { view } = this.#cluster;
+    const steps = hashes.map((hash) => ({ db: 0, words: ['script', 'show', hash] }));
+    const part = { isShared: true, terms: { original: [] }, watches: [], steps };
+    const groups = new Set([view.state.self, ...holdersOf(view)]);
+    const answers = yield [...groups].map((group) => ({
+      kind: 'read',
+      group,
+      part,
+      since: ANY_INDEX,
+    }));
+    this.#scripts ??= {};
+    for (const [i, hash] of hashes.entries())
+      this.#scripts[hash] = answers.map(({ replies }) => textIn(replies[i])).find(Boolean) ?? null;
+  }
+
+  /** Makes the group with the most bytes the home. */
+  *#measure(plan: Plan): Steps<Result> {
+    const keys = plan.jointKeys;
+    const { table } = this.#cluster;
+    const operations = keys.map(({ db, key }) => operation(table, db, ['memory', 'usage', key]));
+    const sizes = yield* this.peek({ operations, original: [] });
+    if (sizes.kind !== 'done') return sizes;
+    const bytes = new Map<string, number>();
+    for (const [i, group] of keys.map(plan.ownerOf).entries())
+      bytes.set(group, (bytes.get(group) ?? 0) + (Number(sizes.replies[i]) || 0));
+    const total = [...bytes.values()].reduce((sum, size) => sum + size, 0);
+    this.needs.home = [...bytes].sort((a, b) => b[1] - a[1])[0]?.[0];
+    const timeout = this.#lockTimeout + Math.floor(total / BYTES_PER_TIMEOUT);
+    this.#lockTimeout = Math.min(timeout, MAX_LOCK_TIMEOUT);
+    this.#isMeasured = true;
+    return AGAIN;
+  }
+}
+
+function* aborted(attempt: Attempt<GroupPart, GroupAnswer>, result: Result): Steps<Result> {
+  yield* attempt.abort();
+  return result;
+}
+
+function* committed(
+  attempt: Attempt<GroupPart, GroupAnswer>,
+  plan: Plan,
+  decision: GroupAnswer,
+): Steps<Result> {
+  const applied = yield* attempt.commit(decision);
+  const byGroup = new Map([[plan.home, decision.replies]]);
+  for (const [group, { steps }] of plan.parts) {
+    if (group === plan.home) continue;
+    const late = applied.get(group);
+    const replies = [
+      ...(attempt.prepared.get(group)?.replies ?? []),
+      ...(late?.status === 'ok' ? late.replies : []),
+    ];
+    if (replies.length !== steps.length) return { kind: 'failed', error: UNAPPLIED };
+    byGroup.set(group, replies);
+  }
+  return { kind: 'done', replies: plan.replies(byGroup) };
+}

@@ -1,0 +1,65 @@
+import { assert } from '../../../base/assert.ts';
+import type { DataCommand } from '../../../commands/command.ts';
+import type { CommandTable } from '../../../commands/command-table.ts';
+import type { Detail, KeyName, Terms } from '../../../commands/cross-group/format.ts';
+import { keysOfCommand } from '../../../commands/slots/keys-of.ts';
+import type { Watch } from '../../../commands/transactions/exec.ts';
+import { Args } from '../../../resp/args.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
+import type { Answer, Flow } from '../../../slots/commit/calls.ts';
+
+export type Word = string | Uint8Array;
+
+/** One command of a transaction. */
+export interface Operation {
+  readonly db: number;
+  readonly command: DataCommand;
+  readonly args: Args;
+  readonly keys: readonly KeyName[];
+  /** See {@link Terms.checks}. Checks come first. */
+  readonly isCheck?: boolean;
+  /** An internal command for every group that has slots. */
+  readonly isForAll?: boolean;
+}
+
+/** What must happen atomically. */
+export interface Work {
+  readonly operations: readonly Operation[];
+  readonly watches?: readonly Watch[];
+  /** See {@link Terms.original}. Empty: the client sees nothing of it, so it needs no permission. */
+  readonly original?: readonly string[];
+}
+
+/** The share of one group. */
+export interface GroupPart {
+  readonly isShared: boolean;
+  readonly terms: Omit<Terms, 'isShared'> & { readonly timeout?: number };
+  readonly watches: readonly Watch[];
+  readonly steps: readonly { readonly db: number; readonly words: readonly Word[] }[];
+  /** Those of `terms.loans`, one after the other. */
+  readonly values?: string;
+}
+
+export interface GroupAnswer extends Answer, Detail {
+  readonly replies: readonly Reply[];
+}
+
+export type Steps<Result> = Flow<Result, GroupPart, GroupAnswer>;
+
+export function operation(
+  table: CommandTable,
+  db: number,
+  words: Args | readonly Word[],
+): Operation {
+  const args = words instanceof Args ? words : Args.of(words);
+  const command = table.resolveInternal(args);
+  assert(!isError(command) && command.kind !== 'local', 'an operation is a dataset command');
+  return { db, command, args, keys: keysOfCommand(command, args, db) };
+}
+
+/** Views on the arguments from `from` up to, but without, `to`. */
+export function wordsOf(args: Args, from = 0, to: number = args.count): Word[] {
+  const words: Word[] = [];
+  for (let i = from; i < to; i++) words.push(args.buffer.subarray(args.start(i), args.end(i)));
+  return words;
+}
