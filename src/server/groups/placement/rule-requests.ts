@@ -35,7 +35,7 @@ interface RuleParts {
   readonly store: SlotStore;
   readonly founding: Pick<Founding, 'isPending'>;
   readonly moves: Pick<Moves, 'isIdle'>;
-  readonly crossGroup?: {
+  readonly crossGroup: {
     inAllGroups(check: readonly string[], write: readonly string[], done: Done): void;
   };
 }
@@ -127,7 +127,6 @@ function commit(
   const text = JSON.stringify(placement);
   if (store.view?.servesAll !== false)
     store.change({ kind: 'rules', cluster: leader.clusterId, placement }, finish);
-  else if (store.isApart || crossGroup === undefined)
-    done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
+  else if (store.isApart) done(cannotChangeRules('the groups are not linked. Use CLUSTER MEET'));
   else crossGroup.inAllGroups([CHECK_RULES, text], [SET_RULES, text], finish);
 }
