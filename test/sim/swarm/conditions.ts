@@ -13,6 +13,7 @@
  * - `moving`: slots change their group.
  * - `wrong-clock`: a wall clock is off. `wrong-rate`: a monotonic clock runs at a wrong rate.
  * - `cold-start`: a group has no running majority, so it may forget the log's time.
+ * - `old-level`: the settings have kept a group below feature level 3.
  * - `degraded`: a server is down, or is not the member that it should be.
  */
 export type Condition =
@@ -32,6 +33,7 @@ export type Condition =
   | 'wrong-clock'
   | 'wrong-rate'
   | 'cold-start'
+  | 'old-level'
   | 'degraded';
 
 /**

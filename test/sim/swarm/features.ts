@@ -17,11 +17,17 @@ import {
 } from './actions/sharding.ts';
 import { keyBrowser } from './clients/console.ts';
 import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
-import { families } from './clients/families.ts';
+import { crossBank } from './clients/cross-group/bank.ts';
+import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
+import { crossDeadlines } from './clients/cross-group/deadlines.ts';
+import { crossPipelines } from './clients/cross-group/pipelines.ts';
+import { crossQueues } from './clients/cross-group/queues.ts';
+import { crossTokens } from './clients/cross-group/tokens.ts';
+import { crossFamilies, families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
 import { local } from './clients/local.ts';
 import { locks } from './clients/locks.ts';
-import { modelled } from './clients/modelled.ts';
+import { crossModelled, modelled } from './clients/modelled.ts';
 import { queues } from './clients/queues.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
@@ -38,10 +44,16 @@ import type { Feature } from './feature.ts';
 
 export { SETTINGS } from './settings.ts';
 
+const CROSS_GROUP: readonly Feature[] = [
+  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues],
+  ...[crossPipelines, crossDeadlines, crossFamilies, crossModelled],
+];
+
 export const CLIENTS: readonly Feature[] = [
   ...[pipelines, readers, sweep, transactions, watchers],
   ...[locks, queues, families, modelled, scripts, local, flood],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
+  ...CROSS_GROUP,
 ];
 
 export const ACTIONS: readonly Feature[] = [
@@ -77,6 +89,10 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   sharding: [
     ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
     ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
+  ],
+  crossGroup: [
+    ...CROSS_GROUP,
+    ...[move, addGroup, removeGroup, backup, raiseLevel, crash, pause, lag, reset, partition],
   ],
   migration: [
     readers,

@@ -7,6 +7,10 @@ export const GAP = { first: 3100, last: 3199 } as const;
 
 export const slotOf = (tag: string): number => slotOfKey(tag);
 
+/** Begins the keys of commands across slots. Placement rules name only these. */
+export const spreadPrefix = (tag: string): string => `{${tag}}x:`;
+export const isSpreadKey = (key: string): boolean => key.startsWith(spreadPrefix(key.charAt(1)));
+
 /**
  * Names keys. An import or the loss of a whole group rightly destroys data. That begins a new *era*
  * of the slots concerned, and only of those: their clients go on with new key names, and nothing more
@@ -14,6 +18,8 @@ export const slotOf = (tag: string): number => slotOfKey(tag);
  */
 export class Keys {
   readonly #eras: Map<string, number> = new Map();
+  /** Counts such events, whatever their slots: a group also holds the decisions for others' keys. */
+  losses = 0;
 
   /** Begins the name of each key with this tag. */
   prefix(tag: string): string {
@@ -26,6 +32,7 @@ export class Keys {
   }
 
   destroy(isConcerned: (slot: number) => boolean): void {
+    this.losses++;
     for (const tag of TAGS) {
       if (isConcerned(slotOf(tag))) this.#eras.set(tag, (this.#eras.get(tag) ?? 0) + 1);
     }

@@ -26,6 +26,10 @@ export function keepsAllKeys(draft: Pick<Draft, 'settings'>): boolean {
   return policyOf(draft) === 'noeviction';
 }
 
+export function hasStandalonePort({ settings }: Pick<Draft, 'settings'>): boolean {
+  return settings['raft.standalone-port'] !== undefined;
+}
+
 const floods = ({ features }: Draft): boolean => features.includes('flood');
 
 export const SETTINGS: readonly Setting[] = [
@@ -86,7 +90,8 @@ export const SETTINGS: readonly Setting[] = [
     draw: () => ({ 'raft.append-req-max-size': '100000' }),
   },
   {
-    chance: ({ features }) => (features.some((name) => name.startsWith('standalone')) ? 1 : 0.2),
+    chance: ({ features }) =>
+      features.some((name) => /^(standalone|cross)-/.test(name)) ? 1 : 0.2,
     draw: (random) => ({ 'raft.standalone-port': pick(random, ['6379', '6400', '6400']) }),
   },
   {

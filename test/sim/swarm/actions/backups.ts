@@ -7,6 +7,8 @@ import type { SimMachine } from '../../machine/sim-machine.ts';
 import { SimFolder } from '../../machine/sim-names.ts';
 import { admin, type Ran } from '../admin.ts';
 import { counterKey, newHistory } from '../clients/counters.ts';
+import { newSpreads, type Spread } from '../clients/cross-group/spread.ts';
+import { finalRead } from '../clients/pace.ts';
 import { anyNode } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
@@ -79,6 +81,21 @@ async function examine(
   }
 }
 
+/** A backup of all groups holds no half of a transaction. */
+async function audit(run: Run, nodes: readonly Node[], spread: Spread): Promise<void> {
+  const values: unknown[] = [];
+  const greeting = () => [['SELECT', `${spread.db}`]];
+  for (const words of spread.reads) {
+    const node = nodes.find(({ replica }) => {
+      const slots = replica?.keyspace.slots;
+      return slots?.serves(slots.slotOf(spread.db, words[1])) ?? true;
+    });
+    if (node === undefined) return;
+    values.push((await finalRead(run, words, { node, greeting, expects: 'all' })).value);
+  }
+  spread.judge('a restored backup', values);
+}
+
 interface Saved {
   readonly machine: SimMachine;
   /** The group's slot map during the backup. */
@@ -122,6 +139,9 @@ export const backup: Feature = {
     const isSharded = node.replica.keyspace.slots !== null;
     const machine = run.newMachine('admin');
     const keys = TAGS.map((tag) => counterKey(run, tag));
+    const spreads = run
+      .state(newSpreads)
+      .filter((one) => one.holds && one.isReady && one.isCurrent);
     const args = ['backup', ...(isSharded ? ['--all'] : []), '--from', node.at, 'backup'];
     const killAfter = random.chance(0.2) ? anyScale(random, 2, 200) : undefined;
     const ran = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
@@ -129,6 +149,7 @@ export const backup: Feature = {
     const end = run.now;
     const nodes = await restore(run, machine, isSharded);
     if (nodes.length > 0) await examine(run, nodes, { ...ran, end }, keys);
+    for (const spread of spreads) await audit(run, nodes, spread);
     run.count('backups restored');
     for (const restored of nodes) restored.crash('kill');
   },

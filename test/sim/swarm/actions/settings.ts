@@ -27,7 +27,10 @@ export const configSet: Feature = {
     const node = anyNode(run, random);
     const [name, values] = pick(random, Object.entries(CHANGES));
     // The model of a client knows only the default.
-    if (name.startsWith('stream') && run.scenario.clients.some((use) => use.name === 'modelled'))
+    if (
+      name.startsWith('stream') &&
+      run.scenario.clients.some((use) => use.name.endsWith('modelled'))
+    )
       return;
     if (node === undefined) return;
     const { error, kind } = await run.ask(node, 'CONFIG', 'SET', name, pick(random, values));

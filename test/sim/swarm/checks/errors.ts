@@ -7,12 +7,16 @@ import { isAboveFirstLevel } from '../settings.ts';
 
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
-/** A flush that one group has refused. That refusal needs its excuse. */
+/** Below level 3: a flush that one group has refused. That refusal needs its excuse. */
 const IN_PART = /^TIMEOUT the command has run in only some groups: (?!CLUSTERDOWN|NOTLEADER)/;
+
+const ACROSS_SLOTS = /^(CROSSSLOT (Keys|commands)|ERR Script .* non local key)/;
+/** From level 3 on, the standalone port has none of these. */
+const OF_OLD_LEVELS = /^(CROSSSLOT|ERR Script .* non local key|TIMEOUT .* only some groups)/;
 
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
-  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|ERR leader transfer)/;
+  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|CROSSSLOT (Keys|commands)|ERR leader transfer)/;
 
 /** Each error, and the conditions of which one must have held while its command was under way. */
 const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
@@ -39,7 +43,8 @@ export function judge(run: Run, result: Result, context: Context): void {
   const { words, node, start, error, isAnswered } = result;
   const errors = isAnswered ? errorsIn(result.reply) : [error];
   for (const text of errors) {
-    const cause = text.replace(`${ABORTED}: `, '').replace(IN_PART, '');
+    const whole = text.replace(`${ABORTED}: `, '');
+    const cause = run.conditions.held(['old-level'], start) ? whole.replace(IN_PART, '') : whole;
     if (isExcused(run, result, cause, context)) continue;
     run.observer.look();
     if (isExcused(run, result, cause, context)) continue;
@@ -61,6 +66,8 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   const redirects =
     !result.isStandalone && (!isMember || node.server?.settings.raftFollowerProxy !== true);
   if (result.isStandalone && /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) /.test(text)) return false;
+  if (OF_OLD_LEVELS.test(text) && result.isStandalone && !held(['old-level'])) return false;
+  if (result.isStandalone && ACROSS_SLOTS.test(text)) return true;
   // A script without keys that looks at all keys, once there are several groups.
   if (result.isStandalone && text.startsWith('CROSSSLOT a script runs in one group'))
     return result.words[2] === '0' && run.fleet.hasHadSeveralGroups;

@@ -7,6 +7,7 @@ import { logBytes, logExcess } from '../../disks/bound/log-size.ts';
 import { POLL } from '../conditions.ts';
 import type { Fleet, Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
+import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
 
 /** Of `maxmemory`. A command, or a move, may need the rest. */
@@ -135,6 +136,8 @@ export class Observer {
       'degraded',
       groups.some(({ isWhole }) => !isWhole),
     );
+    const isOld = lacksMajority || replicas.some(({ keyspace }) => keyspace.level < 3);
+    conditions.observe('old-level', isOld && levelOf(this.#run.scenario) < 3);
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(
       'full-log',

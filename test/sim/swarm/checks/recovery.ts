@@ -4,6 +4,7 @@ import type { Feature } from '../feature.ts';
 import type { Group } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import type { Run } from '../run.ts';
+import { whatIsLeftOver } from './leftovers.ts';
 
 /** Milliseconds. It covers the minute after which an abandoned move is dropped. */
 const LIMIT = 120_000;
@@ -18,7 +19,10 @@ export async function recover(run: Run, features: readonly Feature[]): Promise<v
   for (let pause = 100; ; pause = Math.min(2 * pause, 2000)) {
     for (const repair of repairs) await repair(run);
     const lack =
-      (await whatIsUnserved(run)) ?? (await whatStatusFinds(run)) ?? whatIsUnsettled(run);
+      (await whatIsUnserved(run)) ??
+      (await whatStatusFinds(run)) ??
+      whatIsUnsettled(run) ??
+      (run.isEnding ? whatIsLeftOver(run) : null);
     if (lack === null) break;
     run.say(`not recovered: ${lack}`);
     if (run.now > end) run.fail('recovery', lack);

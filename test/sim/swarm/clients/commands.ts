@@ -1,4 +1,4 @@
-/** The conformance generators' commands, with their keys moved into one slot. */
+/** The conformance generators' commands, with their keys renamed. */
 import type { Prng } from '../../../../src/base/prng.ts';
 import { arityError } from '../../../../src/commands/command-table.ts';
 import { getKeys } from '../../../../src/commands/key-positions.ts';
@@ -7,6 +7,7 @@ import { Args } from '../../../../src/resp/args.ts';
 import { isError } from '../../../../src/resp/reply.ts';
 import { sharedScripts } from '../../../../src/world/lua-scripts.ts';
 import type { Words } from '../connection.ts';
+import { slotOf, TAGS } from '../keys.ts';
 import { between, pick } from '../random.ts';
 
 const table = wholeTable(sharedScripts);
@@ -41,18 +42,25 @@ export function unwrapped(commands: readonly Words[]): Words[] {
     });
 }
 
+/** In a prefix, it stands for a hash tag that depends on the key. */
+export const ANY_TAG = '?';
+
+function named(prefix: string, key: string): string {
+  return prefix.replace(ANY_TAG, TAGS[slotOf(key) % TAGS.length]) + key;
+}
+
 export function withPrefix(words: Words, prefix: string): Words {
   const args = Args.of(words);
   const command = table.resolve(args);
   if (isError(command) || arityError(command, args) !== null) return words;
   const keys = getKeys(command, args);
-  return words.map((word, i) => (keys.includes(i) ? prefix + word : word));
+  return words.map((word, i) => (keys.includes(i) ? named(prefix, word) : word));
 }
 
 /** Sometimes a script runs it. The script's key only names the slot. */
 export function perhapsInScript(random: Prng, words: Words, prefix: string): Words {
   if (NOT_IN_SCRIPTS.test(words[0]) || !random.chance(0.15)) return words;
-  return ['EVAL', SCRIPT, '1', prefix, ...words];
+  return ['EVAL', SCRIPT, '1', named(prefix, ''), ...words];
 }
 
 export function inTransaction(commands: readonly Words[]): Words[] {

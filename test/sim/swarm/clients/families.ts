@@ -6,8 +6,11 @@ import type { Prng } from '../../../../src/base/prng.ts';
 import { randomSequence } from '../../../conformance/sequence.ts';
 import { Connection, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
+import { spreadPrefix } from '../keys.ts';
 import { between, pick } from '../random.ts';
+import { hasStandalonePort } from '../settings.ts';
 import {
+  ANY_TAG,
   inTransaction,
   isPlainCommand,
   OF_INVALID_COMMANDS,
@@ -22,6 +25,7 @@ import { repeat, someTags } from './pace.ts';
 /** These clients flush databases, so they have their own, from this one on. */
 const FIRST_DATABASE = 3;
 const STEPS = 200;
+const greeting = (): Words[] => [['SELECT', String(FIRST_DATABASE)]];
 
 function inOwnDatabases(words: Words): Words {
   const [name] = words;
@@ -51,7 +55,6 @@ export const families: Feature = {
   chance: 0.5,
   weight: 2,
   run(run, random) {
-    const greeting = (): Words[] => [['SELECT', String(FIRST_DATABASE)]];
     const connection = new Connection(run, random, { greeting, expects: OF_INVALID_COMMANDS });
     const [tag] = someTags(random);
     const draw = commandSource(random);
@@ -61,5 +64,18 @@ export const families: Feature = {
       const results = await connection.send([...draw(prefix), ...script]);
       run.count('commands of all families', results.filter(({ kind }) => kind === 'done').length);
     });
+  },
+};
+
+export const crossFamilies: Feature = {
+  name: 'cross-families',
+  chance: 0.15,
+  weight: 2,
+  fits: hasStandalonePort,
+  run(run, random) {
+    const options = { greeting, expects: OF_INVALID_COMMANDS, isStandalone: true };
+    const connection = new Connection(run, random, options);
+    const draw = commandSource(random);
+    return repeat(run, random, 120, () => connection.send(draw(spreadPrefix(ANY_TAG))));
   },
 };

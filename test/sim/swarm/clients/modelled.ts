@@ -14,9 +14,11 @@ import { stateCommands } from '../../../conformance/state.ts';
 import { errorsIn } from '../checks/errors.ts';
 import { Connection, type Result, shown, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
+import { spreadPrefix } from '../keys.ts';
 import type { Run } from '../run.ts';
-import { isAboveFirstLevel, keepsAllKeys } from '../settings.ts';
+import { hasStandalonePort, isAboveFirstLevel, keepsAllKeys, levelOf } from '../settings.ts';
 import {
+  ANY_TAG,
   inTransaction,
   isPlainCommand,
   OF_INVALID_COMMANDS,
@@ -45,8 +47,13 @@ class Owned {
   doubtful: readonly Words[] | null = null;
   isAbandoned = false;
 
-  constructor(prefix: string) {
-    this.prefix = prefix;
+  readonly isCurrent: () => boolean;
+
+  constructor({ keys }: Run, tag: string, number: number) {
+    const { losses } = keys;
+    const isSpread = tag === ANY_TAG;
+    this.prefix = `${isSpread ? spreadPrefix(tag) : keys.prefix(tag)}own${number}:`;
+    this.isCurrent = () => (isSpread ? keys.losses === losses : keys.isCurrent(this.prefix));
   }
 
   apply(words: Words): Decoded {
@@ -86,18 +93,22 @@ class Owner {
   #owned: Owned;
   #steps: Words[] = [];
 
-  constructor(run: Run, random: Prng) {
+  constructor(run: Run, random: Prng, tag: string) {
     this.#run = run;
     this.#random = random;
-    [this.#tag] = someTags(random);
+    this.#tag = tag;
     this.#owned = this.#newKeys();
     const greeting = (): Words[] => [['SELECT', String(this.#owned.model.db)]];
-    this.#connection = new Connection(run, random, { greeting, expects: OF_INVALID_COMMANDS });
+    this.#connection = new Connection(run, random, {
+      greeting,
+      expects: OF_INVALID_COMMANDS,
+      ...(tag === ANY_TAG && { isStandalone: true }),
+    });
   }
 
   #newKeys(): Owned {
     const all = this.#run.state(newOwned);
-    const owned = new Owned(`${this.#run.keys.prefix(this.#tag)}own${all.length}:`);
+    const owned = new Owned(this.#run, this.#tag, all.length);
     all.push(owned);
     return owned;
   }
@@ -114,11 +125,7 @@ class Owner {
 
   async round(): Promise<void> {
     const random = this.#random;
-    if (
-      this.#owned.doubtful !== null ||
-      this.#owned.isAbandoned ||
-      !this.#run.keys.isCurrent(this.#owned.prefix)
-    ) {
+    if (this.#owned.doubtful !== null || this.#owned.isAbandoned || !this.#owned.isCurrent()) {
       this.#owned = this.#newKeys();
       this.#connection.close();
     }
@@ -146,7 +153,7 @@ class Owner {
   async #send(commands: readonly Words[]): Promise<Result | null> {
     const results = await this.#connection.send(commands);
     const last = results.at(-1) as Result;
-    if (!this.#run.keys.isCurrent(this.#owned.prefix)) return null;
+    if (!this.#owned.isCurrent()) return null;
     if (last.kind === 'unknown') this.#owned.doubtful = commands;
     // A replica runs a transaction of scripts, and refuses each of their writes.
     const isDone =
@@ -168,7 +175,7 @@ class Owner {
     if (result === null) return;
     this.#owned.apply(removal);
     const probe = field === undefined ? ['EXISTS', key] : ['HEXISTS', key, field];
-    for (let found = result.error === ''; found && this.#run.keys.isCurrent(key); ) {
+    for (let found = result.error === ''; found && this.#owned.isCurrent(); ) {
       await this.#run.sleep(this.#random.below(100));
       found = (await this.#connection.call(...probe)).value !== 0;
     }
@@ -195,12 +202,12 @@ export const modelled: Feature = {
   chance: 0.5,
   fits: (draft) => keepsAllKeys(draft) && isAboveFirstLevel(draft),
   run(run, random) {
-    const owner = new Owner(run, random);
+    const owner = new Owner(run, random, someTags(random)[0]);
     return repeat(run, random, 40, () => owner.round());
   },
   async check(run) {
-    for (const { prefix, model, doubtful, isAbandoned } of run.state(newOwned)) {
-      if (isAbandoned || !run.keys.isCurrent(prefix)) continue;
+    for (const { isCurrent, model, doubtful, isAbandoned } of run.state(newOwned).splice(0)) {
+      if (isAbandoned || !isCurrent()) continue;
       const { db } = model;
       let found = await difference(run, model);
       if (found !== null && doubtful !== null) {
@@ -209,5 +216,16 @@ export const modelled: Feature = {
       }
       if (found !== null) run.fail('history', `at the end, ${found}`);
     }
+  },
+};
+
+export const crossModelled: Feature = {
+  ...modelled,
+  name: 'cross-modelled',
+  chance: 0.15,
+  fits: (draft) => keepsAllKeys(draft) && hasStandalonePort(draft) && levelOf(draft) > 2,
+  run(run, random) {
+    const owner = new Owner(run, random, ANY_TAG);
+    return repeat(run, random, 40, () => owner.round());
   },
 };

@@ -11,7 +11,7 @@ import { finalRead, repeat, someTags } from './pace.ts';
 /** Milliseconds in which the leader hears that a worker has closed its connection. */
 const ROUND_TRIP = 50;
 
-class Queue {
+export class Queue {
   readonly pushes: Map<string, Result> = new Map();
   readonly taken: string[] = [];
   /** Pops without a reply. */
@@ -26,10 +26,10 @@ function queueOf(run: Run, key: string): Queue {
   return queues.get(key) as Queue;
 }
 
-function checkQueue(
+export function checkOrigins(
   run: Run,
   key: string,
-  { pushes, taken, doubtful }: Queue,
+  { pushes, taken }: Queue,
   left: string[],
 ): void {
   const seen = new Set<string>();
@@ -39,7 +39,11 @@ function checkQueue(
       run.fail('history', `job ${job} of ${key} was never pushed`);
     seen.add(job);
   }
-  if (!run.keys.isCurrent(key)) return;
+}
+
+export function checkLosses(run: Run, key: string, queue: Queue, left: string[]): void {
+  const { pushes, taken, doubtful } = queue;
+  const seen = new Set([...taken, ...left]);
   const ends = doubtful
     .map(({ end }) => run.conditions.elapsed(['outage', 'lag', 'full-disk'], end, ROUND_TRIP))
     .sort((a, b) => a - b);
@@ -52,7 +56,7 @@ function checkQueue(
   }
 }
 
-function checkWait(run: Run, result: Result, ttl: number): void {
+export function checkWait(run: Run, result: Result, ttl: number): void {
   const { start, end, words } = result;
   const span = { ttl, result: { start, end: start } };
   // A blocking command is a write: its timeout runs only once the log has taken it.
@@ -101,7 +105,9 @@ export const queues: Feature = {
       const left = run.keys.isCurrent(key)
         ? await finalRead(run, ['LRANGE', key, '0', '-1'])
         : null;
-      checkQueue(run, key, queue, (left?.value ?? []) as string[]);
+      const jobs = (left?.value ?? []) as string[];
+      checkOrigins(run, key, queue, jobs);
+      if (run.keys.isCurrent(key)) checkLosses(run, key, queue, jobs);
     }
   },
 };

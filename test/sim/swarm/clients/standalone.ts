@@ -4,7 +4,7 @@ import type { Feature } from '../feature.ts';
 import { TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { isAboveFirstLevel, keepsLastingKeys, levelOf } from '../settings.ts';
+import { hasStandalonePort, isAboveFirstLevel, keepsLastingKeys, levelOf } from '../settings.ts';
 import { repeat } from './pace.ts';
 
 /** No other client uses it. */
@@ -14,7 +14,6 @@ const greeting = () => [['SELECT', DATABASE]];
 const NOTICE = 3000;
 const DELAYS = ['outage', 'lag', 'slow-disk', 'full-disk', 'full-log', 'no-holder'] as const;
 
-const hasPort = ({ settings }) => settings['raft.standalone-port'] !== undefined;
 const eraOf = (run: Run): string => TAGS.map((tag) => run.keys.prefix(tag)).join();
 
 /** The names that a whole SCAN returns; null if a call fails. */
@@ -33,7 +32,7 @@ async function scanAll(connection: Connection, count: number): Promise<string[] 
 export const standaloneKeys: Feature = {
   name: 'standalone-keys',
   chance: 0.25,
-  fits: (draft) => hasPort(draft) && keepsLastingKeys(draft),
+  fits: (draft) => hasStandalonePort(draft) && keepsLastingKeys(draft),
   async run(run, random) {
     const connection = new Connection(run, random, { isStandalone: true, greeting });
     let sure = new Set<string>();
@@ -98,7 +97,7 @@ async function inTime(run: Run, isDone: () => boolean): Promise<boolean> {
 export const standaloneCache: Feature = {
   name: 'standalone-cache',
   chance: 0.25,
-  fits: (draft) => hasPort(draft) && isAboveFirstLevel(draft),
+  fits: (draft) => hasStandalonePort(draft) && isAboveFirstLevel(draft),
   async run(run, random) {
     const cached = new Set<string>();
     const push = ({ items: [, keys] }) => {
@@ -148,7 +147,7 @@ export const standaloneCache: Feature = {
 export const standaloneSettings: Feature = {
   name: 'standalone-settings',
   chance: 0.25,
-  fits: (draft) => hasPort(draft) && levelOf(draft) > 2,
+  fits: (draft) => hasStandalonePort(draft) && levelOf(draft) > 2,
   async run(run, random) {
     const expects = /^ERR (the command has not reached|CONFIG SET for all nodes needs)/;
     const connection = new Connection(run, random, { isStandalone: true, expects });

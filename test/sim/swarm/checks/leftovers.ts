@@ -1,0 +1,31 @@
+import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
+import { isSpreadKey } from '../keys.ts';
+import type { Run } from '../run.ts';
+
+/** Once clients and moves have ended, nothing remains of a transaction across groups. */
+export function whatIsLeftOver({ fleet }: Run): string | null {
+  for (const { name, leader } of fleet.groups) {
+    const [first] = leader?.replica ? leftoversIn(leader.replica.keyspace) : [];
+    if (first !== undefined) return `group ${name} keeps ${first}`;
+  }
+  return null;
+}
+
+function leftoversIn(keyspace: Keyspace): string[] {
+  const { crossGroup, programs, slots } = keyspace;
+  const { locks, decisions } = crossGroup.ledger;
+  const found = [
+    ...[...locks.values()].map((lock) => `a lock: ${JSON.stringify(lock)}`),
+    ...[...decisions.values()].map((decision) => `a decision: ${JSON.stringify(decision)}`),
+  ];
+  programs.forEachName((name) => {
+    if (/^(prepared|decided|ledger:(lock|decision)):/.test(name)) found.push(`a record: ${name}`);
+  });
+  for (const db of keyspace.databases()) {
+    db.forEachName((key) => {
+      if (isSpreadKey(key) && slots?.serves(slots.slotOf(db.index, key)) === false)
+        found.push(`a key of another group: ${key}`);
+    });
+  }
+  return found;
+}

@@ -1,0 +1,80 @@
+import type { Prng } from '../../../../../src/base/prng.ts';
+import { latestEnd } from '../../checks/lifetimes.ts';
+import type { Connection, Result, Words } from '../../connection.ts';
+import { pick, shuffled } from '../../random.ts';
+import { inTransaction } from '../commands.ts';
+import { checkLosses, checkOrigins, checkWait, Queue } from '../queues.ts';
+import { described, hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
+
+/** One producer, and workers that block on all queues. No job is lost, taken twice or overlooked. */
+class Queues extends Spread {
+  readonly #queue = new Queue();
+  readonly #timeouts: Result[] = [];
+  readonly #takers: Map<string, Result> = new Map();
+  #jobs = 0;
+
+  override get reads(): Words[] {
+    return this.keys.map((key) => ['LRANGE', key, '0', '-1']);
+  }
+
+  holds(values: readonly unknown[]): boolean {
+    return new Set(values.flat()).size === values.flat().length;
+  }
+
+  round(connection: Connection, random: Prng, client: number): Promise<void> {
+    return client === 0 ? this.#produce(connection, random) : this.#work(connection, random);
+  }
+
+  async #produce(connection: Connection, random: Prng): Promise<void> {
+    const keys = shuffled(random, this.keys).slice(0, pick(random, [1, 1, 2]));
+    const pushes = keys.map((key) => ['LPUSH', key, `${++this.#jobs}`]);
+    const result = await lastOf(connection, keys.length > 1 ? inTransaction(pushes) : pushes);
+    for (const [, , job] of pushes) this.#queue.pushes.set(job, result);
+    await this.run.rest(random.below(400));
+  }
+
+  async #work(connection: Connection, random: Prng): Promise<void> {
+    const keys = shuffled(random, this.keys);
+    const seconds = pick(random, ['0.2', '2']);
+    const words = pick(random, [
+      ['BRPOP', ...keys, seconds],
+      ['BRPOP', ...keys, seconds],
+      ['BLMPOP', seconds, `${keys.length}`, ...keys, 'RIGHT'],
+      ['BLMOVE', keys[0], `${keys[1]}:working`, 'RIGHT', 'LEFT', seconds],
+      ['BRPOP', keys[0], seconds],
+    ]);
+    const { isOpen } = connection;
+    const popping = connection.call(...words);
+    if (isOpen && random.chance(0.05)) {
+      await this.run.sleep(random.below(100));
+      connection.close();
+    }
+    const result = await popping;
+    if (result.kind === 'unknown') this.#queue.doubtful.push(result);
+    if (!hasSucceeded(result)) return;
+    if (result.value === null) {
+      if (keys.every((key) => words.includes(key))) this.#timeouts.push(result);
+      return checkWait(this.run, result, 1000 * Number(seconds));
+    }
+    const job = String([result.value].flat(2).at(-1));
+    this.#queue.taken.push(job);
+    this.#takers.set(job, result);
+    this.run.count('jobs taken from several queues');
+  }
+
+  override finish(results: readonly Result[]): void {
+    const left = results.flatMap(({ value }) => value as string[]);
+    for (const check of [checkOrigins, checkLosses])
+      check(this.run, `${this.keys}`, this.#queue, left);
+    for (const [job, taker] of this.#takers) {
+      const result = this.#queue.pushes.get(job);
+      if (result?.kind !== 'done') continue;
+      const due = latestEnd(this.run, { ttl: 0, result }, ['full-log']);
+      const idle = this.#timeouts.find(({ end }) => due < end && end < taker.start);
+      if (idle !== undefined)
+        this.fail(`${described(idle)} overlooks job ${job}, pushed at ${result.end.toFixed(0)}`);
+    }
+  }
+}
+
+export const crossQueues = spreadFeature('cross-queues', Queues, { clients: 4, pause: 80 });
