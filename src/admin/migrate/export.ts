@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { NO_TIMEOUT } from '../../client/connection.ts';
 import { RDB_VERSION_VALKEY_9 } from '../../keyspace/rdb/rdb-type.ts';
@@ -6,6 +7,9 @@ import { RdbEnvelope } from '../../redis-files/rdb-writer.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { File, Files } from '../../world/world.ts';
+import { Nodes } from '../cluster/nodes.ts';
+import { atStandstill } from '../cluster/standstill.ts';
+import { slotFacts } from '../cluster/survey.ts';
 import { addressOption, type Client, fieldsOf, listOf, textOf } from '../connection.ts';
 import { LOGIN_HELP, LOGIN_OPTIONS, loginOf } from '../login.ts';
 import { onlyWord, readOptions } from '../options.ts';
@@ -74,7 +78,9 @@ export const exportCommand: AdminCommand = {
     try {
       for (const [first] of groups) connections.push(await connectTo(login, first as NodePlace));
       tools.progress('waiting for a snapshot');
-      const sources = await Promise.all(connections.map((connection) => begin(connection, form)));
+      const sources = await beginAll(new Nodes(tools, options), groups, (i) =>
+        begin(connections[i] as Client, form),
+      );
       checkSlots(sources, routing);
       const job = { path, sources, meter, form };
       return report(tools, job, await write(tools, job));
@@ -83,6 +89,46 @@ export const exportCommand: AdminCommand = {
     }
   },
 };
+
+/** With several groups, the file must hold no half of a transaction. */
+async function beginAll(
+  nodes: Nodes,
+  groups: readonly (readonly NodePlace[])[],
+  beginOne: (index: number) => Promise<Source>,
+): Promise<Source[]> {
+  const leaders = groups.map(([first]) => addressText((first as NodePlace).address));
+  const take = (begun?: (leader: string) => Promise<void>): Promise<Source[]> =>
+    Promise.all(
+      leaders.map(async (leader, i) => {
+        const source = await beginOne(i);
+        await begun?.(leader);
+        return source;
+      }),
+    );
+  try {
+    if (leaders.length === 1 || !(await maySurvey(nodes, leaders[0] as string)))
+      return await take();
+    const { result, misfit } = await atStandstill(nodes, { leaders, isSharded: true }, take);
+    if (misfit !== null) throw new AdminError(`${misfit}: repeat the export`);
+    return result;
+  } finally {
+    await nodes.close();
+  }
+}
+
+/** A user may have the permission to export, and no other. */
+async function maySurvey(nodes: Nodes, address: string): Promise<boolean> {
+  try {
+    await slotFacts(nodes, address);
+    return true;
+  } catch (error) {
+    if (!/NOPERM/.test(messageOf(error))) throw error;
+    nodes.tools.error(
+      'balsa-admin: WARNING: without +raft.slots, the export may hold half of a transaction across groups',
+    );
+    return false;
+  }
+}
 
 async function begin(connection: Client, form: string): Promise<Source> {
   // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.

@@ -1,0 +1,90 @@
+import { heldBy, type SlotState } from '../../slots/state.ts';
+import type { Nodes } from './nodes.ts';
+import { type SlotFacts, slotFacts } from './survey.ts';
+
+/** A pause ends by itself, in case this tool dies. In ms: its length, and between renewals. */
+const PAUSE_MS = 10_000;
+const RENEW_MS = 3000;
+
+export interface Standstill<T> {
+  readonly result: T;
+  /** Why the snapshots do not fit together; null: they do. */
+  readonly misfit: string | null;
+  readonly maps: readonly (SlotState | null)[];
+}
+
+/**
+ * Lets `take` get a snapshot of each leader while moves and writes across groups pause. It calls `begun` for each
+ * that is taken. What makes them fit is not the pause, but a comparison of each group before and after.
+ */
+export async function atStandstill<T>(
+  nodes: Nodes,
+  { leaders, isSharded }: { readonly leaders: readonly string[]; readonly isSharded: boolean },
+  take: (begun: (leader: string) => Promise<void>) => Promise<T>,
+): Promise<Standstill<T>> {
+  const resume = await pause(nodes, isSharded ? leaders : []);
+  const after: Map<string, SlotFacts> = new Map();
+  try {
+    const before = await untilStill(nodes, leaders);
+    const result = await take(async (leader) => {
+      after.set(leader, await slotFacts(nodes, leader));
+      if (after.size === leaders.length) await resume();
+    });
+    const changes = leaders.map((leader, i) => change(leader, before[i], after.get(leader)));
+    return {
+      result,
+      misfit: changes.find(Boolean) ?? null,
+      maps: [...after.values()].map(({ state }) => state),
+    };
+  } finally {
+    await resume();
+  }
+}
+
+function change(leader: string, before?: SlotFacts, after?: SlotFacts): string | null {
+  if (holdings(before?.state ?? null) !== holdings(after?.state ?? null))
+    return `slots of ${leader} moved during its snapshot`;
+  const [first, last] = [before, after].map((facts) => facts?.status.sharding?.crossGroup);
+  const isStill = !first?.writeLocks && first?.writtenAt === last?.writtenAt;
+  return isStill ? null : `a transaction across groups ran on ${leader} during its snapshot`;
+}
+
+/** Decides whether a snapshot has a slot's keys. Epochs only rise, so no old value comes back. */
+function holdings(state: SlotState | null): string {
+  return JSON.stringify(state && [heldBy(state, state.self), state.departure]);
+}
+
+/** The groups, once the batches and transactions that were under way are through, or the time is over. */
+async function untilStill(nodes: Nodes, leaders: readonly string[]): Promise<SlotFacts[]> {
+  const isBusy = ({ state, status }: SlotFacts): boolean =>
+    (state?.departure ?? state?.arrivals[0]) !== undefined ||
+    (status.sharding?.crossGroup?.writeLocks ?? 0) > 0;
+  const end = nodes.now + PAUSE_MS;
+  // Twice, because a lock that was appended before the pause shows only once it is applied.
+  for (let stillLooks = 0; ; await nodes.pause()) {
+    const groups = await Promise.all(leaders.map((leader) => slotFacts(nodes, leader)));
+    stillLooks = groups.some(isBusy) ? 0 : stillLooks + 1;
+    if (stillLooks >= Math.min(2, leaders.length) || nodes.now >= end) return groups;
+  }
+}
+
+/** Resolves to what ends the pause. A node that refuses it only makes a second attempt more likely. */
+async function pause(nodes: Nodes, leaders: readonly string[]): Promise<() => Promise<void>> {
+  const { timers } = nodes.tools.world;
+  const tell = async (milliseconds: number): Promise<void> => {
+    const words = ['RAFT.SLOTS', 'PAUSE', `${milliseconds}`];
+    await Promise.allSettled(leaders.map((address) => nodes.call(address, words)));
+  };
+  const renew = (): void => {
+    timer = timers.after(RENEW_MS, renew);
+    void tell(PAUSE_MS);
+  };
+  let timer = timers.after(RENEW_MS, renew);
+  let ending: Promise<void> | undefined;
+  await tell(PAUSE_MS);
+  return () => {
+    timer.cancel();
+    ending ??= tell(0);
+    return ending;
+  };
+}
