@@ -2,7 +2,7 @@ import { addressText } from '../../base/address.ts';
 import { countSlots, formatRanges } from '../../slots/ranges.ts';
 import type { GroupView, NodeDetails, NodeView } from '../../status/api-types.ts';
 import { isFault, problem } from '../../status/problems.ts';
-import type { DatabaseStatus } from '../../status/types.ts';
+import type { CrossGroupStatus, DatabaseStatus } from '../../status/types.ts';
 import { countText, plainText, sizeText } from '../sizes.ts';
 import { type AdminTools, DONE, FAILED } from '../tools.ts';
 import { allProblems, crossSlotWarnings, healthOf, type Witness, witnessesOf } from './problems.ts';
@@ -32,6 +32,11 @@ interface GroupReport {
   readonly replicas: GroupView['replicas'];
   readonly members: readonly MemberReport[];
   readonly witnesses: readonly Witness[];
+  /** Commands across groups that its members coordinate, and its locks. Null: there have been none. */
+  readonly crossGroup: Pick<
+    CrossGroupStatus,
+    'perSecond' | 'reads' | 'writes' | 'locks' | 'waiting'
+  > | null;
   readonly moves: readonly {
     readonly to: string;
     readonly slots: number;
@@ -74,12 +79,37 @@ function groupReport(group: Group, view: GroupView | null): GroupReport {
     replicas: view?.replicas ?? [],
     members: group.members.map((member) => memberReport(view, member)),
     witnesses: witnessesOf(group),
+    crossGroup: crossGroupReport(group),
     moves: runningMoves(group).map(({ target, slots, movedSlots }) => ({
       to: target,
       slots: countSlots(slots),
       moved: movedSlots,
     })),
   };
+}
+
+function crossGroupReport(group: Group): GroupReport['crossGroup'] {
+  const members = serversOf(group).flatMap(({ status }) => status.sharding?.crossGroup ?? []);
+  const sum = (field: 'perSecond' | 'reads' | 'writes'): number =>
+    members.reduce((total, member) => total + member[field], 0);
+  const { locks = 0, waiting = 0 } = group.leader?.status.sharding?.crossGroup ?? {};
+  const report = {
+    perSecond: sum('perSecond'),
+    reads: sum('reads'),
+    writes: sum('writes'),
+    locks,
+    waiting,
+  };
+  return Object.values(report).some(Boolean) ? report : null;
+}
+
+function crossGroupLines({ crossGroup }: GroupReport): string[] {
+  if (crossGroup === null) return [];
+  const { perSecond, reads, writes, locks, waiting } = crossGroup;
+  return [
+    `  across groups: ${perSecond}/s (${countText(reads, 'read')} and ${countText(writes, 'write')} so far), ` +
+      `${countText(locks, 'lock')}, ${waiting} waiting`,
+  ];
 }
 
 function memberText({ id, zone, lag, details, notReady }: MemberReport): string {
@@ -123,6 +153,7 @@ function groupLines(group: GroupReport): string[] {
       return row('replica', addressText(replica), `of ${node}, ${state}`);
     }),
     ...(databases.some(({ index }) => index > 0) ? [`  ${filled.join(', ')}`] : []),
+    ...crossGroupLines(group),
     ...moves.map(
       (move) =>
         `  moving ${countText(move.slots, 'slot')} to group ${shortId(move.to)}: ${move.moved} done`,

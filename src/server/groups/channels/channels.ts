@@ -117,6 +117,7 @@ export class Channels {
     const { view } = this.#parts.store;
     if (view === null) return null;
     const isServed = this.#host.node.replica !== null && this.#parts.proxy.isPlain(session);
+    if (isServed && session.isStandalone) return null;
     return slotRefusal(view, session, names.map(slotOfKey), isServed);
   }
 }
