@@ -1,3 +1,4 @@
+import { Prng } from '../src/base/prng.ts';
 import { slotOfKey } from '../src/slots/key-slot.ts';
 import { ShardedCluster } from '../test/sim/groups/sharded-cluster.ts';
 import { Simulation } from '../test/sim/machine/sim-world.ts';
@@ -5,6 +6,7 @@ import { Simulation } from '../test/sim/machine/sim-world.ts';
 /**
  * Writes per virtual second with more and more groups of three, in the simulator, where every server has a
  * machine of its own. The processors are slow, so that each leader is saturated. GROUPS='1 2 4'.
+ * Clients use the leaders' standalone ports. In the second run every tenth write is an MSET in two groups.
  */
 const CPU = { turn: 0.05, event: 0.02, call: 0.05, kilobyte: 0.2, clockRead: 0.002 };
 const CLIENTS_PER_GROUP = 40;
@@ -13,20 +15,37 @@ const WARM_UP = 300;
 const MEASURED = 5000;
 const VALUE = 'v'.repeat(64);
 
-function writesPerSecond(groups: number): number {
+const STANDALONE_PORT = 6400;
+
+function writesPerSecond(groups: number, crossShare: number): number {
   const simulation = new Simulation({ seed: 1, cpu: CPU, network: { splitChance: 0 } });
-  const cluster = new ShardedCluster(simulation).form(Array.from({ length: groups }, () => 3));
+  const cluster = new ShardedCluster(simulation, [
+    '--raft.standalone-port',
+    `${STANDALONE_PORT}`,
+  ]).form(Array.from({ length: groups }, () => 3));
+  const leaders = cluster.groups.map((_, i) => cluster.leader(i));
+  const names = Array.from({ length: 1000 * groups }, (_, i) => `key:${i}`);
+  const keys = leaders.map((leader) =>
+    names.filter((key) => cluster.view(leader).serves(slotOfKey(key))),
+  );
+  const random = new Prng(0, 1);
+  const keyIn = (group: number): string => keys[group][random.below(keys[group].length)];
   let writes = 0;
-  for (let group = 0; group < groups; group++) {
-    const leader = cluster.leader(group);
-    const keys: string[] = [];
-    for (let i = 0; keys.length < CLIENTS_PER_GROUP; i++) {
-      if (cluster.view(leader).serves(slotOfKey(`key:${i}`))) keys.push(`key:${i}`);
-    }
-    for (const key of keys) {
-      const client = cluster.client(leader);
+  for (const [group, { address }] of leaders.entries()) {
+    for (let i = 0; i < CLIENTS_PER_GROUP; i++) {
+      const client = cluster.client({ address: { ...address, port: STANDALONE_PORT } });
       const next = (): void => {
-        client.send(['SET', key, VALUE], (outcome) => {
+        const words =
+          random.below(100) < 100 * crossShare
+            ? [
+                'MSET',
+                keyIn(group),
+                VALUE,
+                keyIn((group + 1 + random.below(groups - 1)) % groups),
+                VALUE,
+              ]
+            : ['SET', keyIn(group), VALUE];
+        client.send(words, (outcome) => {
           if (outcome.kind === 'reply' && outcome.reply?.text === 'OK') writes++;
           next();
         });
@@ -41,10 +60,13 @@ function writesPerSecond(groups: number): number {
 }
 
 let single = 0;
-console.log('groups  writes/s  of linear');
+console.log('groups  writes/s  of linear  with 10 % across groups');
 for (const groups of (process.env['GROUPS'] || '1 2 4 8 16').split(' ').map(Number)) {
-  const rate = writesPerSecond(groups);
+  const rate = writesPerSecond(groups, 0);
   single ||= rate / groups;
   const share = (rate / groups / single).toFixed(3);
-  console.log(`${String(groups).padStart(6)}${rate.toFixed(0).padStart(10)}${share.padStart(11)}`);
+  const across = groups === 1 ? '' : (writesPerSecond(groups, 0.1) / rate).toFixed(3);
+  console.log(
+    `${String(groups).padStart(6)}${rate.toFixed(0).padStart(10)}${share.padStart(11)}${across.padStart(25)}`,
+  );
 }
