@@ -12,8 +12,8 @@ install_tools() {
   [ -x /usr/sbin/haproxy ] || missing+=(haproxy)
   command -v stunnel4 >/dev/null || missing+=(stunnel4)
   command -v sidekiq >/dev/null || missing+=(ruby-sidekiq)
-  for module in celery rq redis; do
-    /usr/bin/python3 -c "import $module" 2>/dev/null || missing+=("python3-$module")
+  for module in celery rq redis django_redis; do
+    /usr/bin/python3 -c "import $module" 2>/dev/null || missing+=("python3-${module/_/-}")
   done
   if [ ${#missing[@]} -gt 0 ]; then
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then

@@ -28,6 +28,7 @@ export class JobQueue {
   #slowestMs = 0;
   readonly #file: string;
   readonly #producer: Daemon;
+  #worker: Daemon;
 
   constructor(t: Test, { name, worker, producer }: Programs, port: number) {
     this.name = name;
@@ -36,15 +37,15 @@ export class JobQueue {
     writeFileSync(this.#file, '');
     const start = (command: readonly string[]): Daemon =>
       new Daemon(t, command, dir, environment(`redis://127.0.0.1:${port}`));
-    let working = start(worker);
+    this.#worker = start(worker);
     this.#producer = start(producer);
     const { stdin, stdout } = this.#producer.process;
     stdin.on('error', (error) => this.producerErrors.push(String(error)));
     createInterface({ input: stdout }).on('line', (line) => this.#hear(line));
     const timer = setInterval(() => {
-      if (working.exited) {
+      if (this.#worker.exited) {
         this.workerExits++;
-        working = start(worker);
+        this.#worker = start(worker);
       }
       this.#produce();
     }, TICK_MS);
@@ -86,6 +87,11 @@ export class JobQueue {
   missing(): number[] {
     const completed = new Set(this.completed());
     return this.enqueued.filter((job) => !completed.has(job));
+  }
+
+  /** Workers catch most errors, and only log them. */
+  get workerErrors(): string[] {
+    return this.#worker.output.split('\n').filter((line) => /error|CROSSSLOT|TRYAGAIN/i.test(line));
   }
 
   get isProducerIdle(): boolean {

@@ -34,7 +34,7 @@ function hasModule(name: string): string[] {
 export const QUEUES: readonly Programs[] = [
   {
     name: 'Sidekiq',
-    worker: ['sidekiq', '--require', SIDEKIQ],
+    worker: ['sidekiq', '--require', SIDEKIQ, '-q', 'critical', '-q', 'default', '-q', 'low'],
     producer: ['ruby', SIDEKIQ],
     skip: skipUnless(['sh', '-c', 'command -v sidekiq'], 'ruby-sidekiq'),
   },
@@ -59,3 +59,11 @@ export const QUEUES: readonly Programs[] = [
     skip: false,
   },
 ];
+
+/** Its worker gets no input, and only waits. */
+export const DJANGO_CACHE: Programs = {
+  name: "Django's cache",
+  worker: [PYTHON, '-m', 'django_cache'],
+  producer: [PYTHON, '-m', 'django_cache'],
+  skip: skipUnless(hasModule('django_redis'), 'python3-django-redis'),
+};

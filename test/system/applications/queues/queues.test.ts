@@ -1,20 +1,28 @@
 import t, { type Test } from 'tap';
-import { eventually, type RealCluster } from '../../../support/real-cluster.ts';
-import { FAILOVERS, Faults, progress, report, threeNodes } from '../../failover/faults.ts';
+import { admin } from '../../../support/admin-fixture.ts';
+import { eventually, RealCluster } from '../../../support/real-cluster.ts';
+import {
+  FAILOVERS,
+  Faults,
+  PATIENCE,
+  progress,
+  report,
+  threeNodes,
+} from '../../failover/faults.ts';
 import { exampleText, startHaproxy, WITHOUT_HAPROXY } from '../../failover/haproxy.ts';
 import { JobQueue } from './job-queue.ts';
-import { QUEUES } from './programs.ts';
+import { DJANGO_CACHE, QUEUES } from './programs.ts';
 
 const timeout = 300_000 + FAILOVERS * 120_000;
 /** BullMQ finds a job whose reply was lost after two checks for stalled jobs, 30 seconds apart. */
 const DRAIN_MS = 120_000;
 
-t.setTimeout(3 * timeout);
+t.setTimeout(4 * timeout);
 
 /** All installed job queues, side by side on one URL. */
-function startQueues(t: Test, port: number): JobQueue[] {
-  for (const { name, skip } of QUEUES) if (skip) t.pass(name, { skip });
-  return QUEUES.filter(({ skip }) => !skip).map((programs) => new JobQueue(t, programs, port));
+function startQueues(t: Test, port: number, all = QUEUES): JobQueue[] {
+  for (const { name, skip } of all) if (skip) t.pass(name, { skip });
+  return all.filter(({ skip }) => !skip).map((programs) => new JobQueue(t, programs, port));
 }
 
 async function working(queues: readonly JobQueue[]): Promise<void> {
@@ -78,6 +86,48 @@ t.test('the URL names a node that survives', { timeout }, async (t) => {
     await drain(queues);
   });
   for (const queue of queues) noticedNothing(t, queue);
+});
+
+t.test('the cluster grows from one group to three, and leaders die', { timeout }, async (t) => {
+  const cluster = await threeNodes(t, 'no');
+  const node = await cluster.follower();
+  const faults = [new Faults(cluster, [node])];
+  const queues = startQueues(t, cluster.standalonePorts[cluster.nodes.indexOf(node)], [
+    ...QUEUES,
+    DJANGO_CACHE,
+  ]);
+  await reporting(t, faults[0], queues, async () => {
+    await working(queues);
+    for (const killsMeanwhile of [false, true]) {
+      const group = await RealCluster.unformed(3, ['--cluster-enabled', 'yes']);
+      t.teardown(() => group.stop());
+      const addresses = [node.port, ...group.ports].map((port) => `127.0.0.1:${port}`);
+      const growing = admin(['cluster', 'balance', ...addresses]);
+      if (killsMeanwhile) {
+        await eventually(
+          'the first slots',
+          async () => (await node.call('CLUSTER', 'SLOTS')).length > 2 || undefined,
+          PATIENCE,
+        );
+        await faults[1].kill();
+      }
+      t.match((await growing).out, /moved [\d,]+ slots/);
+      faults.push(new Faults(group));
+      await working(queues);
+    }
+    for (let round = 0; round < FAILOVERS; round += 2) {
+      for (const each of faults) {
+        await each.kill();
+        await working(queues);
+      }
+    }
+    await drain(queues);
+  });
+  for (const queue of queues) {
+    noticedNothing(t, queue);
+    t.same(queue.workerErrors, [], `${queue.name}: no error in the worker`);
+    t.equal(queue.completed().length, queue.enqueued.length, `${queue.name}: no job runs twice`);
+  }
 });
 
 t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {

@@ -13,7 +13,7 @@ if $PROGRAM_NAME == __FILE__
   $stdout.sync = true
   $stdin.each_line do |line|
     line.split.each do |number|
-      RecordJob.perform_async(number)
+      RecordJob.set(queue: %w[critical default low][number.to_i % 3]).perform_async(number)
       puts "enqueued #{number}"
     rescue => error
       puts "error #{error.inspect}"
