@@ -48,6 +48,9 @@ export function routeBySlot(
   task: Task,
 ): Route | null {
   const { slot, command } = task;
+  // The client's node may have sent it by other placement rules.
+  if (slot === SEVERAL_SLOTS && slots.rulesVersion > 0 && session.transport.kind === 'proxy')
+    return BOUNCE;
   // A node that replays its log may yet learn that the group has stopped being sharded.
   if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session))
     return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;

@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { NO_NODE } from '../../../base/ids.ts';
-import { movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
+import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import {
   FRAME_PROXY_CLOSE,
@@ -174,6 +174,12 @@ export class GroupProxy {
     const { slot, session } = pending;
     if (slot === SEVERAL_SLOTS && this.coordinator?.serves(session) === true)
       return this.#coordinate(this.coordinator, forward);
+    if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0) {
+      if (lane.sent > 0) return false;
+      lane.waiting.shift();
+      session.finish(pending, CROSS_SLOT);
+      return true;
+    }
     const { self } = view.state;
     let group = slot < 0 ? (forward.group ?? self) : view.destination(slot);
     const replica = group === undefined ? this.#followed : null;
