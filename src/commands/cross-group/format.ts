@@ -76,6 +76,58 @@ export interface PartHead extends Terms {
   readonly isChained?: boolean;
 }
 
+const CALLS = ['prepare', 'decide', 'read'] as const;
+const [IS_SHARED, MAY_WAIT, IS_CHAINED, IS_RESP3] = [4, 8, 16, 32];
+
+/** What every part has goes by position, because it is often longer than the commands. */
+export function encodeHead(head: PartHead): string {
+  const {
+    call,
+    id,
+    isShared,
+    mayWait,
+    isChained,
+    protocol,
+    timeout,
+    since,
+    home,
+    writers,
+    ...terms
+  } = head;
+  const flags =
+    CALLS.indexOf(call) |
+    (isShared ? IS_SHARED : 0) |
+    (mayWait ? MAY_WAIT : 0) |
+    (isChained ? IS_CHAINED : 0) |
+    (protocol === 3 ? IS_RESP3 : 0);
+  return JSON.stringify([flags, id, timeout ?? since, home ?? writers, terms]);
+}
+
+/** Null: it is malformed. */
+export function decodeHead(json: string): PartHead | null {
+  try {
+    const [flags, id, number, groups, terms] = JSON.parse(json);
+    const call = CALLS[flags & 3];
+    if (call === undefined || typeof id !== 'string') return null;
+    const isPrepare = call === 'prepare';
+    return {
+      call,
+      id,
+      isShared: (flags & IS_SHARED) !== 0,
+      mayWait: (flags & MAY_WAIT) !== 0,
+      isChained: (flags & IS_CHAINED) !== 0,
+      protocol: (flags & IS_RESP3) === 0 ? 2 : 3,
+      timeout: isPrepare ? number : undefined,
+      since: isPrepare ? undefined : (number ?? undefined),
+      home: isPrepare ? groups : undefined,
+      writers: call === 'decide' ? groups : undefined,
+      ...terms,
+    };
+  } catch {
+    return null;
+  }
+}
+
 export interface PartStep extends Step {
   readonly source: Args;
 }

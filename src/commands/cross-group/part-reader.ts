@@ -5,13 +5,20 @@ import type { Claim } from '../../slots/commit/lock-table.ts';
 import type { CommandTable } from '../command-table.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';
 import { ExecReader } from '../transactions/exec.ts';
-import { type KeyName, nameOf, PART_HEAD, type PartHead, type PartRequest } from './format.ts';
+import {
+  decodeHead,
+  type KeyName,
+  nameOf,
+  PART_HEAD,
+  type PartHead,
+  type PartRequest,
+} from './format.ts';
 
 const MALFORMED = new ErrorReply('ERR malformed part of a transaction');
 
 export function readPart(table: CommandTable, given: Args): PartRequest | ErrorReply {
   const args = given.copy();
-  const head = headIn(args.string(1));
+  const head = decodeHead(args.string(1));
   if (head === null) return MALFORMED;
   const words = args.rest(PART_HEAD);
   const request = new ExecReader(table, words, { allowsInternal: true }).read();
@@ -22,17 +29,6 @@ export function readPart(table: CommandTable, given: Args): PartRequest | ErrorR
     return { ...step, source };
   });
   return { head, watches: request.watches, steps, args };
-}
-
-function headIn(json: string): PartHead | null {
-  try {
-    const head = JSON.parse(json);
-    const isValid =
-      ['prepare', 'decide', 'read'].includes(head.call) && typeof head.id === 'string';
-    return isValid ? head : null;
-  } catch {
-    return null;
-  }
 }
 
 /** The keys of a part that its group must serve. */

@@ -78,7 +78,7 @@ export class Groups implements LocalGroups {
     const gossip = new Gossip(host, store, calls, founding);
     this.locks = new LockQueue(host);
     const moves = new Moves(host, store, calls, this.locks);
-    const intake = new Intake(host, store);
+    const intake = new Intake(host, store, this.locks);
     const inbound = new InboundLinks(host, store, new ChangeSender(host));
     this.quarantine = new Quarantine(host);
     const describe = (): string => this.#describe();

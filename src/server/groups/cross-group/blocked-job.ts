@@ -1,7 +1,7 @@
 import { outcomeOf } from '../../../client/errors.ts';
 import type { Blocking } from '../../../commands/command.ts';
 import { interruption } from '../../../replica/outcomes/interruption.ts';
-import { isError, type Reply } from '../../../resp/reply.ts';
+import { isError, MapReply, type Reply } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import { unblockedReply } from '../../proxy/resending.ts';
@@ -136,6 +136,6 @@ export class BlockedJob implements Sleeper {
 
 /** From the reply of XINFO STREAM, which is an error for a missing key. */
 function lastIdIn(info: Reply | undefined): string {
-  const fields = listIn(info);
+  const fields = info instanceof MapReply ? info.pairs.flat() : listIn(info);
   return textIn(fields[fields.indexOf('last-generated-id') + 1]) || '0-0';
 }

@@ -1,5 +1,6 @@
 import { outcomeOf } from '../../../client/errors.ts';
 import {
+  encodeHead,
   OUTCOME,
   PART_READ,
   PART_WRITE,
@@ -8,10 +9,12 @@ import {
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Call, Status } from '../../../slots/commit/calls.ts';
-import type { PendingReply, Session } from '../../session/session.ts';
+import { decoded } from '../../session/decoded.ts';
+import type { PendingReply } from '../../session/session.ts';
 import { fanOut } from '../calls/fan-out.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
+import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { ANY_INDEX } from './transaction.ts';
 import type { GroupAnswer, GroupPart, Steps, Word } from './work.ts';
@@ -28,7 +31,7 @@ export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
 /** Whom calls are made for: a client's command, this node, or the recovery of another's transaction. */
 export type Principal = PendingReply | 'node' | 'recovery';
 
-/** Sends the calls of the commit protocol over the proxy links, also those for this node's own group. */
+/** Sends the calls of the commit protocol to the leaders of the groups. */
 export class Caller {
   readonly #host: GroupsHost;
   readonly #sessions: GroupSessions;
@@ -64,7 +67,7 @@ export class Caller {
     call: Call<GroupPart>,
     principal: Principal,
     done: (answer: GroupAnswer) => void,
-    chain?: Session,
+    chain?: BorrowedSession,
   ): void {
     const { group } = call;
     if (call.kind === 'forget') {
@@ -121,7 +124,7 @@ export class Caller {
     return {
       ...(detail === '' ? null : JSON.parse(textIn(detail))),
       status: textIn(status) as Status,
-      replies: listIn(replies),
+      replies: listIn(decoded(replies ?? null)),
       changes,
     };
   }
@@ -145,7 +148,7 @@ function partWords(
     head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, ...terms };
   }
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
-  const words: Word[] = [name, JSON.stringify(head), values, `${watches.length}`];
+  const words: Word[] = [name, encodeHead(head), values, `${watches.length}`];
   for (const { db, version, key } of watches) words.push(`${db}`, `${version}`, key);
   for (const step of steps) {
     words.push(`${step.db}`, `${step.words.length}`);

@@ -85,11 +85,11 @@ export class Coordinator implements Cluster, Coordinating {
   }
 
   applied(group: string): number {
-    return this.#others.proxy.linkTo(group).applied;
+    return this.#parts.sessions.applied(group);
   }
 
   newId(): string {
-    return `${this.#host.runId.slice(0, 16)}-${(++this.#attempts).toString(36)}`;
+    return `${this.#host.runId.slice(0, 12)}${(++this.#attempts).toString(36)}`;
   }
 
   /** Whether the session's commands may cross slots. A follower's client counts as it does there. */

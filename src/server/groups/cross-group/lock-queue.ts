@@ -47,6 +47,9 @@ export class LockQueue {
   /** Locks count from the moment that they are appended, so that no command follows one in the log. */
   #appended: LockTable<Claim & { readonly index: number }> = new LockTable();
   #waiting: LockTable<Waiter> = new LockTable();
+  /** Pieces of moves. Their sources send only a few at a time. */
+  readonly #pieces: { readonly since: number; readonly append: () => void }[] = [];
+  readonly #bySession: WeakMap<Session, Waiter> = new WeakMap();
   #lookedAt = 0;
   #isRefusing = false;
   /** Slots that a move is about to release. They get no new locks. */
@@ -59,7 +62,10 @@ export class LockQueue {
   constructor(host: GroupsHost) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
-      if (this.#appended.size + this.#waiting.size > 0 && replica.applied !== this.#lookedAt)
+      if (
+        this.#appended.size + this.#waiting.size + this.#pieces.length > 0 &&
+        replica.applied !== this.#lookedAt
+      )
         this.#look(replica);
     });
     host.events.memberTick.add((replica) => this.#look(replica));
@@ -88,6 +94,10 @@ export class LockQueue {
     const { keyspace } = replica;
     if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return LEVEL_TOO_LOW;
     if (isError(parsed)) return undefined;
+    // A session also repeats its held command when an earlier one is answered.
+    const earlier = this.#bySession.get(session);
+    if (earlier !== undefined) this.#waiting.delete(earlier);
+    this.#bySession.delete(session);
     let request: Request = {
       slots: slot < 0 ? [] : [slot],
       isShared: isRead,
@@ -109,7 +119,9 @@ export class LockQueue {
     if (!mayWait) return answer('busy');
     if (this.#isRefusing || this.#waiting.size >= MAX_WAITING) return SLOT_LOCKED;
     this.waits++;
-    this.#waiting.add({ ...request, session, since: this.#host.now() });
+    const waiter = { ...request, session, since: earlier?.since ?? this.#host.now() };
+    this.#waiting.add(waiter);
+    this.#bySession.set(session, waiter);
     if (session.remote === null) session.transport.hold(sent);
     else session.remote.park(sent);
     return 'held';
@@ -127,6 +139,26 @@ export class LockQueue {
     return isAppended || keyspace.crossGroup.ledger.locksAnyOf(slots);
   }
 
+  /**
+   * No keys may arrive under a lock on all slots. Its transaction may in turn be waiting for this move, and try
+   * again and again, so the piece goes first when the lock ends.
+   */
+  admitPiece(replica: Replica, append: () => void): void {
+    this.#pieces.push({ since: this.#host.now(), append });
+    this.#appendPieces(replica);
+  }
+
+  #appendPieces({ keyspace }: Replica): void {
+    const [first] = this.#pieces;
+    if (first === undefined) return;
+    const isLocked =
+      keyspace.crossGroup.ledger.locksAllSlots ||
+      this.#appended.all().some(({ slots }) => slots === 'all');
+    if (isLocked && this.#host.now() - first.since < this.#host.settings.raftElectionTimeout)
+      return;
+    for (const { append } of this.#pieces.splice(0)) append();
+  }
+
   #flushes({ command, args }: Arriving): boolean {
     if (command.group !== 'transactions') return command.emptiesDatabases === true;
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
@@ -136,6 +168,7 @@ export class LockQueue {
     if (keyspace.crossGroup.ledger.conflict(request, request.id) !== undefined) return true;
     if (this.#appended.conflict(request) !== undefined) return true;
     if (!request.yields) return false;
+    if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
     return isDraining || this.#waiting.conflict(request) !== undefined;
   }
@@ -144,17 +177,19 @@ export class LockQueue {
     this.#lookedAt = replica.applied;
     for (const lock of this.#appended.all())
       if (lock.index <= replica.applied) this.#appended.delete(lock);
+    this.#appendPieces(replica);
     if (this.#waiting.size === 0) return;
     const waiters = this.#waiting.all();
     this.#waiting = new LockTable();
     const limit = this.#host.now() - lockWaitTime(this.#host.settings);
     for (const waiter of waiters) {
       const { session, since } = waiter;
-      if (session.gone) continue;
+      if (session.gone || this.#bySession.get(session) !== waiter) continue;
       if (replica.isLeader && since > limit && this.#isBlocked(replica, waiter)) {
         this.#waiting.add(waiter);
         continue;
       }
+      this.#bySession.delete(session);
       this.#isRefusing = since <= limit;
       if (session.remote === null) session.transport.release();
       else session.remote.unpark();

@@ -1,8 +1,8 @@
 import { assert } from '../../../base/assert.ts';
 import { Queue } from '../../../base/queue.ts';
 import { ErrorReply, type Reply } from '../../../resp/reply.ts';
-import type { Session } from '../../session/session.ts';
 import type { Done } from '../host.ts';
+import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { Job, JobParts } from './job.ts';
 import type { GroupAnswer, GroupPart } from './work.ts';
 
@@ -15,7 +15,7 @@ interface Chain {
   readonly group: string;
   readonly id: string;
   readonly since: number;
-  readonly session: Session;
+  readonly session: BorrowedSession;
   /** Its commands, in order, with their answers once these have come. */
   readonly sent: Queue<{ readonly job: Job; answer: GroupAnswer | null }>;
   /** Those that have not run. */

@@ -157,7 +157,7 @@ export class Plan {
       ...(keys.length > 0 && (!isHome || this.#needs.keys.size > 0) && { keys }),
       ...(patterns.length > 0 && { patterns: [...patterns] }),
       ...(this.#all.length > 0 && { ranges: normalized(heldBy(this.#view.state, group)) }),
-      ...(isHome && { seed }),
+      ...(isHome && operations.some(isOpen) && { seed }),
       ...(original !== undefined && { original }),
     };
     return {

@@ -6,6 +6,7 @@ import { ErrorReply } from '../../../resp/reply.ts';
 import { compareAttempts, type Piece, sweepable } from '../../../slots/hand-over.ts';
 import { slotsOf } from '../../../slots/ranges.ts';
 import { outdated, type SlotState } from '../../../slots/state.ts';
+import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Needs, PieceMessage } from '../messages.ts';
 import { LEADER_CHANGED } from '../own-proposal.ts';
@@ -35,6 +36,7 @@ export const TOO_OLD_FOR_RULES: ErrorReply = new ErrorReply(
 export class Intake {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
+  readonly #locks: LockQueue;
   /** By source: when its last piece came, or when this node began to lead. */
   readonly #heardAt: Map<string, number> = new Map();
   readonly #reservations: Reservations;
@@ -42,7 +44,8 @@ export class Intake {
   #isTidying = false;
   #sweptAt: number = Number.NEGATIVE_INFINITY;
 
-  constructor(host: GroupsHost, store: SlotStore) {
+  constructor(host: GroupsHost, store: SlotStore, locks: LockQueue) {
+    this.#locks = locks;
     this.#host = host;
     this.#store = store;
     this.#reservations = new Reservations(host, store);
@@ -92,7 +95,7 @@ export class Intake {
       done(reply);
     };
     const append = (): void => this.#store.change({ kind: 'piece', piece }, stored, keys);
-    leader.snapshots.writers.whenRoom(append);
+    leader.snapshots.writers.whenRoom(() => this.#locks.admitPiece(leader, append));
   }
 
   /** A source that was recovered from a lagging node has a lower term than the attempt it has left here. */

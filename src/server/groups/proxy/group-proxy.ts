@@ -62,6 +62,7 @@ export class GroupProxy {
   leaderApplied = 0;
   watcher: LinkWatcher | null = null;
   coordinator: Coordinating | null = null;
+  afterReply: () => void = () => {};
   readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
     requests: 0,
     resent: 0,
@@ -265,6 +266,7 @@ export class GroupProxy {
       this.#answer(forward, new EncodedReply(body));
     }
     this.#send(lane);
+    this.afterReply();
   }
 
   /** The slot is on its way, or this node has not heard yet where it went. */

@@ -1,0 +1,76 @@
+import t from 'tap';
+import { isError } from '../../../src/resp/reply.ts';
+import { threeGroups } from './three-groups.ts';
+
+const ADD_JOB =
+  "return redis.call('hset', 'job:' .. redis.call('incr', KEYS[1]), 'at', redis.call('lpush', KEYS[2], 1))";
+/** They all meet on three slots. */
+const LOADS = [
+  ['BRPOP', '{a}q', '{b}q', '{c}q', '0.2'],
+  ['BRPOP', '{c}q', '{a}q', '{b}q', '0.2'],
+  ['EVAL', ADD_JOB, '2', '{a}id', '{c}q'],
+  ['EVAL', ADD_JOB, '2', '{a}id', '{b}q'],
+  ['MSET', 'a', '1', 'b', '1', 'c', '1'],
+  ['MGET', 'a', 'b', 'c'],
+  ['RPOPLPUSH', '{b}q', '{a}q'],
+  ['INCR', 'c'],
+  ['FLUSHDB'],
+];
+
+/** Returns what measures the longest wait of any client around a disturbance. */
+function busy(t, { s, follower }) {
+  const address = { ...follower().address, port: 6400 };
+  const errors = [];
+  const sentAt = [];
+  let longest = 0;
+  for (const [i, words] of LOADS.entries()) {
+    const client = s.client({ address });
+    const next = () => {
+      sentAt[i] = s.simulation.now;
+      client.send(words, (outcome) => {
+        longest = Math.max(longest, s.simulation.now - sentAt[i]);
+        if (outcome.kind !== 'reply' || isError(outcome.reply)) errors.push([words[0], outcome]);
+        next();
+      });
+    };
+    next();
+  }
+  return (disturb) => {
+    longest = 0;
+    disturb();
+    const end = s.simulation.now;
+    do s.pass(100);
+    while (Math.min(...sentAt) < end + 100);
+    t.same(errors.splice(0), []);
+    return longest;
+  };
+}
+
+t.test('no command starves, at rest or while slots move', async (t) => {
+  const cluster = threeGroups(1, [2, 1, 1]);
+  const { s } = cluster;
+  const longestWait = busy(t, cluster);
+  const waits = [
+    longestWait(() => s.pass(500)),
+    longestWait(() => t.equal(s.move(0, 1, '3000-4000'), 'OK')),
+    longestWait(() => t.equal(s.move(2, 0, '10923-16383'), 'OK')),
+  ];
+  t.ok(Math.max(...waits) < 1000, `longest waits: ${waits}`);
+});
+
+t.test('a dead leader costs little more than its election', async (t) => {
+  const cluster = threeGroups(2, [3, 3, 3]);
+  const { s } = cluster;
+  const longestWait = busy(t, cluster);
+  s.pass(300);
+  for (const group of [2, 1, 0]) {
+    let election = 0;
+    const wait = longestWait(() => {
+      const start = s.simulation.now;
+      s.leader(group).crash('kill');
+      s.leader(group);
+      election = s.simulation.now - start;
+    });
+    t.ok(wait < election + 1000, `waited ${wait} ms for an election of ${election} ms`);
+  }
+});
