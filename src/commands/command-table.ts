@@ -95,10 +95,19 @@ export class CommandTable {
     return this.#internals.has(command);
   }
 
+  /** Like {@link get}, for a name from stored data, which may be that of an internal command. */
+  stored(name: string): Command | undefined {
+    return this.get(name) ?? this.#internalNamed(name);
+  }
+
+  #internalNamed(name: string): DataCommand | undefined {
+    const bytes = Buffer.from(name, 'latin1');
+    return this.#internal.find(bytes, 0, bytes.length);
+  }
+
   /** The internal command with this name, which must exist. */
   internal(name: string): DataCommand {
-    const bytes = Buffer.from(name, 'latin1');
-    const command = this.#internal.find(bytes, 0, bytes.length);
+    const command = this.#internalNamed(name);
     assert(command !== undefined, 'an internal command is asked for by its name');
     return command;
   }

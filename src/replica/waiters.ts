@@ -76,7 +76,7 @@ export class Waiters {
   /** Restores a command from a snapshot. */
   restore(saved: SavedWaiter, table: CommandTable): void {
     const { id, db, request, deadline, origin = null } = saved;
-    const command = table.get(saved.command) ?? table.internal(saved.command);
+    const command = table.stored(saved.command);
     const blocking =
       command?.kind === 'read' || command?.kind === 'write' ? command.blocking : undefined;
     assert(

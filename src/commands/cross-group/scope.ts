@@ -15,6 +15,11 @@ export const SLOT_LOCKED: ErrorReply = new ErrorReply(
     'balsa-admin cluster status',
 );
 
+/** Ends a script of the main port, and its transaction, that has strayed into a locked slot. */
+export class LockedOut extends Overspent {
+  override readonly reply: ErrorReply = SLOT_LOCKED;
+}
+
 /** Watches the keys that the steps of a part use. If any is missing, the run is rolled back. */
 export class KeyScope implements Scope {
   readonly #keyspace: Keyspace;

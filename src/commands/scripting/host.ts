@@ -11,7 +11,7 @@ import type {
   ScriptNode,
 } from '../command.ts';
 import { arityError } from '../command-table.ts';
-import { SLOT_LOCKED, scopeOf } from '../cross-group/scope.ts';
+import { LockedOut, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
 import type { Renames } from '../policy/renames.ts';
@@ -181,7 +181,8 @@ export class CommandHost implements ScriptHost, ScriptSession {
       slots: keys.filter((slot) => slot !== this.declaredSlot),
       isShared: command.kind === 'read',
     };
-    return ledger.conflict(claim) === undefined ? null : SLOT_LOCKED;
+    if (ledger.conflict(claim) !== undefined) throw new LockedOut('a slot is locked');
+    return null;
   }
 
   #denial(command: DataCommand | LocalCommand, args: Args): string | null {

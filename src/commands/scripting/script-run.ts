@@ -1,8 +1,10 @@
 import { fail } from '../../base/assert.ts';
 import type { FeatureLevel } from '../../base/feature-level.ts';
+import { Journal } from '../../keyspace/undo/journal.ts';
 import type { Script, Scripts } from '../../lua/scripts.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
+import { LockedOut } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { spendOnScript } from './costs.ts';
 import { CommandHost, NeedsLeader } from './host.ts';
@@ -56,13 +58,23 @@ export class ScriptEngine {
     const [key] = script.keys;
     if (mustRead && key !== undefined && context.keyspace.crossGroup.ledger.hasLocks)
       host.declaredSlot = context.db.slotOf(key);
+    const journal = mustRead ? undefined : journalAmidLocks(context);
     try {
       const reply = this.scripts(context.keyspace.level).run(script, host);
       host.finish(reply);
+      journal?.commit();
       return reply;
     } catch (error) {
+      if (error instanceof LockedOut) journal?.rollBack();
+      else journal?.commit();
       if (error instanceof NeedsLeader) return WRITES_ON_FOLLOWER;
       throw error;
     }
   }
+}
+
+/** While the group has locks, a script may meet one, and must then have had no effect. */
+function journalAmidLocks({ keyspace, db, scriptNode }: RunContext): Journal | undefined {
+  if (!keyspace.crossGroup.ledger.hasLocks || db.journal !== undefined) return undefined;
+  return (scriptNode?.mode ?? 'entry') === 'entry' ? new Journal(keyspace) : undefined;
 }

@@ -327,7 +327,7 @@ export class Snapshots {
     // Two senders would interrupt each other for ever.
     if (this.donor !== null && from !== this.donor) return 'outdated';
     // If this were found out later, the snapshot would already have replaced the state.
-    const stranger = meta.waiters.find((waiter) => !isBlocking(table.get(waiter.command)));
+    const stranger = meta.waiters.find((waiter) => !isBlocking(table.stored(waiter.command)));
     if (stranger === undefined) {
       const verdict = this.offer(meta, term);
       const isNew = verdict === 'needed' && this.receiver.progress?.index !== meta.index;

@@ -13,7 +13,7 @@ export interface AttemptSetup {
 }
 
 /**
- * The coordinator's side of one attempt at a transaction: {@link prepare}, {@link decide}, then {@link commit}
+ * A coordinator's attempt at a transaction: {@link prepare}, {@link decide}, then {@link commit}
  * or {@link abort}. It may die between any two calls: see recovery.ts.
  */
 export class Attempt<P extends Part, A extends Answer> {

@@ -8,6 +8,8 @@ import { Args } from '../../../src/resp/args.ts';
 const STAY_IN_THEIR_GROUP: Record<string, string> = {
   'raft.exec': 'slotOfCommand reads its watches and steps',
   'raft.exec.read': 'slotOfCommand reads its watches and steps',
+  'raft.part': 'its coordinator names the group, which checks the slots',
+  'raft.part.read': 'its coordinator names the group, which checks the slots',
   'raft.evict': 'a leader frees its own memory',
   'raft.import-keys': 'the importing group does not hold the slot yet',
   'raft.lock-keys': 'the source of a migration checks the slot when it applies the entry',

@@ -1,4 +1,5 @@
 import { outcomeOf } from '../../../client/errors.ts';
+import type { DataCommand } from '../../../commands/command.ts';
 import {
   encodeHead,
   OUTCOME,
@@ -35,6 +36,7 @@ export type Principal = PendingReply | 'node' | 'recovery';
 export class Caller {
   readonly #host: GroupsHost;
   readonly #sessions: GroupSessions;
+  readonly #commands: ReadonlyMap<string, DataCommand>;
   /** By home. */
   readonly #forgotten: Map<string, string[]> = new Map();
   /** Of values that this node has carried between groups. */
@@ -43,6 +45,9 @@ export class Caller {
   constructor(host: GroupsHost, sessions: GroupSessions) {
     this.#host = host;
     this.#sessions = sessions;
+    this.#commands = new Map(
+      [PART_READ, PART_WRITE, OUTCOME].map((name) => [name, host.table.internal(name)]),
+    );
     host.events.tick.add(() => {
       for (const group of this.#forgotten.keys()) this.#forget(group);
     });
@@ -87,7 +92,7 @@ export class Caller {
     if ('part' in call) words = partWords(call, client?.protocol ?? 2, chain !== undefined);
     else if (call.kind !== 'commit') words = [OUTCOME, call.kind, call.id];
     else words = [OUTCOME, principal === 'recovery' ? 'recover' : 'commit', call.id, call.changes];
-    const command = this.#host.table.internal(words[0] as string);
+    const command = this.#commands.get(words[0] as string) as DataCommand;
     // A commit goes through even if its user has been deleted since.
     const request = {
       command,

@@ -109,9 +109,13 @@ export class Job {
 
   /** Runs it without blocking. */
   run(done: Done): void {
-    if (isError(this.request)) {
-      const error = this.request;
-      this.#parts.host.later(() => done(error));
+    const { host } = this.#parts;
+    // A blocked client may have lost its permission meanwhile.
+    const error = this.pending.hasWaited
+      ? host.access.refuseLate(this.pending, decodeCommand(this.#body))
+      : this.request;
+    if (isError(error)) {
+      host.later(() => done(error));
       return;
     }
     persist(this.#parts, this.pending, this.#attempt, (result) => {

@@ -8,12 +8,13 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { touches } from '../../../slots/commit/ledger.ts';
-import { type Claim, EVERYTHING, LockTable } from '../../../slots/commit/lock-table.ts';
+import { type Claim, LockTable } from '../../../slots/commit/lock-table.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { clientCommands } from '../../observe/carried.ts';
 import type { Session } from '../../session/session.ts';
 import type { GroupsHost } from '../host.ts';
 import { LEVEL_TOO_LOW } from './caller.ts';
+import { isPlain, Reach } from './reach.ts';
 
 /** Each has its connection, or one of another node's. Further commands are refused. */
 const MAX_WAITING = 50_000;
@@ -44,6 +45,7 @@ export interface Arriving {
 /** On a leader: commands that wait for locked slots, in the order of their arrival. */
 export class LockQueue {
   readonly #host: GroupsHost;
+  readonly #reach: Reach;
   /** Locks count from the moment that they are appended, so that no command follows one in the log. */
   #appended: LockTable<Claim & { readonly index: number }> = new LockTable();
   #waiting: LockTable<Waiter> = new LockTable();
@@ -61,6 +63,7 @@ export class LockQueue {
 
   constructor(host: GroupsHost) {
     this.#host = host;
+    this.#reach = new Reach(host.table);
     host.events.turnEnded.add((replica) => {
       if (
         this.#appended.size + this.#waiting.size + this.#pieces.length > 0 &&
@@ -114,7 +117,7 @@ export class LockQueue {
         (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
       request = { ...claimOf(head, slotsOfPart(keyspace, parsed as PartRequest)), id, yields };
       mayWait = head.mayWait;
-    } else if (this.#flushes(arriving)) request = { ...request, ...EVERYTHING };
+    } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
     if (!this.#isBlocked(replica, request)) return undefined;
     if (!mayWait) return answer('busy');
     if (this.#isRefusing || this.#waiting.size >= MAX_WAITING) return SLOT_LOCKED;
@@ -159,8 +162,10 @@ export class LockQueue {
     for (const { append } of this.#pieces.splice(0)) append();
   }
 
-  #flushes({ command, args }: Arriving): boolean {
-    if (command.group !== 'transactions') return command.emptiesDatabases === true;
+  /** On the main port: a flush, or a script that names no key and may use some. */
+  #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
+    if (command.kind === 'local' || isPlain(command)) return false;
+    if (slot < 0) return this.#reach.exceeds(keyspace, command, args, slot);
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
   }
 

@@ -111,7 +111,7 @@ export class Plan {
     return joint;
   }
 
-  /** The last group, unless values would then travel, or a group would commit without need. */
+  /** The group with the most joint keys, or else one that writes. Among equals the last, which may wait. */
   #chooseHome(groups: readonly string[]): string {
     const { home, patterns } = this.#needs;
     // A script's SCAN cursor holds in one group only.
@@ -119,6 +119,8 @@ export class Plan {
     if (home !== undefined && groups.includes(home)) return home;
     const written = this.#work.operations.filter(writes).flatMap(({ keys }) => keys);
     const counts = new Map(written.map((key) => [this.ownerOf(key), 0.5]));
+    // The home gets one call and the others two, which cost least in this node's own group.
+    if (counts.has(this.#view.state.self)) counts.set(this.#view.state.self, 0.25);
     for (const group of this.jointKeys.map(this.ownerOf))
       counts.set(group, (counts.get(group) ?? 0) + 1);
     const countOf = (group: string): number => counts.get(group) ?? 0;
