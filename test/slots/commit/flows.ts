@@ -13,7 +13,7 @@ export function interned(call) {
 
 let positions = 0;
 
-/** Where a flow stands. A generator cannot be cloned, so each position replays the answers that lead to it. */
+/** Where a flow stands. A generator cannot be cloned, so each position replays its answers. */
 export class Position {
   readonly #start;
   readonly #answers;

@@ -45,7 +45,7 @@ const keyOf = (world) =>
 /**
  * Every order of events of a scenario:
  * - `holders`: the name of each slot's group. `transactions`, and the parts of one `read`: see flows.ts.
- * - `budget`: how many `faults` (a call is refused, or times out and may run later), `recoveries`, `writes` of
+ * - `budget`: how many `faults` (a refusal, or a timeout of a call that may run), `recoveries`, `writes` of
  *   one slot and `moves` there may be.
  *
  * No event has to happen, and C6 is checked in every state with all flows and calls dropped. That covers lost
