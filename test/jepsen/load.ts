@@ -116,6 +116,10 @@ export class Load {
     });
   }
 
+  hasClientAt(node: string): boolean {
+    return this.#clients.some((client) => client.node === node);
+  }
+
   /** About half of the clients lose their connections. */
   loseClients(random: Prng): number {
     const lost = this.#clients.filter(() => random.below(2) === 0);

@@ -23,6 +23,8 @@ export interface Options {
   readonly report: string;
   readonly planted: string | null;
   readonly proxy: 'some' | 'all' | 'reads';
+  /** Clients use the standalone ports, and transactions span slots. */
+  readonly isStandalone: boolean;
   readonly log: 'small' | 'default';
   /** What to type to repeat the run of one workload. */
   command(workload: string): string;
@@ -44,6 +46,7 @@ violation, or 3 if one proved nothing.
   EVERY=10             seconds from one fault to the next; without it as chance has it
   HOSTS=auto           namespaces (root, Linux) or proxies
   PROXY=some           every other node proxies; all; reads: all, and followers answer reads
+  STANDALONE=no        yes: clients use the standalone ports, and appends and banks span slots
   LOG=small            1 MB, so that every run has snapshots; default: the server's own limit
   SERVERS=host:port,…  tests servers that run already; faults are up to you
   SYSTEM=balsa         redis: a primary with replicas, and a promotion
@@ -97,6 +100,7 @@ const FLAGS = {
   servers: { ...TEXT, default: '' },
   report: { ...TEXT, default: '.jepsen' },
   proxy: { ...TEXT, default: '' },
+  standalone: { ...TEXT, default: '' },
   log: { ...TEXT, default: '' },
   planted: { ...TEXT, default: '' },
 } as const;
@@ -136,6 +140,7 @@ export function readOptions(args: readonly string[]): Options | null {
     report: values.report,
     planted: values.planted === '' ? null : plantedFile(values.planted),
     proxy: oneOf('PROXY', values.proxy || 'some', ['some', 'all', 'reads']),
+    isStandalone: oneOf('STANDALONE', values.standalone || 'no', ['yes', 'no']) === 'yes',
     log: oneOf('LOG', values.log || 'small', ['small', 'default']),
     command: (workload) => {
       const given = Object.entries({ ...values, workload }).filter(

@@ -73,7 +73,8 @@ function systemFor(
   const words = options.log === 'small' ? ['--raft.log-max-file-size', LOG_BYTES] : [];
   if (options.proxy !== 'some') words.push('--raft.follower-proxy', 'yes');
   if (options.proxy === 'reads') words.push('--raft.follower-reads', 'yes');
-  const setup = { hosts, folder, words, environment, planted: options.planted };
+  const { planted, isStandalone } = options;
+  const setup = { hosts, folder, words, environment, planted, isStandalone };
   return options.groups === 1 ? new Balsa(setup) : new Sharded(setup, options.groups);
 }
 
@@ -96,8 +97,8 @@ class Run {
     this.#stage = stage;
     const { system, preparation } = stage;
     const { addresses } = system;
-    const { seed, clients: workers, time, every } = around.options;
-    this.#workload = makeWorkload(name, addresses);
+    const { seed, clients: workers, time, every, isStandalone } = around.options;
+    this.#workload = makeWorkload(name, addresses, isStandalone);
     this.#load = new Load({ workload: this.#workload, addresses, workers, pace: PACE, seed });
     this.#nemesis = new Nemesis(
       this.#ground(new Prng(seed, WORKLOADS.indexOf(name))),
@@ -121,6 +122,7 @@ class Run {
         if (leader === undefined) throw new Error('there are no nodes');
         return leader;
       },
+      coordinators: () => system.nodes.filter(({ name }) => this.#load.hasClientAt(name)),
       loseClients: () => this.#load.loseClients(random),
       promote: () => system.promote(),
       move: () => system.move?.(random) ?? Promise.reject(new Error('there is one group')),
@@ -165,7 +167,10 @@ class Run {
     const mode: Mode = {
       system: hosts === null ? 'unknown' : options.system,
       // READONLY asks for redirects.
-      isProxied: options.proxy !== 'some' && !workers.some((i) => workload.readsLocally?.(i)),
+      isProxied:
+        options.isStandalone ||
+        (options.proxy !== 'some' && !workers.some((i) => workload.readsLocally?.(i))),
+      crossesGroups: options.isStandalone && options.groups > 1,
     };
     const ofNodes = wrong.map((text): Violation => ({ name: 'nodes', text, operations: [] }));
     return {

@@ -55,6 +55,14 @@ t.test('a fault explains only what it can cause in that mode', async (t) => {
   t.ok(passes(failed('READONLY replica'), 'promotion', { system: 'redis', isProxied: false }));
 });
 
+t.test('TRYAGAIN needs an outage, and commands across groups', async (t) => {
+  const refused = failed('TRYAGAIN the command has not run');
+  const across = { ...PROXIED, crossesGroups: true };
+  t.ok(passes(refused, 'kill-coordinator', across));
+  t.notOk(passes(refused, 'moves', across));
+  t.notOk(passes(refused, 'kill-coordinator', PROXIED));
+});
+
 t.test('any other error reply is reported once', async (t) => {
   const script = failed('ERR user_script:1: attempt to call a nil value');
   const aborted = failed('EXECABORT Transaction discarded because of: NOPERM no');

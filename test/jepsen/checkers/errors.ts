@@ -7,6 +7,8 @@ export interface Mode {
   readonly system: 'balsa' | 'redis' | 'unknown';
   /** Every node proxies, and no client has asked to be redirected. */
   readonly isProxied: boolean;
+  /** Commands span groups. One that an outage stops before its decision gets TRYAGAIN. */
+  readonly crossesGroups?: boolean;
 }
 
 /** A server's errors begin with a code in capitals; the client's own, about connections, do not. */
@@ -21,9 +23,10 @@ const OF_REDIS = ['LOADING', 'READONLY', 'MASTERDOWN', 'UNBLOCKED'];
 const OF_ANY_FAULT = [...OF_OUTAGES, ...OF_REDIS, 'MOVED', 'NOCLUSTER', 'MISCONF'];
 
 /** The error codes that a fault can cause. */
-function codesOf(fault: string, { system, isProxied }: Mode): readonly string[] {
+function codesOf(fault: string, { system, isProxied, crossesGroups }: Mode): readonly string[] {
   if (system === 'redis') return OF_REDIS;
   const redirects = isProxied ? [] : ['MOVED'];
+  const outages = [...OF_OUTAGES, ...redirects, ...(crossesGroups ? ['TRYAGAIN'] : [])];
   switch (fault) {
     case 'snapshots':
     case 'clients':
@@ -37,12 +40,12 @@ function codesOf(fault: string, { system, isProxied }: Mode): readonly string[] 
       return isProxied ? [] : ['MOVED', 'TIMEOUT'];
     case 'members':
     case 'members-wipe':
-      return [...OF_OUTAGES, ...redirects, 'NOCLUSTER'];
+      return [...outages, 'NOCLUSTER'];
     case 'disk-reserve':
     case 'disk-full':
-      return [...OF_OUTAGES, ...redirects, 'MISCONF'];
+      return [...outages, 'MISCONF'];
     default:
-      return [...OF_OUTAGES, ...redirects];
+      return outages;
   }
 }
 

@@ -11,6 +11,8 @@ export interface Ground {
   readonly links: Links;
   /** The node that leads, or any if none does. */
   leader(): Promise<Node>;
+  /** The nodes that have clients. */
+  coordinators(): readonly Node[];
   /** Ends the connections of about half of the clients. */
   loseClients(): number;
   /** Takes a node out of the system, and brings it back without its data. */

@@ -84,6 +84,12 @@ export const processFaults: readonly Fault[] = [
     begin: async ({ leader }) => kill([await leader()]),
   },
   {
+    name: 'kill-coordinator',
+    about: 'kill -9 of a node that has clients (GROUPS=2 or more)',
+    isSharded: true,
+    begin: async ({ random, coordinators }) => kill([pick(random, coordinators())]),
+  },
+  {
     name: 'kill-majority',
     about: 'kill -9 of a majority at the same moment',
     begin: ({ random, nodes }) => kill(some(random, nodes, majority(nodes))),

@@ -6,6 +6,8 @@ export interface Host {
   readonly port: number;
   /** Where its node listens. */
   readonly listens: { readonly address: string; readonly port: number };
+  /** Only clients use it, so no proxy is in front of it. */
+  readonly standalonePort: number;
   /** What a command line begins with, to run there. */
   readonly prefix: readonly string[];
 }

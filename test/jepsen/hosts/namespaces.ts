@@ -74,7 +74,8 @@ export class Namespaces implements Hosts {
     must('ip', '-n', space, 'link', 'set', 'eth0', 'up');
     must('ip', '-n', space, 'link', 'set', 'lo', 'up');
     const listens = { address, port: PORT };
-    return { name, address, port: PORT, listens, prefix: ['ip', 'netns', 'exec', space] };
+    const prefix = ['ip', 'netns', 'exec', space];
+    return { name, address, port: PORT, standalonePort: PORT + 1, listens, prefix };
   }
 
   #space(name: string): string {

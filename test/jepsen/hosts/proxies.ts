@@ -93,6 +93,7 @@ export class Proxies implements Hosts {
         address: LOOPBACK,
         port: await freePort(),
         listens,
+        standalonePort: await freePort(),
         prefix: [],
       });
     }

@@ -18,6 +18,8 @@ export interface BalsaOptions {
   readonly environment: (host: Host) => Readonly<Record<string, string>>;
   /** A module that spoils the server, to see whether the run finds it. */
   readonly planted: string | null;
+  /** Clients use the standalone ports. */
+  readonly isStandalone?: boolean;
 }
 
 async function erase(node: Node): Promise<void> {
@@ -39,7 +41,9 @@ export class Balsa implements System {
 
   constructor(options: BalsaOptions) {
     this.#options = options;
-    this.addresses = options.hosts.hosts;
+    this.addresses = options.hosts.hosts.map((host) =>
+      options.isStandalone ? { ...host, port: host.standalonePort } : host,
+    );
     this.nodes = options.hosts.hosts.map(
       (host, i) =>
         new Node(host, path.join(options.folder, host.name), () => this.#launch(host, i % 2 === 0)),
@@ -47,12 +51,13 @@ export class Balsa implements System {
   }
 
   #launch(host: Host, relays: boolean): Launch {
-    const { planted, words, environment } = this.#options;
+    const { planted, words, environment, isStandalone } = this.#options;
     const { listens } = host;
     const own = [
       ...['--port', String(listens.port), '--bind', listens.address, '--protected-mode', 'no'],
       ...['--dir', path.join(this.#options.folder, host.name)],
       ...['--raft.addr', `${host.address}:${host.port}`],
+      ...(isStandalone ? ['--raft.standalone-port', String(host.standalonePort)] : []),
       ...['--raft.follower-proxy', relays ? 'yes' : 'no', ...words],
     ];
     const start =

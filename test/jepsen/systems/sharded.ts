@@ -36,14 +36,14 @@ export class Sharded implements System {
       });
     });
     this.nodes = this.#groups.flatMap(({ nodes }) => nodes);
-    this.addresses = hosts;
+    this.addresses = this.#groups.flatMap(({ addresses }) => addresses);
   }
 
   readonly promote = cannot('promote: its nodes elect their leader');
 
   async start(): Promise<void> {
     await Promise.all(this.#groups.map((group) => group.start()));
-    const { address, port } = this.addresses[0];
+    const { address, port } = this.nodes[0].host;
     for (const { nodes } of this.#groups.slice(1))
       await nodes[0].order('CLUSTER', 'MEET', address, String(port));
     await this.recover();

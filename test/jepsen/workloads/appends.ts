@@ -1,5 +1,6 @@
 import { isError, type Reply } from '../../../src/resp/reply.ts';
 import { checkAppends, type Step, type Transaction } from '../checkers/appends.ts';
+import type { Answer } from '../client.ts';
 import type { Checker } from '../history.ts';
 import { type Done, outcomeOf, read, type Task, type Workload } from '../workload.ts';
 
@@ -14,20 +15,30 @@ export class Appends implements Workload<Transaction> {
   readonly check: Checker<Transaction> = checkAppends;
   #value = 0;
 
-  async operate({ client, random }: Task): Promise<Done<Transaction>> {
+  protected keyOf(age: number, number: number): string {
+    return `{list:${age}}:${number}`;
+  }
+
+  protected commandOf(step: Step): readonly string[] {
+    return step.kind === 'read'
+      ? ['LRANGE', step.key, '0', '-1']
+      : ['RPUSH', step.key, String(step.value)];
+  }
+
+  /** Answers with a reply for each step. It may reorder them. */
+  protected send({ client }: Task, steps: Step[]): Promise<Answer> {
+    return client.transaction(steps.map(this.commandOf));
+  }
+
+  async operate(task: Task): Promise<Done<Transaction>> {
+    const { random } = task;
     const age = Math.floor(this.#value / (APPENDS_PER_KEY * KEYS));
     const steps = Array.from({ length: 1 + random.below(MAX_STEPS) }, (): Step => {
-      const key = `{list:${age}}:${random.below(KEYS)}`;
+      const key = this.keyOf(age, random.below(KEYS));
       if (random.below(2) === 0) return { kind: 'read', key, values: null };
       return { kind: 'append', key, value: ++this.#value };
     });
-    const answer = await client.transaction(
-      steps.map((step) =>
-        step.kind === 'read'
-          ? ['LRANGE', step.key, '0', '-1']
-          : ['RPUSH', step.key, String(step.value)],
-      ),
-    );
+    const answer = await this.send(task, steps);
     const replies = answer.kind === 'ok' && Array.isArray(answer.reply) ? answer.reply : [];
     return {
       ...outcomeOf(answer),
@@ -39,9 +50,10 @@ export class Appends implements Workload<Transaction> {
     const last = Math.floor(this.#value / (APPENDS_PER_KEY * KEYS));
     const done: Done<Transaction>[] = [];
     for (let key = 0; key < KEYS * (last + 1); key++) {
-      const name = `{list:${Math.floor(key / KEYS)}}:${key % KEYS}`;
-      const answer = await read(client, 'LRANGE', name, '0', '-1');
-      const step = seen({ kind: 'read', key: name, values: null }, replyOf(answer));
+      const name = this.keyOf(Math.floor(key / KEYS), key % KEYS);
+      const asked: Step = { kind: 'read', key: name, values: null };
+      const answer = await read(client, ...this.commandOf(asked));
+      const step = seen(asked, replyOf(answer));
       done.push({ ...outcomeOf(answer), action: { steps: [step] } });
       if (answer.kind !== 'ok') break;
     }
@@ -68,6 +80,12 @@ function replyOf(answer: { readonly kind: string; readonly reply?: Reply }): Rep
 }
 
 function seen(step: Step, reply: Reply | undefined): Step {
-  if (step.kind !== 'read' || !Array.isArray(reply) || isError(reply)) return step;
-  return { ...step, values: reply.map(Number) };
+  if (step.kind !== 'read' || reply === undefined || isError(reply)) return step;
+  // In a string, a space precedes each value.
+  const values = Array.isArray(reply)
+    ? reply
+    : String(reply ?? '')
+        .split(' ')
+        .slice(1);
+  return { ...step, values: values.map(Number) };
 }

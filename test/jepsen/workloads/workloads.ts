@@ -8,8 +8,10 @@ import { Messages } from './messages.ts';
 import { Queues } from './queues.ts';
 import { Registers } from './registers.ts';
 import { Sets } from './sets.ts';
+import { SpreadAppends } from './spread-appends.ts';
 
-type Maker = (addresses: readonly Address[]) => Workload<unknown>;
+/** `isSpread`: the keys of a command may be in any slots. */
+type Maker = (addresses: readonly Address[], isSpread: boolean) => Workload<unknown>;
 
 /** What a run needs of a workload is the same for all; only the workload itself looks into its actions. */
 function erased<A>(workload: Workload<A>): Workload<unknown> {
@@ -17,24 +19,28 @@ function erased<A>(workload: Workload<A>): Workload<unknown> {
 }
 
 const MAKERS: Readonly<Record<string, Maker>> = {
-  appends: () => erased(new Appends()),
+  appends: (_, isSpread) => erased(isSpread ? new SpreadAppends() : new Appends()),
   registers: () => erased(new Registers()),
   counters: () => erased(new Counters(false)),
   'old-reads': () => erased(new Counters(true)),
   ids: () => erased(new Ids()),
   sets: () => erased(new Sets()),
   queues: () => erased(new Queues()),
-  banks: () => erased(new Banks()),
+  banks: (_, isSpread) => erased(new Banks(isSpread)),
   deadlines: () => erased(new Deadlines()),
   messages: (addresses) => erased(new Messages(addresses)),
 };
 
 export const WORKLOADS: readonly string[] = Object.keys(MAKERS);
 
-export function makeWorkload(name: string, addresses: readonly Address[]): Workload<unknown> {
+export function makeWorkload(
+  name: string,
+  addresses: readonly Address[],
+  isSpread = false,
+): Workload<unknown> {
   const make = MAKERS[name];
   if (make === undefined) {
     throw new Error(`there is no workload '${name}'; there are ${WORKLOADS.join(', ')}`);
   }
-  return make(addresses);
+  return make(addresses, isSpread);
 }
