@@ -40,10 +40,15 @@ export class SimReplica {
   #unread: Buffer = Buffer.alloc(0);
   #tries = 0;
 
-  constructor(cluster: SimCluster, addresses: readonly Address[], greeting = CAPABLE) {
+  constructor(
+    { simulation }: Pick<SimCluster, 'simulation'>,
+    addresses: readonly Address[],
+    greeting = CAPABLE,
+    machine = simulation.machine(`replica${++replicas}`),
+  ) {
     this.addresses = addresses;
     this.#greeting = greeting;
-    this.#world = cluster.simulation.machine(`replica${++replicas}`).world;
+    this.#world = machine.world;
     this.#connect();
     this.#acknowledgeRegularly();
   }
@@ -67,8 +72,8 @@ export class SimReplica {
     if (this.socket !== null || address === undefined) return;
     const socket: Socket = this.#world.network.connect(address, {
       connected: () => {
-        this.#send(['REPLCONF', 'listening-port', '6380', 'capa', 'eof']);
         for (const words of this.#greeting) this.#send(words);
+        this.#send(['REPLCONF', 'listening-port', '6380', 'capa', 'eof']);
         this.#send(['PSYNC', this.id, `${this.offset + 1}`]);
       },
       data: (chunk) => {

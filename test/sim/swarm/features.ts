@@ -5,6 +5,7 @@ import { follow } from './actions/following.ts';
 import { halfImport, importFile } from './actions/importing.ts';
 import { join, remove, replace, transfer } from './actions/members.ts';
 import { clientPause, minReplicas } from './actions/refusals.ts';
+import { placementRule } from './actions/rules.ts';
 import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
 import {
   addGroup,
@@ -29,6 +30,7 @@ import { local } from './clients/local.ts';
 import { locks } from './clients/locks.ts';
 import { crossModelled, modelled } from './clients/modelled.ts';
 import { queues } from './clients/queues.ts';
+import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
 import { readdress } from './faults/addresses.ts';
@@ -51,14 +53,14 @@ const CROSS_GROUP: readonly Feature[] = [
 
 export const CLIENTS: readonly Feature[] = [
   ...[pipelines, readers, sweep, transactions, watchers],
-  ...[locks, queues, families, modelled, scripts, local, flood],
+  ...[locks, queues, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
 ];
 
 export const ACTIONS: readonly Feature[] = [
   ...[join, remove, replace, transfer],
-  ...[move, cancel, addGroup, balance, removeGroup, claim, unshard],
+  ...[move, cancel, addGroup, balance, removeGroup, claim, unshard, placementRule],
   ...[importFile, halfImport, follow, backup],
   ...[configSet, raiseLevel, snapshot, status, clientPause, minReplicas],
 ];
@@ -92,7 +94,8 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   ],
   crossGroup: [
     ...CROSS_GROUP,
-    ...[move, addGroup, removeGroup, backup, raiseLevel, crash, pause, lag, reset, partition],
+    ...[replicas, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
+    ...[crash, pause, lag, reset, partition],
   ],
   migration: [
     readers,

@@ -9,7 +9,6 @@ export const slotOf = (tag: string): number => slotOfKey(tag);
 
 /** Begins the keys of commands across slots. Placement rules name only these. */
 export const spreadPrefix = (tag: string): string => `{${tag}}x:`;
-export const isSpreadKey = (key: string): boolean => key.startsWith(spreadPrefix(key.charAt(1)));
 
 /**
  * Names keys. An import or the loss of a whole group rightly destroys data. That begins a new *era*

@@ -103,7 +103,7 @@ export const addGroup: Feature = {
   },
 };
 
-function perhapsInterrupted(random: Prng): { killAfter?: number } {
+export function perhapsInterrupted(random: Prng): { killAfter?: number } {
   return random.chance(0.4) ? { killAfter: anyScale(random, 2, 2000) } : {};
 }
 

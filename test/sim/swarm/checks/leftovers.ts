@@ -1,5 +1,4 @@
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
-import { isSpreadKey } from '../keys.ts';
 import type { Run } from '../run.ts';
 
 /** Once clients and moves have ended, nothing remains of a transaction across groups. */
@@ -12,7 +11,7 @@ export function whatIsLeftOver({ fleet }: Run): string | null {
 }
 
 function leftoversIn(keyspace: Keyspace): string[] {
-  const { crossGroup, programs, slots } = keyspace;
+  const { crossGroup, programs } = keyspace;
   const { locks, decisions } = crossGroup.ledger;
   const found = [
     ...[...locks.values()].map((lock) => `a lock: ${JSON.stringify(lock)}`),
@@ -22,9 +21,8 @@ function leftoversIn(keyspace: Keyspace): string[] {
     if (/^(prepared|decided|ledger:(lock|decision)):/.test(name)) found.push(`a record: ${name}`);
   });
   for (const db of keyspace.databases()) {
-    db.forEachName((key) => {
-      if (isSpreadKey(key) && slots?.serves(slots.slotOf(db.index, key)) === false)
-        found.push(`a key of another group: ${key}`);
+    db.forEach((key) => {
+      if (db.isForeign(key)) found.push(`a key of another group: ${key}`);
     });
   }
   return found;
