@@ -4,6 +4,7 @@ import { asMonotonicMs } from '../../../src/base/ids.ts';
 import { ReadIndexes } from '../../../src/replica/reads/read-indexes.ts';
 import { WitnessCompaction } from '../../../src/replica/witness/compaction.ts';
 import { OutgoingKeys } from '../../../src/server/groups/moves/outgoing-keys.ts';
+import { Ledger } from '../../../src/slots/commit/ledger.ts';
 import { SlotView } from '../../../src/slots/slot-view.ts';
 import type { World } from '../../../src/world/world.ts';
 import { play } from './play.ts';
@@ -15,6 +16,11 @@ const MOVES = {
   features: ['pipelines', 'modelled', 'move'],
   shape: { groups: [3, 3] },
   settings: {},
+};
+const BANK = {
+  features: ['cross-bank', 'status'],
+  shape: { groups: [1, 1, 1] },
+  settings: { 'raft.standalone-port': '6400' },
 };
 
 async function search(t, focus, pattern, plant = undefined) {
@@ -51,6 +57,16 @@ t.test('found: a follower reads without a read index', { skip }, async (t) => {
   const settings = { 'raft.follower-reads': 'yes', 'raft.follower-proxy': 'yes' };
   const features = ['pipelines', 'readers', 'partition'];
   await search(t, { features, shape: { groups: [3] }, settings }, /^history: stale/);
+});
+
+t.test('found: a home denies a commit when it is asked', { skip }, async (t) => {
+  replace(t, Ledger.prototype, 'inquire', () => false);
+  await search(t, { ...BANK, features: ['cross-bank', 'crash'] }, /^history: Bank/);
+});
+
+t.test('found: locks keep nothing out', { skip }, async (t) => {
+  replace(t, Ledger.prototype, 'conflict', () => undefined);
+  await search(t, BANK, /^history: Bank/);
 });
 
 /** Deadlines are measured by a clock that runs at half speed. */

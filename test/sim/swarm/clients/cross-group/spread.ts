@@ -10,7 +10,8 @@ import { hasStandalonePort, keepsLastingKeys } from '../../settings.ts';
 import { inTransaction } from '../commands.ts';
 import { finalRead, repeat } from '../pace.ts';
 
-export const SPREAD_DATABASE = 12;
+/** No other client uses it, or the next two. */
+export const SPREAD_DATABASE = 11;
 
 /** Keys of several slots with an invariant. Any loss of data ends it, and clients go on with new keys. */
 export abstract class Spread {
