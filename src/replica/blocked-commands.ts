@@ -8,7 +8,7 @@ import type { Appender } from './appender.ts';
 import type { UnblockHow } from './entry.ts';
 import type { LogStore } from './log-store.ts';
 import type { Proposals } from './proposals.ts';
-import type { Waiters } from './waiters.ts';
+import type { Waiter, Waiters } from './waiters.ts';
 
 /**
  * Ends blocked commands early, by log entries. The order of the log makes this correct even for a
@@ -37,8 +37,8 @@ export class BlockedCommands {
     return true;
   }
 
-  /** What INFO reports about this node's waiting clients. */
-  facts(ofWholeGroup = false): BlockedFacts {
+  /** What INFO reports about this node's waiting clients. `elsewhere`: those that wait in other groups. */
+  facts(ofWholeGroup = false, elsewhere: readonly Wait[] = []): BlockedFacts {
     const { proposals, waiters } = this.#setup;
     const all = ofWholeGroup ? [...waiters.all()].map(({ id }) => id) : proposals.waiting();
     // Those are waits of nodes, which count their clients themselves.
@@ -46,8 +46,7 @@ export class BlockedCommands {
     const keys = new Set<string>();
     const noticing = new Set<string>();
     let withTimeout = 0;
-    for (const id of ids) {
-      const waiter = waiters.get(id);
+    for (const waiter of [...ids.map((id) => waiters.get(id)), ...elsewhere]) {
       if (waiter === undefined) continue;
       if (waiter.deadline !== Number.POSITIVE_INFINITY) withTimeout++;
       for (const key of waiter.keys) {
@@ -82,6 +81,8 @@ export class BlockedCommands {
       .filter((id) => id > raft.leadershipStart && proposals.parked(id) === undefined);
   }
 }
+
+export type Wait = Pick<Waiter, 'db' | 'command' | 'keys' | 'deadline'>;
 
 export interface BlockedFacts {
   readonly clients: number;

@@ -14,8 +14,8 @@ export interface Standstill<T> {
 }
 
 /**
- * Lets `take` get a snapshot of each leader while moves and writes across groups pause. It calls `begun` for each
- * that is taken. What makes them fit is not the pause, but a comparison of each group before and after.
+ * Lets `take` get a snapshot of each leader while moves and writes across groups pause. It calls `begun`
+ * for each. What makes them fit is not the pause, but a comparison of each group before and after.
  */
 export async function atStandstill<T>(
   nodes: Nodes,

@@ -18,7 +18,7 @@ const BYTES_OF_A_KEY = 512;
 const SAME_TIME = 1000;
 
 export const KEEP_TOGETHER: string =
-  'Give the keys a common {hash tag}, or keep their prefix or database in one group: see balsa-admin cluster';
+  'Give the keys a common {hash tag}, or keep their prefix or database in one group: balsa-admin cluster keep';
 
 export function memoryOf(keyspace: Keyspace, keys: readonly KeyName[]): number {
   let bytes = 0;

@@ -73,6 +73,7 @@ export class Router {
       if (route !== null) return route;
     } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
       return holdForChange(LOADING);
+    else if (groups.store.isSharding && replica.isLeader) return holdForChange(NO_LEADER);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);
       if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);

@@ -149,7 +149,8 @@ export function replyOfGuest(
   if (view === null || command.kind === 'local') return undefined;
   const slot = slotOfKeys(command, args, view, session.db);
   if (slot === NO_SLOT) return session.isStandalone ? undefined : EMPTY_SERVER.get(command.name);
-  if (view.state.groups.length === 1) return undefined;
+  if (view.state.groups.length === 1 || (slot === SEVERAL_SLOTS && session.isStandalone))
+    return undefined;
   return slot === SEVERAL_SLOTS ? CROSS_SLOT : movedTo(view, slot, session.isSecure);
 }
 

@@ -33,7 +33,7 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   replyHook: SessionHost['replyHook'];
   readonly pubsub: Exchange;
   readonly status: { read(): object };
-  readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll' | 'refuseLate'>;
+  readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;
   readonly held: { retry(): void };
   later(callback: () => void): void;
   readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };

@@ -45,6 +45,8 @@ export class SlotStore {
   #markAt: number | null = null;
   #hasUsers = false;
   #hasCaughtUp = false;
+  /** This node has appended the first slot map. A command behind it would run by other rules. */
+  isSharding = false;
   /** Answers to proposals, which wait until no entry is being applied. */
   #answers: (() => void)[] = [];
 
@@ -229,7 +231,9 @@ export class SlotStore {
       return;
     }
     const entry = { operation, keys };
+    if (operation.kind === 'found') this.isSharding = true;
     const answer = (reply: Reply): void => {
+      if (operation.kind === 'found') this.isSharding = false;
       this.#answers.push(() => done(reply));
       leader.turns.request();
     };

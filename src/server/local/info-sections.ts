@@ -1,6 +1,8 @@
 import { toByteString } from '../../config/words.ts';
+import type { Wait } from '../../replica/blocked-commands.ts';
 import type { DatabaseStatus } from '../../status/types.ts';
 import type { Reads } from '../dispatch/reads.ts';
+import { decodeCommand } from '../observe/carried.ts';
 import {
   clientsStatus,
   counters,
@@ -55,9 +57,23 @@ export function server(source: InfoSource): Fields {
   ];
 }
 
+function waitsInOtherGroups({ clients, groups }: InfoSource): Wait[] {
+  return [...clients.engaged()].flatMap(({ session: { blockedOn } }) => {
+    if (blockedOn?.sent == null || groups.store.view?.serves(blockedOn.slot) !== false) return [];
+    const { command, db, sent, arrivedAt } = blockedOn;
+    if (command.kind === 'local' || command.blocking === undefined) return [];
+    const request = command.parse(decodeCommand(sent));
+    const deadline = arrivedAt + (command.blocking.timeout(request) || Number.POSITIVE_INFINITY);
+    return { db, command, keys: command.blocking.keys(request), deadline };
+  });
+}
+
 export function clients(source: InfoSource, ofWholeGroup = false): Fields {
   const status = clientsStatus(source);
-  const blocked = source.node.replica?.blocked.facts(ofWholeGroup);
+  const blocked = source.node.replica?.blocked.facts(
+    ofWholeGroup,
+    ofWholeGroup ? waitsInOtherGroups(source) : [],
+  );
   let watching = 0;
   const watched = new Set<string>();
   for (const { session } of source.clients.engaged()) {

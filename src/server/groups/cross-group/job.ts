@@ -109,13 +109,9 @@ export class Job {
 
   /** Runs it without blocking. */
   run(done: Done): void {
-    const { host } = this.#parts;
-    // A blocked client may have lost its permission meanwhile.
-    const error = this.pending.hasWaited
-      ? host.access.refuseLate(this.pending, decodeCommand(this.#body))
-      : this.request;
-    if (isError(error)) {
-      host.later(() => done(error));
+    const { request } = this;
+    if (isError(request)) {
+      this.#parts.host.later(() => done(request));
       return;
     }
     persist(this.#parts, this.pending, this.#attempt, (result) => {
