@@ -123,7 +123,7 @@ shrink() {
       fail 'not all members could leave, so no pod is deleted. Remove the cause above, and repeat the command'
   fi
   if [ "$GROUP_COUNT" = 1 ] && cli "$seed" RAFT.SLOTS STATE | grep -q '"ranges"'; then
-    balsa-admin cluster unshard $TLS "$seed:6379" || echo 'The cluster stays sharded, so CROSSSLOT still applies'
+    balsa-admin cluster unshard $TLS "$seed:6379" || echo 'The cluster stays sharded, so CROSSSLOT still applies on the main port'
   fi
 }
 
