@@ -20,7 +20,7 @@ export type ParsedReply =
   | { readonly kind: 'more' }
   | { readonly kind: 'error'; readonly text: string };
 
-/** Replies nested deeper than this are refused. */
+/** By default, replies nested deeper than this are refused. */
 const MAX_DEPTH = 128;
 /** Default limit on the unread bytes of one reply that a parser keeps. */
 const MAX_BUFFER_BYTES = 1024 * 1024 * 1024;
@@ -56,6 +56,7 @@ type Piece =
  */
 export class ReplyParser {
   readonly #maxBufferBytes: number;
+  readonly #maxDepth: number;
   #buffer: Buffer = EMPTY;
   #at = 0;
   #end = 0;
@@ -64,7 +65,8 @@ export class ReplyParser {
   readonly #stack: Frame[] = [];
   #error = '';
 
-  constructor(maxBufferBytes: number = MAX_BUFFER_BYTES) {
+  constructor(maxBufferBytes: number = MAX_BUFFER_BYTES, maxDepth: number = MAX_DEPTH) {
+    this.#maxDepth = maxDepth;
     this.#maxBufferBytes = maxBufferBytes;
   }
 
@@ -184,7 +186,7 @@ export class ReplyParser {
     }
     this.#skipTo(lineEnd + 2);
     if (count < 0) return { kind: 'value', value: NULL_ARRAY };
-    if (this.#stack.length >= MAX_DEPTH) return { kind: 'error', text: 'nested too deep' };
+    if (this.#stack.length >= this.#maxDepth) return { kind: 'error', text: 'nested too deep' };
     const paired = kind === 'map' || kind === 'attribute';
     return { kind: 'open', frame: { kind, items: [], missing: paired ? 2 * count : count } };
   }
