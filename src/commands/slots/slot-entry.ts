@@ -149,6 +149,7 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
       return next === null ? IN_THE_WAY : change(next);
     }
     case 'restored':
+      keyspace.crossGroup.ledger.unlockReaders();
       return change(restoredAs(state, operation.cluster));
     case 'release':
       return runRelease(keyspace, state, operation);

@@ -99,6 +99,12 @@ export class Ledger {
     return lock;
   }
 
+  /** In a restored group. Its shared locks protect reads that ended long ago, whatever the outcome was. */
+  unlockReaders(): void {
+    for (const id of [...this.#locks.keys()].sort())
+      if (this.#locks.get(id)?.isShared) this.unlock(id);
+  }
+
   /** `since`: an index that this group had applied before the transaction asked for its first lock. */
   mayDecide(id: string, claim: Claim, since: number): 'ok' | 'busy' | 'fenced' {
     if ((this.#fences.get(fenceOf(id)) ?? 0) > since) return 'fenced';
