@@ -29,6 +29,7 @@ export const LONG: readonly string[] = [
   'server/hostile-input',
   'sim/bootstrap/first-starts',
   'sim/bootstrap/peers',
+  'sim/cross-group/busy',
   'sim/data/consumers',
   'sim/data/limits',
   'sim/disks/',

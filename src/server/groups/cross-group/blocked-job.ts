@@ -1,7 +1,7 @@
 import { outcomeOf } from '../../../client/errors.ts';
 import type { Blocking } from '../../../commands/command.ts';
 import { interruption } from '../../../replica/outcomes/interruption.ts';
-import { isError, MapReply, type Reply } from '../../../resp/reply.ts';
+import { isError, MapReply, type Reply, type SimpleString } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import { unblockedReply } from '../../proxy/resending.ts';
@@ -10,7 +10,8 @@ import type { Done } from '../host.ts';
 import { type Job, type JobParts, persist } from './job.ts';
 import { isNothing } from './recipes.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
-import { type Operation, operation } from './work.ts';
+import { withKeys } from './splitting.ts';
+import { type Operation, operation, type Word } from './work.ts';
 
 /** Milliseconds. A change to a stream's group leaves its version alone, so consumers poll. */
 const GROUP_INTERVAL = 1000;
@@ -52,25 +53,18 @@ export class BlockedJob implements Sleeper {
   /** XREAD first finds out which ids `$` means. */
   start(): void {
     const job = this.#job;
-    const { table } = this.#parts.host;
-    const { command, args, keys, db } = job.work.operations[0] as Operation;
+    const { command, args, keys } = job.work.operations[0] as Operation;
     const words = args.strings();
     const ids = words.slice(-keys.length);
     if (command.name !== 'xread' || !ids.includes('$')) {
       this.#try();
       return;
     }
-    const operations = keys.map(({ key }) => operation(table, db, ['xinfo', 'stream', key]));
-    persist(
-      this.#parts,
-      'node',
-      () => job.transaction.run({ operations }),
-      (result) => {
-        if (result.kind !== 'done') return this.#tried(job.replyOf(result));
-        const fixed = ids.map((id, i) => (id === '$' ? lastIdIn(result.replies[i]) : id));
-        job.work = {
-          operations: [operation(table, db, [...words.slice(0, -ids.length), ...fixed])],
-        };
+    this.#read(
+      keys.map(({ key }) => ['xinfo', 'stream', key]),
+      (infos) => {
+        const fixed = ids.map((id, i) => (id === '$' ? lastIdIn(infos[i]) : id));
+        job.work = { operations: [this.#operation([...words.slice(0, -ids.length), ...fixed])] };
         this.#try();
       },
     );
@@ -92,7 +86,51 @@ export class BlockedJob implements Sleeper {
     this.#timer?.cancel();
     this.#answering = this.#woken;
     this.#woken = new Set();
-    this.#job.run((reply) => this.#tried(reply));
+    this.#job.run((reply) => {
+      const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
+      if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
+        this.#tryRightTypes();
+      else this.#tried(reply);
+    });
+  }
+
+  /** As in Redis, a key that gets another type while the client waits counts as empty. */
+  #tryRightTypes(): void {
+    const job = this.#job;
+    const { work } = job;
+    const whole = work.operations[0] as Operation;
+    const keys = this.#blocking.keys(job.request);
+    this.#read(
+      keys.map((key) => ['type', key]),
+      (types) => {
+        const isRight = (i: number): boolean =>
+          ['none', this.#blocking.type].includes((types[i] as SimpleString).text);
+        const right = [...keys.keys()].filter(isRight);
+        if (right.length === 0) return this.#tried(null);
+        if (right.length < keys.length)
+          job.work = { operations: [this.#operation(withKeys(whole, right))] };
+        job.run((reply) => {
+          job.work = work;
+          this.#tried(reply);
+        });
+      },
+    );
+  }
+
+  #operation(words: readonly Word[]): Operation {
+    return operation(this.#parts.host.table, this.#job.pending.db, words);
+  }
+
+  #read(commands: readonly string[][], then: (replies: readonly Reply[]) => void): void {
+    const job = this.#job;
+    const operations = commands.map((words) => this.#operation(words));
+    persist(
+      this.#parts,
+      'node',
+      () => job.transaction.run({ operations }),
+      (result) =>
+        result.kind === 'done' ? then(result.replies) : this.#tried(job.replyOf(result)),
+    );
   }
 
   #tried(reply: Reply): void {

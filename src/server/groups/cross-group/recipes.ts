@@ -3,7 +3,6 @@
  * on single keys, so that no queue is copied.
  */
 import type { CommandTable } from '../../../commands/command-table.ts';
-import { getKeys } from '../../../commands/key-positions.ts';
 import {
   ErrorReply,
   isError,
@@ -12,7 +11,7 @@ import {
   type Reply,
 } from '../../../resp/reply.ts';
 import { textIn } from '../calls/own-commands.ts';
-import { mergeStreams, oneStream } from './splitting.ts';
+import { mergeStreams, withKeys } from './splitting.ts';
 import { AGAIN, type Result, type Transaction } from './transaction.ts';
 import { type Operation, operation, type Steps, type Word, wordsOf } from './work.ts';
 
@@ -126,7 +125,7 @@ export class Recipe {
     const probes = keys.map((key) => ['xpending', key, group, '-', '+', '1']);
     if (invalid === -1) {
       const checks = probes.map((words) => this.#check(words));
-      const reads = keys.map((_key, i) => this.#step(oneStream(this.#whole, i)));
+      const reads = keys.map((_key, i) => this.#step(withKeys(this.#whole, [i])));
       const result = yield* this.#transaction.run(this.#work([...checks, ...reads]));
       if (result.kind === 'done') return done(mergeStreams(result.replies.slice(keys.length)));
       if (result.kind !== 'check') return result;
@@ -152,20 +151,12 @@ export class Recipe {
     const first = found.replies.indexOf(1);
     if (first === -1) return done(NULL_ARRAY);
     const checks = first === 0 ? [] : [this.#check(['exists', ...keys.slice(0, first)])];
-    const pop = this.#step(withOneKey(this.#whole, keys[first] as string));
+    const pop = this.#step(withKeys(this.#whole, [first]));
     const result = yield* this.#transaction.run(this.#work([...checks, pop]));
     if (result.kind !== 'done') return result.kind === 'check' ? AGAIN : result;
     const reply = result.replies.at(-1) ?? null;
     return isNothing(reply) ? AGAIN : done(reply);
   }
-}
-
-function withOneKey({ command, args }: Operation, key: string): Word[] {
-  const positions = getKeys(command, args);
-  const [from = 1] = positions;
-  const head = wordsOf(args, 0, from);
-  const rest = wordsOf(args, from + positions.length);
-  return [...(command.name.endsWith('mpop') ? head.with(-1, '1') : head), key, ...rest];
 }
 
 function done(reply: Reply): Result {

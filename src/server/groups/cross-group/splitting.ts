@@ -1,5 +1,7 @@
 /** Commands that pass no value between their keys, so that each group can run a piece of them. */
+
 import type { KeyName } from '../../../commands/cross-group/format.ts';
+import { getKeys } from '../../../commands/key-positions.ts';
 import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { listIn } from '../calls/own-commands.ts';
 import { type Operation, type Word, wordsOf } from './work.ts';
@@ -46,7 +48,7 @@ export function splitByKey(operation: Operation, placeOf: (key: KeyName) => stri
   if (groups.length === 1) return whole(operation, groups[0] as string);
   const rule = BY_KEY.get(command.name);
   if (rule === undefined) {
-    const pieces = places.map((group, i) => ({ group, words: oneStream(operation, i) }));
+    const pieces = places.map((group, i) => ({ group, words: withKeys(operation, [i]) }));
     return { pieces, merge: mergeStreams };
   }
   const [width, merge] = rule;
@@ -61,10 +63,18 @@ export function splitByKey(operation: Operation, placeOf: (key: KeyName) => stri
   return { pieces, merge: merge ?? inOrder };
 }
 
-/** XREAD or XREADGROUP for its `i`th stream alone. */
-export function oneStream({ args, keys }: Operation, i: number): Word[] {
-  const at = args.count - 2 * keys.length;
-  return [...wordsOf(args, 0, at), args.string(at + i), args.string(at + keys.length + i)];
+/** A pop, XREAD or XREADGROUP for only those of its keys that have these numbers. */
+export function withKeys({ command, args, keys }: Operation, numbers: readonly number[]): Word[] {
+  const isStream = command.group === 'stream';
+  const at = isStream ? args.count - 2 * keys.length : (getKeys(command, args)[0] as number);
+  const from = (start: number): string[] => numbers.map((i) => args.string(start + i));
+  const head = wordsOf(args, 0, at);
+  const rest = isStream ? from(at + keys.length) : wordsOf(args, at + keys.length);
+  return [
+    ...(command.name.endsWith('mpop') ? head.with(-1, `${numbers.length}`) : head),
+    ...from(at),
+    ...rest,
+  ];
 }
 
 export function mergeStreams(replies: readonly Reply[]): Reply {

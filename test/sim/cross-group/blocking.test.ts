@@ -1,0 +1,85 @@
+import t from 'tap';
+import { exec, threeGroups } from './three-groups.ts';
+
+const { s, connect, ledger, until } = threeGroups(1, [2, 3, 1]);
+const producer = connect(s.leader(2));
+
+function blocked(...words) {
+  const client = connect();
+  const id = client.call('CLIENT', 'ID');
+  client.send(...words);
+  s.pass(100);
+  return Object.assign(client, { id });
+}
+
+t.beforeEach(() => producer.call('FLUSHALL'));
+
+t.test('clients are served in their order, from the keys in theirs', async (t) => {
+  const workers = [1, 2, 3, 4].map(() => blocked('BLPOP', 'c', 'a', 'b', 2));
+  t.match(connect().info('clients'), { blocked_clients: '4', total_blocking_keys: '3' });
+  exec(producer, ['RPUSH', 'b', 3], ['RPUSH', 'a', 2], ['RPUSH', 'c', 1]);
+  t.same(
+    workers.map((worker) => worker.next()),
+    [['c', '1'], ['a', '2'], ['b', '3'], null],
+  );
+});
+
+t.test('a client that hangs up or is unblocked takes nothing', async (t) => {
+  const unblocked = blocked('BLMOVE', 'a', 'c', 'LEFT', 'LEFT', 0);
+  t.equal(producer.call('CLIENT', 'UNBLOCK', unblocked.id, 'ERROR'), 1);
+  t.match(unblocked.next(), /^-UNBLOCKED/);
+  for (const words of [
+    ['BLMOVE', 'a', 'c', 'LEFT', 'LEFT', 0],
+    ['BLPOP', 'c', 'a', 0],
+  ]) {
+    for (const isTaking of [false, true]) {
+      const worker = blocked(...words);
+      if (!isTaking) worker.close();
+      producer.call('RPUSH', 'a', 'job');
+      if (isTaking) until(() => ledger(1).hasLocks || ledger(2).hasLocks);
+      worker.close();
+      s.pass(200);
+      t.same([producer.call('LPOP', 'a', 9), producer.call('EXISTS', 'c')], [['job'], 0]);
+    }
+  }
+});
+
+t.test('a key of another type does not end a wait', async (t) => {
+  const worker = blocked('BLPOP', 'c', 'a', 0);
+  producer.call('SET', 'c', 'text');
+  s.pass(100);
+  producer.call('RPUSH', 'a', 'job');
+  t.same(worker.next(), ['a', 'job']);
+});
+
+t.test('readers of streams get what is new, and notice a deleted group', async (t) => {
+  for (const key of 'ac') {
+    producer.call('XADD', key, 1, 'f', 'old');
+    producer.call('XGROUP', 'CREATE', key, 'g', '$');
+  }
+  const readers = [1, 2].map(() =>
+    blocked('XREAD', 'BLOCK', 0, 'STREAMS', 'a', 'b', 'c', '$', '$', '$'),
+  );
+  const consume = () =>
+    blocked('XREADGROUP', 'GROUP', 'g', 'me', 'BLOCK', 0, 'STREAMS', 'a', 'c', '>', '>');
+  readers.push(consume());
+  producer.call('XADD', 'c', 2, 'f', 'new');
+  for (const reader of readers) t.same(reader.next(), [['c', [['2-0', ['f', 'new']]]]]);
+  const last = consume();
+  producer.call('XGROUP', 'DESTROY', 'a', 'g');
+  t.match(last.next(), /^-NOGROUP/);
+});
+
+t.test('a wait goes on through a snapshot, an election and a move', async (t) => {
+  const worker = blocked('BZPOPMIN', 'a', 'c', 0);
+  const old = s.leader(1);
+  old.crash('power');
+  s.pass(5000);
+  s.must(s.leader(1), 'RAFT.DEBUG', 'COMPACT');
+  old.restart();
+  s.pass(2000);
+  t.equal(old.server.node.replica.applied, s.leader(1).server.node.replica.applied);
+  t.equal(s.move(1, 2, 7365), 'OK');
+  producer.call('ZADD', 'c', 1, 'job');
+  t.same(worker.next(), ['c', 'job', '1']);
+});

@@ -1,0 +1,112 @@
+import t from 'tap';
+import { exec, threeGroups } from './three-groups.ts';
+
+const TRANSFER = [['MULTI'], ['DECR', 'c'], ['INCR', 'a'], ['EXEC']];
+const SWAP = "local x = redis.call('incr', KEYS[1]) redis.call('set', KEYS[2], -x) return {-x, x}";
+/** A node of group 0 coordinates, group 1 prepares, and group 2 decides. */
+const STAGES = {
+  prepared: ({ ledger }) => ledger(1)?.hasLocks === true,
+  decided: ({ ledger }) => ledger(2)?.decisions.size > 0,
+};
+
+function begin(cluster, stage, commands = TRANSFER) {
+  const client = cluster.connect();
+  for (const words of commands) client.send(...words);
+  cluster.until(() => STAGES[stage](cluster));
+  return () => commands.map(() => client.next()).at(-1);
+}
+
+for (const stage of Object.keys(STAGES)) {
+  for (const commands of [TRANSFER, [['EVAL', SWAP, 2, 'a', 'c']]]) {
+    t.test(`${commands[0][0]} is ${stage}, and everything loses power`, async (t) => {
+      const cluster = threeGroups(1, [1, 1, 1]);
+      const { s, connect, records } = cluster;
+      begin(cluster, stage, commands);
+      s.nodes[0].crash('power');
+      for (const node of s.nodes.slice(1)) {
+        s.must(node, 'RAFT.DEBUG', 'COMPACT');
+        node.crash('power');
+      }
+      for (const node of s.nodes) node.restart();
+      s.settle();
+      t.same(connect().call('MGET', 'c', 'a'), stage === 'decided' ? ['-1', '1'] : [null, null]);
+      s.pass(12_000);
+      t.same(records(), [0, 0, 0]);
+    });
+  }
+
+  t.test(`a transaction is ${stage}, and a leader dies: it runs once`, async (t) => {
+    const cluster = threeGroups(2, [1, 3, 3]);
+    const { s } = cluster;
+    for (const group of [1, 2]) {
+      const reply = begin(cluster, stage);
+      s.leader(group).crash('power');
+      t.same(reply(), [-group, group]);
+      s.pass(500);
+    }
+  });
+}
+
+t.test('a coordinator that is cut off for a while still gets the replies', async (t) => {
+  const cluster = threeGroups(3, [1, 1, 1]);
+  const { s, ledger, until } = cluster;
+  const reply = begin(cluster, 'decided');
+  s.simulation.network.cut(s.nodes[0].machine.name, s.nodes[1].machine.name);
+  until(() => !ledger(1).hasLocks);
+  s.simulation.network.healAll();
+  t.same(reply(), [-1, 1]);
+});
+
+t.test('a lock outlasts its home, stops only its slot, and ends with SEIZE', async (t) => {
+  const cluster = threeGroups(4, [1, 1, 1]);
+  const { s, connect } = cluster;
+  const home = s.id(2);
+  begin(cluster, 'prepared');
+  for (const i of [0, 2]) s.nodes[i].crash('power');
+  s.nodes[0].restart();
+  s.leader(0);
+  const client = connect();
+  t.equal(client.call('INCR', 'g'), 1);
+  t.match(client.call('GET', 'c'), /^-TRYAGAIN a slot is locked/);
+  const strays = "redis.call('incr', KEYS[1]) return redis.pcall('incr', 'c')";
+  for (const words of [['INCR', 'c'], ['FLUSHALL'], ['EVAL', strays, 1, 'g']])
+    t.match(s.call(s.nodes[1], ...words), /^-TRYAGAIN a slot is locked/);
+  t.match(s.nodes[1].server.groups.alarms, [{ code: 'slots-locked', text: home }]);
+  t.match(s.nodes[1].server.status.read().sharding.crossGroup, { locks: 1, waits: 3, waiting: 0 });
+  s.must(s.nodes[0], 'RAFT.SLOTS', 'SEIZE', home, 'ACCEPT-DATA-LOSS');
+  s.pass(10_000);
+  t.same(client.call('MGET', 'a', 'c', 'g'), [null, null, '1']);
+});
+
+t.test('a prepared key does not expire before its commit', async (t) => {
+  const cluster = threeGroups(5, [1, 1, 1]);
+  const { s, connect } = cluster;
+  connect().call('SET', 'c', 10, 'PX', 400);
+  begin(cluster, 'decided', TRANSFER.toSpliced(1, 0, ['PERSIST', 'c']));
+  s.nodes[0].crash('kill');
+  t.same(connect(s.nodes[1]).call('MGET', 'c', 'a'), ['9', '1']);
+});
+
+t.test('a follower does not read around a lock', async (t) => {
+  const cluster = threeGroups(6, [1, 3, 1], ['--raft.follower-reads', 'yes']);
+  const { s, follower } = cluster;
+  begin(cluster, 'decided');
+  s.nodes[0].crash('kill');
+  t.same([s.call(s.leader(2), 'GET', 'a'), s.call(follower(1), 'GET', 'c')], ['1', '-1']);
+});
+
+t.test('a group that refuses its part stops all parts', async (t) => {
+  const { s, connect } = threeGroups(7, [1, 1, 1]);
+  const client = connect();
+  client.call('MSET', 'a', 1, 'b', 1, 'c', 1);
+  for (const node of s.nodes) {
+    s.must(node, 'CONFIG', 'SET', 'maxmemory', 1);
+    s.pass(200);
+    t.match(client.call('MSET', 'a', 2, 'b', 2, 'c', 2), /^-OOM/);
+    t.match(exec(client, ['INCR', 'a'], ['INCR', 'b'], ['INCR', 'c']), /^-EXECABORT/);
+    t.match(client.call('BITOP', 'XOR', 'a', 'b', 'c'), /^-OOM/);
+    t.equal(client.call('DEL', '{a}x', '{b}x', '{c}x'), 0);
+    s.must(node, 'CONFIG', 'SET', 'maxmemory', 0);
+  }
+  t.same(client.call('MGET', 'a', 'b', 'c'), ['1', '1', '1']);
+});

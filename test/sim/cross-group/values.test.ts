@@ -1,0 +1,118 @@
+import t from 'tap';
+import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
+import { exec, pipeline, threeGroups } from './three-groups.ts';
+
+const { s, connect, follower } = threeGroups(1, [2, 1, 1]);
+const client = connect();
+const lentBytes = () => follower().server.status.read().sharding.crossGroup.lentBytes;
+const MANY = Array.from({ length: 5000 }, (_, i) => `a long name for element ${i}`);
+
+t.beforeEach(() => client.call('FLUSHALL'));
+
+t.test('no queue is copied, and a large value stays where it is', async (t) => {
+  for (const key of ['a', 'c']) {
+    client.call('RPUSH', key, ...MANY);
+    client.call('SADD', `{${key}}set`, ...MANY);
+  }
+  const before = lentBytes();
+  t.equal(client.call('LMOVE', 'a', 'c', 'LEFT', 'RIGHT'), MANY[0]);
+  t.same(client.call('BRPOP', 'b', 'c', 'a', 0), ['c', MANY[0]]);
+  t.equal(client.call('SMOVE', '{a}set', '{c}set', MANY[1]), 1);
+  t.equal(lentBytes(), before);
+  client.call('SADD', 'b', MANY[2]);
+  for (const set of ['{a}set', '{c}set']) t.equal(client.call('SINTERSTORE', '{b}to', 'b', set), 1);
+  t.ok(lentBytes() - before < 1000);
+});
+
+t.test('too much to copy is refused, and changes nothing', async (t) => {
+  for (const key of ['a', 'c']) client.call('SETRANGE', key, 130 * 2 ** 20, 'x');
+  t.match(client.call('RENAME', 'a', 'b'), /^-ERR the command would copy .* cluster keep$/);
+  t.match(exec(client, ['SET', 'b', 1], ['RENAME', 'a', 'c']), /^-EXECABORT .* would copy/);
+  t.same(client.call('KEYS', '*').sort(), ['a', 'c']);
+});
+
+t.test('scripts find their keys and their sources, and keep the order of a pipeline', async (t) => {
+  const log = "redis.call('incr', ARGV[1]) return redis.call('rpush', KEYS[1], ARGV[1])";
+  const keys = [...'ccaccbcacccc'];
+  t.same(
+    pipeline(
+      client,
+      keys.map((key) => ['EVAL', log, 1, '{c}log', key]),
+    ),
+    keys.map((_, i) => i + 1),
+  );
+  t.same(client.call('MGET', 'a', 'b', 'c'), ['2', '1', '9']);
+  const random = "for i = 1, 30 do redis.call('set', 'r' .. math.random(), 1) end";
+  t.equal(client.call('EVAL', `${random} return #redis.call('keys', 'r*')`, 0), 30);
+  const source = 'return redis.sha1hex(ARGV[1])';
+  const hash = client.call('EVAL', source, 1, 'a', source);
+  for (const key of 'bc') t.equal(client.call('EVALSHA', hash, 1, key, source), hash);
+  client.call('SCRIPT', 'FLUSH');
+  t.match(client.call('EVALSHA', hash, 2, 'a', 'c', source), /^-NOSCRIPT/);
+});
+
+t.test('permissions are those of the command that the client has sent', async (t) => {
+  client.call('ACL', 'SETUSER', 'mover', 'on', '>pw', '~[ac]', '+lmove', '+eval', '+get');
+  client.call('RPUSH', 'a', 'job');
+  const mover = connect();
+  mover.call('AUTH', 'mover', 'pw');
+  t.equal(mover.call('LMOVE', 'a', 'c', 'LEFT', 'LEFT'), 'job');
+  t.match(mover.call('LMOVE', 'c', 'b', 'LEFT', 'LEFT'), /^-NOPERM/);
+  for (const call of ["'get', 'b'", "'del', KEYS[2]"])
+    t.match(mover.call('EVAL', `return redis.call(${call})`, 2, 'a', 'c'), /ACL failure/);
+  t.match(client.call('raft.outcome', 'abort', 'x'), /unknown command/);
+});
+
+t.test('caches and subscribers hear of each key once', async (t) => {
+  client.call('CONFIG', 'SET', 'notify-keyspace-events', 'KA');
+  const [cache, subscriber] = [connect(s.leader(0)), connect()];
+  pipeline(cache, [
+    ['HELLO', 3],
+    ['CLIENT', 'TRACKING', 'ON'],
+    ['MGET', 'a', 'b', 'c'],
+  ]);
+  subscriber.call('PSUBSCRIBE', '*');
+  client.call('MSET', 'a', 1, 'b', 1);
+  client.call('RENAME', 'a', 'c');
+  s.pass(300);
+  t.same(cache.pushes.flatMap(([, keys]) => keys).sort(), ['a', 'b', 'c']);
+  t.same(subscriber.heard.map(([, , channel, event]) => `${channel.at(-1)} ${event}`).sort(), [
+    'a rename_from',
+    'a set',
+    'b set',
+    'c rename_to',
+  ]);
+});
+
+t.test('the main port keeps the rules of Redis Cluster', async (t) => {
+  t.match(s.call(s.leader(0), 'MGET', 'b', 'f'), /^-CROSSSLOT/);
+  t.match(s.call(s.leader(0), 'SWAPDB', 0, 1), /not allowed in cluster mode/);
+});
+
+t.test('a key keeps its time to live between groups whose clocks differ', async (t) => {
+  const skewed = new ShardedCluster(new Simulation({ seed: 2 }), STANDALONE);
+  skewed.start(1);
+  skewed.start(1).node(0).machine.stepWallClock(3_600_000);
+  const other = new PlainClient(skewed.simulation, skewed.form([1, 1]).nodes[0]);
+  other.call('SET', 'b', 1, 'EX', 100);
+  for (const [from, to] of ['ba', 'ab'])
+    t.same(
+      pipeline(other, [
+        ['RENAME', from, to],
+        ['TTL', to],
+      ]),
+      ['OK', 100],
+    );
+});
+
+t.test('a group below level 3 still runs scripts on one slot', async (t) => {
+  const mixed = new ShardedCluster(new Simulation({ seed: 3 }), STANDALONE);
+  mixed.start(1);
+  mixed.start(1, ['--raft.max-feature-level', '2']);
+  const other = new PlainClient(mixed.simulation, mixed.form([1, 1]).nodes[0]);
+  t.match(other.call('MSET', 'a', 1, 'b', 1), /^-CROSSSLOT .* level 3/);
+  t.equal(other.call('EVAL', "return redis.call('incr', '{a}' .. 1)", 1, 'a'), 1);
+  t.equal(other.call('DBSIZE'), 1);
+});
