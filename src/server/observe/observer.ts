@@ -309,7 +309,7 @@ export class Observer implements Stopwatch, LocalObserver {
   }
 
   /** The leader reports a slow command of a client of this node. */
-  wasSlow(session: Session, event: Extract<ClientEvent, { kind: 'slow' }>): void {
+  wasSlow(session: Session | null, event: Extract<ClientEvent, { kind: 'slow' }>): void {
     if (event.index > 0) this.slowLog.supersede(event.index);
     this.#logSlow(event.words, event.microseconds, session);
   }

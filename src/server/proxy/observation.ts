@@ -15,6 +15,10 @@ import { packNumbers } from './protocol.ts';
 /** A slow log threshold that nothing reaches: half an hour. */
 export const NEVER_SLOW: number = 2 ** 31 - 1;
 
+export function slowThreshold({ slowlogLogSlowerThan: threshold }: Settings): number {
+  return threshold < 0 ? NEVER_SLOW : Math.min(threshold, NEVER_SLOW);
+}
+
 interface ObservationHost {
   readonly settings: Settings;
   readonly table: CommandTable;
@@ -45,8 +49,7 @@ export class ProxyObservation {
       return;
     }
     way.hasTracked ||= isTracked;
-    const threshold = this.#host.settings.slowlogLogSlowerThan;
-    const slowFrom = threshold < 0 ? NEVER_SLOW : Math.min(threshold, NEVER_SLOW);
+    const slowFrom = slowThreshold(this.#host.settings);
     if (observation === way.observation && slowFrom === way.slowFrom) return;
     way.observation = observation;
     way.slowFrom = slowFrom;

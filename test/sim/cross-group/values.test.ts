@@ -86,6 +86,25 @@ t.test('caches and subscribers hear of each key once', async (t) => {
   ]);
 });
 
+t.test('MONITOR and the slow log show what runs in other groups', async (t) => {
+  const monitor = connect();
+  monitor.call('MONITOR');
+  client.call('CONFIG', 'SET', 'slowlog-log-slower-than', 0);
+  client.call('EVAL', "redis.call('mset', KEYS[1], 1, KEYS[2], 2)", 2, 'a', 'c');
+  client.call('INCR', 'a');
+  t.match(
+    client.call('SLOWLOG', 'GET', 3).map((entry) => entry[3][0]),
+    ['INCR', 'EVAL', 'mset'],
+  );
+  t.match(monitor.heard.join(), /lua\] "mset" "a"/);
+  monitor.close();
+});
+
+t.test('a reply may be nested deeply', async (t) => {
+  const source = 'local t = {1} for i = 1, 120 do t = {t} end return {{{{{{t}}}}}}';
+  t.same(client.call('EVAL', source, 2, 'a', 'c').flat(200), [1]);
+});
+
 t.test('the main port keeps the rules of Redis Cluster', async (t) => {
   t.match(s.call(s.leader(0), 'MGET', 'b', 'f'), /^-CROSSSLOT/);
   t.match(s.call(s.leader(0), 'SWAPDB', 0, 1), /not allowed in cluster mode/);

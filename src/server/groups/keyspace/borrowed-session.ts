@@ -4,7 +4,7 @@ import type { Session, Transport } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 
 /** Whose command it is, as far as its entry and its reply depend on that. */
-export type Identity = Pick<Session, 'user' | 'isNode' | 'db' | 'protocol'>;
+export type Identity = Pick<Session, 'name' | 'user' | 'isNode' | 'db' | 'protocol'>;
 
 /** A session for commands that this node sends in a client's place. They go one way, and keep their order. */
 export class BorrowedSession implements Transport {

@@ -178,12 +178,18 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #event(group: string, frame: Frame): void {
-    const { clients, pubsub } = this.#host;
+    const { clients, pubsub, statistics, node } = this.#host;
     const { client = 0, event } = unpackEvent(frame) ?? {};
     const session = clients.get(client)?.session;
+    const isOwn = group === this.#store.view?.state.self;
+    // A leader has logged it itself, and the index of another group's entry means nothing here.
+    if (event?.kind === 'slow' && !(isOwn && node.replica?.isLeader === true))
+      statistics.observer.wasSlow(session ?? null, isOwn ? event : { ...event, index: 0 });
     if (session === undefined) return;
-    if (event?.kind === 'invalidation') pubsub.tracking.invalidated(session, event.words);
-    else if (event?.kind === 'proposed' && group === this.#store.view?.state.self)
+    if (event?.kind === 'script-call')
+      statistics.observer.monitors.showLine(event.db, 'lua', event.words);
+    else if (event?.kind === 'invalidation') pubsub.tracking.invalidated(session, event.words);
+    else if (event?.kind === 'proposed' && isOwn)
       pubsub.tracking.proposed(session, event.index, event.term);
   }
 }

@@ -87,7 +87,13 @@ export class GroupSessions {
     const { body, client, asNode = false, group } = request;
     const borrowed = given ?? this.borrow();
     const { user = '', db = request.db ?? 0, protocol = 2, observation = 0 } = client ?? {};
-    const identity = { user, isNode: asNode || user === '', db, protocol };
+    const identity = {
+      name: client?.session.name ?? '',
+      user,
+      isNode: asNode || user === '',
+      db,
+      protocol,
+    };
     const receive = (encoded: Reply): void => {
       const reply = decoded(encoded);
       const deliver = (): void => {

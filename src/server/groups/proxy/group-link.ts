@@ -29,9 +29,9 @@ import { FIRST_FOREIGN_NODE } from '../../../replica/outcomes/outcomes.ts';
 import { ErrorReply, isError, SimpleString } from '../../../resp/reply.ts';
 import type { Timer } from '../../../world/world.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
-import { NEVER_SLOW } from '../../proxy/observation.ts';
+import { NEVER_SLOW, slowThreshold } from '../../proxy/observation.ts';
 import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
-import { NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
+import { MEASURE, MONITOR, NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Forward } from './forward.ts';
 import { groupLaneOf } from './forward.ts';
@@ -43,7 +43,7 @@ const REDIRECT_DELAY = 2;
 /** Election timeouts of silence after which the connection is replaced. */
 const SILENT_ELECTIONS = 1.5;
 /** The modes of a client that the leader is told. */
-const OF_CLIENT: number = TRACK | NO_LOOP | NO_TOUCH;
+const OF_CLIENT: number = TRACK | NO_LOOP | NO_TOUCH | MONITOR | MEASURE;
 const MALFORMED = new ErrorReply('malformed greeting');
 
 /** What a new connection tells of the commands that earlier ones left unanswered. */
@@ -81,6 +81,7 @@ export class GroupLink {
   isReady = false;
   /** The leader remembers keys for clients of this node, as long as the connection lasts. */
   hasTracked = false;
+  #slowFrom = NEVER_SLOW;
   #observation = 0;
   /** Why it was last closed. */
   failure = 'no address is known';
@@ -122,11 +123,8 @@ export class GroupLink {
     const { pending, body, isWrite } = forward;
     const { user, db, protocol } = pending;
     const observation = forward.client.isStandalone ? pending.observation & OF_CLIENT : 0;
-    // The leader tracks keys for the session that has read them.
-    const session =
-      (observation & (TRACK | NO_LOOP)) === 0 || forward.client.gone
-        ? pending.session
-        : forward.client;
+    // The leader tracks keys for a session, and names it in what it reports.
+    const session = observation === 0 || forward.client.gone ? pending.session : forward.client;
     if (session !== pending.session) groupLaneOf(session).groups.add(forward.lane.group);
     const now = this.#host.now();
     if (user !== this.#user) {
@@ -166,10 +164,13 @@ export class GroupLink {
   }
 
   #observe(observation: number): void {
-    if (observation === this.#observation) return;
+    const { settings } = this.#host;
+    const slowFrom = settings.raftStandalonePort === 0 ? NEVER_SLOW : slowThreshold(settings);
+    if (observation === this.#observation && slowFrom === this.#slowFrom) return;
     this.#observation = observation;
+    this.#slowFrom = slowFrom;
     this.hasTracked ||= (observation & TRACK) !== 0;
-    this.#writer.head(FRAME_PROXY_OBSERVE, [observation, NEVER_SLOW], 0);
+    this.#writer.head(FRAME_PROXY_OBSERVE, [observation, slowFrom], 0);
   }
 
   /** Sent at once, if the link is ready. */
@@ -207,6 +208,7 @@ export class GroupLink {
     this.isReady = false;
     this.hasTracked = false;
     this.#observation = 0;
+    this.#slowFrom = NEVER_SLOW;
     this.#timer?.cancel();
     // What it has not delivered yet must not arrive later.
     if (connection?.isOpen === true) connection.socket.reset();
