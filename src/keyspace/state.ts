@@ -107,11 +107,12 @@ export class SharedState {
     }
   }
 
-  /** Runs `work` with the keys of `scope`, which hears of all changes. */
-  within<T>(scope: Scope, work: () => T): T {
+  /** Runs `work` with the keys of `scope`, which hears of all changes. Null: nobody hears of them. */
+  within<T>(scope: Scope | null, work: () => T): T {
     const { observer } = this;
     this.crossGroup.scope = scope;
-    if (scope.hasLoans) this.observer = both(scope, observer);
+    if (scope === null) this.observer = null;
+    else if (scope.hasLoans) this.observer = both(scope, observer);
     try {
       return work();
     } finally {

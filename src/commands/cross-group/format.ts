@@ -58,6 +58,8 @@ export interface Terms {
   readonly scripts?: Readonly<Record<string, string | null>>;
   /** Of random numbers, so that a script that runs again makes the same keys. */
   readonly seed?: number;
+  /** The time of an earlier run, for the same reason. */
+  readonly time?: number;
   /** The client's command, if the steps are others. Permissions are checked against it. */
   readonly original?: readonly string[];
 }
@@ -145,6 +147,8 @@ export interface Missing {
   readonly keys: readonly KeyName[];
   readonly patterns: readonly KeyName[];
   readonly scripts: readonly string[];
+  /** When it ran. */
+  readonly time?: number;
 }
 
 export interface Detail {

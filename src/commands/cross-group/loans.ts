@@ -113,20 +113,24 @@ export function withLoans<T>(
       const database = keyspace.database(db);
       return { database, key, value: database.lookupWrite(key), deadline: database.deadline(key) };
     });
-  for (const { database, key } of copies) database.delete(key, 0);
-  let at = 0;
-  for (const loan of loans) {
-    storeKeys(keyspace, inLocalTime(keyspace, loan, bytes.subarray(at, at + loan.size)));
-    at += loan.size;
-  }
+  keyspace.within(null, () => {
+    for (const { database, key } of copies) database.delete(key, 0);
+    let at = 0;
+    for (const loan of loans) {
+      storeKeys(keyspace, inLocalTime(keyspace, loan, bytes.subarray(at, at + loan.size)));
+      at += loan.size;
+    }
+  });
   try {
     return work();
   } finally {
-    for (const { database, key, value, deadline } of copies) {
-      database.delete(key, 0);
-      if (value !== undefined) database.set(key, value, 0);
-      if (deadline !== undefined) database.expireAt(key, deadline, 0);
-    }
+    keyspace.within(null, () => {
+      for (const { database, key, value, deadline } of copies) {
+        database.delete(key, 0);
+        if (value !== undefined) database.set(key, value, 0);
+        if (deadline !== undefined) database.expireAt(key, deadline, 0);
+      }
+    });
   }
 }
 

@@ -62,7 +62,10 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   if (isError(failure)) return refusedWith(failure);
   if (failure !== null) return answer('refused', { reason: 'watch' });
   const checks = steps.slice(0, head.checks ?? 0);
+  const messages = keyspace.outbox.length;
   const replies = runCharged(context, checks);
+  // Their misses are not the client's.
+  if (checks.length > 0) keyspace.outbox.truncate(messages);
   if (replies.some((reply, i) => isError(reply) || (checks[i]?.command.name === 'exists' && reply)))
     return answer('refused', { reason: 'check' }, replies);
   if (head.call === 'prepare') return prepare(context, part, claim, replies);
@@ -141,7 +144,7 @@ function run(context: PartContext, part: PartRequest, checked: Reply[]): Reply[]
   const { id, writers = [], loans = [] } = head;
   const steps = part.steps.slice(checked.length);
   const scope = new KeyScope(keyspace, head);
-  const journal = needsJournal(head, steps) ? new Journal(keyspace) : undefined;
+  const journal = needsJournal(head, steps) ? new Journal(keyspace, true) : undefined;
   let replies: Reply[] = [];
   let changes = new Map<string, string>();
   let refusal: Reply[] | null = null;
@@ -153,7 +156,8 @@ function run(context: PartContext, part: PartRequest, checked: Reply[]): Reply[]
     refusal = refusedWith(refusalOf(error));
   }
   const { missing } = scope;
-  if (missing !== null) refusal = answer('refused', { reason: 'missing', missing });
+  if (missing !== null)
+    refusal = answer('refused', { reason: 'missing', missing: { ...missing, time: context.now } });
   if (refusal !== null) {
     journal?.rollBack();
     return refusal;

@@ -1,4 +1,5 @@
 import type { UnixMs } from '../../base/ids.ts';
+import { asUnixMs } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { type Reply, WaitReply } from '../../resp/reply.ts';
@@ -10,15 +11,19 @@ import { runSteps } from '../transactions/exec.ts';
 import { hasUndeclaredKeys } from './confined.ts';
 import type { PartHead, PartStep } from './format.ts';
 
+/** Milliseconds for which a script that runs again may keep its time. */
+const MAX_TIME_LAG = 1000;
+
 /** The context of a part's steps. */
 export class PartContext extends StepContext {
   declare now: UnixMs;
   declare stopwatch: Stopwatch | undefined;
   readonly #prng: Prng | undefined;
 
-  constructor(whole: RunContext, { seed, loans }: PartHead) {
+  constructor(whole: RunContext, { seed, loans, time = whole.now }: PartHead) {
     super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
     this.#prng = seed === undefined ? undefined : new Prng(0, seed);
+    if (time < whole.now && whole.now - time < MAX_TIME_LAG) this.now = asUnixMs(time);
   }
 
   override random(): Prng {

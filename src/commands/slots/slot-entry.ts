@@ -149,8 +149,7 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
       return next === null ? IN_THE_WAY : change(next);
     }
     case 'restored':
-      keyspace.crossGroup.ledger.unlockReaders();
-      return change(restoredAs(state, operation.cluster));
+      return change(restored(keyspace, state, operation.cluster));
     case 'release':
       return runRelease(keyspace, state, operation);
     case 'heard-rules':
@@ -175,6 +174,11 @@ function runSlotEntry(keyspace: Keyspace, { operation, keys }: SlotEntry): Reply
     default:
       return unreachable(operation);
   }
+}
+
+function restored({ crossGroup }: Keyspace, state: SlotState, cluster: string): SlotState {
+  crossGroup.ledger.unlockReaders();
+  return restoredAs(state, cluster);
 }
 
 function runRelease(

@@ -284,7 +284,12 @@ export class SetValue implements Collection {
     const members = this.#members;
     if (typeof members !== 'string') {
       const member = members.entries.key(at);
-      this.#undo?.record(stringMemory(member), this.add.bind(this, member));
+      this.#undo?.record(
+        stringMemory(member),
+        this.#undo.keepsOrder === true
+          ? this.#insertAt.bind(this, at, member)
+          : this.add.bind(this, member),
+      );
       members.remove(at);
       return;
     }
@@ -294,6 +299,12 @@ export class SetValue implements Collection {
         ? packedSplice(members, at, packedNext(members, at), '')
         : integerRemove(members, width as IntegerWidth, at);
     this.#size--;
+  }
+
+  /** Undoes a removal from a table, which gave this number to the last member. */
+  #insertAt(index: number, member: string): void {
+    this.add(member);
+    if (index < this.size - 1) this.add(this.take(index));
   }
 
   #addPacked(member: string, view: boolean, limits: DataLimits): boolean {

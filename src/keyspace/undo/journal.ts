@@ -19,6 +19,7 @@ export interface Journaled {
  */
 export class Journal implements UndoLog {
   readonly keyspace: Journaled;
+  readonly keepsOrder: boolean;
   /** Approximate memory that it keeps alive; the same on every node. */
   bytes = 0;
   /** The value that has last lost its key, and what was retained for it. RENAME gives it another. */
@@ -30,7 +31,8 @@ export class Journal implements UndoLog {
   readonly #messages: number;
   readonly #forgetEffects: (() => void) | undefined;
 
-  constructor(keyspace: Journaled) {
+  constructor(keyspace: Journaled, keepsOrder = false) {
+    this.keepsOrder = keepsOrder;
     this.keyspace = keyspace;
     this.#messages = keyspace.outbox.length;
     this.#forgetEffects = keyspace.recorder?.mark();

@@ -1,5 +1,7 @@
 /** Where values record how to take their changes back. */
 export interface UndoLog {
+  /** A large set gets the numbers of its members back too, so that SPOP picks the same ones again. */
+  readonly keepsOrder?: boolean;
   /** On rollback `undo` is called, latest first. `bytes`: the size of the data that it keeps alive. */
   record(bytes: number, undo: () => void): void;
   /** Accounts for memory that is kept alive for a rollback. */

@@ -143,7 +143,7 @@ export class LockQueue {
   }
 
   /**
-   * No keys may arrive under a lock on all slots. Its transaction may in turn be waiting for this move, and try
+   * No keys may arrive under a lock on all slots. Its transaction may be waiting for this move, and try
    * again and again, so the piece goes first when the lock ends.
    */
   admitPiece(replica: Replica, append: () => void): void {

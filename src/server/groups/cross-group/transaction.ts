@@ -13,6 +13,8 @@ import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } fr
 const OPTIMISTIC_ROUNDS = 3;
 /** Times that a script may run again because it has used a key that it was not given. */
 const MAX_RERUNS = 1000;
+/** After so many, its keys may be made of the time, which then stands still. */
+const RERUNS_BY_CLOCK = 3;
 /** Beyond this many bytes from one group, it pays to find out first where the large values are. */
 const SMALL_LOAN: number = 64 * 1024;
 /** In election timeouts: the longest that a lock is held before its group asks the home. */
@@ -61,7 +63,7 @@ export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPa
 export class Transaction {
   readonly #cluster: Cluster;
   readonly needs: Needs;
-  #scripts: Record<string, string | null> | undefined;
+  readonly #learned: { scripts?: Record<string, string | null>; time?: number } = {};
   #isMeasured = false;
   #reruns = 0;
   #lockTimeout = 1;
@@ -106,7 +108,7 @@ export class Transaction {
     const answers = yield groups.map((group) => ({
       kind: 'read',
       group,
-      part: this.#withScripts(plan.parts.get(group) as GroupPart),
+      part: this.#withLearned(plan.parts.get(group) as GroupPart),
       since: isAtomic ? this.#cluster.applied(group) : ANY_INDEX,
     }));
     const failure = answers.find(({ status }) => status !== 'ok');
@@ -175,7 +177,7 @@ export class Transaction {
     prepared: ReadonlyMap<string, GroupAnswer>,
     complete?: Completion,
   ): GroupPart | Result {
-    const part = this.#withScripts(plan.parts.get(plan.home) as GroupPart);
+    const part = this.#withLearned(plan.parts.get(plan.home) as GroupPart);
     const answers = [...prepared.values()];
     if (complete !== undefined)
       return complete(
@@ -188,9 +190,8 @@ export class Transaction {
     return { ...part, terms: { ...part.terms, loans }, values };
   }
 
-  #withScripts(part: GroupPart): GroupPart {
-    const scripts = this.#scripts;
-    return scripts === undefined ? part : { ...part, terms: { ...part.terms, scripts } };
+  #withLearned(part: GroupPart): GroupPart {
+    return this.#reruns === 0 ? part : { ...part, terms: { ...part.terms, ...this.#learned } };
   }
 
   /** What follows from an answer that has ended an attempt without any effect. */
@@ -211,8 +212,9 @@ export class Transaction {
     return { kind, error: SLOT_LOCKED };
   }
 
-  *#learn({ keys, patterns, scripts }: Missing): Steps<Result> {
+  *#learn({ keys, patterns, scripts, time }: Missing): Steps<Result> {
     if (++this.#reruns > MAX_RERUNS) return { kind: 'failed', error: TOO_MANY_RERUNS };
+    if (this.#reruns >= RERUNS_BY_CLOCK && time !== undefined) this.#learned.time = time;
     for (const key of keys) this.needs.keys.set(nameOf(key), key);
     for (const pattern of patterns) this.needs.patterns.push(pattern);
     if (scripts.length > 0) yield* this.#findScripts([...new Set(scripts)]);
@@ -231,9 +233,10 @@ export class Transaction {
       part,
       since: ANY_INDEX,
     }));
-    this.#scripts ??= {};
+    this.#learned.scripts ??= {};
     for (const [i, hash] of hashes.entries())
-      this.#scripts[hash] = answers.map(({ replies }) => textIn(replies[i])).find(Boolean) ?? null;
+      this.#learned.scripts[hash] =
+        answers.map(({ replies }) => textIn(replies[i])).find(Boolean) ?? null;
   }
 
   /** Makes the group with the most bytes the home. */
