@@ -10,13 +10,15 @@ import {
 } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
 import { RealGroups } from '../test/system/sharding/real-groups.ts';
+import { across } from './compare/cross-group.ts';
 import { cpuSeconds } from './peers.ts';
 
 /**
- * Sharding on real processes, groups of three with fsync. PARTS='cpu keys queue', KEYS=1000000, ROUNDS=4.
+ * Real processes, groups of three with fsync. PARTS='cpu keys queue across', KEYS=1000000, ROUNDS=4.
  * - cpu: the leader's CPU per request in one of three groups, beside a lone group at the same time.
  * - keys: moving small keys, beside a Redis Cluster of two masters with `appendfsync always`.
  * - queue: the longest wait of a busy 100 MB list's clients while it moves.
+ * - across: commands on several groups, beside the same on one.
  */
 const run = promisify(execFile);
 const KEYS = Number(process.env['KEYS'] ?? 1_000_000);
@@ -198,5 +200,6 @@ async function queue(): Promise<void> {
   await cluster.stop();
 }
 
-const PARTS = { cpu, keys, queue };
-for (const part of (process.env['PARTS'] || 'cpu keys queue').split(' ')) await PARTS[part]();
+const PARTS = { cpu, keys, queue, across };
+for (const part of (process.env['PARTS'] || 'cpu keys queue across').split(' '))
+  await PARTS[part]();

@@ -1,7 +1,7 @@
-import { isError } from '../src/resp/reply.ts';
-import { OWN_STANDALONE_PORT } from '../test/support/real-cluster.ts';
-import { RespClient } from '../test/support/resp-client.ts';
-import { RealGroups } from '../test/system/sharding/real-groups.ts';
+import { isError } from '../../src/resp/reply.ts';
+import { OWN_STANDALONE_PORT } from '../../test/support/real-cluster.ts';
+import { RespClient } from '../../test/support/resp-client.ts';
+import { RealGroups } from '../../test/system/sharding/real-groups.ts';
 
 /**
  * Commands across groups beside the same on one slot, in turns: three groups of three with fsync, through the
@@ -64,25 +64,27 @@ async function popsPerSecond(port: number, tags: string[]): Promise<number> {
   return (1000 * each * WORKERS) / (performance.now() - start);
 }
 
-const cluster = await RealGroups.start(3, 3, [
-  OWN_STANDALONE_PORT,
-  '--raft.election-timeout',
-  '5000',
-]);
-const [first] = cluster.groups;
-for (const role of ['leader', 'follower']) {
-  const port = first.standalonePorts[first.nodes.indexOf(await first[role]())];
-  const client = await RespClient.connect(port);
-  const jobs = Array.from({ length: 7 * PER_ROUND }, () => 'job');
-  for (let i = 0; i < ROUNDS; i++)
-    for (const tag of ['{b}', '{c}']) await client.ok('RPUSH', `${tag}full`, ...jobs);
-  console.log(
-    `\n${`${role}, ms`.padEnd(18)}    own group  other group       across        / own      / other`,
-  );
-  await latencies(client);
-  const rates = [];
-  for (const tags of PLACES) rates.push(await popsPerSecond(port, tags));
-  row(`BRPOP/s, ${WORKERS} clients`, rates, 0);
-  client.close();
+export async function across(): Promise<void> {
+  const cluster = await RealGroups.start(3, 3, [
+    OWN_STANDALONE_PORT,
+    '--raft.election-timeout',
+    '5000',
+  ]);
+  const [first] = cluster.groups;
+  for (const role of ['leader', 'follower']) {
+    const port = first.standalonePorts[first.nodes.indexOf(await first[role]())];
+    const client = await RespClient.connect(port);
+    const jobs = Array.from({ length: 7 * PER_ROUND }, () => 'job');
+    for (let i = 0; i < ROUNDS; i++)
+      for (const tag of ['{b}', '{c}']) await client.ok('RPUSH', `${tag}full`, ...jobs);
+    console.log(
+      `\n${`${role}, ms`.padEnd(18)}    own group  other group       across        / own      / other`,
+    );
+    await latencies(client);
+    const rates = [];
+    for (const tags of PLACES) rates.push(await popsPerSecond(port, tags));
+    row(`BRPOP/s, ${WORKERS} clients`, rates, 0);
+    client.close();
+  }
+  await cluster.stop();
 }
-await cluster.stop();
