@@ -129,6 +129,10 @@ class ProxiedClient implements Transport, RemoteClient {
     return this.#link.from >= FIRST_FOREIGN_NODE;
   }
 
+  idOn(link: object): number {
+    return link === this.#link ? this.#id : 0;
+  }
+
   get isAbandoned(): boolean {
     return this.#link.isClosed && !this.#link.isReplaced;
   }

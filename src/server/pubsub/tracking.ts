@@ -209,7 +209,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   changed(_db: number, key: string, how: KeyChange): void {
-    const writer = NOT_BY_CLIENT.includes(how) ? undefined : this.#silentWriter();
+    const writer = this.silentWriter(how);
     this.#invalidate(key, writer);
     const untracked = this.#cached.changed(key);
     if (untracked !== undefined) for (const session of untracked) this.#tell(session, [key]);
@@ -223,9 +223,9 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   /** Keys of another group have changed; null: any may have. */
-  changedElsewhere(keys: readonly string[] | null): void {
+  changedElsewhere(keys: readonly string[] | null, silentWriter = 0): void {
     for (const session of this.#broadcast) {
-      if (!session.isStandalone) continue;
+      if (!session.isStandalone || session.id === silentWriter) continue;
       if (keys === null) this.#tell(session, null);
       for (const key of keys ?? []) this.#note(session, key);
     }
@@ -256,7 +256,8 @@ export class Tracking implements LocalTracking, KeyObserver {
   }
 
   /** The client whose command runs now, if it has asked for NOLOOP. */
-  #silentWriter(): Session | undefined {
+  silentWriter(how: KeyChange): Session | undefined {
+    if (NOT_BY_CLIENT.includes(how)) return undefined;
     const { pending, observation, index } = this.#host.execution();
     if (pending !== null) return (observation & NO_LOOP) !== 0 ? pending.session : undefined;
     const write = this.#proxiedWrites.get(index);

@@ -42,6 +42,8 @@ export interface RemoteClient {
   readonly header: EntryHeader | null;
   /** It came over a link between groups, so its node may not apply this group's log. */
   readonly isOfAnyGroup: boolean;
+  /** Its session's id at the other end of this link; 0: it came over another. */
+  idOn(link: object): number;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */
   readonly isAbandoned: boolean;
   /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */

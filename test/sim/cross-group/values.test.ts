@@ -53,6 +53,32 @@ t.test('scripts find their keys and their sources, and keep the order of a pipel
   t.match(client.call('EVALSHA', hash, 2, 'a', 'c', source), /^-NOSCRIPT/);
 });
 
+t.test('a script that runs again pops the same members, and makes the same ids', async (t) => {
+  client.call('SADD', 'a', ...MANY);
+  const each = (names) => `for i = 1, 20 do redis.call('set', ${names}, 1) end return 1`;
+  t.equal(client.call('EVAL', each("redis.call('spop', KEYS[1])"), 1, 'a'), 1);
+  t.equal(client.call('EVAL', each("redis.call('xadd', KEYS[1], '*', 'f', 1)"), 1, 'c'), 1);
+  t.same([client.call('SCARD', 'a'), client.call('DBSIZE')], [MANY.length - 20, 42]);
+});
+
+t.test(
+  "a prefix is not invalidated by loans, nor under NOLOOP by the client's own writes",
+  async (t) => {
+    const cache = connect();
+    pipeline(cache, [
+      ['HELLO', 3],
+      ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'NOLOOP'],
+      ['SADD', 'a', 1],
+      ['SADD', 'c', 1],
+    ]);
+    client.call('SUNION', 'a', 'c');
+    client.call('SET', '{a}other', 1);
+    s.pass(100);
+    t.same(cache.pushes, [['invalidate', ['{a}other']]]);
+    cache.close();
+  },
+);
+
 t.test('permissions are those of the command that the client has sent', async (t) => {
   client.call('ACL', 'SETUSER', 'mover', 'on', '>pw', '~[ac]', '+lmove', '+eval', '+get');
   client.call('RPUSH', 'a', 'job');

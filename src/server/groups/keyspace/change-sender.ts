@@ -1,5 +1,5 @@
 import { Queue } from '../../../base/queue.ts';
-import type { KeyObserver } from '../../../keyspace/observer.ts';
+import type { KeyChange, KeyObserver } from '../../../keyspace/observer.ts';
 import type { Message } from '../../../keyspace/outbox.ts';
 import type { Frame } from '../../../replica/links/frame.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
@@ -10,6 +10,7 @@ import type { SlotView } from '../../../slots/slot-view.ts';
 import { served } from '../../../slots/state.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import type { ProxyServer } from '../../proxy/server.ts';
+import type { RemoteClient } from '../../session/observation.ts';
 import type { GroupsHost } from '../host.ts';
 import {
   FRAME_CHANGED_KEYS,
@@ -37,8 +38,8 @@ export class ChangeSender implements KeyObserver {
   readonly #watchers: Map<ProxyServer, Watcher> = new Map();
   readonly #kept: Queue<{ readonly index: number; readonly body: Buffer }> = new Queue();
   #keptBytes = 0;
-  /** In this turn. */
-  readonly #changed: Set<string> = new Set();
+  /** In this turn, each with its only writer if that is another node's client with NOLOOP. */
+  readonly #changed: Map<string, RemoteClient | null> = new Map();
   #isReplaced = false;
   #view: SlotView | null = null;
 
@@ -65,8 +66,10 @@ export class ChangeSender implements KeyObserver {
     link.flush();
   }
 
-  changed(_db: number, key: string): void {
-    this.#changed.add(key);
+  changed(_db: number, key: string, how: KeyChange): void {
+    const writer = this.#host.pubsub.tracking.silentWriter(how)?.remote ?? null;
+    const earlier = this.#changed.get(key);
+    this.#changed.set(key, earlier === undefined || earlier === writer ? writer : null);
   }
 
   replaced(): void {
@@ -104,10 +107,20 @@ export class ChangeSender implements KeyObserver {
   #sendKeys(): void {
     if (this.#changed.size === 0 && !this.#isReplaced) return;
     for (const [link, { prefixes }] of this.#watchers) {
-      const keys = [...this.#changed].filter((key) => prefixes.some((one) => key.startsWith(one)));
-      if (prefixes.length === 0 || (keys.length === 0 && !this.#isReplaced)) continue;
-      const isAll = this.#isReplaced || link.socket.buffered >= MAX_BACKLOG;
-      send(link, FRAME_CHANGED_KEYS, [], isAll ? NO_WORDS : encodeCommand(keys));
+      const byWriter = new Map<number, string[]>();
+      for (const [key, writer] of this.#changed) {
+        if (!prefixes.some((one) => key.startsWith(one))) continue;
+        const id = writer?.idOn(link) ?? 0;
+        const keys = byWriter.get(id) ?? [];
+        keys.push(key);
+        byWriter.set(id, keys);
+      }
+      if (prefixes.length === 0 || (byWriter.size === 0 && !this.#isReplaced)) continue;
+      if (this.#isReplaced || link.socket.buffered >= MAX_BACKLOG)
+        send(link, FRAME_CHANGED_KEYS, [], NO_WORDS);
+      else
+        for (const [id, keys] of byWriter)
+          send(link, FRAME_CHANGED_KEYS, [id], encodeCommand(keys));
     }
     this.#changed.clear();
     this.#isReplaced = false;

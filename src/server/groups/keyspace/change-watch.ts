@@ -157,7 +157,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (type === FRAME_NOTIFICATIONS) this.#notifications(watched, first, wordsIn(body));
     else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
     else if (type === FRAME_CHANGED_KEYS)
-      tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body));
+      tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body), first);
     else if (type === FRAME_WATCHING) {
       // Clients that were tracking before may have missed changes.
       if (watched.confirmed === 0) tracking.changedElsewhere(null);

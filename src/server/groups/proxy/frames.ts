@@ -21,7 +21,7 @@ export const FRAME_WATCH = 43;
 export const FRAME_WATCHING = 44;
 /** Header: an index, or 0 for those of reads. Body: channel and text of each keyspace notification. */
 export const FRAME_NOTIFICATIONS = 45;
-/** Body: changed keys. Without any, all may have changed. */
+/** Header: the session with NOLOOP that wrote them, or 0. Body: changed keys; none: all may have changed. */
 export const FRAME_CHANGED_KEYS = 46;
 /** Body: number, keys and keys with a deadline of each database that is not empty. */
 export const FRAME_SIZES = 47;
