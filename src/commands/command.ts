@@ -236,6 +236,8 @@ export interface Stopwatch {
    */
   enter(from: object | null, index: number, isReplay: boolean): void;
   leave(): void;
+  /** The client may cache these keys, although the command that reads them runs elsewhere or later. */
+  lends?(keys: readonly { readonly key: string }[]): void;
   /** A command has left this many values to the garbage collector, as its client asked. */
   freesLazily?(values: number): void;
   /** What the slow command was, and whose: the session or proposal that it came with, or null. */

@@ -282,7 +282,7 @@ export class Keyspace {
   /** Hears of every change to a key from now on. */
   set observer(observer: KeyObserver | null) {
     this.#observer = observer;
-    this.#state.observer = both(this.#recorder, observer);
+    this.#state.listen(both(this.#recorder, observer));
   }
 
   /** Set while this node derives the {@link feed}. */
@@ -293,7 +293,7 @@ export class Keyspace {
   set recorder(recorder: FeedRecorder | null) {
     this.#recorder = recorder;
     this.#state.expiredNames = recorder?.expiredNames ?? null;
-    this.#state.observer = both(recorder, this.#observer);
+    this.#state.listen(both(recorder, this.#observer));
   }
 
   /**

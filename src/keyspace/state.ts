@@ -57,6 +57,7 @@ export class SharedState {
   readonly crossGroup: CrossGroupState = new CrossGroupState();
   /** Null, nearly always: then a change costs one comparison. */
   observer: KeyObserver | null = null;
+  #listener: KeyObserver | null = null;
   narrator: CommandObserver | null = null;
   /** Takes the names of hash fields as they expire, before the observer hears of it; null: nobody does. */
   expiredNames: string[] | null = null;
@@ -109,16 +110,22 @@ export class SharedState {
 
   /** Runs `work` with the keys of `scope`, which hears of all changes. Null: nobody hears of them. */
   within<T>(scope: Scope | null, work: () => T): T {
-    const { observer } = this;
     this.crossGroup.scope = scope;
+    this.listen(this.#listener);
     if (scope === null) this.observer = null;
-    else if (scope.hasLoans) this.observer = both(scope, observer);
     try {
       return work();
     } finally {
       this.crossGroup.scope = null;
-      this.observer = observer;
+      this.observer = this.#listener;
     }
+  }
+
+  /** A client's first tracked read calls this in the middle of a command. */
+  listen(listener: KeyObserver | null): void {
+    const { scope } = this.crossGroup;
+    this.#listener = listener;
+    this.observer = scope?.hasLoans === true ? both(scope, listener) : listener;
   }
 
   /** Keys and fields with a deadline up to this count as gone. */

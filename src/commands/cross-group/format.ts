@@ -60,6 +60,8 @@ export interface Terms {
   readonly seed?: number;
   /** The time of an earlier run, for the same reason. */
   readonly time?: number;
+  /** A script gets "1" for a missing key instead of nil, with which it may get further. */
+  readonly guesses?: boolean;
   /** The client's command, if the steps are others. Permissions are checked against it. */
   readonly original?: readonly string[];
 }

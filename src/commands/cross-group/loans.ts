@@ -75,11 +75,18 @@ export function encodeKeys(keyspace: Keyspace, keys: readonly KeyName[], shift =
 }
 
 /** Without notifications: the home publishes those of the command itself. */
-export function storeKeys(keyspace: Keyspace, bytes: Buffer): void {
+export function storeKeys(keyspace: Keyspace, bytes: Buffer): KeyName[] {
+  const keys: KeyName[] = [];
   const messages = keyspace.outbox.length;
-  const isRead = applyMovedKeys(keyspace, bytes, limitsOf(keyspace), () => true);
+  const isRead = applyMovedKeys(
+    keyspace,
+    bytes,
+    limitsOf(keyspace),
+    (key, db) => keys.push({ db, key }) > 0,
+  );
   assert(isRead, 'a group reads the keys that another has encoded');
   keyspace.outbox.truncate(messages);
+  return keys;
 }
 
 function shiftOf({ clock }: Keyspace, { time }: Loan): number {

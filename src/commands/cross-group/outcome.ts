@@ -11,7 +11,7 @@ import type { CommandTable } from '../command-table.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { answer, OUTCOME, type PartRequest } from './format.ts';
 import { storeKeys } from './loans.ts';
-import { readPart } from './part-reader.ts';
+import { keysRead, readPart } from './part-reader.ts';
 import { dropSwappedArrivals, keepChanges, keptChanges, takeWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { PartContext, runGranted } from './steps.ts';
@@ -63,7 +63,9 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
   const part = partIn(table, takeWork(keyspace, id));
   const replies = keyspace.at(asUnixMs(lock.time), () => {
     const result = part === null ? [] : runPrepared(whole, part);
-    storeKeys(keyspace, Buffer.from(changes, 'latin1'));
+    const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
+    // These writes have ended the tracking that began with the lock.
+    whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
     return result;
   });
   if (call === 'recover' && part !== null) keepReplies(keyspace, part, replies);

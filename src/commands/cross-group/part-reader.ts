@@ -62,3 +62,9 @@ export function commandsOfPart(table: CommandTable, args: Args): Args[] {
   if (original === undefined) return part.steps.map(({ source }) => source);
   return original.length === 0 ? [] : [Args.of(original)];
 }
+
+export function keysRead(steps: PartRequest['steps']): KeyName[] {
+  return steps.flatMap(({ command, source, db }) =>
+    command.kind === 'read' ? keysOfCommand(command, source, db) : [],
+  );
+}

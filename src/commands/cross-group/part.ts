@@ -1,4 +1,5 @@
 /** One group's part of a command across groups: `prepare`, `decide` and `read` of slots/commit/SPEC.md. */
+
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
@@ -28,7 +29,7 @@ import {
   requireLendable,
   withLoans,
 } from './loans.ts';
-import { claimOf, ownKeys, readPart, slotsOfPart } from './part-reader.ts';
+import { claimOf, keysRead, ownKeys, readPart, slotsOfPart } from './part-reader.ts';
 import { dropSwappedArrivals, keepChanges, keepWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { needsJournal, PartContext, rehearse, runCharged } from './steps.ts';
@@ -114,7 +115,7 @@ function admission(
 
 /** A shared part runs now. Any other is kept for the commit. */
 function prepare(context: PartContext, part: PartRequest, claim: Claim, checked: Reply[]): Reply[] {
-  const { keyspace, isShort } = context;
+  const { keyspace, isShort, stopwatch } = context;
   const { head } = part;
   const { id, home = '', timeout = 0, isShared } = head;
   const { index, clock: time, crossGroup } = keyspace;
@@ -131,6 +132,7 @@ function prepare(context: PartContext, part: PartRequest, claim: Claim, checked:
   }
   keepWork(keyspace, id, isShared || steps.length === 0 ? null : encodeArgs(part.args));
   crossGroup.ledger.lock({ id, home, ...claim, index, time, timeout });
+  stopwatch?.lends?.([...keys, ...keysRead(steps)]);
   if (keys.length === 0) return answer('ok', null, replies);
   const values = encodeKeys(keyspace, keys);
   const loan = { group, keys, time, size: values.length, memory, isShort: isShort && !isShared };

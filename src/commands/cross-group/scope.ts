@@ -9,6 +9,7 @@ import { ALL_DATABASES, type KeyName, type Missing, nameOf, type PartHead } from
 
 /** A script goes on after a missing key, to show what else it needs. On wrong data it might never end. */
 const MAX_USES_AFTER_MISS = 50_000;
+const MAX_GUESSES = 5000;
 
 export const SLOT_LOCKED: ErrorReply = new ErrorReply(
   'TRYAGAIN a slot is locked by a transaction across groups. If this lasts, a group is down: see ' +
@@ -28,6 +29,7 @@ export class KeyScope implements Scope {
   readonly #loans: Map<number, Map<string, boolean>> = new Map();
   #missing: { keys: Map<string, KeyName>; patterns: KeyName[]; scripts: string[] } | null = null;
   #usesAfterMiss = 0;
+  #missedAt = -1;
 
   constructor(keyspace: Keyspace, head: PartHead) {
     this.#keyspace = keyspace;
@@ -74,7 +76,15 @@ export class KeyScope implements Scope {
     const { isShared, id } = this.#head;
     const { ledger } = crossGroup;
     const isLocked = ledger.hasLocks && ledger.conflict({ slots: [slot], isShared }, id);
-    if (isLocked || !slots.serves(slot)) this.#miss().keys.set(nameOf({ db, key }), { db, key });
+    if (!isLocked && slots.serves(slot)) return;
+    this.#miss().keys.set(nameOf({ db, key }), { db, key });
+    this.#missedAt = this.#usesAfterMiss;
+  }
+
+  /** What a script gets in place of nil for the key that it has just used. */
+  get guess(): string | null {
+    const hasMissed = this.#missedAt === this.#usesAfterMiss;
+    return this.#head.guesses === true && hasMissed && this.#missedAt < MAX_GUESSES ? '1' : null;
   }
 
   /** For a command without keys, which may be about all. */

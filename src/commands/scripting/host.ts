@@ -86,7 +86,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
 
   call(args: Args): Reply {
     this.work(0);
-    const reply = this.#call(args);
+    const reply = this.#call(args) ?? scopeOf(this.context.keyspace)?.guess ?? null;
     this.context.budget.oweSteps(isError(reply) ? ERROR_STEPS : replySteps(reply));
     if (!isError(reply)) return reply;
     this.#chargeCall(args);
@@ -174,7 +174,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
     }
     if (reachesForeignKey(keyspace, command, args, this.db)) return NON_LOCAL_KEY;
     const { ledger } = keyspace.crossGroup;
-    if (!ledger.hasLocks) return null;
+    if (!ledger.hasLocks || this.#mode === 'follower-read') return null;
     // The slot of its declared keys was checked before it began.
     const keys = keysOfCommand(command, args, this.db).map(({ db, key }) => slots.slotOf(db, key));
     const claim = {

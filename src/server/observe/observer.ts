@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../../commands/command.ts';
+import { exists } from '../../commands/keys/exists.ts';
 import type { LocalObserver, TimesOfCommand } from '../../commands/observer.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { Config } from '../../config/config.ts';
@@ -209,6 +210,11 @@ export class Observer implements Stopwatch, LocalObserver {
     const { pending } = this.execution;
     if (pending === null || args === undefined) return;
     this.#host.pubsub.tracking.hasRead(pending.session, command, args);
+  }
+
+  lends(keys: readonly { readonly key: string }[]): void {
+    if ((this.execution.observation & TRACK) !== 0)
+      this.#track(exists, Args.of([exists.name, ...keys.map(({ key }) => key)]));
   }
 
   scriptCalls(command: Runnable, args: Args, db: number): void {

@@ -79,6 +79,28 @@ t.test(
   },
 );
 
+t.test('a script that fails on nil finds many keys in few runs', async (t) => {
+  client.call('MSET', ...MANY.slice(0, 2000).flatMap((_, i) => [`k${i}`, 2]));
+  const source =
+    "local sum = 0 for i = 0, 1999 do sum = sum + redis.call('get', 'k' .. i) end return sum";
+  t.equal(client.call('EVAL', source, 0), 4000);
+});
+
+t.test('keys are tracked in their own groups, wherever and whenever they are read', async (t) => {
+  for (const commands of [
+    [['SUNION', 'a', 'b', 'c']],
+    [['EVAL', "redis.call('mset', 'a', 1, 'c', 1) return redis.call('mget', 'a', 'b', 'c')", 0]],
+    [['MULTI'], ['MSET', 'a', 1, 'b', 1, 'c', 1], ['MGET', 'a', 'b', 'c'], ['EXEC']],
+  ]) {
+    const cache = connect();
+    pipeline(cache, [['HELLO', 3], ['CLIENT', 'TRACKING', 'ON', 'NOLOOP'], ...commands]);
+    client.call('MSET', 'a', 2, 'b', 2, 'c', 2);
+    s.pass(100);
+    t.same(cache.pushes.flatMap(([, keys]) => keys).sort(), ['a', 'b', 'c']);
+    cache.close();
+  }
+});
+
 t.test('permissions are those of the command that the client has sent', async (t) => {
   client.call('ACL', 'SETUSER', 'mover', 'on', '>pw', '~[ac]', '+lmove', '+eval', '+get');
   client.call('RPUSH', 'a', 'job');

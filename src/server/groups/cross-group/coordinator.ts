@@ -88,6 +88,10 @@ export class Coordinator implements Cluster, Coordinating {
     return this.#parts.sessions.applied(group);
   }
 
+  now(): number {
+    return this.#host.now();
+  }
+
   newId(): string {
     return `${this.#host.runId.slice(0, 12)}${(++this.#attempts).toString(36)}`;
   }

@@ -11,6 +11,7 @@ import type { GroupPart, Operation, Work } from './work.ts';
 
 /** Stands for the group of a slot that has none. */
 const NOWHERE = '';
+const KEY_WEIGHT = 256;
 
 /** What earlier runs have shown that a transaction needs. */
 export interface Needs {
@@ -31,6 +32,9 @@ export class Plan {
   /** Empty unless the transaction is about all keys. */
   readonly #all: string[];
   readonly #splits: readonly Split[];
+  readonly #extent: string;
+  /** Its arguments in bytes, with a share for the work on each key. */
+  readonly weight: number;
   readonly home: string;
   /** Values go from one group to another. */
   readonly lends: boolean;
@@ -46,6 +50,11 @@ export class Plan {
     this.#joint = this.#jointKeys();
     const keys = [...watches, ...needs.keys.values(), ...operations.flatMap(({ keys }) => keys)];
     const groups = [...new Set([...this.#all, ...keys.map(this.ownerOf)])].sort();
+    this.#extent = extentOf(needs);
+    this.weight = operations.reduce(
+      (sum, { args }) => sum + args.totalSize(),
+      keys.length * KEY_WEIGHT,
+    );
     this.home = this.#chooseHome(groups);
     this.lends = hasPatterns || this.jointKeys.some((key) => this.ownerOf(key) !== this.home);
     this.#splits = operations.map((operation) => this.#split(operation));
@@ -54,6 +63,10 @@ export class Plan {
 
   readonly ownerOf = ({ db, key }: KeyName): string =>
     this.#view.destination(this.#view.slotOf(db, key)) ?? NOWHERE;
+
+  isFor(view: SlotView, work: Work, needs: Needs): boolean {
+    return view === this.#view && work === this.#work && extentOf(needs) === this.#extent;
+  }
 
   get jointKeys(): KeyName[] {
     return [...this.#joint.values()];
@@ -189,6 +202,11 @@ export class Plan {
       )
       .filter((pattern) => !known.has(nameOf(pattern)));
   }
+}
+
+/** Needs only grow, so their sizes tell them apart. */
+function extentOf({ keys, patterns, home }: Needs): string {
+  return `${keys.size} ${patterns.length} ${home}`;
 }
 
 export function holdersOf({ state }: SlotView): string[] {

@@ -13,13 +13,16 @@ import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } fr
 const OPTIMISTIC_ROUNDS = 3;
 /** Times that a script may run again because it has used a key that it was not given. */
 const MAX_RERUNS = 1000;
+/** More than a few must also fit into so many election timeouts, because it holds locks meanwhile. */
+const FEW_RERUNS = 30;
+const RERUN_ELECTIONS = 5;
 /** After so many, its keys may be made of the time, which then stands still. */
 const RERUNS_BY_CLOCK = 3;
 /** Beyond this many bytes from one group, it pays to find out first where the large values are. */
 const SMALL_LOAN: number = 64 * 1024;
 /** In election timeouts: the longest that a lock is held before its group asks the home. */
 const MAX_LOCK_TIMEOUT = 8;
-/** Lent bytes for which a lock gets one more election timeout. */
+/** Bytes of commands or loans for which a lock gets one more election timeout. */
 const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 /** In place of an index: the read need not fit those of other groups. */
 export const ANY_INDEX = -1;
@@ -29,9 +32,6 @@ const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all a
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
 const UNAPPLIED = new ErrorReply(
   'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
-);
-const TOO_MANY_RERUNS = new ErrorReply(
-  `ERR the script has used new keys of other groups in each of ${MAX_RERUNS} runs. Declare them. Or: ${KEEP_TOGETHER}`,
 );
 const SWAPS_LOANS = new ErrorReply(
   'ERR SWAPDB cannot share a transaction with a command that needs values of several groups. Send it alone',
@@ -44,6 +44,7 @@ export interface Cluster {
   /** An index that the group has applied. */
   applied(group: string): number;
   newId(): string;
+  now(): number;
 }
 
 /** Only `done`, and a `failed` with TIMEOUT, may have had an effect. */
@@ -63,9 +64,12 @@ export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPa
 export class Transaction {
   readonly #cluster: Cluster;
   readonly needs: Needs;
-  readonly #learned: { scripts?: Record<string, string | null>; time?: number } = {};
+  readonly #learned: { scripts?: Record<string, string | null>; time?: number; guesses?: boolean } =
+    {};
+  #plan: Plan | undefined;
   #isMeasured = false;
   #reruns = 0;
+  #rerunsUntil = 0;
   #lockTimeout = 1;
   /** Locks are taken one by one, the home's too. */
   isOrdered = false;
@@ -76,7 +80,9 @@ export class Transaction {
   }
 
   plan(work: Work, needs: Needs = this.needs): Plan {
-    const plan = new Plan(this.#cluster.view, work, needs);
+    const { view } = this.#cluster;
+    if (this.#plan?.isFor(view, work, needs) !== true) this.#plan = new Plan(view, work, needs);
+    const plan = this.#plan;
     const { lentPatterns } = plan;
     if (lentPatterns.length === 0) return plan;
     needs.patterns.push(...lentPatterns);
@@ -157,7 +163,8 @@ export class Transaction {
   #newLocks(plan: Plan, locked: Map<string, string>): Map<string, GroupPart> {
     const parts = new Map<string, GroupPart>();
     const locksHome = this.isOrdered || (this.needs.keys.size > 0 && plan.parts.size > 1);
-    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    const elections = this.#lockTimeout + Math.floor(plan.weight / BYTES_PER_TIMEOUT);
+    const timeout = Math.min(elections, MAX_LOCK_TIMEOUT) * this.#cluster.electionTimeout;
     for (const [group, planned] of plan.parts) {
       if (group === plan.home && !locksHome) continue;
       const part = group === plan.home ? plan.homeLock : planned;
@@ -213,8 +220,13 @@ export class Transaction {
   }
 
   *#learn({ keys, patterns, scripts, time }: Missing): Steps<Result> {
-    if (++this.#reruns > MAX_RERUNS) return { kind: 'failed', error: TOO_MANY_RERUNS };
+    if (++this.#reruns === RERUNS_BY_CLOCK)
+      this.#rerunsUntil = this.#cluster.now() + RERUN_ELECTIONS * this.#cluster.electionTimeout;
+    const isLate = this.#reruns > FEW_RERUNS && this.#cluster.now() > this.#rerunsUntil;
+    if (this.#reruns > MAX_RERUNS || isLate)
+      return { kind: 'failed', error: tooManyReruns(this.#reruns) };
     if (this.#reruns >= RERUNS_BY_CLOCK && time !== undefined) this.#learned.time = time;
+    this.#learned.guesses = this.#reruns > RERUNS_BY_CLOCK && this.#reruns % 2 === 0;
     for (const key of keys) this.needs.keys.set(nameOf(key), key);
     for (const pattern of patterns) this.needs.patterns.push(pattern);
     if (scripts.length > 0) yield* this.#findScripts([...new Set(scripts)]);
@@ -281,4 +293,10 @@ function* committed(
     byGroup.set(group, replies);
   }
   return { kind: 'done', replies: plan.replies(byGroup) };
+}
+
+function tooManyReruns(runs: number): ErrorReply {
+  return new ErrorReply(
+    `ERR the script has used undeclared keys of other groups in each of ${runs} runs. ${KEEP_TOGETHER}`,
+  );
 }

@@ -57,9 +57,17 @@ export function operation(
   return { db, command, args, keys: keysOfCommand(command, args, db) };
 }
 
-/** Views on the arguments from `from` up to, but without, `to`. */
+/** A shorter argument is cheaper as a string than as a view. */
+const MIN_VIEW_BYTES = 256;
+
+/** The arguments from `from` up to, but without, `to`. */
 export function wordsOf(args: Args, from = 0, to: number = args.count): Word[] {
   const words: Word[] = [];
-  for (let i = from; i < to; i++) words.push(args.buffer.subarray(args.start(i), args.end(i)));
+  for (let i = from; i < to; i++)
+    words.push(
+      args.size(i) < MIN_VIEW_BYTES
+        ? args.string(i)
+        : args.buffer.subarray(args.start(i), args.end(i)),
+    );
   return words;
 }
