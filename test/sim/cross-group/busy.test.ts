@@ -1,6 +1,6 @@
 import t from 'tap';
 import { isError } from '../../../src/resp/reply.ts';
-import { threeGroups } from './three-groups.ts';
+import { pipeline, threeGroups } from './three-groups.ts';
 
 const ADD_JOB =
   "return redis.call('hset', 'job:' .. redis.call('incr', KEYS[1]), 'at', redis.call('lpush', KEYS[2], 1))";
@@ -73,4 +73,33 @@ t.test('a dead leader costs little more than its election', async (t) => {
     });
     t.ok(wait < election + 1000, `waited ${wait} ms for an election of ${election} ms`);
   }
+});
+
+t.test('idle workers do not hold up a producer', async (t) => {
+  const { s, connect, until } = threeGroups(3, [1, 1, 1]);
+  const jobs = [];
+  for (let i = 0; i < 90; i++) {
+    const worker = s.client({ address: { ...s.nodes[i % 3].address, port: 6400 } });
+    const next = () =>
+      worker.send(['BRPOP', 'a', 'b', 'c', '0'], ({ reply }) => {
+        jobs.push(Number(reply[1]));
+        next();
+      });
+    next();
+  }
+  s.pass(500);
+  const entries = () => s.nodes.reduce((sum, { server }) => sum + server.node.replica.applied, 0);
+  const before = entries();
+  const numbers = Array.from({ length: 150 }, (_, i) => i);
+  pipeline(
+    connect(),
+    numbers.map((i) => ['LPUSH', 'abc'[i % 3], i]),
+  );
+  until(() => jobs.length === numbers.length);
+  t.same(
+    jobs.sort((a, b) => a - b),
+    numbers,
+  );
+  const perJob = (entries() - before) / numbers.length;
+  t.ok(perJob < 20, `${perJob} entries for each job`);
 });

@@ -11,6 +11,7 @@ import { type Job, type JobParts, persist } from './job.ts';
 import { isNothing } from './recipes.ts';
 import type { Signal, Signals, Sleeper } from './signals.ts';
 import { withKeys } from './splitting.ts';
+import type { Turns } from './turns.ts';
 import { type Operation, operation, type Word } from './work.ts';
 
 /** Milliseconds. A change to a stream's group leaves its version alone, so consumers poll. */
@@ -29,6 +30,9 @@ export class BlockedJob implements Sleeper {
   readonly #done: Done;
   readonly #signals: readonly Signal[];
   readonly #deadline: number;
+  readonly #turns: Turns;
+  /** Names its keys; null: its attempts need not take turns with others'. */
+  readonly #line: string | null;
   /** Those that have woken it since its last attempt began, and those that this attempt answers. */
   #woken: Set<Signal> = new Set();
   #answering: Set<Signal> = new Set();
@@ -48,6 +52,9 @@ export class BlockedJob implements Sleeper {
     const keys = new Set(blocking.keys(job.request));
     this.#signals = [...keys].map((key) => signals.of({ db, key }, blocking.type));
     for (const signal of this.#signals) signal.add(this);
+    this.#turns = signals.turns;
+    const takesLocks = command.kind === 'write' && job.plan.parts.size > 1;
+    this.#line = takesLocks ? JSON.stringify([db, ...[...keys].sort()]) : null;
   }
 
   /** XREAD first finds out which ids `$` means. */
@@ -78,21 +85,31 @@ export class BlockedJob implements Sleeper {
   /** An attempt that is under way may take an element, so it ends first. */
   unblock(why: UnblockWhy): void {
     this.#unblocked = why;
-    if (!this.#isTrying) this.#finish(unblockedReply(this.#job.pending, why));
+    const isIdle =
+      !this.#isTrying || (this.#line !== null && this.#turns.cancel(this.#line, this.#attempt));
+    if (isIdle) this.#finish(unblockedReply(this.#job.pending, why));
   }
 
   #try(): void {
     this.#isTrying = true;
     this.#timer?.cancel();
+    if (this.#line === null) this.#attempt();
+    else this.#turns.take(this.#line, this.#attempt);
+  }
+
+  readonly #attempt = (): void => {
     this.#answering = this.#woken;
     this.#woken = new Set();
     this.#job.run((reply) => {
+      // In an outage, clients must not time out one after the other.
+      const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.#job.transaction.backlog;
+      if (this.#line !== null) this.#turns.end(this.#line, backlog);
       const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
       if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
         this.#tryRightTypes();
       else this.#tried(reply);
     });
-  }
+  };
 
   /** As in Redis, a key that gets another type while the client waits counts as empty. */
   #tryRightTypes(): void {

@@ -114,8 +114,8 @@ export class Job {
       this.#parts.host.later(() => done(request));
       return;
     }
+    if (this.pending.hasWaited) this.transaction = this.#newTransaction();
     persist(this.#parts, this.pending, this.#attempt, (result) => {
-      if (this.pending.isPatient) this.transaction = this.#newTransaction();
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
     });

@@ -143,12 +143,17 @@ export class Recipe {
   /** Pops from the first key that exists, under shared locks on the empty ones before it. */
   *#popFirst(): Steps<Result> {
     const keys = this.#keys;
-    const probe = this.#work(keys.map((key) => this.#step(['exists', key])));
+    const { group, blocking } = this.#whole.command;
+    const probe = this.#work(
+      keys.map((key) => this.#step([group === 'list' ? 'llen' : 'zcard', key])),
+    );
     let found = yield* this.#transaction.peek(probe);
-    if (found.kind === 'done' && !found.replies.includes(1))
+    // A client that goes on to wait is woken by whatever the reads have missed.
+    if (blocking === undefined && found.kind === 'done' && !found.replies.some(Boolean))
       found = yield* this.#transaction.run(probe);
     if (found.kind !== 'done') return found;
-    const first = found.replies.indexOf(1);
+    const first = found.replies.findIndex(Boolean);
+    this.#transaction.backlog = Number(found.replies[first]) || 0;
     if (first === -1) return done(NULL_ARRAY);
     const checks = first === 0 ? [] : [this.#check(['exists', ...keys.slice(0, first)])];
     const pop = this.#step(withKeys(this.#whole, [first]));

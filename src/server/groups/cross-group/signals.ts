@@ -5,6 +5,7 @@ import { NEVER_EQUAL } from '../../../keyspace/history.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Reply } from '../../../resp/reply.ts';
 import type { JobParts } from './job.ts';
+import { Turns } from './turns.ts';
 
 /** Milliseconds before a key is watched again whose group has not answered. */
 const RETRY_DELAY = 100;
@@ -80,6 +81,7 @@ export class Signal {
 }
 
 export class Signals {
+  readonly turns: Turns = new Turns();
   readonly #parts: JobParts;
   readonly #byName: Map<string, Signal> = new Map();
 

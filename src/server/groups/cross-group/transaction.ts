@@ -73,6 +73,8 @@ export class Transaction {
   #lockTimeout = 1;
   /** Locks are taken one by one, the home's too. */
   isOrdered = false;
+  /** Of a pop: the elements of the key that it has last chosen. */
+  backlog = 0;
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
