@@ -2,7 +2,7 @@
 import { Attempt } from '../../../src/slots/commit/attempt.ts';
 import { replace } from './replace.ts';
 
-const EVERY = 20;
+const EVERY = 3;
 let commits = 0;
 
 replace(
