@@ -170,7 +170,7 @@ class Run {
       isProxied:
         options.isStandalone ||
         (options.proxy !== 'some' && !workers.some((i) => workload.readsLocally?.(i))),
-      crossesGroups: options.isStandalone && options.groups > 1,
+      isStandalone: options.isStandalone,
     };
     const ofNodes = wrong.map((text): Violation => ({ name: 'nodes', text, operations: [] }));
     return {

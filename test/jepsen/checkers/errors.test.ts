@@ -55,11 +55,11 @@ t.test('a fault explains only what it can cause in that mode', async (t) => {
   t.ok(passes(failed('READONLY replica'), 'promotion', { system: 'redis', isProxied: false }));
 });
 
-t.test('TRYAGAIN needs an outage, and commands across groups', async (t) => {
+t.test('TRYAGAIN needs an outage, and the standalone port', async (t) => {
   const refused = failed('TRYAGAIN the command has not run');
-  const across = { ...PROXIED, crossesGroups: true };
-  t.ok(passes(refused, 'kill-coordinator', across));
-  t.notOk(passes(refused, 'moves', across));
+  const standalone = { ...PROXIED, isStandalone: true };
+  t.ok(passes(refused, 'kill-coordinator', standalone));
+  t.notOk(passes(refused, 'moves', standalone));
   t.notOk(passes(refused, 'kill-coordinator', PROXIED));
 });
 

@@ -7,8 +7,8 @@ export interface Mode {
   readonly system: 'balsa' | 'redis' | 'unknown';
   /** Every node proxies, and no client has asked to be redirected. */
   readonly isProxied: boolean;
-  /** Commands span groups. One that an outage stops before its decision gets TRYAGAIN. */
-  readonly crossesGroups?: boolean;
+  /** Clients use the standalone ports, where a command that an outage has kept from running gets TRYAGAIN. */
+  readonly isStandalone?: boolean;
 }
 
 /** A server's errors begin with a code in capitals; the client's own, about connections, do not. */
@@ -23,10 +23,10 @@ const OF_REDIS = ['LOADING', 'READONLY', 'MASTERDOWN', 'UNBLOCKED'];
 const OF_ANY_FAULT = [...OF_OUTAGES, ...OF_REDIS, 'MOVED', 'NOCLUSTER', 'MISCONF'];
 
 /** The error codes that a fault can cause. */
-function codesOf(fault: string, { system, isProxied, crossesGroups }: Mode): readonly string[] {
+function codesOf(fault: string, { system, isProxied, isStandalone }: Mode): readonly string[] {
   if (system === 'redis') return OF_REDIS;
   const redirects = isProxied ? [] : ['MOVED'];
-  const outages = [...OF_OUTAGES, ...redirects, ...(crossesGroups ? ['TRYAGAIN'] : [])];
+  const outages = [...OF_OUTAGES, ...redirects, ...(isStandalone ? ['TRYAGAIN'] : [])];
   switch (fault) {
     case 'snapshots':
     case 'clients':
