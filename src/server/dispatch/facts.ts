@@ -132,7 +132,9 @@ export class NodeFacts implements GateFacts {
   /** Writes must wait until keys are evicted. */
   get awaitsEviction(): boolean {
     const { replica } = this.#server.node;
-    return this.evictor.isBehind || (this.memory.awaitsEviction && replica?.isLeader === true);
+    const isBehind =
+      this.evictor.isBehind || (this.memory.awaitsEviction && replica?.isLeader === true);
+    return isBehind && !this.evictor.awaitsUnlock;
   }
 
   get growthRefusal(): ErrorReply | null {

@@ -76,6 +76,16 @@ export class Evictor {
     return maxmemory > 0 && this.used > maxmemory && !this.canEvict;
   }
 
+  /** Only locked keys were found. Writes must not wait then, because one of them ends the lock. */
+  get awaitsUnlock(): boolean {
+    const { hasMetLock, freed } = this.#victims;
+    return (
+      hasMetLock &&
+      freed === 0 &&
+      this.#host.node.replica?.keyspace.crossGroup.ledger.hasLocks === true
+    );
+  }
+
   /** Writes come faster than memory is freed, so they must wait. */
   get isBehind(): boolean {
     const { settings, node } = this.#host;

@@ -3,6 +3,7 @@ import { Prng } from '../../base/prng.ts';
 import type { EvictionPolicy } from '../../config/settings.ts';
 import type { Candidates, EvictionOrder } from '../../keyspace/candidates.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Ledger } from '../../slots/commit/ledger.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { EvictionPool } from './pool.ts';
 
@@ -59,6 +60,9 @@ export class Victims {
   #databases: readonly Candidates[] = [];
   #words: string[] = [];
   #slots: SlotView | null = null;
+  #ledger: Ledger | null = null;
+  /** This choice has passed over a key that a transaction across groups is yet to write. */
+  hasMetLock = false;
   /** Bytes that the keys of this choice take. */
   freed = 0;
 
@@ -70,6 +74,8 @@ export class Victims {
   begin(keyspace: Keyspace): void {
     this.#databases = keyspace.databases().map(({ candidates }) => candidates);
     this.#slots = keyspace.slots;
+    this.#ledger = keyspace.crossGroup.ledger;
+    this.hasMetLock = false;
     this.#chosen.clear();
     this.freed = 0;
   }
@@ -126,6 +132,13 @@ export class Victims {
     this.#pool.offer(db, candidates, id, rank);
   }
 
+  #isLocked(db: number, key: string): boolean {
+    if (this.#slots === null || this.#ledger?.hasLocks !== true) return false;
+    return (
+      this.#ledger.conflict({ slots: [this.#slots.slotOf(db, key)], isShared: true }) !== undefined
+    );
+  }
+
   /** Chooses the best one that is still as it was. Returns its bytes; 0: there is none. */
   #take(order: EvictionOrder, now: UnixMs): number {
     for (;;) {
@@ -136,6 +149,10 @@ export class Victims {
       const id = candidates?.find(key) ?? -1;
       if (candidates === undefined || id === -1 || this.#chosen.has(key)) continue;
       if (this.#slots?.serves(this.#slots.slotOf(db, key)) === false) continue;
+      if (this.#isLocked(db, key)) {
+        this.hasMetLock = true;
+        continue;
+      }
       // It was used since.
       if (candidates.rank(id, order, now) < rank) continue;
       this.#chosen.add(key);

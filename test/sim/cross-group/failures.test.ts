@@ -110,3 +110,16 @@ t.test('a group that refuses its part stops all parts', async (t) => {
   }
   t.same(client.call('MGET', 'a', 'b', 'c'), ['1', '1', '1']);
 });
+
+t.test('a commit does not wait for the eviction of its own keys', async (t) => {
+  const { s, connect } = threeGroups(
+    8,
+    [1, 1, 1],
+    ['--maxmemory', '1mb', '--maxmemory-policy', 'allkeys-lru'],
+  );
+  const client = connect();
+  client.call('SET', 'c', 'x'.repeat(600_000));
+  // With the prepared command, the group is above its limit.
+  t.same(exec(client, ['SET', 'c', 'y'.repeat(600_000)], ['SET', 'a', 1]), ['OK', 'OK']);
+  t.equal(s.call(s.nodes[1], 'GETRANGE', 'c', 0, 0), 'y');
+});
