@@ -282,6 +282,8 @@ function runPiece(keyspace: Keyspace, before: SlotState, piece: Piece, keys: Buf
   )
     return storePiece(keyspace, before, piece, keys);
   if (piece.number > 0) return 'lost';
+  // A change of the rules may have reached the source first.
+  if (keyspace.crossGroup.ledger.locksAllSlots) return 'busy';
   if (heldBy(before, before.self).length > 0) return OTHER_RULES;
   return storePiece(keyspace, setPlacement(keyspace, before, piece.placement), piece, keys);
 }

@@ -1,6 +1,5 @@
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { RULES_CHANGED } from '../../../commands/slots/placement-entry.ts';
 import { releaseRefusal } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
@@ -110,14 +109,14 @@ export class Transfer {
     return this.#phase === 'releasing' && rangeAt(this.#setup.slots, slot) !== undefined;
   }
 
+  get #hasOldRules(): boolean {
+    return this.#setup.store.view?.state.placement?.version !== this.#placement?.version;
+  }
+
   /** Sends one piece, or releases the slots. */
   advance(): void {
     if (this.#phase !== 'copying' && this.#phase !== 'released') return;
-    if (this.#setup.store.view?.state.placement?.version !== this.#placement?.version) {
-      this.end(RULES_CHANGED);
-      return;
-    }
-    if (this.#keys.isVoid) {
+    if (this.#keys.isVoid || this.#hasOldRules) {
       this.end('again');
       return;
     }
@@ -196,7 +195,10 @@ export class Transfer {
   }
 
   #refused(reply: Reply, bytes: number): void {
-    if (!isError(reply)) this.end('again');
+    // A change of the rules may have reached the target first.
+    const isOutdated =
+      this.#hasOldRules || this.#setup.replica.keyspace.crossGroup.ledger.locksAllSlots;
+    if (!isError(reply) || (isOutdated && this.#releasedAt === null)) this.end('again');
     else if (this.#releasedAt === null || (isTransient(reply) && bytes < SURE_BYTES))
       this.end(reply);
     else this.#withdraw(reply);
@@ -248,7 +250,7 @@ export class Transfer {
       if (this.#phase === 'over') return;
       if (isError(reply)) {
         this.#phase = 'copying';
-        this.end(reply === SLOT_LOCKED ? 'again' : reply);
+        this.end(reply === SLOT_LOCKED || this.#hasOldRules ? 'again' : reply);
         return;
       }
       this.#releasedAt = store.view?.state.departure?.clock ?? 0;
