@@ -1,7 +1,8 @@
 import { assert } from '../base/assert.ts';
 import { textAt } from '../base/text-at.ts';
 
-const FIRST_BOUNDS = 32;
+/** V8 keeps a typed array of up to 64 bytes in its heap, where it is much cheaper to make. */
+const FIRST_BOUNDS = 16;
 /** {@link Args.relax} frees a larger array. Enough for thousands of arguments. */
 const MAX_IDLE_BOUNDS = 16_384;
 /** A view keeps all its memory alive, so it is shared only if it spans this much of it. */

@@ -56,7 +56,7 @@ type Piece =
  */
 export class ReplyParser {
   readonly #maxBufferBytes: number;
-  readonly #maxDepth: number;
+  #maxDepth = MAX_DEPTH;
   #buffer: Buffer = EMPTY;
   #at = 0;
   #end = 0;
@@ -65,9 +65,17 @@ export class ReplyParser {
   readonly #stack: Frame[] = [];
   #error = '';
 
-  constructor(maxBufferBytes: number = MAX_BUFFER_BYTES, maxDepth: number = MAX_DEPTH) {
-    this.#maxDepth = maxDepth;
+  constructor(maxBufferBytes: number = MAX_BUFFER_BYTES) {
     this.#maxBufferBytes = maxBufferBytes;
+  }
+
+  /** Reads a whole reply that a node has encoded, within its own limits. */
+  static parse(bytes: Buffer): ParsedReply {
+    const parser = new ReplyParser();
+    parser.#maxDepth = Number.POSITIVE_INFINITY;
+    parser.#buffer = bytes;
+    parser.#end = bytes.length;
+    return parser.next();
   }
 
   /** Copies `chunk`; the caller may reuse it at once. */
