@@ -5,10 +5,10 @@ import { RealGroups } from '../../test/system/sharding/real-groups.ts';
 
 /**
  * Commands across groups beside the same on one slot, in turns: three groups of three with fsync, through the
- * standalone port of the first group's leader, and of a follower. ROUNDS=10.
+ * standalone port of the first group's leader, and of a follower. ROUNDS=8, LOADS='MULTI|MGET'.
  */
-const ROUNDS = Number(process.env['ROUNDS'] ?? 10);
-const PER_ROUND = 200;
+const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
+const PER_ROUND = 400;
 const WORKERS = 25;
 const SCRIPT = "redis.call('incr', KEYS[1]) return redis.call('decr', KEYS[2])";
 /** Hash tags in the first group, in the second, and in all three. */
@@ -39,8 +39,11 @@ function row(name: string, cells: readonly number[], digits: number): void {
 
 async function latencies(client: RespClient): Promise<void> {
   for (const [name, load] of Object.entries(LOADS)) {
+    if (!name.match(process.env['LOADS'] ?? '')) continue;
     const times = PLACES.map((): number[] => []);
-    for (let round = 0; round < ROUNDS; round++) {
+    // The first half compiles the code, in nine processes.
+    for (let round = 0; round < 2 * ROUNDS; round++) {
+      if (round === ROUNDS) for (const all of times) all.length = 0;
       for (const [i, tags] of PLACES.entries())
         for (let n = 0; n < PER_ROUND; n++) times[i].push(await milliseconds(client, load(tags)));
     }
@@ -74,7 +77,7 @@ export async function across(): Promise<void> {
   for (const role of ['leader', 'follower']) {
     const port = first.standalonePorts[first.nodes.indexOf(await first[role]())];
     const client = await RespClient.connect(port);
-    const jobs = Array.from({ length: 7 * PER_ROUND }, () => 'job');
+    const jobs = Array.from({ length: 11 * PER_ROUND }, () => 'job');
     for (let i = 0; i < ROUNDS; i++)
       for (const tag of ['{b}', '{c}']) await client.ok('RPUSH', `${tag}full`, ...jobs);
     console.log(

@@ -71,7 +71,7 @@ export interface PartHead extends Terms {
   readonly id: string;
   readonly home?: string;
   /** Absent in a read that need not fit those of other groups. */
-  readonly since?: number;
+  readonly since?: number | undefined;
   readonly writers?: readonly string[];
   readonly mayWait: boolean;
   readonly timeout?: number;
@@ -84,20 +84,8 @@ const CALLS = ['prepare', 'decide', 'read'] as const;
 const [IS_SHARED, MAY_WAIT, IS_CHAINED, IS_RESP3] = [4, 8, 16, 32];
 
 /** What every part has goes by position, because it is often longer than the commands. */
-export function encodeHead(head: PartHead): string {
-  const {
-    call,
-    id,
-    isShared,
-    mayWait,
-    isChained,
-    protocol,
-    timeout,
-    since,
-    home,
-    writers,
-    ...terms
-  } = head;
+export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): string {
+  const { call, id, isShared, mayWait, isChained, protocol, timeout, since, home, writers } = head;
   const flags =
     CALLS.indexOf(call) |
     (isShared ? IS_SHARED : 0) |
@@ -140,6 +128,8 @@ export interface PartRequest {
   readonly head: PartHead;
   readonly watches: readonly Watch[];
   readonly steps: readonly PartStep[];
+  /** Those that its group must serve. */
+  readonly keys: readonly KeyName[];
   /** All its arguments. */
   readonly args: Args;
 }

@@ -9,6 +9,7 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { isBounded } from '../transactions/bounded.ts';
 import { answer, OUTCOME, type PartRequest } from './format.ts';
 import { storeKeys } from './loans.ts';
 import { keysRead, readPart } from './part-reader.ts';
@@ -21,7 +22,7 @@ const CALLS = ['commit', 'recover', 'abort', 'inquire', 'forget'] as const;
 /** Larger replies are not kept for a late coordinator, whose client then gets TIMEOUT. */
 const MAX_KEPT_REPLY_BYTES: number = 1024 * 1024;
 
-interface OutcomeRequest {
+export interface OutcomeRequest {
   readonly call: (typeof CALLS)[number];
   readonly words: readonly string[];
 }
@@ -68,7 +69,9 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
     whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
     return result;
   });
-  if (call === 'recover' && part !== null) keepReplies(keyspace, part, replies);
+  // The coordinator has those of the rehearsal.
+  if (part === null || isBounded(part.steps.slice(part.head.checks ?? 0))) return [];
+  if (call === 'recover') keepReplies(keyspace, part, replies);
   return replies;
 }
 

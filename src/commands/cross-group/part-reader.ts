@@ -26,28 +26,37 @@ export function readPart(table: CommandTable, given: Args): PartRequest | ErrorR
   const steps = request.steps.map((step) => {
     const source = new Args();
     words.part(step.source as number, step.words, source);
-    return { ...step, source };
+    const { db, command, request, bytes } = step;
+    return { db, command, request, words: step.words, bytes, source };
   });
-  return { head, watches: request.watches, steps, args };
+  return {
+    head,
+    watches: request.watches,
+    steps,
+    args,
+    keys: ownKeys(head, request.watches, steps),
+  };
 }
 
-/** The keys of a part that its group must serve. */
-export function ownKeys({ count }: Keyspace, { head, watches, steps }: PartRequest): KeyName[] {
-  const keys = [
-    ...watches,
-    ...(head.keys ?? []),
-    ...steps.flatMap(({ command, source, db }) => keysOfCommand(command, source, db)),
-  ].filter(({ db }) => db < count);
+function ownKeys(
+  head: PartHead,
+  watches: readonly KeyName[],
+  steps: PartRequest['steps'],
+): KeyName[] {
+  const keys = watches.concat(head.keys ?? []);
+  for (const { command, source, db } of steps)
+    for (const key of keysOfCommand(command, source, db)) keys.push(key);
   if (head.loans === undefined) return keys;
   const lent = new Set(head.loans.flatMap((loan) => loan.keys.map(nameOf)));
   return keys.filter((key) => !lent.has(nameOf(key)));
 }
 
-export function slotsOfPart(keyspace: Keyspace, part: PartRequest): number[] {
-  const { slots } = keyspace;
-  return slots === null
-    ? []
-    : [...new Set(ownKeys(keyspace, part).map(({ db, key }) => slots.slotOf(db, key)))];
+/** A key of a database that does not exist has none: its command fails. */
+export function slotsOfPart({ slots, count }: Keyspace, { keys }: PartRequest): number[] {
+  const found: number[] = [];
+  if (slots !== null)
+    for (const { db, key } of keys) if (db < count) found.push(slots.slotOf(db, key));
+  return found.length > 1 ? [...new Set(found)] : found;
 }
 
 export function claimOf({ ranges, isShared }: PartHead, slots: readonly number[]): Claim {

@@ -29,7 +29,7 @@ import {
   requireLendable,
   withLoans,
 } from './loans.ts';
-import { claimOf, keysRead, ownKeys, readPart, slotsOfPart } from './part-reader.ts';
+import { claimOf, keysRead, readPart, slotsOfPart } from './part-reader.ts';
 import { dropSwappedArrivals, keepChanges, keepWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { needsJournal, PartContext, rehearse, runCharged } from './steps.ts';
@@ -107,8 +107,8 @@ function admission(
   if (call === 'decide') return isKnown ? ledger.mayDecide(id, claim, since) : 'fenced';
   if (ledger.conflict(claim) !== undefined) return 'busy';
   if (since === undefined) return 'ok';
-  const hasChanged = ownKeys(keyspace, part).some(
-    ({ db, key }) => keyspace.database(db).lastChange(key) > since,
+  const hasChanged = part.keys.some(
+    ({ db, key }) => db < keyspace.count && keyspace.database(db).lastChange(key) > since,
   );
   return hasChanged || !isKnown ? 'changed' : 'ok';
 }
@@ -125,13 +125,14 @@ function prepare(context: PartContext, part: PartRequest, claim: Claim, checked:
   if (memory > (head.maxLoan ?? memory)) return answer('refused', { reason: 'large' });
   requireLendable(keyspace, memory);
   const steps = part.steps.slice(checked.length);
-  const replies = isShared ? [...checked, ...runCharged(context, steps)] : checked;
-  if (!isShared) {
-    keyspace.within(new KeyScope(keyspace, head), () => rehearse(context, steps));
-    crossGroup.writtenAt = index;
-  }
+  const replies = checked.concat(
+    isShared
+      ? runCharged(context, steps)
+      : keyspace.within(new KeyScope(keyspace, head), () => rehearse(context, steps)),
+  );
+  if (!isShared) crossGroup.writtenAt = index;
   keepWork(keyspace, id, isShared || steps.length === 0 ? null : encodeArgs(part.args));
-  crossGroup.ledger.lock({ id, home, ...claim, index, time, timeout });
+  crossGroup.ledger.lock({ id, home, slots: claim.slots, isShared, index, time, timeout });
   stopwatch?.lends?.([...keys, ...keysRead(steps)]);
   if (keys.length === 0) return answer('ok', null, replies);
   const values = encodeKeys(keyspace, keys);
@@ -171,7 +172,7 @@ function run(context: PartContext, part: PartRequest, checked: Reply[]): Reply[]
     if (writers.length > 0) keyspace.crossGroup.writtenAt = keyspace.index;
     for (const group of writers) keepChanges(keyspace, id, group, changes.get(group) ?? '');
   }
-  return answer('ok', null, [...checked, ...replies], [...changes].flat());
+  return answer('ok', null, checked.concat(replies), changes.size === 0 ? [] : [...changes].flat());
 }
 
 /** From level 3 on. */

@@ -2,7 +2,7 @@ import type { UnixMs } from '../../base/ids.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { Prng } from '../../base/prng.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
-import { type Reply, WaitReply } from '../../resp/reply.ts';
+import { OK, type Reply, WaitReply } from '../../resp/reply.ts';
 import { DEFAULT_ENTRY_BYTES, refusalOf } from '../budget.ts';
 import type { RunContext, Stopwatch } from '../command.ts';
 import { runUncharged, StepContext } from '../step.ts';
@@ -72,13 +72,20 @@ function runOne(context: PartContext, step: PartStep): Reply {
   return reply instanceof WaitReply ? (step.command.blocking?.empty ?? null) : reply;
 }
 
-/** Throws if the steps do not fit the budget. It changes nothing. */
-export function rehearse(context: PartContext, steps: readonly PartStep[]): void {
-  if (isSureToFinish(steps)) return;
+/**
+ * Runs the steps and takes them back. Throws if they do not fit the budget. Returns their replies if the
+ * commit is sure to have the same, and otherwise none.
+ */
+export function rehearse(context: PartContext, steps: readonly PartStep[]): Reply[] {
+  const isPredictable = isBounded(steps);
+  if (isPredictable && steps.every(({ command }) => command.name === 'mset'))
+    return steps.map(() => OK);
+  if (!isPredictable && isSureToFinish(steps)) return [];
   const journal = new Journal(context.keyspace);
   context.stopwatch = undefined;
   try {
-    runCharged(context, steps);
+    const replies = runCharged(context, steps);
+    return isPredictable ? replies : [];
   } finally {
     journal.rollBack();
   }

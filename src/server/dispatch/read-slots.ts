@@ -3,12 +3,14 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
+import { slotScan } from '../../commands/slots/slot-scan.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Lock } from '../../slots/commit/ledger.ts';
 import { keySlot, NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
+import { policyOf } from '../groups/keyspace/merging.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { PendingReply } from '../session/session.ts';
 
@@ -70,11 +72,31 @@ export function slotRefusal(
 }
 
 /**
- * The lock that a read must wait for, because its transaction may have committed in other groups. A leader
- * holds such reads when they arrive, so this is for those of followers, and those that have met an election.
+ * A lock from the entries up to `index` that a read must wait for: its transaction may have committed.
+ * A leader holds a read of a locked slot at once, so this is for followers, elections, and reads of all keys.
  */
-export function lockOf({ crossGroup: { ledger } }: Keyspace, read: PendingReply): Lock | undefined {
-  if (!ledger.hasLocks || read.slot === NO_SLOT || (read.session.readOnly && read.barrier === 0))
+export function lockOf(
+  { crossGroup: { ledger } }: Keyspace,
+  read: PendingReply,
+  index: number = Number.POSITIVE_INFINITY,
+): Lock | undefined {
+  const { slot, command, session } = read;
+  if (!ledger.hasLocks || (session.readOnly && read.barrier === 0)) return undefined;
+  if (slot === NO_SLOT && policyOf(command) === null && command.name !== slotScan.name)
     return undefined;
-  return ledger.conflict({ slots: read.slot < 0 ? 'all' : [read.slot], isShared: true });
+  return ledger.conflict(
+    { slots: slot < 0 ? 'all' : [slot], isShared: true },
+    '',
+    (lock) => lock.index <= index,
+  );
+}
+
+/** For a read that can wait no longer. One that came before a lock may run ahead of its transaction. */
+export function isLockedOut(keyspace: Keyspace, read: PendingReply): boolean {
+  // On the main port DBSIZE and SCAN tell of one group, and must work while another is down.
+  if (read.slot === NO_SLOT && read.session.remote?.isOfAnyGroup !== true) return false;
+  return (
+    lockOf(keyspace, read, read.isFollowerRead && !read.hasWaited ? undefined : read.index) !==
+    undefined
+  );
 }

@@ -29,7 +29,7 @@ import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
 import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
-import { findSlot, lockOf, routeOf, slotOf, slotRefusal } from './read-slots.ts';
+import { findSlot, isLockedOut, lockOf, routeOf, slotOf, slotRefusal } from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
@@ -229,16 +229,22 @@ export class Reads {
   isReady(pending: PendingReply): boolean {
     const replica = this.#attached?.replica;
     if (replica === undefined || replica.applied < pending.index) return false;
-    if (replica.keyspace.crossGroup.ledger.hasLocks && this.#awaitsLock(replica, pending))
-      return false;
+    if (!this.#isConfirmed(replica, pending)) return false;
+    return !replica.keyspace.crossGroup.ledger.hasLocks || !this.#awaitsLock(replica, pending);
+  }
+
+  #isConfirmed(replica: Replica, pending: PendingReply): boolean {
     if (pending.barrier === 0) return !replica.snapshots.isLoading;
     if (!pending.isFollowerRead) return replica.raft.readConfirmed >= pending.barrier;
     const { readIndexes, applied, snapshots } = replica;
     return readIndexes.allows(pending.barrier, applied) && !snapshots.isLoading;
   }
 
-  #awaitsLock({ keyspace, clock }: Replica, pending: PendingReply): boolean {
-    const lock = lockOf(keyspace, pending);
+  /** Only for the locks that it finds when its turn comes, since others may follow without a gap. */
+  #awaitsLock({ keyspace, clock, applied }: Replica, pending: PendingReply): boolean {
+    if (!pending.hasWaited) pending.index = applied;
+    pending.hasWaited = true;
+    const lock = lockOf(keyspace, pending, pending.index);
     return lock !== undefined && clock.read() - lock.time < lockWaitTime(this.#host.settings);
   }
 
@@ -248,10 +254,8 @@ export class Reads {
     const slots = this.#attached?.replica.keyspace.slots ?? null;
     const moved = slots === null ? null : slotRefusal(this.#host.table, slots, pending);
     if (moved !== null) return moved;
-    const lock =
-      slots === null ? undefined : lockOf(this.#attached?.replica.keyspace as Keyspace, pending);
-    // A read that came before the lock may run ahead of its transaction.
-    if (lock !== undefined && (pending.isFollowerRead || lock.index <= pending.index))
+    const keyspace = this.#attached?.replica.keyspace;
+    if (keyspace?.crossGroup.ledger.hasLocks === true && isLockedOut(keyspace, pending))
       return SLOT_LOCKED;
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;

@@ -1,7 +1,8 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { AS_USER } from '../../commands/acl/internal-users.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import { PART_WRITE, type PartRequest } from '../../commands/cross-group/format.ts';
+import { OUTCOME, PART_WRITE, type PartRequest } from '../../commands/cross-group/format.ts';
+import type { OutcomeRequest } from '../../commands/cross-group/outcome.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
@@ -71,6 +72,8 @@ export class Writes {
     session.lastWrite = replica.propose(pending, args);
     if (command.name === PART_WRITE)
       this.#host.groups.locks.appended(replica, request as PartRequest);
+    else if (command.name === OUTCOME)
+      this.#host.groups.locks.appendedOutcome(replica, request as OutcomeRequest);
     return null;
   }
 

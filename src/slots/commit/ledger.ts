@@ -62,8 +62,8 @@ export class Ledger {
   }
 
   /** A lock of another transaction than `id` that excludes the claim. */
-  conflict(claim: Claim, id = ''): Lock | undefined {
-    return this.#table.conflict(claim, this.#locks.get(id));
+  conflict(claim: Claim, id = '', counts?: (lock: Lock) => boolean): Lock | undefined {
+    return this.#table.conflict(claim, this.#locks.get(id), counts);
   }
 
   /** Slots with a lock cannot leave the group. */

@@ -39,11 +39,16 @@ export class LockTable<Held extends Claim> {
     }
   }
 
-  /** One that excludes `claim`, other than `own`. */
-  conflict({ slots, isShared }: Claim, own?: Held): Held | undefined {
+  /** One that excludes `claim`, other than `own`, among those that count. */
+  conflict(
+    { slots, isShared }: Claim,
+    own?: Held,
+    counts?: (held: Held) => boolean,
+  ): Held | undefined {
     if (this.#held.size === 0) return undefined;
     const among = (holders: Iterable<Held> = []): Held | undefined => {
-      for (const held of holders) if (held !== own && !(isShared && held.isShared)) return held;
+      for (const held of holders)
+        if (held !== own && !(isShared && held.isShared) && counts?.(held) !== false) return held;
       return undefined;
     };
     if (slots === 'all') return among(this.#held);

@@ -50,11 +50,12 @@ for (const stage of Object.keys(STAGES)) {
 t.test('a coordinator that is cut off for a while still gets the replies', async (t) => {
   const cluster = threeGroups(3, [1, 1, 1]);
   const { s, ledger, until } = cluster;
-  const reply = begin(cluster, 'decided');
+  // No reply of APPEND is known before the commit.
+  const reply = begin(cluster, 'decided', TRANSFER.with(1, ['APPEND', 'c', 'xyz']));
   s.simulation.network.cut(s.nodes[0].machine.name, s.nodes[1].machine.name);
   until(() => !ledger(1).hasLocks);
   s.simulation.network.healAll();
-  t.same(reply(), [-1, 1]);
+  t.same(reply(), [3, 1]);
 });
 
 t.test('a lock outlasts its home, stops only its slot, and ends with SEIZE', async (t) => {
@@ -123,3 +124,23 @@ t.test('a commit does not wait for the eviction of its own keys', async (t) => {
   t.same(exec(client, ['SET', 'c', 'y'.repeat(600_000)], ['SET', 'a', 1]), ['OK', 'OK']);
   t.equal(s.call(s.nodes[1], 'GETRANGE', 'c', 0, 0), 'y');
 });
+
+t.test(
+  'an acknowledged write shows in all reads, even before a group has applied it',
+  async (t) => {
+    const cluster = threeGroups(9, [1, 1, 1]);
+    const { s, connect, ledger } = cluster;
+    const reply = begin(cluster, 'decided');
+    s.simulation.network.cut(s.nodes[0].machine.name, s.nodes[1].machine.name);
+    t.same([reply(), ledger(1).hasLocks], [[-1, 1], true]);
+    const readers = [['GET', 'c'], ['DBSIZE'], ['KEYS', 'c']].map((words) => {
+      const client = connect(s.nodes[2]);
+      client.send(...words);
+      return client;
+    });
+    t.same(
+      readers.map((client) => client.next()),
+      ['-1', 2, ['c']],
+    );
+  },
+);

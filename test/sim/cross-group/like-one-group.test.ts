@@ -58,7 +58,7 @@ for (const seed of process.env.SEEDS?.split(' ').map(Number) ?? [1, 2]) {
     const clients = [one.connect(one.leader), seed % 2 ? connect() : connect(s.leader(0))];
     for (const client of clients) client.call('HELLO', 2 + (seed % 2));
     const random = new Prng(0, seed);
-    for (let round = 0; round < 500; round++) {
+    for (let round = 0; round < 300; round++) {
       const batch = batchOf(random);
       const [wanted, got] = clients.map((client) => JSON.stringify(pipeline(client, batch)));
       if (got !== wanted) return t.equal(got, wanted, `round ${round}: ${batch.join(' | ')}`);

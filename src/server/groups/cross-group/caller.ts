@@ -126,12 +126,12 @@ export class Caller {
     for (let i = 0; i < values.length; i += 2)
       changes.set(textIn(values[i]), textIn(values[i + 1]));
     for (const { length } of changes.values()) this.lentBytes += length;
-    return {
-      ...(detail === '' ? null : JSON.parse(textIn(detail))),
+    const answer = {
       status: textIn(status) as Status,
       replies: listIn(decoded(replies ?? null)),
       changes,
     };
+    return detail === '' ? answer : Object.assign(answer, JSON.parse(textIn(detail)));
   }
 }
 
@@ -140,20 +140,20 @@ function partWords(
   protocol: 2 | 3,
   isChained: boolean,
 ): Word[] {
-  const { isShared, terms, watches, steps, values = '' } = call.part;
+  const { isShared, terms, watches, steps, values = '', timeout = 0 } = call.part;
   let head: PartHead;
   if (call.kind === 'read') {
-    const since = call.since === ANY_INDEX ? null : { since: call.since };
-    head = { call: 'read', id: '', mayWait: true, isShared, ...since, ...terms };
+    const since = call.since === ANY_INDEX ? undefined : call.since;
+    head = { call: 'read', id: '', mayWait: true, isShared, since };
   } else if (call.kind === 'prepare') {
     const { id, home, mayWait } = call;
-    head = { call: 'prepare', id, mayWait, isShared, home, protocol, ...terms };
+    head = { call: 'prepare', id, mayWait, isShared, home, protocol, timeout };
   } else {
     const { id, since, writers, mayWait } = call;
-    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, ...terms };
+    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained };
   }
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
-  const words: Word[] = [name, encodeHead(head), values, `${watches.length}`];
+  const words: Word[] = [name, encodeHead(head, terms), values, `${watches.length}`];
   for (const { db, version, key } of watches) words.push(`${db}`, `${version}`, key);
   for (const step of steps) {
     words.push(`${step.db}`, `${step.words.length}`);

@@ -147,14 +147,14 @@ export class Coordinator implements Cluster, Coordinating {
     this.#blocked.get(session)?.unblock(why);
   }
 
-  #count({ plan, work, pending, transaction }: Job, { since, body }: Forward, reply: Reply): void {
+  #count({ plan, pending, transaction }: Job, { since, body }: Forward, reply: Reply): void {
     const host = this.#host;
     const found = [...transaction.needs.keys.values()];
     const isSpread = plan.parts.size > 1 || found.some((key) => plan.ownerOf(key) !== plan.home);
     if (!isSpread) this.counters.oneGroup++;
     else {
       this.counters[pending.command.kind === 'read' ? 'reads' : 'writes']++;
-      this.#others.suggestions.note([...work.operations.flatMap(({ keys }) => keys), ...found]);
+      this.#others.suggestions.note(plan.keys.concat(found));
     }
     host.pubsub.tracking.hasReadElsewhere(pending, host.table, body);
     // This node counts the steps that it runs itself.

@@ -97,7 +97,12 @@ export class Job {
   }
 
   #newTransaction(): Transaction {
-    return new Transaction(this.#parts.cluster, this.#parts.host.world.random.uint32());
+    const { cluster, host, caller } = this.#parts;
+    const transaction = new Transaction(cluster, host.world.random.uint32());
+    // A commit renews the tracking of keys, which must be in place before the client caches them.
+    if (this.pending.session.tracking === null)
+      transaction.detach = (rest) => caller.run(rest, 'node', () => {});
+    return transaction;
   }
 
   /** Whether one entry in one group is expected to do, so that others may be sent behind it. */

@@ -2,12 +2,13 @@ import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../../commands/command.ts';
 import { awaitChange } from '../../../commands/cross-group/await-change.ts';
 import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cross-group/format.ts';
+import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { touches } from '../../../slots/commit/ledger.ts';
+import { type Lock, touches } from '../../../slots/commit/ledger.ts';
 import { type Claim, LockTable } from '../../../slots/commit/lock-table.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { clientCommands } from '../../observe/carried.ts';
@@ -26,6 +27,8 @@ interface Request extends Claim {
   readonly id: string;
   /** It would take a lock or record a decision, so it lets earlier commands and moves go first. */
   readonly yields: boolean;
+  /** It makes no entry, so a lock must have ended, not only be about to. */
+  readonly isRead: boolean;
 }
 
 interface Waiter extends Request {
@@ -52,6 +55,9 @@ export class LockQueue {
   /** Pieces of moves. Their sources send only a few at a time. */
   readonly #pieces: { readonly since: number; readonly append: () => void }[] = [];
   readonly #bySession: WeakMap<Session, Waiter> = new WeakMap();
+  /** Locks whose outcome is appended. An entry behind it does not meet them. */
+  #ending: WeakSet<Lock> = new WeakSet();
+  readonly #lasts = (lock: Lock): boolean => !this.#ending.has(lock);
   #lookedAt = 0;
   #isRefusing = false;
   /** Slots that a move is about to release. They get no new locks. */
@@ -74,6 +80,7 @@ export class LockQueue {
     host.events.memberTick.add((replica) => this.#look(replica));
     host.events.leadershipChanged.add(() => {
       this.#appended = new LockTable();
+      this.#ending = new WeakSet();
     });
   }
 
@@ -106,6 +113,7 @@ export class LockQueue {
       isShared: isRead,
       id: '',
       yields: false,
+      isRead,
     };
     let mayWait = true;
     if (isPart(command.name)) {
@@ -115,14 +123,15 @@ export class LockQueue {
         return answer('busy', { reason: 'paused' });
       const yields =
         (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
-      request = { ...claimOf(head, slotsOfPart(keyspace, parsed as PartRequest)), id, yields };
+      const { slots, isShared } = claimOf(head, slotsOfPart(keyspace, parsed as PartRequest));
+      request = { slots, isShared, id, yields, isRead };
       mayWait = head.mayWait;
     } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
     if (!this.#isBlocked(replica, request)) return undefined;
     if (!mayWait) return answer('busy');
     if (this.#isRefusing || this.#waiting.size >= MAX_WAITING) return SLOT_LOCKED;
     this.waits++;
-    const waiter = { ...request, session, since: earlier?.since ?? this.#host.now() };
+    const waiter = Object.assign(request, { session, since: earlier?.since ?? this.#host.now() });
     this.#waiting.add(waiter);
     this.#bySession.set(session, waiter);
     if (session.remote === null) session.transport.hold(sent);
@@ -133,7 +142,16 @@ export class LockQueue {
   /** A part is the last entry of the log. */
   appended({ keyspace, raft }: Replica, part: PartRequest): void {
     if (part.head.call !== 'prepare') return;
-    this.#appended.add({ ...claimOf(part.head, slotsOfPart(keyspace, part)), index: raft.last });
+    const { slots, isShared } = claimOf(part.head, slotsOfPart(keyspace, part));
+    this.#appended.add({ slots, isShared, index: raft.last });
+  }
+
+  /** An outcome is the last entry of the log. The commands that wait for it may share its batch. */
+  appendedOutcome(replica: Replica, { call, words: [id = ''] }: OutcomeRequest): void {
+    const lock = replica.keyspace.crossGroup.ledger.locks.get(id);
+    if (lock === undefined || call === 'inquire' || call === 'forget') return;
+    this.#ending.add(lock);
+    if (this.#waiting.size > 0) this.#look(replica);
   }
 
   /** Whether a lock on one of these slots is held or on its way. */
@@ -170,7 +188,14 @@ export class LockQueue {
   }
 
   #isBlocked({ keyspace }: Replica, request: Request): boolean {
-    if (keyspace.crossGroup.ledger.conflict(request, request.id) !== undefined) return true;
+    if (
+      keyspace.crossGroup.ledger.conflict(
+        request,
+        request.id,
+        request.isRead ? undefined : this.#lasts,
+      ) !== undefined
+    )
+      return true;
     if (this.#appended.conflict(request) !== undefined) return true;
     if (!request.yields) return false;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;

@@ -1,5 +1,5 @@
 import { hasUndeclaredKeys } from '../../../commands/cross-group/confined.ts';
-import { type KeyName, nameOf } from '../../../commands/cross-group/format.ts';
+import { type KeyName, nameOf, type Terms } from '../../../commands/cross-group/format.ts';
 import { patternOf } from '../../../commands/cross-group/scope.ts';
 import { publishes } from '../../../commands/pubsub/publish.ts';
 import { ErrorReply, type Reply } from '../../../resp/reply.ts';
@@ -7,7 +7,7 @@ import { ALL_SLOTS, formatRanges, normalized, without } from '../../../slots/ran
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { heldBy } from '../../../slots/state.ts';
 import { isSplittable, merged, type Split, splitByGroup, splitByKey, whole } from './splitting.ts';
-import type { GroupPart, Operation, Work } from './work.ts';
+import type { GroupPart, Operation, Word, Work } from './work.ts';
 
 /** Stands for the group of a slot that has none. */
 const NOWHERE = '';
@@ -33,6 +33,7 @@ export class Plan {
   readonly #all: string[];
   readonly #splits: readonly Split[];
   readonly #extent: string;
+  readonly keys: readonly KeyName[];
   /** Its arguments in bytes, with a share for the work on each key. */
   readonly weight: number;
   readonly home: string;
@@ -48,7 +49,9 @@ export class Plan {
     const hasPatterns = needs.patterns.length > 0;
     this.#all = hasPatterns || operations.some(isAboutAll) ? holdersOf(view) : [];
     this.#joint = this.#jointKeys();
-    const keys = [...watches, ...needs.keys.values(), ...operations.flatMap(({ keys }) => keys)];
+    const keys = [...watches, ...needs.keys.values()];
+    for (const operation of operations) for (const key of operation.keys) keys.push(key);
+    this.keys = keys;
     const groups = [...new Set([...this.#all, ...keys.map(this.ownerOf)])].sort();
     this.#extent = extentOf(needs);
     this.weight = operations.reduce(
@@ -126,18 +129,20 @@ export class Plan {
 
   /** The group with the most joint keys, or else one that writes. Among equals the last, which may wait. */
   #chooseHome(groups: readonly string[]): string {
+    if (groups.length < 2) return groups[0] ?? this.#view.state.self;
     const { home, patterns } = this.#needs;
     // A script's SCAN cursor holds in one group only.
     if (patterns.length > 0) return groups.at(-1) ?? NOWHERE;
     if (home !== undefined && groups.includes(home)) return home;
-    const written = this.#work.operations.filter(writes).flatMap(({ keys }) => keys);
-    const counts = new Map(written.map((key) => [this.ownerOf(key), 0.5]));
+    const counts = new Map<string, number>();
+    for (const { keys } of this.#work.operations.filter(writes))
+      for (const key of keys) counts.set(this.ownerOf(key), 0.5);
     // The home gets one call and the others two, which cost least in this node's own group.
     if (counts.has(this.#view.state.self)) counts.set(this.#view.state.self, 0.25);
     for (const group of this.jointKeys.map(this.ownerOf))
       counts.set(group, (counts.get(group) ?? 0) + 1);
     const countOf = (group: string): number => counts.get(group) ?? 0;
-    return groups.toSorted((a, b) => countOf(a) - countOf(b)).at(-1) ?? this.#view.state.self;
+    return groups.reduce((best, group) => (countOf(group) < countOf(best) ? best : group));
   }
 
   readonly #placeOf = (key: KeyName): string =>
@@ -159,22 +164,22 @@ export class Plan {
     const { operations, watches = [], original } = this.#work;
     const { patterns, seed } = this.#needs;
     const isHome = group === this.home;
-    const mine = operations.flatMap((operation, i) =>
-      (this.#splits[i] as Split).pieces
-        .filter((piece) => piece.group === group)
-        .map(({ words }) => ({ operation, words })),
-    );
+    const mine: { operation: Operation; words: readonly Word[] }[] = [];
+    this.#splits.forEach(({ pieces }, i) => {
+      for (const piece of pieces)
+        if (piece.group === group)
+          mine.push({ operation: operations[i] as Operation, words: piece.words });
+    });
     const keys = this.jointKeys.filter((key) => this.ownerOf(key) === group);
     const hasJoint = keys.length > 0 || patterns.length > 0;
     const checks = mine.filter(({ operation }) => operation.isCheck === true).length;
-    const terms: GroupPart['terms'] = {
-      ...(checks > 0 && { checks }),
-      ...(keys.length > 0 && (!isHome || this.#needs.keys.size > 0) && { keys }),
-      ...(patterns.length > 0 && { patterns: [...patterns] }),
-      ...(this.#all.length > 0 && { ranges: normalized(heldBy(this.#view.state, group)) }),
-      ...(isHome && operations.some(isOpen) && { seed }),
-      ...(original !== undefined && { original }),
-    };
+    const terms: { -readonly [Name in keyof Terms]?: Terms[Name] } = {};
+    if (checks > 0) terms.checks = checks;
+    if (keys.length > 0 && (!isHome || this.#needs.keys.size > 0)) terms.keys = keys;
+    if (patterns.length > 0) terms.patterns = [...patterns];
+    if (this.#all.length > 0) terms.ranges = normalized(heldBy(this.#view.state, group));
+    if (isHome && operations.some(isOpen)) terms.seed = seed;
+    if (original !== undefined) terms.original = original;
     return {
       isShared: !(hasJoint ? operations : mine.map(({ operation }) => operation)).some(writes),
       terms,

@@ -75,6 +75,8 @@ export class Transaction {
   isOrdered = false;
   /** Of a pop: the elements of the key that it has last chosen. */
   backlog = 0;
+  /** Runs what the client need not wait for. Null: it waits for everything. */
+  detach: ((rest: Steps<unknown>) => void) | null = null;
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
@@ -147,7 +149,7 @@ export class Transaction {
         const part = this.#homePart(plan, attempt.prepared, complete);
         if ('kind' in part) return yield* aborted(attempt, part);
         failure = yield* attempt.decide(part);
-        if (failure.status === 'ok') return yield* committed(attempt, plan, failure);
+        if (failure.status === 'ok') return yield* committed(attempt, plan, failure, this.detach);
         if (failure.status === 'unknown') return { kind: 'failed', error: UNKNOWN };
       }
       if (failure.missing === undefined) {
@@ -175,8 +177,14 @@ export class Transaction {
       if (locked.get(group) === extent) continue;
       locked.set(group, extent);
       const isLimited = plan.lends && !this.#isMeasured && this.needs.patterns.length === 0;
-      const terms = { ...part.terms, timeout, ...(isLimited && { maxLoan: SMALL_LOAN }) };
-      parts.set(group, { ...part, terms });
+      const terms = isLimited ? { ...part.terms, maxLoan: SMALL_LOAN } : part.terms;
+      parts.set(group, {
+        isShared: part.isShared,
+        terms,
+        watches: part.watches,
+        steps: part.steps,
+        timeout,
+      });
     }
     return parts;
   }
@@ -281,12 +289,20 @@ function* committed(
   attempt: Attempt<GroupPart, GroupAnswer>,
   plan: Plan,
   decision: GroupAnswer,
+  detach: Transaction['detach'],
 ): Steps<Result> {
-  const applied = yield* attempt.commit(decision);
+  const hasAllReplies = [...plan.parts].every(
+    ([group, { steps }]) =>
+      group === plan.home || attempt.prepared.get(group)?.replies.length === steps.length,
+  );
+  let applied: ReadonlyMap<string, GroupAnswer> | undefined;
+  // The locks hide the old values until the groups have applied the commit.
+  if (hasAllReplies && detach !== null) detach(attempt.commit(decision));
+  else applied = yield* attempt.commit(decision);
   const byGroup = new Map([[plan.home, decision.replies]]);
   for (const [group, { steps }] of plan.parts) {
     if (group === plan.home) continue;
-    const late = applied.get(group);
+    const late = applied?.get(group);
     const replies = [
       ...(attempt.prepared.get(group)?.replies ?? []),
       ...(late?.status === 'ok' ? late.replies : []),

@@ -33,7 +33,9 @@ export interface Work {
 /** The share of one group. */
 export interface GroupPart {
   readonly isShared: boolean;
-  readonly terms: Omit<Terms, 'isShared'> & { readonly timeout?: number };
+  readonly terms: Omit<Terms, 'isShared'>;
+  /** Of its lock. */
+  readonly timeout?: number;
   readonly watches: readonly Watch[];
   readonly steps: readonly { readonly db: number; readonly words: readonly Word[] }[];
   /** Those of `terms.loans`, one after the other. */
