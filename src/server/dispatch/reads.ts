@@ -242,10 +242,19 @@ export class Reads {
 
   /** Only for the locks that it finds when its turn comes, since others may follow without a gap. */
   #awaitsLock({ keyspace, clock, applied }: Replica, pending: PendingReply): boolean {
-    if (!pending.hasWaited) pending.index = applied;
-    pending.hasWaited = true;
+    const now = this.#world.clock.monotonic();
+    if (!pending.hasWaited) {
+      pending.hasWaited = true;
+      pending.index = applied;
+      pending.arrivedAt = now;
+    }
     const lock = lockOf(keyspace, pending, pending.index);
-    return lock !== undefined && clock.read() - lock.time < lockWaitTime(this.#host.settings);
+    if (lock === undefined) return false;
+    // A read that will run all the same does not wait for a lock that is stuck.
+    const waited = isLockedOut(keyspace, pending)
+      ? now - pending.arrivedAt
+      : clock.read() - lock.time;
+    return waited < lockWaitTime(this.#host.settings);
   }
 
   run(pending: PendingReply): Reply {

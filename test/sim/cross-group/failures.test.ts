@@ -75,7 +75,8 @@ t.test('a lock outlasts its home, stops only its slot, and ends with SEIZE', asy
   t.match(s.nodes[1].server.groups.alarms, [{ code: 'slots-locked', text: home }]);
   t.match(s.nodes[1].server.status.read().sharding.crossGroup, { locks: 1, waits: 3, waiting: 0 });
   s.must(s.nodes[0], 'RAFT.SLOTS', 'SEIZE', home, 'ACCEPT-DATA-LOSS');
-  s.pass(10_000);
+  s.pass(500);
+  t.notOk(cluster.ledger(1).hasLocks);
   t.same(client.call('MGET', 'a', 'c', 'g'), [null, null, '1']);
 });
 

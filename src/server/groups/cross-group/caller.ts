@@ -17,6 +17,7 @@ import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
 import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
+import { GROUP_GONE } from '../proxy/forward.ts';
 import { ANY_INDEX } from './transaction.ts';
 import type { GroupAnswer, GroupPart, Steps, Word } from './work.ts';
 
@@ -115,6 +116,7 @@ export class Caller {
   }
 
   #answerIn(reply: Reply): GroupAnswer {
+    if (reply === GROUP_GONE) return { status: 'moved', replies: [] };
     if (isError(reply)) {
       const isOld =
         reply.text.startsWith("ERR unknown command 'raft.") || reply.text === LEVEL_TOO_LOW.text;

@@ -3,8 +3,8 @@ import type { Replica } from '../../../replica/replica.ts';
 import type { Flow } from '../../../slots/commit/calls.ts';
 import type { Decision, Lock } from '../../../slots/commit/ledger.ts';
 import { completeDecision, resolveLock } from '../../../slots/commit/recovery.ts';
-import type { SlotView } from '../../../slots/slot-view.ts';
 import type { GroupsHost } from '../host.ts';
+import { isGone } from '../proxy/forward.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { Caller } from './caller.ts';
 
@@ -18,6 +18,7 @@ export class Resolver {
   readonly #caller: Caller;
   /** When each record is next looked into, by the monotonic clock. The log's may stand still. */
   readonly #dueAt: WeakMap<Lock | Decision, number> = new WeakMap();
+  readonly #asking: WeakSet<Lock> = new WeakSet();
   #running = 0;
   /** Times that a lock was held for so long that its home was asked. */
   inquiries = 0;
@@ -35,7 +36,10 @@ export class Resolver {
     if (locks.size + decisions.size === 0 || view === null || this.#store.leader === null) return;
     const { self } = view.state;
     for (const lock of locks.values()) {
+      // An inquiry that is under way will get no answer.
+      if (isGone(view, lock.home) && this.#asking.delete(lock)) this.#dueAt.set(lock, 0);
       if (!this.#isDue(lock, lock.timeout)) continue;
+      if (!isGone(view, lock.home)) this.#asking.add(lock);
       this.inquiries++;
       this.#run(lock, isGone(view, lock.home) ? this.#giveUp(self, lock) : resolveLock(self, lock));
     }
@@ -70,8 +74,4 @@ export class Resolver {
     );
     yield [{ kind: 'abort', group: self, id }];
   }
-}
-
-function isGone(view: SlotView, group: string): boolean {
-  return group !== view.state.self && view.group(group)?.status === 'forgotten';
 }

@@ -3,6 +3,8 @@ import type { DataCommand } from '../../../commands/command.ts';
 import { publishes } from '../../../commands/pubsub/publish.ts';
 import type { Args } from '../../../resp/args.ts';
 import type { Reply } from '../../../resp/reply.ts';
+import { ErrorReply } from '../../../resp/reply.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
 import { ClientQueue } from '../../proxy/client-queue.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
@@ -99,4 +101,10 @@ export function groupLaneOf(session: Session): GroupLane {
   const lane = new GroupLane(session);
   session.groupLane = lane;
   return lane;
+}
+
+export const GROUP_GONE: ErrorReply = new ErrorReply('CLUSTERDOWN The group has left the cluster');
+
+export function isGone(view: SlotView, group: string): boolean {
+  return group !== view.state.self && view.group(group)?.status === 'forgotten';
 }

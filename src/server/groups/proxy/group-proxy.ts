@@ -28,7 +28,15 @@ import type { PendingReply, Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { COORDINATOR, type Coordinating, Forward, type GroupLane, groupLaneOf } from './forward.ts';
+import {
+  COORDINATOR,
+  type Coordinating,
+  Forward,
+  GROUP_GONE,
+  type GroupLane,
+  groupLaneOf,
+  isGone,
+} from './forward.ts';
 import { GroupLink, type Recovery } from './group-link.ts';
 
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that serves the slot');
@@ -200,10 +208,19 @@ export class GroupProxy {
     }
     if (!lane.mayTake(forward, group)) return false;
     const link = this.linkTo(group);
-    if (!link.isReady) return false;
+    if (!link.isReady)
+      return forward.group !== undefined && this.#refuseIfGone(view, forward, group);
     lane.waiting.shift();
     lane.take(forward, group);
     link.send(forward, lane.attempt);
+    return true;
+  }
+
+  /** Unlike a slot, a group that has left has no successor to wait for. */
+  #refuseIfGone(view: SlotView, forward: Forward, group: string): boolean {
+    if (forward.lane.sent > 0 || !isGone(view, group)) return false;
+    forward.lane.waiting.shift();
+    this.#fail(forward, GROUP_GONE);
     return true;
   }
 
