@@ -150,6 +150,8 @@ export class LockQueue {
   appendedOutcome(replica: Replica, { call, words: [id = ''] }: OutcomeRequest): void {
     const lock = replica.keyspace.crossGroup.ledger.locks.get(id);
     if (lock === undefined || call === 'inquire' || call === 'forget') return;
+    // Its transaction may change the placement rules, by which later commands must be routed.
+    if (lock.slots === 'all') return;
     this.#ending.add(lock);
     if (this.#waiting.size > 0) this.#look(replica);
   }
