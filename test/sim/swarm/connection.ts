@@ -55,6 +55,7 @@ export class Connection {
   #redirect: Node | null = null;
   #hasFailed = false;
   #isStandalone = false;
+  #usedAt = 0;
   /** Counts its connections. */
   number = 0;
 
@@ -117,6 +118,7 @@ export class Connection {
     this.#node = node;
     this.#redirect = null;
     this.number++;
+    this.#usedAt = this.#run.now;
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
     const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])]);
@@ -156,7 +158,14 @@ export class Connection {
       });
     const results = await Promise.all(commands.map(one));
     const { expects } = this.#options;
-    if (expects !== 'all') for (const result of results) judge(run, result, { wasVoter, expects });
+    const context = {
+      wasVoter,
+      expects,
+      wasRedirected: results.some(isMoved),
+      usedAt: this.#usedAt,
+    };
+    this.#usedAt = run.now;
+    if (expects !== 'all') for (const result of results) judge(run, result, context);
     return results;
   }
 }

@@ -22,6 +22,7 @@ const REFUSALS: readonly (readonly [RegExp, readonly Condition[] | null])[] = [
   [/follows|following/, ['following']],
   [/OOM|too full/, null],
   [/malformed/, []],
+  [/needs feature level 3/, ['old-level']],
   [/MISCONF/, ['shortage', 'full-disk', 'outage', 'degraded', 'no-holder']],
   [/./, ['outage', 'degraded', 'no-holder']],
 ];

@@ -1,5 +1,6 @@
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
 import { isError, type Reply } from '../../../../src/resp/reply.ts';
+import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result } from '../connection.ts';
 import type { Run } from '../run.ts';
@@ -14,6 +15,8 @@ const ACROSS_SLOTS = /^(CROSSSLOT (Keys|commands)|ERR Script .* non local key)/;
 /** From level 3 on, the standalone port has none of these. */
 const OF_OLD_LEVELS = /^(CROSSSLOT|ERR Script .* non local key|TIMEOUT .* only some groups)/;
 
+const LOCKED = /^TRYAGAIN a slot is locked/;
+
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
   /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|CROSSSLOT (Keys|commands)|ERR leader transfer)/;
@@ -22,6 +25,7 @@ export const REFUSAL: RegExp =
 const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
   [/^ERR leader transfer is in progress/, ['outage']],
   [/^(TIMEOUT|NOTLEADER|CLUSTERDOWN) /, ['outage', 'no-holder']],
+  [LOCKED, ['outage', 'no-holder']],
   [/^LOADING balsa is importing/, ['load']],
   [/^LOADING /, ['outage']],
   [/^READONLY /, ['following']],
@@ -35,6 +39,10 @@ const EXCUSES: readonly (readonly [RegExp, readonly Condition[]])[] = [
 interface Context {
   /** Whether its node was a voter when it was sent. */
   readonly wasVoter: boolean;
+  /** An earlier command of its pipeline got MOVED. */
+  readonly wasRedirected: boolean;
+  /** When its connection last had a reply. */
+  readonly usedAt: number;
   readonly expects: Pick<RegExp, 'test'> | undefined;
 }
 
@@ -58,6 +66,12 @@ export function errorsIn(reply: Reply): string[] {
   return isError(reply) ? [reply.text] : [];
 }
 
+/** Two of the limits in docs/one-keyspace.md. */
+function isLimit({ isStandalone, words }: Result, text: string): boolean {
+  if (isStandalone) return text.startsWith('SWAPDB cannot share a transaction');
+  return LOCKED.test(text) && SCRIPTS.includes(words[1]);
+}
+
 function isExcused(run: Run, result: Result, text: string, context: Context): boolean {
   const { node, start, end, isAnswered } = result;
   const held = (conditions: readonly Condition[]): boolean =>
@@ -73,6 +87,7 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
     return result.words[2] === '0' && run.fleet.hasHadSeveralGroups;
   if (result.isStandalone && text.startsWith('CROSSSLOT a transaction runs in one group'))
     return context.expects?.test('ERR ') === true;
+  if (isLimit(result, text)) return true;
   // There it stands for those of a cluster.
   if (
     result.isStandalone &&
@@ -82,6 +97,10 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
     return true;
   // Without proxying, a former leader disconnects its clients, so that they look for the new one.
   if (text === 'connection closed' && redirects && node.hasLed && !node.leads) return true;
+  // So does a follower whose role has been checked, after a redirect.
+  if (text === 'connection closed' && context.wasRedirected) return true;
+  // A machine that loses power closes no connection, so an idle one fails at its next use.
+  if (text.startsWith('ECONNRESET') && run.conditions.held(['outage'], context.usedAt)) return true;
   if (!isAnswered) return text === 'client closed' || !isMember || held(['outage', 'no-holder']);
   // The error that caused it was judged when its command was queued.
   if (text === `${ABORTED} previous errors.`) return true;

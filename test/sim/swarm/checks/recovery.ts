@@ -55,7 +55,10 @@ async function whatStatusFinds(run: Run): Promise<string | null> {
 }
 
 function whatIsUnsettled({ fleet }: Run): string | null {
-  const linked = fleet.groups.flatMap(({ slots }) => slots ?? []);
+  // Nobody tells a forgotten group of later changes.
+  const linked = fleet.groups
+    .filter(({ id, slots }) => slots?.group(id)?.status !== 'forgotten')
+    .flatMap(({ slots }) => slots ?? []);
   if (linked.some(({ state, isMoving }) => isMoving || state.stale.length > 0))
     return 'a move has not ended';
   if (fleet.nodes.some(({ machine, server }) => machine.running && server?.isStopping))

@@ -33,7 +33,11 @@ async function post(run: Run, node: Node, route: string, parameters: object) {
   const error = value?.error ?? 'no response';
   const sent = { words: [route, body], node, start, end: run.now, isStandalone: true };
   const outcome = { error, reply: new ErrorReply(error), isAnswered: response !== null };
-  judge(run, { ...sent, ...outcome }, { wasVoter, expects: undefined });
+  judge(
+    run,
+    { ...sent, ...outcome },
+    { wasVoter, expects: undefined, wasRedirected: false, usedAt: start },
+  );
   return null;
 }
 

@@ -159,7 +159,8 @@ class Owner {
     const isDone =
       last.kind === 'done' && !errorsIn(last.reply).some((e) => e.startsWith('READONLY'));
     // Part of it may have run, so the model is of no more use.
-    const isPartial = last.kind === 'done' && errorsIn(last.reply).some((e) => e.startsWith('OOM'));
+    const isPartial =
+      last.kind === 'done' && errorsIn(last.reply).some((e) => /^(OOM|NOREPLICAS)/.test(e));
     if (isPartial) this.#owned.isAbandoned = true;
     if (!isDone || isPartial) this.#connection.close();
     if (isPartial) return null;

@@ -1,6 +1,6 @@
 /** Servers that return with their files at other addresses. */
 import type { Prng } from '../../../../src/base/prng.ts';
-import { isNamed, isSafeToLose, naming } from '../actions/members.ts';
+import { isNamed, isSafeToLose, naming, removing } from '../actions/members.ts';
 import { admin } from '../admin.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
@@ -49,7 +49,9 @@ function restartAt(run: Run, nodes: readonly Node[], hosts: readonly string[]): 
 async function introduce(run: Run, random: Prng, nodes: readonly Node[]): Promise<void> {
   const members = nodes.filter(({ isVoter }) => isVoter);
   const from = pick(random, members);
-  if (random.chance(0.5)) await admin(run, ['cluster', 'repair', ...nodes.map(({ at }) => at)]);
+  // It also evens out groups of one and three, for which a member leaves.
+  const repair = () => admin(run, ['cluster', 'repair', ...nodes.map(({ at }) => at)]);
+  if (random.chance(0.5)) await removing(run, repair);
   else if (from !== undefined) {
     for (const node of nodes)
       if (node.members.length > 0)
