@@ -7,6 +7,7 @@ import type { SlotRange } from '../../slots/ranges.ts';
 import type { KeyInDb } from '../slots/keys-of.ts';
 import type { Step } from '../step.ts';
 import type { Watch } from '../transactions/exec.ts';
+import { areTerms, areTexts, isCount, isText } from './terms-check.ts';
 
 export const PART_WRITE = 'raft.part';
 export const PART_READ = 'raft.part.read';
@@ -100,8 +101,9 @@ export function decodeHead(json: string): PartHead | null {
   try {
     const [flags, id, number, groups, terms] = JSON.parse(json);
     const call = CALLS[flags & 3];
-    if (call === undefined || typeof id !== 'string') return null;
     const isPrepare = call === 'prepare';
+    if (call === undefined || !isText(id) || !isCount(number ?? 0) || !areTerms(terms)) return null;
+    if (!(isPrepare ? isText(groups) : areTexts(groups ?? []))) return null;
     return {
       call,
       id,
@@ -109,10 +111,10 @@ export function decodeHead(json: string): PartHead | null {
       mayWait: (flags & MAY_WAIT) !== 0,
       isChained: (flags & IS_CHAINED) !== 0,
       protocol: (flags & IS_RESP3) === 0 ? 2 : 3,
-      timeout: isPrepare ? number : undefined,
+      timeout: isPrepare ? (number ?? 0) : undefined,
       since: isPrepare ? undefined : (number ?? undefined),
       home: isPrepare ? groups : undefined,
-      writers: call === 'decide' ? groups : undefined,
+      writers: call === 'decide' ? (groups ?? []) : undefined,
       ...terms,
     };
   } catch {
