@@ -4,6 +4,7 @@ import type { KeyName } from '../../../commands/cross-group/format.ts';
 import { getKeys } from '../../../commands/key-positions.ts';
 import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { listIn } from '../calls/own-commands.ts';
+import { type Part, policyOf } from '../keyspace/merging.ts';
 import { type Operation, type Word, wordsOf } from './work.ts';
 
 export interface Piece {
@@ -20,7 +21,6 @@ export interface Split {
 const first = ([reply = null]: readonly Reply[]): Reply => reply;
 const sum = (replies: readonly Reply[]): Reply =>
   replies.reduce<number>((total, reply) => total + Number(reply), 0);
-const joined = (replies: readonly Reply[]): Reply => replies.flatMap(listIn);
 
 /** Arguments for each key, and what the replies become. Null: one element for each key. */
 const BY_KEY: ReadonlyMap<string, readonly [number, Split['merge'] | null]> = new Map([
@@ -91,29 +91,18 @@ export function splitByGroup(
   random: number,
 ): Split {
   const each = (words: readonly Word[]): Piece[] => groups.map((group) => ({ group, words }));
-  const pieces = each(wordsOf(args));
-  switch (command.name) {
-    case 'dbsize':
-      return { pieces, merge: sum };
-    case 'keys':
-      return { pieces, merge: joined };
-    case 'scan':
-      // A group's cursor would mean nothing to the next SCAN, so this page is the last.
-      return {
-        pieces: each(['scan', '0', ...wordsOf(args, 2), 'COUNT', `${2 ** 31}`]),
-        merge: (pages) => ['0', joined(pages.map((page) => listIn(page)[1] ?? null))],
-      };
-    case 'randomkey':
-      return {
-        pieces,
-        merge(replies) {
-          const found = replies.filter((reply) => reply !== null);
-          return found[Math.floor(random * found.length)] ?? null;
-        },
-      };
-    default:
-      return { pieces, merge: first };
+  const policy = policyOf(command);
+  if (policy === 'scan') {
+    // A group's cursor would mean nothing to the next SCAN, so this page is the last.
+    return {
+      pieces: each(['scan', '0', ...wordsOf(args, 2), 'COUNT', `${2 ** 31}`]),
+      merge: (pages) => ['0', pages.flatMap((page) => listIn(listIn(page)[1]))],
+    };
   }
+  const pieces = each(wordsOf(args));
+  if (policy === null) return { pieces, merge: first };
+  const partOf = (reply: Reply): Part => ({ reply, keys: 1 });
+  return { pieces, merge: (replies) => policy.merge(replies.map(partOf), random) };
 }
 
 export function merged({ merge }: Split, replies: readonly Reply[]): Reply {
