@@ -5,6 +5,7 @@ import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
+import { TRANSFERRING } from '../../errors.ts';
 import { textIn } from '../calls/own-commands.ts';
 import { holdersOf, type Needs, Plan } from './plan.ts';
 import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } from './work.ts';
@@ -219,7 +220,12 @@ export class Transaction {
     if (reason === 'large') return yield* this.#measure(plan);
     if (reason === 'paused') return { kind: 'paused', error: SLOT_LOCKED };
     if (status === 'moved') return { kind: 'later', error: MOVING };
-    if (status === 'refused') return { kind: 'failed', error: replies.find(isError) ?? ABORTED };
+    if (status === 'refused') {
+      const error = replies.find(isError) ?? ABORTED;
+      return error.text === TRANSFERRING.text
+        ? { kind: 'later', error: ABORTED }
+        : { kind: 'failed', error };
+    }
     if (status !== 'busy') {
       this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
       return { kind: 'again', error: ABORTED };
