@@ -37,7 +37,7 @@ export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports)
   const reportOf = (id: number): NodeStatus | undefined =>
     reports.find(({ raft }) => raft.nodeId === id);
   const isLinked = (id: number | null): boolean =>
-    id !== null && absences[id] === undefined && reports.some((one) => hasLinkTo(one, id));
+    id !== null && absences[id] === undefined && isReached(informed, reports, id);
   // Followers name a dead leader until their election timeout.
   const named = current
     .map(({ raft }) => raft.leaderId)
@@ -100,6 +100,12 @@ function shapeProblems({ raft: { members } }: NodeStatus): Problem[] {
   const voters = members.filter(({ voting }) => voting).length;
   if (voters === 2 && withData === members.length) return [problem('no-witness', NO_WITNESS)];
   return withData === 1 && members.length > 1 ? [problem('one-data-member', ONE_DATA_MEMBER)] : [];
+}
+
+/** Followers send each other little, so their links can outlive a member that the leader has lost. */
+function isReached(informed: NodeStatus, all: readonly NodeStatus[], id: number): boolean {
+  const isSilent = informed.raft.members.some((one) => one.id === id && !isHeard(one.progress));
+  return (isSilent ? [informed] : all).some((one) => hasLinkTo(one, id));
 }
 
 function hasLinkTo({ raft }: NodeStatus, id: number): boolean {

@@ -258,3 +258,19 @@ t.test('import names a missing permission', (t) =>
     t.match(ran, { status: 1, text: /NOPERM .*cluster\|myid/ });
   }),
 );
+
+t.test(
+  'status names a witness that has lost power, although a follower still has a link to it',
+  (t) =>
+    story(t, { groups: [2], witness: true }, async (run, [a, , witness]) => {
+      await run.sleep(1000);
+      witness.crash('power');
+      witness.machine.disk.erase();
+      witness.restart();
+      await run.sleep(2100);
+      t.match(await admin(run, ['cluster', 'status', a.at]), {
+        status: 1,
+        text: /PROBLEM.*Witness .* is down/,
+      });
+    }),
+);
