@@ -8,6 +8,7 @@ import type { Appender } from './appender.ts';
 import type { UnblockHow } from './entry.ts';
 import type { LogStore } from './log-store.ts';
 import type { Proposals } from './proposals.ts';
+import { slotsOfWaiter } from './wait-runner.ts';
 import type { Waiter, Waiters } from './waiters.ts';
 
 /**
@@ -35,6 +36,16 @@ export class BlockedCommands {
     appender.unblock(id, how === 'interrupted' && keyspace.level === FIRST_LEVEL ? 'timeout' : how);
     appended();
     return true;
+  }
+
+  /**
+   * Ends the commands with keys of several slots, which level 2 keeps when a group becomes sharded.
+   * A BLMOVE would otherwise push to a slot that has left.
+   */
+  endAcrossSlots(): void {
+    const { keyspace, waiters } = this.#setup;
+    for (const waiter of waiters.all())
+      if (new Set(slotsOfWaiter(keyspace, waiter)).size > 1) this.end(waiter.id, 'interrupted');
   }
 
   /** What INFO reports about this node's waiting clients. `elsewhere`: those that wait in other groups. */

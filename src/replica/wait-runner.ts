@@ -124,20 +124,19 @@ export class WaitRunner {
 
   /** It began before the group was sharded. From level 3 on it goes to its node's coordinator. */
   #crossesSlots(waiter: Waiter): boolean {
-    return this.#keyspace.level > SECOND_LEVEL && new Set(this.#slotsOf(waiter)).size > 1;
-  }
-
-  #slotsOf({ db, keys, request }: Waiter): number[] {
-    const { slots } = this.#keyspace;
-    const { destination = [] } = (request as { inner?: { destination?: string } }).inner ?? {};
-    return slots === null ? [] : keys.concat(destination).map((key) => slots.slotOf(db, key));
+    return (
+      this.#keyspace.level > SECOND_LEVEL && new Set(slotsOfWaiter(this.#keyspace, waiter)).size > 1
+    );
   }
 
   /** No element can arrive in a locked slot, so only a command that takes nothing has reason to run. */
   #isLockedOut(waiter: Waiter): boolean {
     const { ledger } = this.#keyspace.crossGroup;
     if (!ledger.hasLocks || waiter.command.kind === 'read') return false;
-    return ledger.conflict({ slots: this.#slotsOf(waiter), isShared: false }) !== undefined;
+    return (
+      ledger.conflict({ slots: slotsOfWaiter(this.#keyspace, waiter), isShared: false }) !==
+      undefined
+    );
   }
 
   /** Ends a wait so that its origin can resume it. Without an origin it ends as by {@link #end}. */
@@ -205,4 +204,10 @@ export class WaitRunner {
     else this.#stopwatch.leave();
     return isDone;
   }
+}
+
+/** Those of its keys, and of the key that it moves an element to. */
+export function slotsOfWaiter({ slots }: Keyspace, { db, keys, request }: Waiter): number[] {
+  const { destination = [] } = (request as { inner?: { destination?: string } }).inner ?? {};
+  return slots === null ? [] : keys.concat(destination).map((key) => slots.slotOf(db, key));
 }

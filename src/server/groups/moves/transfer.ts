@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { releaseRefusal } from '../../../commands/slots/slot-entry.ts';
@@ -244,8 +245,9 @@ export class Transfer {
   }
 
   #release(): void {
-    const { host, store, target, slots } = this.#setup;
+    const { host, replica, store, target, slots } = this.#setup;
     this.#phase = 'releasing';
+    if (replica.keyspace.level === SECOND_LEVEL) replica.blocked.endAcrossSlots();
     const released = (reply: Reply): void => {
       if (this.#phase === 'over') return;
       if (isError(reply)) {

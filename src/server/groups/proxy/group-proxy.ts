@@ -153,7 +153,7 @@ export class GroupProxy {
     if (view === null) return false;
     const hasNewRules = pending.rulesVersion !== view.rulesVersion;
     const hasLeft = this.wants(pending, sent, true) && !view.serves(pending.slot);
-    if (!hasLeft && !hasNewRules) return false;
+    if (!hasLeft && !hasNewRules && pending.slot !== SEVERAL_SLOTS) return false;
     pending.sent = resumedAt(sent, position);
     this.forward(pending, pending.sent);
     return true;
