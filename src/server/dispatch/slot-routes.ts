@@ -10,6 +10,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
+import { isPlain } from '../groups/cross-group/reach.ts';
 import { NO_USERS } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
@@ -109,15 +110,16 @@ function toAllGroups(
   return session.pending > 0 ? HOLD_UNTIL_IDLE : ALL_GROUPS;
 }
 
-/** Whether a command about all keys would miss the other groups, if it went the way of an unsharded one. */
+/** Whether a command on many keys may miss the other groups, if it went the way of an unsharded one. */
 export function needsAllGroups(
   { groups: { store }, node }: { readonly groups: Groups; readonly node: Node },
   session: Session,
   command: DataCommand | LocalCommand,
 ): boolean {
-  if (!session.isStandalone || policyOf(command) === null) return false;
+  if (!session.isStandalone || command.kind === 'local' || isPlain(command)) return false;
   // A new member is at level 1 until it applies the log, and cannot tell its leader the client's port.
   const isNew = !store.hasCaughtUp && node.level === FIRST_LEVEL;
+  if (policyOf(command) === null) return isNew;
   return isNew || store.isAwaited || store.view?.servesAll === false;
 }
 
