@@ -73,7 +73,7 @@ interface Job {
   readonly path: string;
   readonly from: string;
   /** For one of all groups: called when the snapshot is taken. */
-  readonly begun?: () => Promise<void>;
+  readonly begun?: (index: number) => Promise<void>;
 }
 
 class BackupRun {
@@ -108,7 +108,7 @@ class BackupRun {
     this.#tools.progress(`waiting for ${this.#from} to take a snapshot`);
     // No timeout: a checkpoint takes as long as it takes, and TCP notices a dead node.
     const facts = factsOf(await client.call(['RAFT.BACKUP', 'BEGIN'], NO_TIMEOUT), client);
-    await this.#begun?.();
+    await this.#begun?.(facts.head.stored.meta.index);
     const writer = this.#open(facts.head);
     try {
       await this.#copy(client, facts.head, writer);

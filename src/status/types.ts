@@ -188,6 +188,8 @@ export interface SnapshotStatus {
   readonly created: number;
   readonly received: number;
   readonly isRunning: boolean;
+  /** The last entry of the one that is being written. Absent in 0.2. */
+  readonly runningIndex?: number | null;
   /** Why the last one failed. */
   readonly failure: string | null;
 }

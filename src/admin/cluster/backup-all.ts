@@ -12,7 +12,7 @@ const MAX_ATTEMPTS = 10;
 /** Saves one node to a file. It calls `begun` when the snapshot is taken, and resolves to its exit status. */
 export type SaveNode = (
   tools: AdminTools,
-  job: { readonly from: string; readonly path: string; begun(): Promise<void> },
+  job: { readonly from: string; readonly path: string; begun(index: number): Promise<void> },
 ) => Promise<number>;
 
 /** Saves all groups into a directory. If their snapshots do not fit together, all are taken again. */
@@ -63,11 +63,14 @@ function messageOfRefusal(error: unknown): string {
 async function takeAll(
   nodes: Nodes,
   cluster: Cluster,
-  save: (index: number, from: string, begun: () => Promise<void>) => Promise<number>,
+  save: (index: number, from: string, begun: (entry: number) => Promise<void>) => Promise<number>,
 ): Promise<string | null> {
   const leaders = await Promise.all(cluster.groups.map((group) => findLeader(nodes, group)));
-  const taken = await atStandstill(nodes, { leaders, isSharded: cluster.isSharded }, (begun) =>
-    Promise.allSettled(leaders.map((from, i) => save(i, from, () => begun(from)))),
+  const taken = await atStandstill(
+    nodes,
+    { leaders, isSharded: cluster.isSharded, endsEarly: true },
+    (begun) =>
+      Promise.allSettled(leaders.map((from, i) => save(i, from, (entry) => begun(from, entry)))),
   );
   for (const [i, result] of taken.result.entries()) {
     if (result.status === 'rejected') throw result.reason;

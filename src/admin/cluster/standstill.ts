@@ -13,22 +13,45 @@ export interface Standstill<T> {
   readonly maps: readonly (SlotState | null)[];
 }
 
+interface Groups {
+  readonly leaders: readonly string[];
+  readonly isSharded: boolean;
+  /** The snapshots are used as they are, so the pause may end while they are still being written. */
+  readonly endsEarly?: boolean;
+}
+
 /**
  * Lets `take` get a snapshot of each leader while moves and writes across groups pause. It calls `begun`
  * for each. What makes them fit is not the pause, but a comparison of each group before and after.
  */
 export async function atStandstill<T>(
   nodes: Nodes,
-  { leaders, isSharded }: { readonly leaders: readonly string[]; readonly isSharded: boolean },
-  take: (begun: (leader: string) => Promise<void>) => Promise<T>,
+  { leaders, isSharded, endsEarly = false }: Groups,
+  take: (begun: (leader: string, index?: number) => Promise<void>) => Promise<T>,
 ): Promise<Standstill<T>> {
   const resume = await pause(nodes, isSharded ? leaders : []);
   const after: Map<string, SlotFacts> = new Map();
+  const watched = new Set(endsEarly && isSharded ? leaders : []);
+  const record = async (leader: string, facts: SlotFacts): Promise<void> => {
+    after.set(leader, facts);
+    if (after.size === leaders.length) await resume();
+  };
+  /** A snapshot's contents are fixed from its start. */
+  const watch = async (leader: string, { status: { log } }: SlotFacts): Promise<void> => {
+    for (await nodes.pause(); watched.has(leader); await nodes.pause()) {
+      const facts = await slotFacts(nodes, leader);
+      const hasStarted = (facts.status.snapshot.runningIndex ?? -1) >= log.appliedIndex;
+      if (hasStarted && watched.delete(leader)) await record(leader, facts);
+    }
+  };
   try {
     const before = await untilStill(nodes, leaders);
-    const result = await take(async (leader) => {
-      after.set(leader, await slotFacts(nodes, leader));
-      if (after.size === leaders.length) await resume();
+    for (const [i, leader] of leaders.entries())
+      watch(leader, before[i] as SlotFacts).catch(resume);
+    const result = await take(async (leader, index = Number.POSITIVE_INFINITY) => {
+      watched.delete(leader);
+      if (index > (after.get(leader)?.status.log.appliedIndex ?? -1))
+        await record(leader, await slotFacts(nodes, leader));
     });
     const changes = leaders.map((leader, i) => change(leader, before[i], after.get(leader)));
     return {
@@ -37,6 +60,7 @@ export async function atStandstill<T>(
       maps: [...after.values()].map(({ state }) => state),
     };
   } finally {
+    watched.clear();
     await resume();
   }
 }
@@ -71,20 +95,23 @@ async function untilStill(nodes: Nodes, leaders: readonly string[]): Promise<Slo
 /** Resolves to what ends the pause. A node that refuses it only makes a second attempt more likely. */
 async function pause(nodes: Nodes, leaders: readonly string[]): Promise<() => Promise<void>> {
   const { timers } = nodes.tools.world;
-  const tell = async (milliseconds: number): Promise<void> => {
+  const tell = async (milliseconds: number): Promise<boolean> => {
     const words = ['RAFT.SLOTS', 'PAUSE', `${milliseconds}`];
-    await Promise.allSettled(leaders.map((address) => nodes.call(address, words)));
+    const calls = await Promise.allSettled(leaders.map((address) => nodes.call(address, words)));
+    return calls.every(({ status }) => status === 'fulfilled');
   };
-  const renew = (): void => {
-    timer = timers.after(RENEW_MS, renew);
-    void tell(PAUSE_MS);
-  };
-  let timer = timers.after(RENEW_MS, renew);
-  let ending: Promise<void> | undefined;
-  await tell(PAUSE_MS);
-  return () => {
+  const end = async (): Promise<void> => {
     timer.cancel();
     ending ??= tell(0);
-    return ending;
+    await ending;
   };
+  // A leader that has lost power never sends its snapshot, and the other groups must not wait for it.
+  const renew = async (): Promise<void> => {
+    timer = timers.after(RENEW_MS, renew);
+    if (!(await tell(PAUSE_MS))) await end();
+  };
+  let timer = timers.after(RENEW_MS, renew);
+  let ending: Promise<unknown> | undefined;
+  await tell(PAUSE_MS);
+  return end;
 }

@@ -72,9 +72,9 @@ export class GroupAdmin implements ClusterAdmin {
     this.#host = host;
     this.#parts = parts;
     new Leaving(host, parts);
-    parts.requests.add('PAUSE', 'operator', 1, (args, done) => {
+    parts.requests.add('PAUSE', 'operator', 1, (args, done, session) => {
       const isValid = /^\d+$/.test(args.string(0)) && Number(args.string(0)) <= MAX_PAUSE;
-      if (isValid) parts.moves.pause(Number(args.string(0)));
+      if (isValid) parts.moves.pause(Number(args.string(0)), session);
       done(isValid ? OK : BAD_PAUSE);
     });
     host.events.started.add(() => this.#joinNext());

@@ -62,7 +62,8 @@ export interface Handler {
   readonly arity: number;
   /** Who sends it. A `group` names the receiver's id first, in case another one has its address now. */
   readonly from: 'operator' | 'stranger' | 'group';
-  run(args: Args, done: Done): void;
+  /** `session`: absent for this node's own requests. */
+  run(args: Args, done: Done, session?: Session): void;
 }
 
 /** RAFT.SLOTS: what groups send each other, and what the CLUSTER commands become on a leader. */
@@ -151,7 +152,7 @@ export class Requests {
     if (handler === undefined) return this.#acceptLink(session, args);
     if (this.#parts.store.isExternal && (name !== 'PIECE' || this.#host.node.replica === null))
       return EXTERNAL;
-    handler.run(args.rest(2), defer());
+    handler.run(args.rest(2), defer(), session);
     return DEFERRED;
   }
 

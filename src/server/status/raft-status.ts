@@ -137,6 +137,7 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
     created: checkpoints?.history.created ?? 0,
     received: snapshots?.received ?? 0,
     isRunning: saving.isRunning,
+    runningIndex: checkpoints?.inProgress?.index ?? null,
     failure:
       checkpoints?.history.lastFailure ?? (isLost ? 'it is damaged, and is being rewritten' : null),
   };

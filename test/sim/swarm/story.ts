@@ -2,13 +2,13 @@ import { Run } from './run.ts';
 import { form } from './shapes.ts';
 
 /** Runs fixed steps on a cluster of the swarm, under its checks. */
-export async function story(t, shape, tell) {
+export async function story(t, shape, tell, settings = {}) {
   const scenario = {
     seed: 1,
     shape,
     clocks: 'right',
     hasHome: false,
-    settings: {},
+    settings,
     clients: [],
     steps: [],
   };

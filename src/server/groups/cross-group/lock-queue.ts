@@ -62,8 +62,8 @@ export class LockQueue {
   #isRefusing = false;
   /** Slots that a move is about to release. They get no new locks. */
   draining: readonly SlotRange[] = [];
-  /** Until then no write is prepared, so that the backups of all groups fit together. */
-  pausedUntil = 0;
+  /** When each backup's pause ends. */
+  readonly #pauses: Map<Session, number> = new Map();
   /** Commands that have had to wait. */
   waits = 0;
 
@@ -77,6 +77,7 @@ export class LockQueue {
       )
         this.#look(replica);
     });
+    host.events.sessionClosed.add((session) => this.#pauses.delete(session));
     host.events.memberTick.add((replica) => this.#look(replica));
     host.events.leadershipChanged.add(() => {
       this.#appended = new LockTable();
@@ -86,6 +87,16 @@ export class LockQueue {
 
   get count(): number {
     return this.#waiting.size;
+  }
+
+  /** No write is prepared until then, or until the session closes, so that backups of all groups fit. */
+  pause(session: Session, until: number): void {
+    this.#pauses.set(session, until);
+  }
+
+  get #isPaused(): boolean {
+    for (const until of this.#pauses.values()) if (this.#host.now() < until) return true;
+    return false;
   }
 
   /** Whether a command needs {@link admit}. */
@@ -119,7 +130,7 @@ export class LockQueue {
     if (isPart(command.name)) {
       const { head } = parsed as PartRequest;
       const { call, id, writers = [] } = head;
-      if (call === 'prepare' && !head.isShared && this.#host.now() < this.pausedUntil)
+      if (call === 'prepare' && !head.isShared && this.#isPaused)
         return answer('busy', { reason: 'paused' });
       const yields =
         (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);

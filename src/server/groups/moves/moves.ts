@@ -13,6 +13,7 @@ import {
   without,
 } from '../../../slots/ranges.ts';
 import { type EpochRange, heldBy, type SlotState, served } from '../../../slots/state.ts';
+import type { Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import type { LockQueue } from '../cross-group/lock-queue.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -154,9 +155,9 @@ export class Moves {
   }
 
   /** Begins no batch or write across groups for this long, for a backup. 0 ends a pause. */
-  pause(milliseconds: number): void {
+  pause(milliseconds: number, session?: Session): void {
     this.#pausedUntil = this.#host.now() + milliseconds;
-    this.#locks.pausedUntil = this.#pausedUntil;
+    if (session !== undefined) this.#locks.pause(session, this.#pausedUntil);
     this.#host.world.timers.after(milliseconds + 1, () => this.#advance());
   }
 

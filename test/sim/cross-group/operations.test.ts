@@ -1,0 +1,88 @@
+/** Where commands across groups meet backups, upgrades and new members. */
+import t from 'tap';
+import { Prng } from '../../../src/base/prng.ts';
+import { emptyNodes } from '../swarm/actions/members.ts';
+import { admin } from '../swarm/admin.ts';
+import { Connection } from '../swarm/connection.ts';
+import { story } from '../swarm/story.ts';
+import { threeGroups } from './three-groups.ts';
+
+const PORT = { 'raft.standalone-port': '6400' };
+const connect = (run, node) =>
+  new Connection(run, new Prng(0, 1), { node, isStandalone: true, expects: 'all' });
+
+t.test("a backup's pause ends with its connection, and not with another's", async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const [first, second] = [0, 1].map(() => s.nodes.map((node) => connect(node, 6379)));
+  for (const tool of [...first, ...second]) tool.call('RAFT.SLOTS', 'PAUSE', 10_000);
+  const client = connect();
+  client.send('MSET', 'a', 1, 'b', 1);
+  for (const tool of first) tool.call('RAFT.SLOTS', 'PAUSE', 0);
+  s.pass(500);
+  t.same(client.heard, []);
+  for (const tool of second) tool.close();
+  s.pass(100);
+  t.same(client.heard, ['OK']);
+});
+
+async function slowBackup(run, [a, b]) {
+  const client = connect(run, a);
+  await client.call('MSET', 'a', '1', 'b', '1');
+  for (const node of [a, b]) await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-delay', '5');
+  const backup = admin(run, ['backup', '--all', '--from', a.at, 'backup']);
+  await run.sleep(20);
+  return { backup, write: await client.call('MSET', 'a', '2', 'b', '2') };
+}
+
+t.test('writes go on while the snapshots of a backup are being written', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, nodes) => {
+      const { backup, write } = await slowBackup(run, nodes);
+      t.equal(write.value, 'OK');
+      t.ok(write.end - write.start < 500, `it waited for ${write.end - write.start} ms`);
+      const { status, text, start } = await backup;
+      t.equal(status, 0);
+      t.notMatch(text, /starting over/);
+      t.ok(run.now - start > 5000);
+    },
+    PORT,
+  ),
+);
+
+t.test('level 2: a BLMOVE from before sharding pushes to no slot that has left', (t) =>
+  story(
+    t,
+    { groups: [1] },
+    async (run, [node]) => {
+      const moving = connect(run, node).call('BLMOVE', 'a', 'b', 'LEFT', 'LEFT', '0');
+      await run.sleep(100);
+      const [other] = await emptyNodes(run, 1);
+      await run.ask(other, 'CLUSTER', 'MEET', node.address.host, '6379');
+      const { value: name } = await run.ask(node, 'CLUSTER', 'MYID');
+      await run.ask(other, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', name);
+      run.fleet.poll();
+      t.equal((await run.ask(node, 'RAFT.SLOTS', 'MOVE', other.group.id, '3300')).value, 'OK');
+      await run.ask(node, 'RPUSH', 'a', 'job');
+      t.match((await moving).error, /^CROSSSLOT/);
+      t.same((await run.ask(node, 'LRANGE', 'a', '0', '-1')).value, ['job']);
+    },
+    { ...PORT, 'raft.max-feature-level': '2' },
+  ),
+);
+
+t.test('a member that has just joined answers no CROSSSLOT', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [a]) => {
+      await connect(run, a).call('MSET', 'a', '1', 'b', '2');
+      const [node] = await emptyNodes(run, 1);
+      node.machine.disk.slowSyncs(50);
+      await run.ask(node, 'RAFT.CLUSTER', 'JOIN', a.at);
+      t.same((await connect(run, node).call('MGET', 'a', 'b')).value, ['1', '2']);
+    },
+    PORT,
+  ),
+);
