@@ -6,6 +6,8 @@ export interface Message {
   readonly text: string | Uint8Array;
   /** A keyspace notification, which stays in its group. */
   readonly isNotification?: true;
+  /** From another group, which also sends it to each node for the standalone port. */
+  readonly isForMainPort?: boolean;
 }
 
 /** Approximate bytes of a message besides its channel and text. */

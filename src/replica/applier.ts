@@ -283,6 +283,7 @@ export class Applier {
   #publish(index: LogIndex): void {
     const messages = this.#keyspace.outbox.take();
     if (index > this.#known) this.#events.pubsub.published(messages, index);
+    else this.#events.pubsub.replayed(messages, index);
   }
 
   /** Applies an entry that is not a command. */

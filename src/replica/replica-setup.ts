@@ -65,6 +65,8 @@ export function raftOptions(settings: ReplicaSettings): RaftOptions {
 export interface PubSubEvents {
   /** Sends them what the entry at `index`, which is being applied, has published. */
   published(messages: readonly Message[], index: LogIndex): void;
+  /** The same for an entry from before this node's start, which is not for its own subscribers. */
+  replayed(messages: readonly Message[], index: LogIndex): void;
   /** Sends them what the leader tells. `after`: what that entry published comes first. */
   received(message: Message, after: LogIndex): void;
   /** Another node tells what its clients have subscribed to. */

@@ -14,16 +14,19 @@ export interface SubscriberReport {
   readonly counts: readonly (readonly [kind: string, name: string, count: number])[];
 }
 
+/** Added to the kind, from feature level 3 on. */
+const FOR_MAIN_PORT = 2;
+
 /** Of a message: its kind, and the entry that it comes after. */
 const HEAD_BYTES = 9;
 
 /** A message for the subscribers of other nodes, as it goes over their links. */
 export function messageFrame(
-  { kind, channel, text }: Message,
+  { kind, channel, text, isForMainPort }: Message,
   after: LogIndex,
 ): readonly Uint8Array[] {
   const header = Buffer.alloc(HEAD_BYTES + channel.length);
-  header[0] = KINDS.indexOf(kind);
+  header[0] = KINDS.indexOf(kind) + (isForMainPort === true ? FOR_MAIN_PORT : 0);
   header.writeDoubleLE(after, 1);
   header.latin1Write(channel, HEAD_BYTES);
   const body = typeof text === 'string' ? Buffer.from(text, 'latin1') : text;
@@ -35,9 +38,15 @@ export function readMessageFrame({
   header,
   body,
 }: Frame): { readonly message: Message; readonly after: LogIndex } | null {
-  const kind = KINDS[header[0] ?? KINDS.length];
+  const first = header[0] ?? 0;
+  const kind = KINDS[first & ~FOR_MAIN_PORT];
   if (kind === undefined || header.length < HEAD_BYTES) return null;
-  const message = { kind, channel: header.latin1Slice(HEAD_BYTES), text: body };
+  const message = {
+    kind,
+    channel: header.latin1Slice(HEAD_BYTES),
+    text: body,
+    isForMainPort: first >= FOR_MAIN_PORT,
+  };
   return { message, after: asLogIndex(header.readDoubleLE(1)) };
 }
 

@@ -20,6 +20,7 @@ export function withoutClients(events: WitnessEvents, server: ReplicaEvents): Re
     transferFailed: ignore,
     pubsub: {
       published: ignore,
+      replayed: ignore,
       received: ignore,
       heard: ignore,
       report: () => ({ isWhole: true, counts: [] }),

@@ -63,6 +63,7 @@ export class Groups implements LocalGroups {
   readonly migrations: Migrations;
   readonly suggestions: Suggestions = new Suggestions();
   readonly #channels: Channels;
+  readonly #usesWatches = (): boolean => this.#channels.usesWatches;
   readonly #gossip: Gossip;
   /** The first command with keys of several slots that this node has seen before it was sharded. */
   crossSlotCommand: string | null = null;
@@ -79,9 +80,9 @@ export class Groups implements LocalGroups {
     this.locks = new LockQueue(host);
     const moves = new Moves(host, store, calls, this.locks);
     const intake = new Intake(host, store, this.locks);
-    const inbound = new InboundLinks(host, store, new ChangeSender(host));
+
+    const inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
     this.quarantine = new Quarantine(host);
-    const describe = (): string => this.#describe();
     const requests = new Requests(host, {
       store,
       founding,
@@ -91,7 +92,7 @@ export class Groups implements LocalGroups {
       intake,
       inbound,
       quarantine: this.quarantine,
-      describe,
+      describe: () => this.#describe(),
     });
     this.store = store;
     this.calls = calls;
@@ -114,7 +115,7 @@ export class Groups implements LocalGroups {
     this.proxy = new GroupProxy(host, store, calls);
     this.#sessions = new GroupSessions(host, this.proxy);
     this.crossGroup = new Coordinator(host, this, this.#sessions);
-    this.changes = new ChangeWatch(host, store, this.proxy);
+    this.changes = new ChangeWatch(host, store, this.proxy, this.#usesWatches);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
     this.definitions = definitions;

@@ -55,8 +55,9 @@ export class Exchange implements PubSubEvents {
 
   /** Takes messages to other groups; null: there are none. */
   passOn: ((messages: readonly Message[]) => void) | null = null;
-  /** Sees the messages of each entry, and with index 0 those of reads; null: the group is not sharded. */
-  notified: ((messages: readonly Message[], index: number) => void) | null = null;
+  /** Sees the messages of each entry, and with index 0 those of reads. */
+  notified: ((messages: readonly Message[], index: number, isReplayed?: boolean) => void) | null =
+    null;
 
   /** The last entry that published something, as far as this node has applied. */
   #lastPublishing: LogIndex = NO_INDEX;
@@ -120,6 +121,10 @@ export class Exchange implements PubSubEvents {
     // Only the leader that appended the entry, since a successor cannot know whether it has.
     const raft = this.#server.node.replica?.raft;
     if (raft?.role === 'leader' && raft.termAt(index) === raft.term) this.passOn(messages);
+  }
+
+  replayed(messages: readonly Message[], index: LogIndex): void {
+    this.notified?.(messages, index, true);
   }
 
   received(message: Message, after: LogIndex): void {

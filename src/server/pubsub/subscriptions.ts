@@ -223,7 +223,11 @@ export class Subscriptions implements LocalSubscriptions {
   }
 
   /** Sends a message to this node's subscribers. */
-  deliver({ kind, channel, text }: Message, hears?: (session: Session) => boolean): void {
+  deliver(
+    { kind, channel, text, isForMainPort }: Message,
+    only?: (session: Session) => boolean,
+  ): void {
+    const hears = isForMainPort === true ? isOnMainPort : only;
     const word = kind === 'shard' ? 'smessage' : 'message';
     send(this.#subscribers[kind].get(channel), [word, channel, text], hears);
     if (kind === 'shard') return;
@@ -232,6 +236,8 @@ export class Subscriptions implements LocalSubscriptions {
     }
   }
 }
+
+const isOnMainPort = (session: Session): boolean => !session.isStandalone;
 
 function confirm(session: Session, word: string, name: string | null, count: number): void {
   const reply = new PushReply([word, name, count]);

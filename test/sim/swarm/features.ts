@@ -21,6 +21,7 @@ import { pipelines, readers, sweep, transactions, watchers } from './clients/cou
 import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
+import { crossMessages } from './clients/cross-group/messages.ts';
 import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
@@ -48,7 +49,7 @@ export { SETTINGS } from './settings.ts';
 
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues],
-  ...[crossPipelines, crossDeadlines, crossFamilies, crossModelled],
+  ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
 ];
 
 export const CLIENTS: readonly Feature[] = [

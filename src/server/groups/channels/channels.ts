@@ -1,3 +1,5 @@
+import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { standingOf } from '../../../commands/definitions/stamps.ts';
 import type { Message } from '../../../keyspace/outbox.ts';
 import type { Args } from '../../../resp/args.ts';
 import { ErrorReply, OK, type Reply } from '../../../resp/reply.ts';
@@ -16,6 +18,9 @@ const MALFORMED = new ErrorReply('ERR malformed messages');
 const MAX_SENDERS = 10_000;
 /** Words of MESSAGES before the first message: group, sender, term, number. */
 const HEAD_WORDS = 4;
+
+/** Ends the name of a sender whose messages also go to the nodes that watch it. 0.2 ignores it. */
+const WATCHED = '+';
 
 interface ChannelParts {
   readonly store: SlotStore;
@@ -71,10 +76,21 @@ export class Channels {
     }
   }
 
+  /**
+   * Whether the standalone port's messages travel with the keyspace notifications, which survive elections.
+   * They do between two groups that both say so.
+   */
+  get usesWatches(): boolean {
+    const { definitions, store } = this.#parts;
+    const keyspace = this.#host.node.replica?.keyspace;
+    if (keyspace === undefined || keyspace.level <= SECOND_LEVEL || store.isApart) return false;
+    return definitions.isComplete || standingOf(keyspace) === 'complete';
+  }
+
   #place(): readonly string[] {
     const { replica } = this.#host.node;
     return [
-      `${replica?.clusterId}:${replica?.self}`,
+      `${replica?.clusterId}:${replica?.self}${this.usesWatches ? WATCHED : ''}`,
       `${replica?.raft.term}`,
       `${++this.#batches}`,
     ];
@@ -96,11 +112,12 @@ export class Channels {
     const place = [Number(args.string(2)), Number(args.string(3))] as const;
     if (!place.every(Number.isSafeInteger) || (args.count - HEAD_WORDS) % 3 !== 0) return MALFORMED;
     const messages: Message[] = [];
+    const isForMainPort = sender.endsWith(WATCHED) && this.usesWatches;
     for (let i = HEAD_WORDS; i < args.count; i += 3) {
       const kind = args.string(i);
       if (kind !== 'channel' && kind !== 'shard') return MALFORMED;
       const text = Buffer.from(args.buffer.subarray(args.start(i + 2), args.end(i + 2)));
-      messages.push({ kind, channel: args.string(i + 1), text });
+      messages.push({ kind, channel: args.string(i + 1), text, isForMainPort });
     }
     const [term, number] = this.#places.get(sender) ?? [0, 0];
     // Subscribers of a new group have not logged in as users of the cluster.

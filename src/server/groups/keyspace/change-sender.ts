@@ -1,4 +1,3 @@
-import { Queue } from '../../../base/queue.ts';
 import type { KeyChange, KeyObserver } from '../../../keyspace/observer.ts';
 import type { Message } from '../../../keyspace/outbox.ts';
 import type { Frame } from '../../../replica/links/frame.ts';
@@ -19,9 +18,8 @@ import {
   FRAME_WATCH,
   FRAME_WATCHING,
 } from '../proxy/frames.ts';
+import { type Position, RecentMessages } from './recent-messages.ts';
 
-/** Of the latest notifications, which every node keeps for watchers that come to it after an election. */
-const MAX_KEPT_BYTES: number = 1024 * 1024;
 /** A node that leaves more unread misses notifications, and is told that all keys have changed. */
 const MAX_BACKLOG: number = 32 * 1024 * 1024;
 const NO_WORDS = Buffer.alloc(0);
@@ -36,18 +34,25 @@ interface Watcher {
 export class ChangeSender implements KeyObserver {
   readonly #host: GroupsHost;
   readonly #watchers: Map<ProxyServer, Watcher> = new Map();
-  readonly #kept: Queue<{ readonly index: number; readonly body: Buffer }> = new Queue();
-  #keptBytes = 0;
+  readonly #carriesMessages: () => boolean;
+  readonly #recent: RecentMessages = new RecentMessages();
+  /** Counts the batches of messages that have no entry. */
+  #unlogged = 0;
   /** In this turn, each with its only writer if that is another node's client with NOLOOP. */
   readonly #changed: Map<string, RemoteClient | null> = new Map();
   #isReplaced = false;
   #view: SlotView | null = null;
 
-  constructor(host: GroupsHost) {
+  constructor(host: GroupsHost, carriesMessages: () => boolean) {
+    this.#carriesMessages = carriesMessages;
     this.#host = host;
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots !== this.#view) this.#mapChanged(slots);
       if (this.#watchers.size > 0) this.#sendKeys();
+    });
+    host.events.started.add(() => {
+      host.pubsub.notified = (messages, index, isReplayed) =>
+        this.#notify(messages, index, isReplayed);
     });
     host.events.memberTick.add((replica) => {
       if (this.#watchers.size > 0) this.#tick(replica);
@@ -56,13 +61,15 @@ export class ChangeSender implements KeyObserver {
 
   receive(link: ProxyServer, { type, header, body }: Frame): void {
     if (type !== FRAME_WATCH) return;
-    const [serial = 0, after = 0] = readNumbers(header) ?? [];
+    const [serial = 0, index = 0, number = 0, age] = readNumbers(header) ?? [];
     this.#sendKeys();
     this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null });
     this.#observe();
-    for (const { index, body } of after === 0 ? [] : this.#kept.toArray())
-      if (index > after) send(link, FRAME_NOTIFICATIONS, [index], body);
-    send(link, FRAME_WATCHING, [serial, this.#host.node.replica?.applied ?? 0], NO_WORDS);
+    const missed =
+      age === undefined ? [] : this.#recent.after([index, number], this.#host.now() - age);
+    for (const { position, messages } of missed)
+      send(link, FRAME_NOTIFICATIONS, position, encodeMessages(messages));
+    send(link, FRAME_WATCHING, [serial, ...this.#position], NO_WORDS);
     link.flush();
   }
 
@@ -87,21 +94,28 @@ export class ChangeSender implements KeyObserver {
     const [before = [], now = []] = [this.#view, view].map((one) => (one ? served(one.state) : []));
     if (view !== null && without(before, now).length > 0) pubsub.tracking.forgetAcrossGroups();
     this.#view = view;
-    pubsub.notified = view === null ? null : (messages, index) => this.#notify(messages, index);
   }
 
-  #notify(messages: readonly Message[], index: number): void {
-    const words = messages.flatMap((one) => (one.isNotification ? [one.channel, one.text] : []));
-    if (words.length === 0) return;
-    const body = encodeCommand(words);
+  get #position(): Position {
+    return [this.#host.node.replica?.applied ?? 0, this.#unlogged];
+  }
+
+  #notify(all: readonly Message[], index: number, isReplayed = false): void {
+    if (!this.#host.node.replica?.keyspace.slots) return;
+    const messages = this.#carriesMessages() ? all : all.filter((one) => one.isNotification);
+    if (messages.length === 0) return;
+    if (index === 0) this.#unlogged++;
+    const position: Position = index === 0 ? this.#position : [index, 0];
+    this.#recent.add({
+      position,
+      at: isReplayed ? Number.NEGATIVE_INFINITY : this.#host.now(),
+      messages,
+    });
+    if (this.#watchers.size === 0) return;
+    const body = encodeMessages(messages);
     for (const link of this.#watchers.keys())
-      if (link.socket.buffered < MAX_BACKLOG) send(link, FRAME_NOTIFICATIONS, [index], body);
-    if (this.#watchers.size > 0) this.#host.touch();
-    if (index === 0) return;
-    this.#kept.push({ index, body });
-    this.#keptBytes += body.length;
-    while (this.#keptBytes > MAX_KEPT_BYTES)
-      this.#keptBytes -= this.#kept.shift()?.body.length ?? 0;
+      if (link.socket.buffered < MAX_BACKLOG) send(link, FRAME_NOTIFICATIONS, position, body);
+    this.#host.touch();
   }
 
   #sendKeys(): void {
@@ -140,6 +154,12 @@ export class ChangeSender implements KeyObserver {
     }
     this.#observe();
   }
+}
+
+function encodeMessages(messages: readonly Message[]): Buffer {
+  return encodeCommand(
+    messages.flatMap((one) => [one.isNotification ? '' : one.kind, one.channel, one.text]),
+  );
 }
 
 function send(link: ProxyServer, type: number, numbers: readonly number[], body: Buffer): void {

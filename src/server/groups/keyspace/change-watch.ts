@@ -2,6 +2,7 @@ import { FRAME_PROXY_EVENT, type Frame } from '../../../replica/links/frame.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
 import type { DatabaseStatus } from '../../../status/types.ts';
 import { unpackEvent } from '../../proxy/events.ts';
 import type { RemoteChanges } from '../../pubsub/tracking-across.ts';
@@ -19,16 +20,17 @@ import type { GroupLink } from '../proxy/group-link.ts';
 import type { GroupProxy, LinkWatcher } from '../proxy/group-proxy.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { wordsIn } from './change-sender.ts';
+import type { Position } from './recent-messages.ts';
 
-/** Election timeouts for which CLIENT TRACKING waits for a group. */
+/** Election timeouts for which CLIENT TRACKING waits for a group, and by which news of one may lag. */
 const ELECTIONS = 10;
 
 /** What this node knows of one other group. */
 class Watched {
   /** The serial number of the last watch that it has confirmed on this connection; 0: none. */
   confirmed = 0;
-  /** Its notifications have arrived up to this index; 0: it has never been watched. */
-  position = 0;
+  /** Without a position, messages before this time are not wanted. */
+  since: number | undefined;
   /** It was asked for the missing notifications on this connection. */
   hasAsked = false;
   sizes: readonly number[] = [];
@@ -44,19 +46,31 @@ const isStandalone = (session: Session): boolean => session.isStandalone;
 
 /**
  * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its
- * clients would hear from a single server: keyspace notifications, invalidations, and the number of keys.
+ * clients would hear from a single server: messages, notifications, invalidations, and the number of keys.
  */
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #proxy: GroupProxy;
+  readonly #carriesMessages: () => boolean;
   readonly #groups: Map<string, Watched> = new Map();
+  /** Up to where each group's messages have arrived. It outlasts the loading of a snapshot. */
+  readonly #positions: Map<string, Position> = new Map();
+  /** Since when this node has been a member with a current slot map. */
+  #servesSince = 0;
+  #seen: SlotView | null = null;
   /** At most one for each client, which waits for it. */
   #waiters: Waiter[] = [];
   #prefixes: readonly string[] = [];
   #serial = 1;
 
-  constructor(host: GroupsHost, store: SlotStore, proxy: GroupProxy) {
+  constructor(
+    host: GroupsHost,
+    store: SlotStore,
+    proxy: GroupProxy,
+    carriesMessages: () => boolean,
+  ) {
+    this.#carriesMessages = carriesMessages;
     this.#host = host;
     this.#store = store;
     this.#proxy = proxy;
@@ -66,6 +80,10 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       host.pubsub.tracking.changes = this;
     });
     host.events.tick.add(() => this.#refresh());
+    host.events.turnEnded.add(({ keyspace: { slots } }) => {
+      if (slots?.state.groups !== this.#seen?.state.groups) this.#refresh();
+      this.#seen = slots;
+    });
   }
 
   get #others(): string[] {
@@ -98,6 +116,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #refresh(): void {
+    if (!this.#store.hasCaughtUp) this.#servesSince = this.#host.now();
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
     const prefixes = this.#host.pubsub.tracking.standalonePrefixes();
@@ -135,7 +154,14 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const watched = this.#groups.get(group);
     if (watched === undefined) return;
     const body = this.#prefixes.length === 0 ? undefined : encodeCommand(this.#prefixes);
-    link.tell(FRAME_WATCH, [this.#serial, watched.hasAsked ? 0 : watched.position], body);
+    // A new group may have published before this node heard of it.
+    const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
+    watched.since ??= Math.max(this.#servesSince, this.#host.now() - lag);
+    const missing = [
+      ...(this.#positions.get(group) ?? [0, 0]),
+      Math.ceil(this.#host.now() - watched.since),
+    ];
+    link.tell(FRAME_WATCH, [this.#serial, ...(watched.hasAsked ? [] : missing)], body);
     watched.hasAsked = link.isReady;
   }
 
@@ -153,8 +179,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (watched === undefined) return;
     const { tracking } = this.#host.pubsub;
     const { type, header, body } = frame;
-    const [first = 0, applied = 0] = readNumbers(header) ?? [];
-    if (type === FRAME_NOTIFICATIONS) this.#notifications(watched, first, wordsIn(body));
+    const [first = 0, second = 0, third = 0] = readNumbers(header) ?? [];
+    if (type === FRAME_NOTIFICATIONS) this.#notifications(group, [first, second], wordsIn(body));
     else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
     else if (type === FRAME_CHANGED_KEYS)
       tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body), first);
@@ -162,18 +188,22 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       // Clients that were tracking before may have missed changes.
       if (watched.confirmed === 0) tracking.changedElsewhere(null);
       watched.confirmed = first;
-      watched.position = Math.max(watched.position, applied);
+      this.#positions.set(group, [second, third]);
       this.#settle();
     }
   }
 
-  #notifications(watched: Watched, index: number, words: readonly string[]): void {
+  #notifications(group: string, position: Position, words: readonly string[]): void {
     const { subscriptions } = this.#host.pubsub;
-    watched.position = Math.max(watched.position, index);
-    for (let i = 0; i < words.length; i += 2) {
-      const [channel = '', text = ''] = words.slice(i, i + 2);
+    this.#positions.set(group, position);
+    for (let i = 0; i < words.length; i += 3) {
+      const [kind, channel = '', text = ''] = words.slice(i, i + 3);
+      if (kind !== '' && !this.#carriesMessages()) continue;
       // Cluster clients subscribe in each group, and would hear it twice.
-      subscriptions.deliver({ kind: 'channel', channel, text }, isStandalone);
+      subscriptions.deliver(
+        { kind: kind === 'shard' ? kind : 'channel', channel, text },
+        isStandalone,
+      );
     }
   }
 

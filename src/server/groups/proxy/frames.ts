@@ -13,13 +13,14 @@ export const FRAME_SETTLED = 42;
 // A node with a standalone port watches the other groups. Bodies are lists of words, encoded like a command.
 
 /**
- * To the leader. Header: a serial number, and the index after which notifications are missing, or 0. Body:
- * the prefixes of the keys whose changes are wanted. It replaces the last such frame.
+ * To the leader. Header: a serial number; then, if messages are missing, the position that they follow and,
+ * for position 0, their greatest age in ms. Body: the prefixes of the keys whose changes are wanted.
+ * It replaces the last such frame.
  */
 export const FRAME_WATCH = 43;
-/** Header: that serial number, and the applied index. All later changes follow. */
+/** Header: that serial number, and the current position. All later changes follow. */
 export const FRAME_WATCHING = 44;
-/** Header: an index, or 0 for those of reads. Body: channel and text of each keyspace notification. */
+/** Header: a position. Body: kind, channel and text of each message; no kind for a keyspace notification. */
 export const FRAME_NOTIFICATIONS = 45;
 /** Header: the session with NOLOOP that wrote them, or 0. Body: changed keys; none: all may have changed. */
 export const FRAME_CHANGED_KEYS = 46;

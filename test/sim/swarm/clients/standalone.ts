@@ -87,7 +87,7 @@ export const standaloneKeys: Feature = {
   },
 };
 
-async function inTime(run: Run, isDone: () => boolean): Promise<boolean> {
+export async function inTime(run: Run, isDone: () => boolean): Promise<boolean> {
   const since = run.now;
   while (!isDone() && run.now < run.conditions.elapsed(DELAYS, since, NOTICE)) await run.sleep(20);
   return isDone();
