@@ -86,3 +86,17 @@ t.test('a member that has just joined answers no CROSSSLOT', (t) =>
     PORT,
   ),
 );
+
+t.test(
+  'a client in a loop costs each group one sync per transaction, and leaves no lock',
+  async (t) => {
+    const { s, connect, ledger } = threeGroups(4, [1, 1, 1]);
+    const client = connect();
+    const syncs = () => Number(client.info('raft').raft_fsync_count);
+    const before = syncs();
+    for (let i = 0; i < 100; i++) client.call('MSET', 'a', i, 'b', i);
+    s.pass(10);
+    t.notOk(ledger(0).hasLocks);
+    t.ok(syncs() - before < 130, `${syncs() - before} syncs`);
+  },
+);

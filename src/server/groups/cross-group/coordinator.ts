@@ -17,6 +17,7 @@ import type { GroupProxy } from '../proxy/group-proxy.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
+import { CommitBatching } from './commit-batching.ts';
 import { type Counters, Job, type JobParts, persist } from './job.ts';
 import { Pipeline } from './pipeline.ts';
 import { isPlain, Reach } from './reach.ts';
@@ -61,7 +62,15 @@ export class Coordinator implements Cluster, Coordinating {
     this.table = host.table;
     this.caller = caller;
     this.resolver = new Resolver(host, store, caller);
-    this.#parts = { host, cluster: this, caller, sessions, counters: this.counters, timeout };
+    this.#parts = {
+      host,
+      cluster: this,
+      caller,
+      sessions,
+      counters: this.counters,
+      batching: new CommitBatching(host),
+      timeout,
+    };
     this.#reach = new Reach(host.table);
     this.#signals = new Signals(this.#parts);
     proxy.coordinator = this;

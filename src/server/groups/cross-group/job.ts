@@ -7,6 +7,7 @@ import type { PendingReply } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
+import type { CommitBatching } from './commit-batching.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
 import { type Cluster, type Result, Transaction } from './transaction.ts';
@@ -32,6 +33,7 @@ export interface JobParts {
   readonly caller: Caller;
   readonly sessions: GroupSessions;
   readonly counters: Counters;
+  readonly batching: CommitBatching;
   /** Milliseconds after which no new attempt begins. */
   timeout(): number;
 }
@@ -97,11 +99,11 @@ export class Job {
   }
 
   #newTransaction(): Transaction {
-    const { cluster, host, caller } = this.#parts;
+    const { cluster, host, caller, batching } = this.#parts;
     const transaction = new Transaction(cluster, host.world.random.uint32());
     // A commit renews the tracking of keys, which must be in place before the client caches them.
     if (this.pending.session.tracking === null)
-      transaction.detach = (rest) => caller.run(rest, 'node', () => {});
+      transaction.detach = (rest) => batching.commit(() => caller.run(rest, 'node', () => {}));
     return transaction;
   }
 
@@ -120,7 +122,9 @@ export class Job {
       return;
     }
     if (this.pending.hasWaited) this.transaction = this.#newTransaction();
+    this.#parts.batching.begin();
     persist(this.#parts, this.pending, this.#attempt, (result) => {
+      this.#parts.batching.end();
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
     });
