@@ -56,8 +56,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #groups: Map<string, Watched> = new Map();
   /** Up to where each group's messages have arrived. It outlasts the loading of a snapshot. */
   readonly #positions: Map<string, Position> = new Map();
-  /** Since when this node has been a member with a current slot map. */
-  #servesSince = 0;
+  /** Since when this node has had subscribers, or a current slot map. */
+  #servesSince: number;
   #seen: SlotView | null = null;
   /** At most one for each client, which waits for it. */
   #waiters: Waiter[] = [];
@@ -72,6 +72,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   ) {
     this.#carriesMessages = carriesMessages;
     this.#host = host;
+    this.#servesSince = host.world.clock.monotonic();
     this.#store = store;
     this.#proxy = proxy;
     if (host.settings.raftStandalonePort === 0) return;
@@ -116,7 +117,8 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   }
 
   #refresh(): void {
-    if (!this.#store.hasCaughtUp) this.#servesSince = this.#host.now();
+    if (!this.#store.hasCaughtUp && this.#host.pubsub.subscriptions.sessions().size === 0)
+      this.#servesSince = this.#host.now();
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
     const prefixes = this.#host.pubsub.tracking.standalonePrefixes();

@@ -123,8 +123,9 @@ export async function repairMembers(run: Run): Promise<void> {
   }
 }
 
-function lacksVote({ fleet }: Run, { voters, members }: Group): boolean {
-  const isHosted = fleet.groups.length > 1 && !members.some(({ isWitness }) => isWitness);
+function lacksVote({ fleet }: Run, { voters, members, slots }: Group): boolean {
+  const linked = fleet.groups.filter(({ id }) => slots?.group(id)?.status === 'active');
+  const isHosted = linked.length > 1 && !members.some(({ isWitness }) => isWitness);
   return voters.length === 2 && !isHosted;
 }
 

@@ -48,11 +48,13 @@ export const crossMessages: Feature = {
       const store = ['DEL', `${spreadPrefix(pick(random, TAGS))}result`];
       const sent = await lastOf(publisher, inTransaction([store, ['PUBLISH', 'results', text]]));
       if (!hasSucceeded(sent)) return;
+      const committed = ping.node.group?.leader?.replica?.raft.commit ?? 0;
       const isSettled = () =>
         heard.has(`${text} on connection ${subscriber.number}`) || mayMiss(ping);
       // A machine that has died silently leaves its connections open until they are used.
       if (!(await inTime(run, isSettled))) await subscriber.call('PING');
-      if (!isSettled())
+      // A member that is left behind, as after failed snapshots, delivers when it catches up.
+      if (!isSettled() && ping.node.replica.applied >= committed)
         run.fail('history', `the message of ${described(sent)} misses ${ping.node.name}`);
       if (!mayMiss(ping)) run.count('messages heard');
     });
