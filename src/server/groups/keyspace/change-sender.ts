@@ -36,6 +36,7 @@ export class ChangeSender implements KeyObserver {
   readonly #watchers: Map<ProxyServer, Watcher> = new Map();
   readonly #carriesMessages: () => boolean;
   readonly #recent: RecentMessages = new RecentMessages();
+  readonly #warnedOf: WeakSet<ProxyServer> = new WeakSet();
   /** Counts the batches of messages that have no entry. */
   #unlogged = 0;
   /** In this turn, each with its only writer if that is another node's client with NOLOOP. */
@@ -65,6 +66,7 @@ export class ChangeSender implements KeyObserver {
     this.#sendKeys();
     this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null });
     this.#observe();
+    if (this.#recent.hasDroppedAfter([index, number])) this.#warnOfLoss(link);
     const missed =
       age === undefined ? [] : this.#recent.after([index, number], this.#host.now() - age);
     for (const { position, messages } of missed)
@@ -115,7 +117,17 @@ export class ChangeSender implements KeyObserver {
     const body = encodeMessages(messages);
     for (const link of this.#watchers.keys())
       if (link.socket.buffered < MAX_BACKLOG) send(link, FRAME_NOTIFICATIONS, position, body);
+      else this.#warnOfLoss(link);
     this.#host.touch();
+  }
+
+  #warnOfLoss(link: ProxyServer): void {
+    if (this.#warnedOf.has(link)) return;
+    this.#warnedOf.add(link);
+    this.#host.logger.warning(
+      `Subscribers of a node at ${link.socket.remote.host} miss messages of this group: it has fallen too far ` +
+        'behind. Check its load and its network',
+    );
   }
 
   #sendKeys(): void {

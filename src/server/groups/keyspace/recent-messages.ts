@@ -17,23 +17,32 @@ export interface Batch {
 export class RecentMessages {
   readonly #batches: Queue<Batch> = new Queue();
   #bytes = 0;
+  #lastDropped: Position = [0, 0];
 
   add(batch: Batch): void {
-    const bytes = bytesOf(batch);
-    if (bytes > MAX_KEPT_BYTES) return;
     this.#batches.push(batch);
-    this.#bytes += bytes;
-    while (this.#bytes > MAX_KEPT_BYTES) this.#bytes -= bytesOf(this.#batches.shift() as Batch);
+    this.#bytes += bytesOf(batch);
+    while (this.#bytes > MAX_KEPT_BYTES) {
+      const oldest = this.#batches.shift() as Batch;
+      this.#bytes -= bytesOf(oldest);
+      this.#lastDropped = oldest.position;
+    }
+  }
+
+  hasDroppedAfter(known: Position): boolean {
+    return known[0] > 0 && follows(this.#lastDropped, known);
   }
 
   /** A node without a position gets those from `since` on. */
-  after([index, number]: Position, since: number): Batch[] {
+  after(known: Position, since: number): Batch[] {
     return this.#batches
       .toArray()
-      .filter(({ position, at }) =>
-        index === 0 ? at >= since : (position[0] - index || position[1] - number) > 0,
-      );
+      .filter(({ position, at }) => (known[0] === 0 ? at >= since : follows(position, known)));
   }
+}
+
+function follows(a: Position, b: Position): boolean {
+  return (a[0] - b[0] || a[1] - b[1]) > 0;
 }
 
 function bytesOf({ messages }: Batch): number {
