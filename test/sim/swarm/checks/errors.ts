@@ -3,6 +3,7 @@ import { isError, type Reply } from '../../../../src/resp/reply.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result } from '../connection.ts';
+import { slotOf, TAGS } from '../keys.ts';
 import type { Run } from '../run.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 
@@ -72,6 +73,12 @@ function isLimit({ isStandalone, words }: Result, text: string): boolean {
   return LOCKED.test(text) && SCRIPTS.includes(words[1]);
 }
 
+/** The commands behind a misrouted one in its pipeline fail with it. */
+function isMisrouted({ fleet }: Run, { node }: Result, text: string): boolean {
+  const isStale = (slot: number) => node.group?.slots?.destination(slot) !== fleet.holder(slot)?.id;
+  return text.endsWith('is not available: it is being moved') && TAGS.map(slotOf).some(isStale);
+}
+
 function isExcused(run: Run, result: Result, text: string, context: Context): boolean {
   const { node, start, end, isAnswered } = result;
   const held = (conditions: readonly Condition[]): boolean =>
@@ -88,6 +95,8 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
   if (result.isStandalone && text.startsWith('CROSSSLOT a transaction runs in one group'))
     return context.expects?.test('ERR ') === true;
   if (isLimit(result, text)) return true;
+  // The slot map is in the log, so a group without room for it cannot learn where a slot has gone.
+  if (held(['shortage']) && isMisrouted(run, result, text)) return true;
   // There it stands for those of a cluster.
   if (
     result.isStandalone &&
