@@ -143,7 +143,7 @@ export function imported(
   const pieces: number[] = [];
   for (const piece of source.pieces()) {
     const { scratch } = groups[piece.group] as Dataset;
-    scratch.begin(0, asUnixMs(NOW));
+    scratch.begin(0, asUnixMs(setup.now ?? NOW));
     const problem = new PieceLoader(scratch, table, piece).load();
     if (problem !== null) throw new Error(`checked, but a piece holds ${problem}`);
     pieces.push(piece.bytes.length);

@@ -139,7 +139,8 @@ export class SimReplica {
     const end = this.#unread.indexOf(mark, start);
     if (end < 0) return false;
     if (end + mark.length < this.#unread.length) throw new Error('bytes follow the mark at once');
-    this.data = imported(this.#unread.subarray(start, end)).data;
+    // A replica also loads the keys that have expired by its own clock.
+    this.data = imported(this.#unread.subarray(start, end), { now: 1 }).data;
     this.keyspace.isFollowing = true;
     this.#unread = Buffer.alloc(0);
     this.syncs.full++;
