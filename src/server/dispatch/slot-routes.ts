@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { standingOf } from '../../commands/definitions/stamps.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfKeys } from '../../commands/slots/slot-of.ts';
 import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
@@ -57,7 +58,9 @@ export function routeBySlot(
     return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
     if (session.transport.kind === 'socket') return holdForChange(NO_USERS);
-    return slot === NO_SLOT ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
+    // A restarted leader finds the users in its log, and enforces them from its next turn on.
+    const isLacking = replica.servesReads && standingOf(replica.keyspace) !== 'complete';
+    return slot === NO_SLOT && isLacking ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
   }
   if (session.groupLane?.isIdle === false) {
     return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
