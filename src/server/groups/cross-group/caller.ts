@@ -42,6 +42,8 @@ export class Caller {
   readonly #forgotten: Map<string, string[]> = new Map();
   /** Of values that this node has carried between groups. */
   lentBytes = 0;
+  /** Groups that have answered a call, which shows that they have reached its feature level. */
+  readonly capable: Set<string> = new Set();
 
   constructor(host: GroupsHost, sessions: GroupSessions) {
     this.#host = host;
@@ -102,7 +104,11 @@ export class Caller {
       client,
       asNode: !('part' in call),
     };
-    this.#sessions.send(request, (reply) => done(this.#answerIn(reply)), chain);
+    const answered = (reply: Reply): void => {
+      if (!isError(reply)) this.capable.add(group);
+      done(this.#answerIn(reply));
+    };
+    this.#sessions.send(request, answered, chain);
   }
 
   #forget(group: string): void {

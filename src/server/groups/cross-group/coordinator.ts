@@ -97,6 +97,10 @@ export class Coordinator implements Cluster, Coordinating {
     return this.#parts.sessions.applied(group);
   }
 
+  canDecide(group: string): boolean {
+    return this.caller.capable.has(group);
+  }
+
   now(): number {
     return this.#host.now();
   }

@@ -27,6 +27,8 @@ const MAX_LOCK_TIMEOUT = 8;
 const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 /** In place of an index: the read need not fit those of other groups. */
 export const ANY_INDEX = -1;
+/** A read that the client does not see, without its steps. */
+const OWN_READ: GroupPart = { isShared: true, terms: { original: [] }, watches: [], steps: [] };
 
 const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
 const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all answer in time');
@@ -44,6 +46,8 @@ export interface Cluster {
   readonly electionTimeout: number;
   /** An index that the group has applied. */
   applied(group: string): number;
+  /** Whether the group is known to have the feature level of the commit protocol. */
+  canDecide(group: string): boolean;
   newId(): string;
   now(): number;
 }
@@ -102,7 +106,15 @@ export class Transaction {
       const result = yield* this.#read(plan, plan.parts.size > 1);
       if (result !== null) return result;
     }
-    return yield* this.#commit(work, plan, complete);
+    return (yield* this.#checkHome(plan)) ?? (yield* this.#commit(work, plan, complete));
+  }
+
+  /** A home of an older level could not answer inquiries, so locks for it might never end. Null: go on. */
+  *#checkHome(plan: Plan): Steps<Result | null> {
+    const { home, parts } = plan;
+    if (parts.size === 1 || this.#cluster.canDecide(home)) return null;
+    const [answer] = yield [{ kind: 'read', group: home, part: OWN_READ, since: ANY_INDEX }];
+    return this.#cluster.canDecide(home) ? null : yield* this.failed(plan, answer as GroupAnswer);
   }
 
   /** Reads each group at a moment of its own. */
@@ -253,7 +265,7 @@ export class Transaction {
   *#findScripts(hashes: readonly string[]): Steps<void> {
     const { view } = this.#cluster;
     const steps = hashes.map((hash) => ({ db: 0, words: ['script', 'show', hash] }));
-    const part = { isShared: true, terms: { original: [] }, watches: [], steps };
+    const part = { ...OWN_READ, steps };
     const groups = new Set([view.state.self, ...holdersOf(view)]);
     const answers = yield [...groups].map((group) => ({
       kind: 'read',
