@@ -1,6 +1,9 @@
 /** Where commands across groups meet backups, upgrades and new members. */
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
+import { ShardedCluster } from '../groups/sharded-cluster.ts';
+import { Simulation } from '../machine/sim-world.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 import { emptyNodes } from '../swarm/actions/members.ts';
 import { admin } from '../swarm/admin.ts';
 import { Connection } from '../swarm/connection.ts';
@@ -100,3 +103,44 @@ t.test(
     t.ok(syncs() - before < 130, `${syncs() - before} syncs`);
   },
 );
+
+t.test('a leader that is elected again has forgotten the pause', async (t) => {
+  const { s, connect, until } = threeGroups(1, [3, 1, 1]);
+  const leader = s.leader(0);
+  const tool = connect(leader, 6379);
+  tool.call('RAFT.SLOTS', 'PAUSE', 10_000);
+  tool.call('RAFT.TRANSFER_LEADER');
+  until(() => ![leader, undefined].includes(s.groups[0].leader()));
+  s.pass(100);
+  s.must(s.leader(0), 'RAFT.TRANSFER_LEADER', leader.server.node.replica.self);
+  const client = connect(leader);
+  client.send('MSET', 'a', 1, 'b', 1);
+  s.pass(1000);
+  t.same(client.heard, ['OK']);
+});
+
+t.test('BLMOVE from an empty list times out during a pause', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const [idle, busy] = [connect(), connect()];
+  busy.call('RPUSH', 'c', 'job');
+  for (const node of s.nodes) connect(node, 6379).call('RAFT.SLOTS', 'PAUSE', 3000);
+  idle.send('BLMOVE', 'a', 'b', 'LEFT', 'LEFT', 1);
+  busy.send('BLMOVE', 'c', 'b', 'LEFT', 'LEFT', 1);
+  s.pass(1200);
+  t.same([idle.heard, busy.heard], [[null], []]);
+  t.equal(busy.next(), 'job');
+});
+
+t.test('no slot is locked for a group of level 2, which could not resolve the lock', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 3 }), STANDALONE);
+  s.start(1);
+  s.start(1, ['--raft.max-feature-level', '2']);
+  const [coordinator, old] = s.form([1, 1]).nodes;
+  old.crash('power');
+  new PlainClient(s.simulation, coordinator).send('MSET', 'a', 1, 'b', 1);
+  s.pass(100);
+  coordinator.crash('power');
+  for (const node of s.nodes) node.restart();
+  s.pass(3000);
+  t.equal(new PlainClient(s.simulation, coordinator).call('INCR', 'b'), 1);
+});

@@ -82,6 +82,8 @@ export class LockQueue {
     host.events.leadershipChanged.add(() => {
       this.#appended = new LockTable();
       this.#ending = new WeakSet();
+      // Only a leader hears that a pause has ended.
+      this.#pauses.clear();
     });
   }
 

@@ -94,6 +94,11 @@ export class Recipe {
       const step = { db: this.#whole.db, words: [...push, textIn(element)] };
       return { ...part, steps: part.steps.with(-1, step) };
     });
+    if (result.kind === 'paused') {
+      // An empty source needs no lock, so an idle worker's timeout holds during a backup.
+      const found = yield* this.#transaction.peek(this.#work([this.#step(['llen', source])]));
+      if (found.kind === 'done' && found.replies[0] === 0) return done(null);
+    }
     return 'replies' in result ? done(result.replies[0] ?? null) : result;
   }
 

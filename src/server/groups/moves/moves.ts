@@ -163,6 +163,7 @@ export class Moves {
 
   #abandon(): void {
     this.#clock = null;
+    this.#pausedUntil = 0;
     for (const move of [...this.#queue]) this.#finish(move, LEADER_CHANGED);
     this.#transfer?.end(LEADER_CHANGED);
   }
