@@ -66,11 +66,8 @@ async function takeAll(
   save: (index: number, from: string, begun: (entry: number) => Promise<void>) => Promise<number>,
 ): Promise<string | null> {
   const leaders = await Promise.all(cluster.groups.map((group) => findLeader(nodes, group)));
-  const taken = await atStandstill(
-    nodes,
-    { leaders, isSharded: cluster.isSharded, endsEarly: true },
-    (begun) =>
-      Promise.allSettled(leaders.map((from, i) => save(i, from, (entry) => begun(from, entry)))),
+  const taken = await atStandstill(nodes, { leaders, isSharded: cluster.isSharded }, (begun) =>
+    Promise.allSettled(leaders.map((from, i) => save(i, from, (entry) => begun(from, entry)))),
   );
   for (const [i, result] of taken.result.entries()) {
     if (result.status === 'rejected') throw result.reason;

@@ -16,8 +16,6 @@ export interface Standstill<T> {
 interface Groups {
   readonly leaders: readonly string[];
   readonly isSharded: boolean;
-  /** The snapshots are used as they are, so the pause may end while they are still being written. */
-  readonly endsEarly?: boolean;
 }
 
 /**
@@ -26,12 +24,12 @@ interface Groups {
  */
 export async function atStandstill<T>(
   nodes: Nodes,
-  { leaders, isSharded, endsEarly = false }: Groups,
-  take: (begun: (leader: string, index?: number) => Promise<void>) => Promise<T>,
+  { leaders, isSharded }: Groups,
+  take: (begun: (leader: string, index: number) => Promise<void>) => Promise<T>,
 ): Promise<Standstill<T>> {
   const resume = await pause(nodes, isSharded ? leaders : []);
   const after: Map<string, SlotFacts> = new Map();
-  const watched = new Set(endsEarly && isSharded ? leaders : []);
+  const watched = new Set(isSharded ? leaders : []);
   const record = async (leader: string, facts: SlotFacts): Promise<void> => {
     after.set(leader, facts);
     if (after.size === leaders.length) await resume();
@@ -48,7 +46,7 @@ export async function atStandstill<T>(
     const before = await untilStill(nodes, leaders);
     for (const [i, leader] of leaders.entries())
       watch(leader, before[i] as SlotFacts).catch(resume);
-    const result = await take(async (leader, index = Number.POSITIVE_INFINITY) => {
+    const result = await take(async (leader, index) => {
       watched.delete(leader);
       if (index > (after.get(leader)?.status.log.appliedIndex ?? -1))
         await record(leader, await slotFacts(nodes, leader));

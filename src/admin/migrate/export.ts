@@ -97,11 +97,11 @@ async function beginAll(
   beginOne: (index: number) => Promise<Source>,
 ): Promise<Source[]> {
   const leaders = groups.map(([first]) => addressText((first as NodePlace).address));
-  const take = (begun?: (leader: string) => Promise<void>): Promise<Source[]> =>
+  const take = (begun?: (leader: string, index: number) => Promise<void>): Promise<Source[]> =>
     Promise.all(
       leaders.map(async (leader, i) => {
         const source = await beginOne(i);
-        await begun?.(leader);
+        await begun?.(leader, Number(source.facts.get('index')));
         return source;
       }),
     );

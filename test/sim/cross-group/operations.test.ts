@@ -28,31 +28,32 @@ t.test("a backup's pause ends with its connection, and not with another's", asyn
   t.same(client.heard, ['OK']);
 });
 
-async function slowBackup(run, [a, b]) {
+async function slowBackup(run, [a, b], command) {
   const client = connect(run, a);
   await client.call('MSET', 'a', '1', 'b', '1');
   for (const node of [a, b]) await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-delay', '5');
-  const backup = admin(run, ['backup', '--all', '--from', a.at, 'backup']);
+  const backup = admin(run, [...command, '--from', a.at, 'backup']);
   await run.sleep(20);
   return { backup, write: await client.call('MSET', 'a', '2', 'b', '2') };
 }
 
-t.test('writes go on while the snapshots of a backup are being written', (t) =>
-  story(
-    t,
-    { groups: [1, 1] },
-    async (run, nodes) => {
-      const { backup, write } = await slowBackup(run, nodes);
-      t.equal(write.value, 'OK');
-      t.ok(write.end - write.start < 500, `it waited for ${write.end - write.start} ms`);
-      const { status, text, start } = await backup;
-      t.equal(status, 0);
-      t.notMatch(text, /starting over/);
-      t.ok(run.now - start > 5000);
-    },
-    PORT,
-  ),
-);
+for (const command of [['backup', '--all'], ['export']])
+  t.test(`${command[0]}: writes go on while the snapshots are being written`, (t) =>
+    story(
+      t,
+      { groups: [1, 1] },
+      async (run, nodes) => {
+        const { backup, write } = await slowBackup(run, nodes, command);
+        t.equal(write.value, 'OK');
+        t.ok(write.end - write.start < 500, `it waited for ${write.end - write.start} ms`);
+        const { status, text, start } = await backup;
+        t.equal(status, 0);
+        t.notMatch(text, /starting over/);
+        t.ok(run.now - start > 5000);
+      },
+      PORT,
+    ),
+  );
 
 t.test('level 2: a BLMOVE from before sharding pushes to no slot that has left', (t) =>
   story(
