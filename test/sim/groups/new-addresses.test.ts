@@ -64,6 +64,20 @@ t.test('so do two lone servers, each of which knows the other at its own address
   t.equal(s.move(0, 1, 7), 'OK');
 });
 
+t.test('so do servers that have only just heard of each other', async (t) => {
+  const s = sharded(7, [1, 1]);
+  s.pass(200);
+  const { host, port } = s.start(1).node(0).address;
+  s.must(s.nodes[0], 'CLUSTER', 'MEET', host, port);
+  s.groups[0].until('both have heard', () =>
+    s.nodes.every((node) => s.view(node)?.state.groups.length === 3),
+  );
+  s.must(s.nodes[2], 'CLUSTER', 'SETSLOT', 0, 'IMPORTING', s.call(s.nodes[0], 'CLUSTER', 'MYID'));
+  restartAt(s, newHosts(s, 1).with(2, host));
+  s.pass(5000);
+  t.equal(s.move(0, 1, 7), 'OK');
+});
+
 t.test('so do the members of a cluster that is not sharded, and it stays so', async (t) => {
   const s = new ShardedCluster(new Simulation({ seed: 4 }));
   s.start(3).form();

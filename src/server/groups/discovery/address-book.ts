@@ -2,6 +2,7 @@ import { addressText } from '../../../base/address.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError } from '../../../resp/reply.ts';
+import type { SlotView } from '../../../slots/slot-view.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../../slots/state.ts';
 import type { Shared } from '../../node/shared.ts';
 import { readText, writeText } from '../groups-file.ts';
@@ -42,6 +43,7 @@ export class AddressBook {
   /** What the file holds, and the records that this was made from. */
   #text: string | null = null;
   #source: readonly GroupRecord[] | null | undefined;
+  #seen: SlotView | null = null;
   #retryAt = 0;
   #own: readonly HostPort[] = [];
 
@@ -50,6 +52,11 @@ export class AddressBook {
     this.#store = store;
     host.events.started.add(() => this.#load());
     host.events.memberTick.add(({ clusterId }) => this.#save(clusterId));
+    host.events.turnEnded.add(({ keyspace, clusterId }) => {
+      if (keyspace.slots === this.#seen) return;
+      this.#seen = keyspace.slots;
+      this.#save(clusterId);
+    });
   }
 
   /** This server's name; null: it is empty, and has met no other. */

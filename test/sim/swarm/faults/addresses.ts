@@ -32,6 +32,15 @@ function areFound({ fleet }: Run): boolean {
   );
 }
 
+/** A server that has yet to apply the news of another cannot ask it for addresses. */
+function isKnownToAll({ fleet }: Run, other?: Node): boolean {
+  const lists = ({ replica }: Node): boolean =>
+    replica.keyspace.slots?.state.groups.some(({ nodes }) =>
+      nodes.some(({ host }) => host === other?.address.host),
+    ) === true;
+  return fleet.nodes.every((node) => !node.isVoter || node.group === other?.group || lists(node));
+}
+
 function restartAt(run: Run, nodes: readonly Node[], hosts: readonly string[]): void {
   const renamed = new Map(nodes.map(({ at }, i) => [at, `${hosts[i]}:6379`]));
   run.say(`new addresses: ${nodes.map(({ name }, i) => `${name} ${hosts[i]}`).join(', ')}`);
@@ -86,6 +95,7 @@ export const readdress: Feature = {
     // A witness that runs alone has no slot map, so it can only ask the members of its own group.
     const strandsWitness =
       kind === 'all but one' && nodes.some((node) => node.isWitness && node.group !== stays?.group);
+    const isStranger = kind === 'all but one' && !isKnownToAll(run, stays);
     const ends = [run.conditions.begin('outage'), run.conditions.begin('no-holder')];
     await naming(run, nodes, async () => {
       restartAt(run, nodes, hosts);
@@ -95,7 +105,7 @@ export const readdress: Feature = {
         if (run.isCalming) calmAt = Math.min(calmAt, run.now);
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
-        if (kind === 'all' || strandsWitness) await introduce(run, random, nodes);
+        if (kind === 'all' || strandsWitness || isStranger) await introduce(run, random, nodes);
       } while (
         !(await run.tasks.until(
           () => areFound(run) && nodes.every(({ machine }) => machine.running),
