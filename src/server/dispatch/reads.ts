@@ -36,7 +36,7 @@ const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 interface ReadsHost extends ReadRunnerHost, Pick<Shared, 'events' | 'settings' | 'clients'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly proxy: ProxyClient;
-  readonly groups: { readonly proxy: { isPlain(session: Session): boolean } };
+  readonly groups: { readonly proxy: { readonly policy: { isPlain(session: Session): boolean } } };
   readonly access: {
     refuseLate(pending: PendingReply, args: Args): ErrorReply | null;
     restricts(pending: PendingReply): boolean;
@@ -174,7 +174,7 @@ export class Reads {
     const { proxy } = this.#host.groups;
     for (const session of this.#waiting) {
       // In another group a read could overtake its session's writes that are not applied yet.
-      const mayLeave = proxy.isPlain(session) && replica.applied >= session.lastWrite;
+      const mayLeave = proxy.policy.isPlain(session) && replica.applied >= session.lastWrite;
       this.#followKeys(replica, session, (read) => mayLeave || read.isFollowerRead);
     }
   }
@@ -387,7 +387,7 @@ export class Reads {
     replica.touch();
     for (const { session } of parked) {
       const mayLeave =
-        session.transport.kind === 'proxy' || this.#host.groups.proxy.isPlain(session);
+        session.transport.kind === 'proxy' || this.#host.groups.proxy.policy.isPlain(session);
       this.#followKeys(replica, session, () => mayLeave);
       for (const pending of session.movableReads()) {
         if (pending.barrier !== Number.POSITIVE_INFINITY) continue;

@@ -80,7 +80,7 @@ export function routeBySlot(
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // Holding it would hold all clients of the other node.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
-  if (groups.proxy.isPlain(session)) {
+  if (groups.proxy.policy.isPlain(session)) {
     if (isOpen && replica.isLeader) return null;
     return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
   }
@@ -90,7 +90,7 @@ export function routeBySlot(
       command.flags.includes('asking') || [EXEC_READ, EXEC_WRITE].includes(command.name);
     if (groups.shardGroups.admits(slots, session, slot, isAsking))
       return toImporter(replica, session, slot);
-    if (groups.proxy.asksLeader(session, slot))
+    if (groups.proxy.policy.asksLeader(session, slot))
       return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
     return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
   }
@@ -182,8 +182,8 @@ export function refuseQueued(
   const mayStay =
     slot === NO_SLOT ||
     slots.holder(slot) === slots.state.self ||
-    groups.proxy.isPlain(session) ||
-    groups.proxy.asksLeader(session, slot);
+    groups.proxy.policy.isPlain(session) ||
+    groups.proxy.policy.asksLeader(session, slot);
   return mayStay || groups.shardGroups.admits(slots, session, slot, false)
     ? null
     : movedTo(slots, slot, session.isSecure);

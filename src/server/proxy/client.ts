@@ -62,7 +62,7 @@ export interface ProxyClientHost extends Shared {
   /** In a sharded cluster, it takes over the commands that may belong to another group by now. */
   readonly groups: {
     readonly proxy: {
-      wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean;
+      readonly policy: { wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean };
       forward(pending: PendingReply, body: Buffer): void;
       unblock(session: Session, why: UnblockWhy): boolean;
     };
@@ -231,7 +231,7 @@ export class ProxyClient {
 
   #goesBySlot({ pending, body, attempts }: Relay): boolean {
     const followsOthers = pending.session.groupLane?.isIdle === false;
-    return this.#host.groups.proxy.wants(pending, body, attempts > 0) || followsOthers;
+    return this.#host.groups.proxy.policy.wants(pending, body, attempts > 0) || followsOthers;
   }
 
   #trySend(relay: Relay): boolean {

@@ -73,7 +73,7 @@ export class Coordinator implements Cluster, Coordinating {
     };
     this.#reach = new Reach(host.table);
     this.#signals = new Signals(this.#parts);
-    proxy.coordinator = this;
+    proxy.policy.coordinator = this;
     host.events.tick.add(() => this.#measure());
   }
 

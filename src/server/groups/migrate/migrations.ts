@@ -111,7 +111,7 @@ export class Migrations implements LocalMigrations {
     if (definitions.keepsOut(keyspace, keyspace.slots)) return NO_USERS;
     const view = keyspace.slots;
     const slots = keys.map((key) => view.slotOf(session.db, key));
-    return slotRefusal(view, session, slots, proxy.isPlain(session));
+    return slotRefusal(view, session, slots, proxy.policy.isPlain(session));
   }
 
   toImporter(session: LocalSession, options: MigrateOptions, done: Done): void {

@@ -1,18 +1,14 @@
 import { assert } from '../../../base/assert.ts';
-import { NO_NODE } from '../../../base/ids.ts';
 import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
-import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import {
   FRAME_PROXY_CLOSE,
   FRAME_PROXY_UNBLOCK,
   type Frame,
 } from '../../../replica/links/frame.ts';
 import { interruptedAt, interruption } from '../../../replica/outcomes/interruption.ts';
-import type { Replica } from '../../../replica/replica.ts';
-import { EncodedReply, ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
-import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
+import { EncodedReply, ErrorReply, type Reply } from '../../../resp/reply.ts';
+import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
-import { decodeCommand } from '../../observe/carried.ts';
 import {
   ANSWERED_LATE,
   NOT_LEADING,
@@ -38,9 +34,8 @@ import {
   isGone,
 } from './forward.ts';
 import { GroupLink, type Recovery } from './group-link.ts';
-
-const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that serves the slot');
-const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
+import { ForwardingPolicy } from './policy.ts';
+import { NOT_SENT, resultsOf, UNKNOWN } from './recovery.ts';
 
 const MAX_BACKOFF = 20;
 /** Election timeouts that another group gets on top of the hold time, split votes included. */
@@ -66,10 +61,10 @@ export class GroupProxy {
   readonly #links: Map<string, GroupLink> = new Map();
   /** Lanes with commands that wait to be sent. */
   readonly #lanes: Set<GroupLane> = new Set();
+  readonly policy: ForwardingPolicy;
   /** What the leader of this node's group had applied when it sent its last reply. */
   leaderApplied = 0;
   watcher: LinkWatcher | null = null;
-  coordinator: Coordinating | null = null;
   afterReply: () => void = () => {};
   readonly stats: { requests: number; resent: number; recovered: number; failed: number } = {
     requests: 0,
@@ -82,53 +77,14 @@ export class GroupProxy {
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
+    this.policy = new ForwardingPolicy(host, store);
     host.events.tick.add(() => this.#tick());
     host.events.sessionClosed.add((session) => this.#sessionClosed(session));
     host.events.closing.add(() => this.#close());
   }
 
-  /** Whether the client expects every key at this node. Only the standalone port tracks across groups. */
-  isPlain({ transport, knowsCluster, readOnly, tracking, isStandalone }: Session): boolean {
-    if (transport.kind !== 'socket') return transport.kind === 'own';
-    if (this.#store.isApart) return false;
-    if (isStandalone) return true;
-    return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
-  }
-
-  /** Whether a command goes to this group's leader, which may know of a group for its slot. */
-  asksLeader({ transport, tracking }: Session, slot: number): boolean {
-    const { view, isApart } = this.#store;
-    if (transport.kind !== 'socket' || tracking !== null || isApart) return false;
-    return view?.destination(slot) === undefined && this.#followed !== null;
-  }
-
-  /** This node's replica, while it follows a leader. */
-  get #followed(): Replica | null {
-    const { replica } = this.#host.node;
-    return replica?.isLeader === false && replica.leader !== NO_NODE ? replica : null;
-  }
-
   isFullFor(session: Session): boolean {
     return session.groupLane?.isIdle === false && groupLaneOf(session).isFull;
-  }
-
-  /** Whether a command that was meant for this group's leader, and has not run, goes by its slot instead. */
-  wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
-    const { view, isAwaited } = this.#store;
-    if (view === null && !isAwaited) return false;
-    if (pending.slot === NO_SLOT || pending.rulesVersion !== view?.rulesVersion)
-      this.#findSlot(pending, body, view);
-    if (pending.slot === SEVERAL_SLOTS) return this.coordinator?.serves(pending.session) === true;
-    return pending.slot >= 0 && (wasRefused || this.isPlain(pending.session));
-  }
-
-  #findSlot(pending: PendingReply, body: Buffer, view: SlotView | null): void {
-    const { command, db, session } = pending;
-    const args = decodeCommand(body);
-    pending.slot = slotOfCommand(this.#host.table, command, args, view, db);
-    if (command.kind !== 'local' && this.coordinator !== null)
-      pending.slot = this.coordinator.slotFor(session, command, args, pending.slot);
-    pending.rulesVersion = view?.rulesVersion ?? 0;
   }
 
   /** Its reply always comes, sooner or later. All earlier commands of its session are here or answered. */
@@ -152,7 +108,7 @@ export class GroupProxy {
     const { view } = this.#store;
     if (view === null) return false;
     const hasNewRules = pending.rulesVersion !== view.rulesVersion;
-    const hasLeft = this.wants(pending, sent, true) && !view.serves(pending.slot);
+    const hasLeft = this.policy.wants(pending, sent, true) && !view.serves(pending.slot);
     if (!hasLeft && !hasNewRules && pending.slot !== SEVERAL_SLOTS) return false;
     pending.sent = resumedAt(sent, position);
     this.forward(pending, pending.sent);
@@ -179,10 +135,10 @@ export class GroupProxy {
     const view = this.#store.lastView;
     if (view === null || lane.isBackingOff) return false;
     if (pending.rulesVersion !== view.rulesVersion && pending.slot >= 0)
-      this.#findSlot(pending, forward.body, view);
+      this.policy.findSlot(pending, forward.body, view);
     const { slot, session } = pending;
-    if (slot === SEVERAL_SLOTS && this.coordinator?.serves(session) === true)
-      return this.#coordinate(this.coordinator, forward);
+    if (slot === SEVERAL_SLOTS && this.policy.coordinator?.serves(session) === true)
+      return this.#coordinate(this.policy.coordinator, forward);
     if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0) {
       if (lane.sent > 0) return false;
       lane.waiting.shift();
@@ -191,13 +147,13 @@ export class GroupProxy {
     }
     const { self } = view.state;
     let group = slot < 0 ? (forward.group ?? self) : view.destination(slot);
-    const replica = group === undefined ? this.#followed : null;
+    const replica = group === undefined ? this.policy.followed : null;
     // A follower's map may be old: it calls a slot unserved only once it knows as much as its leader.
     if (replica !== null) {
       if (forward.refusedAt === null) group = self;
       else if (replica.applied < forward.refusedAt) return false;
     }
-    if (group === undefined || (group !== self && !this.isPlain(session))) {
+    if (group === undefined || (group !== self && !this.policy.isPlain(session))) {
       if (lane.sent > 0) return false;
       lane.waiting.shift();
       session.finish(
@@ -335,29 +291,21 @@ export class GroupProxy {
   }
 
   /** A new connection is ready: settles what the earlier ones left unanswered. */
-  #recover(link: GroupLink, { outcomes, isComplete }: Recovery): void {
-    const forwards = [...link.unanswered];
-    const lastRun = new Map<GroupLane, number>();
-    for (const [sequence, { lane, isWrite }] of forwards) {
-      if (outcomes.has(sequence) || (isWrite && !isComplete)) lastRun.set(lane, sequence);
-    }
-    const now = this.#host.now();
-    for (const [sequence, forward] of forwards) {
-      const outcome = outcomes.get(sequence);
+  #recover(link: GroupLink, recovery: Recovery): void {
+    const results = resultsOf(link.unanswered, recovery);
+    for (const [forward, result] of results) {
       this.#settle(forward);
-      if (outcome !== undefined && outcome.length > 0) {
+      if (result instanceof ErrorReply) this.#fail(forward, result);
+      else if (result !== null) {
         this.stats.recovered++;
-        this.#answer(forward, new EncodedReply(outcome));
-      } else if (outcome !== undefined || (forward.isWrite && !isComplete))
-        this.#fail(forward, UNKNOWN);
-      else if (sequence < (lastRun.get(forward.lane) ?? 0)) this.#fail(forward, refusalOf(forward));
-      else {
+        this.#answer(forward, result);
+      } else {
         this.stats.resent++;
-        forward.waitsSince = now;
+        forward.waitsSince = this.#host.now();
         this.#retry(forward);
       }
     }
-    for (const lane of new Set([...forwards.map(([, { lane }]) => lane), ...this.#lanes]))
+    for (const lane of new Set([...results.map(([{ lane }]) => lane), ...this.#lanes]))
       this.#send(lane);
   }
 
@@ -369,7 +317,7 @@ export class GroupProxy {
     if (forward === null || forward.pending !== session.blockedOn) return false;
     forward.unblocked = why;
     if (forward.sequence !== 0 && lane.group === COORDINATOR)
-      this.coordinator?.unblock(session, why);
+      this.policy.coordinator?.unblock(session, why);
     else if (forward.sequence !== 0) {
       this.#links
         .get(lane.group)
@@ -462,10 +410,4 @@ export class GroupProxy {
       for (const forward of waiting.splice(0)) this.#fail(forward, NOT_SENT);
     this.#links.clear();
   }
-}
-
-/** For a command that has no entry although a later one of its client has: the leader refused it. */
-function refusalOf({ pending: { command }, body }: Forward): ErrorReply {
-  const request = command.kind === 'local' ? null : command.parse(decodeCommand(body));
-  return isError(request) ? request : NOT_SENT;
 }
