@@ -8,7 +8,14 @@ import { Overspent } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { filterOf } from '../scan-options.ts';
-import { ALL_DATABASES, type KeyName, type Loan, nameOf, type Terms } from './format.ts';
+import {
+  ALL_DATABASES,
+  type KeyName,
+  type Loan,
+  nameOf,
+  type PartRequest,
+  type Terms,
+} from './format.ts';
 
 /** Memory of the values that one command may take to its home, and of those that it may send back. */
 const MAX_LENT_BYTES: number = 128 * 1024 * 1024;
@@ -36,6 +43,19 @@ export function requireLendable({ entryBytes = MAX_LENT_BYTES }: Keyspace, bytes
   throw new Overspent(
     `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,
   );
+}
+
+/** Within a group RENAME needs no memory, but from another it brings a whole value. */
+export function renamesIntoFullGroup(
+  { head: { loans = [] }, steps }: PartRequest,
+  isHomeShort: boolean,
+): boolean {
+  const lenders = new Map(loans.flatMap((loan) => loan.keys.map((key) => [nameOf(key), loan])));
+  return steps.some(({ command, source, db }) => {
+    if (command.name !== 'rename' && command.name !== 'renamenx') return false;
+    const [from, to] = [1, 2].map((i) => lenders.get(nameOf({ db, key: source.string(i) })));
+    return from !== to && (to?.isShort ?? isHomeShort);
+  });
 }
 
 /** The named keys, and those that match a pattern. */

@@ -26,6 +26,7 @@ import {
   encodeKeys,
   keysToLend,
   memoryOf,
+  renamesIntoFullGroup,
   requireLendable,
   withLoans,
 } from './loans.ts';
@@ -58,7 +59,8 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   const writes = steps.some(({ command }) => command.flags.includes('write'));
   if (keyspace.isReadOnly && (writes || (head.call === 'prepare' && !head.isShared)))
     return refusedWith(READ_ONLY);
-  if (context.isShort && needsMemory(part)) return refusedWith(OOM);
+  if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
+    return refusedWith(OOM);
   const failure = failedCheck(keyspace, part);
   if (isError(failure)) return refusedWith(failure);
   if (failure !== null) return answer('refused', { reason: 'watch' });

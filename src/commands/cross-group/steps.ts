@@ -19,9 +19,12 @@ export class PartContext extends StepContext {
   declare now: UnixMs;
   declare stopwatch: Stopwatch | undefined;
   readonly #prng: Prng | undefined;
+  /** This group is out of memory or disk space. `isShort` also counts the lenders. */
+  readonly isOwnShort: boolean;
 
   constructor(whole: RunContext, { seed, loans, time = whole.now }: PartHead) {
     super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
+    this.isOwnShort = whole.isShort === true;
     this.#prng = seed === undefined ? undefined : new Prng(0, seed);
     if (time < whole.now && whole.now - time < MAX_TIME_LAG) this.now = asUnixMs(time);
   }
