@@ -147,7 +147,10 @@ export class Job {
     const { host, sessions, cluster } = this.#parts;
     const { command, args, db } = operation(host.table, this.pending.db, decodeCommand(this.#body));
     const slot = slotOfCommand(host.table, command, args, cluster.view, db);
-    if (slot === SEVERAL_SLOTS || this.plan.parts.size > 1) done(LEVEL_TOO_LOW);
+    // Without a journal, a script that is known to use other keys would stop half way.
+    const { keys, patterns } = this.transaction.needs;
+    const isSpread = this.plan.parts.size > 1 || keys.size + patterns.length > 0;
+    if (slot === SEVERAL_SLOTS || isSpread) done(LEVEL_TOO_LOW);
     else sessions.send({ command, body: this.#body, client: this.pending, slot }, done);
   }
 
