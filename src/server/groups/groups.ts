@@ -185,6 +185,7 @@ export class Groups implements LocalGroups {
 
   /** In a group that is not sharded: notes a command that would have several slots if it were. */
   noteKeys(command: Command, args: Args, db: number): void {
+    if (this.isAwaited) return;
     const { table } = this.#host;
     const rules = this.store.lastView;
     if (this.crossSlotCommand === null) {
@@ -200,7 +201,7 @@ export class Groups implements LocalGroups {
 
   /** The same in a transaction whose keys so far are in the slot `before`. Returns the common slot. */
   noteQueued(command: Command, args: Args, db: number, before: number): number {
-    if (this.crossSlotCommand !== null) return NO_SLOT;
+    if (this.crossSlotCommand !== null || this.isAwaited) return NO_SLOT;
     const slot = commonSlot(before, slotOfKeys(command, args, this.store.lastView, db));
     if (slot === SEVERAL_SLOTS) this.crossSlotCommand = 'exec';
     return slot;

@@ -132,11 +132,51 @@ t.test('BLMOVE from an empty list times out during a pause', async (t) => {
   t.equal(busy.next(), 'job');
 });
 
-t.test('no slot is locked for a group of level 2, which could not resolve the lock', async (t) => {
+t.test('RENAME brings no value into a full group, but takes one out', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const client = connect();
+  client.call('SET', '{a}full', 'x'.repeat(200_000));
+  s.must(s.leader(2), 'CONFIG', 'SET', 'maxmemory', '100kb');
+  // The size decides which group runs the command.
+  for (const size of [1, 100_000]) {
+    client.call('SET', 'b', 'x'.repeat(size));
+    for (const name of ['RENAME', 'RENAMENX']) t.match(client.call(name, 'b', 'a'), /^-OOM/);
+    t.same([client.call('STRLEN', 'b'), client.call('EXISTS', 'a')], [size, 0]);
+  }
+  t.equal(client.call('RENAME', '{a}full', 'a'), 'OK');
+  t.equal(client.call('RENAME', 'a', 'b'), 'OK');
+});
+
+t.test('a restarted node does not warn that the cluster has become sharded', async (t) => {
+  const { s, connect } = threeGroups(1);
+  const { nodes } = s.groups[0];
+  s.pass(500);
+  for (const node of nodes) node.crash('power');
+  for (const node of nodes) node.restart();
+  s.pass(100);
+  t.equal(connect(nodes[0]).call('MSET', 'a', 1, 'b', 1), 'OK');
+  t.equal(nodes[0].server.groups.crossSlotCommand, null);
+});
+
+/** The group of `b` is at level 3, and that of `a` at level 2. */
+function halfUpgraded() {
   const s = new ShardedCluster(new Simulation({ seed: 3 }), STANDALONE);
   s.start(1);
   s.start(1, ['--raft.max-feature-level', '2']);
-  const [coordinator, old] = s.form([1, 1]).nodes;
+  return s.form([1, 1]);
+}
+
+t.test('a script that finds a key in a group of level 2 changes nothing', async (t) => {
+  const s = halfUpgraded();
+  const client = new PlainClient(s.simulation, s.nodes[0]);
+  const script = "redis.call('incr', KEYS[1]) redis.call('incr', ARGV[1])";
+  t.match(client.call('EVAL', script, 1, 'b', 'a'), /^-CROSSSLOT .* level 3/);
+  t.equal(client.call('GET', 'b'), null);
+});
+
+t.test('no slot is locked for a group of level 2, which could not resolve the lock', async (t) => {
+  const s = halfUpgraded();
+  const [coordinator, old] = s.nodes;
   old.crash('power');
   new PlainClient(s.simulation, coordinator).send('MSET', 'a', 1, 'b', 1);
   s.pass(100);
