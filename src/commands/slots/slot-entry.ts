@@ -7,6 +7,7 @@ import { Args } from '../../resp/args.ts';
 import { encodeCommand } from '../../resp/command-encoder.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
+import { touches } from '../../slots/commit/ledger.ts';
 import { claim, merge, restoredAs, seize, withTiesBroken } from '../../slots/directory.ts';
 import {
   decline,
@@ -195,13 +196,21 @@ function runRelease(
   return OK;
 }
 
-/** Locked slots stay. So do the last ones of a group with decisions: without slots it may be dissolved. */
-export function releaseRefusal(
+/**
+ * The transactions that keep these slots in the group: those that lock one, and for its last slots those that
+ * it has decided, because a group without slots may be dissolved.
+ */
+export function releaseBlockers(
   { slots: view, crossGroup: { ledger } }: Keyspace,
   slots: readonly SlotRange[],
-): ErrorReply | null {
+): string[] {
   const areLast = view !== null && without(served(view.state), slots).length === 0;
-  return ledger.locksAnyOf(slots) || (areLast && ledger.decisions.size > 0) ? SLOT_LOCKED : null;
+  const locks = [...ledger.locks.values()].filter((lock) => touches(lock, slots));
+  return [...locks, ...(areLast ? ledger.decisions.values() : [])].map(({ id }) => id);
+}
+
+function releaseRefusal(keyspace: Keyspace, slots: readonly SlotRange[]): ErrorReply | null {
+  return releaseBlockers(keyspace, slots).length > 0 ? SLOT_LOCKED : null;
 }
 
 function unshard(keyspace: Keyspace, state: SlotState): Reply {

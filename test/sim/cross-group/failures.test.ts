@@ -145,3 +145,28 @@ t.test(
     );
   },
 );
+
+for (const [stage, from, slots, key] of [
+  ['prepared', 1, '5461-10922', 'g'],
+  ['decided', 2, '10923-16383', 'd'],
+]) {
+  t.test(`a move that waits for a transaction that is ${stage} holds no other up`, async (t) => {
+    const cluster = threeGroups(1, [3, 1, 1]);
+    const { s, connect, follower } = cluster;
+    begin(cluster, stage);
+    follower().crash('power');
+    if (stage === 'prepared') s.nodes.at(-1).crash('power');
+    const operator = connect(s.leader(from), 6379);
+    operator.send('RAFT.SLOTS', 'MOVE', s.id(0), slots);
+    const client = connect(s.leader(0));
+    for (let i = 0; i < 20; i++) {
+      client.send('MSET', 'b', i, key, i);
+      s.pass(200);
+      t.same(client.heard.splice(0), ['OK']);
+    }
+    t.same(operator.heard, []);
+    if (stage === 'prepared') s.nodes.at(-1).restart();
+    s.pass(10_000);
+    t.same(operator.heard, ['OK']);
+  });
+}

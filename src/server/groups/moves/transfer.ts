@@ -1,7 +1,7 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { releaseRefusal } from '../../../commands/slots/slot-entry.ts';
+import { releaseBlockers } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -77,6 +77,8 @@ export class Transfer {
   /** The last piece had room to spare. */
   #hasCaughtUp = false;
   #drainsSince: number | null = null;
+  /** The transactions that were in the way when the keys had been copied. */
+  #firstBlockers: ReadonlySet<string> | null = null;
   #isAskingTime = false;
   /** Bytes that the target has stored. */
   bytes = 0;
@@ -232,12 +234,16 @@ export class Transfer {
     });
   }
 
-  /** Keeps new locks off the slots until the old ones are gone, but not for as long as a group is down. */
+  /**
+   * Keeps new locks off the slots until the old ones are gone. That begins only when the first blockers have
+   * ended: they may be waiting for a node or a group that is down.
+   */
   #isUnlocked(): boolean {
     const { host, locks, replica, slots } = this.#setup;
-    locks.draining = slots;
-    if (!locks.locksAnyOf(replica, slots) && releaseRefusal(replica.keyspace, slots) === null)
-      return true;
+    const blockers = releaseBlockers(replica.keyspace, slots);
+    this.#firstBlockers ??= new Set(blockers);
+    if (!blockers.some((id) => this.#firstBlockers?.has(id))) locks.draining = slots;
+    if (blockers.length === 0 && !locks.locksAnyOf(replica, slots)) return true;
     this.#drainsSince ??= host.now();
     if (host.now() - this.#drainsSince > DRAIN_ELECTIONS * host.settings.raftElectionTimeout)
       this.end('again');
