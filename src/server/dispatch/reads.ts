@@ -241,11 +241,18 @@ export class Reads {
   }
 
   /** Only for the locks that it finds when its turn comes, since others may follow without a gap. */
-  #awaitsLock({ keyspace, clock, applied }: Replica, pending: PendingReply): boolean {
+  #awaitsLock({ keyspace, clock, applied, isLeader }: Replica, pending: PendingReply): boolean {
     const now = this.#world.clock.monotonic();
     if (!pending.hasWaited) {
       pending.hasWaited = true;
-      pending.index = applied;
+      // Nothing changes under a lock on all slots, so a read that came first can still go first. If it
+      // waited, the transaction might change the placement rules by which it was routed.
+      const goesFirst =
+        isLeader &&
+        !pending.isFollowerRead &&
+        pending.slot >= 0 &&
+        lockOf(keyspace, pending)?.slots === 'all';
+      if (!goesFirst) pending.index = applied;
       pending.arrivedAt = now;
     }
     const lock = lockOf(keyspace, pending, pending.index);

@@ -185,3 +185,20 @@ t.test('no slot is locked for a group of level 2, which could not resolve the lo
   s.pass(3000);
   t.equal(new PlainClient(s.simulation, coordinator).call('INCR', 'b'), 1);
 });
+
+t.test('reads that are under way do not notice a change of the placement rules', async (t) => {
+  const { s, connect } = threeGroups(1, [3, 1, 1], ['--raft.follower-proxy', 'no']);
+  const readers = [connect(s.leader(0), 6379), connect(s.leader(1))];
+  const operator = connect(s.leader(0), 6379);
+  operator.call('HSET', 'b', 'field', 'value');
+  for (let db = 1; db < 10; db++) {
+    operator.send('RAFT.SLOTS', 'RULE', 'ADD', 'DB', db);
+    while (operator.heard.length < db) {
+      for (const reader of readers) reader.send('HGET', 'b', 'field');
+      s.pass(0.2);
+    }
+    s.pass(100);
+  }
+  t.same([...new Set(operator.heard)], ['OK']);
+  for (const { heard } of readers) t.same([...new Set(heard)], ['value']);
+});
