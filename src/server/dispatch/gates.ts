@@ -1,6 +1,8 @@
 import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
+import { OUTCOME } from '../../commands/cross-group/format.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
+import { forBookkeeping } from '../../replica/log-space.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { MAX_CLIENTS, NOAUTH } from '../errors.ts';
@@ -58,10 +60,15 @@ function enoughMemory(command: Command, facts: GateFacts): ErrorReply | null {
   return command.flags.includes('denyoom') ? facts.growthRefusal : null;
 }
 
+/** Why the log does not take this command's entry; null: it does. */
+export function logRefusalOf({ name }: Command, { logRefusal }: GateFacts): ErrorReply | null {
+  return logRefusal !== null && name === OUTCOME ? forBookkeeping(logRefusal) : logRefusal;
+}
+
 /** Commands without the `write` flag may also append entries: the dispatcher checks again for those. */
 function enoughDisk(command: Command, facts: GateFacts): ErrorReply | null {
   return command.flags.includes('write')
-    ? (facts.logRefusal ?? enoughReplicas(command, facts))
+    ? (logRefusalOf(command, facts) ?? enoughReplicas(command, facts))
     : null;
 }
 

@@ -17,7 +17,7 @@ import type { ScriptAdmission } from '../scripts/admission.ts';
 import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts';
 import { REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { PendingReply } from '../session/session.ts';
-import type { GateFacts } from './gates.ts';
+import { type GateFacts, logRefusalOf } from './gates.ts';
 import { lastRoomRefusal } from './last-room.ts';
 
 export interface WritesHost {
@@ -46,7 +46,7 @@ export class Writes {
   admit(replica: Replica, pending: PendingReply, given: Args): ErrorReply | null {
     const { session, command, request } = pending;
     const { facts, statistics } = this.#host;
-    const diskRefusal = facts.logRefusal ?? this.#spaceRefusal(replica, pending, given);
+    const diskRefusal = logRefusalOf(command, facts) ?? this.#spaceRefusal(replica, pending, given);
     if (diskRefusal !== null) return diskRefusal;
     pending.header =
       session.remote === null ? this.#ownHeader(replica, pending) : session.remote.header;

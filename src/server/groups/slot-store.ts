@@ -8,6 +8,7 @@ import {
   slotEntryArgs,
   slotIsBusy,
 } from '../../commands/slots/slot-entry.ts';
+import { forBookkeeping } from '../../replica/log-space.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { claim, merge } from '../../slots/directory.ts';
@@ -224,8 +225,10 @@ export class SlotStore {
       return;
     }
     const { leader } = this;
-    const refusal =
+    let refusal =
       leader?.keyspace.level === FIRST_LEVEL ? OLD_LEVEL : (leader?.space.refusal ?? null);
+    if (operation.kind === 'news' || operation.kind === 'heard-rules')
+      refusal = forBookkeeping(refusal);
     if (leader === null || refusal !== null) {
       done(refusal ?? LEADER_CHANGED);
       return;

@@ -170,3 +170,21 @@ for (const [stage, from, slots, key] of [
     t.same(operator.heard, ['OK']);
   });
 }
+
+t.test('a group whose snapshots fail ends its locks, and learns where slots go', async (t) => {
+  const cluster = threeGroups(1, [1, 1, 1], ['--raft.log-max-file-size', '1000000']);
+  const { s, connect } = cluster;
+  const [coordinator, failing, home] = s.nodes;
+  s.must(failing, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+  begin(cluster, 'decided');
+  for (const node of [coordinator, home]) node.crash('power');
+  const client = connect(failing);
+  const fill = () => client.call('SET', 'g', 'x'.repeat(100_000));
+  for (let i = 0; i < 50 && fill() === 'OK'; i++) s.pass(200);
+  for (const node of [coordinator, home]) node.restart();
+  s.pass(3000);
+  t.equal(client.call('GET', 'c'), '-1');
+  t.equal(s.move(2, 0, 15495), 'OK');
+  t.equal(client.call('GET', 'a'), '1');
+  t.match(fill(), /^-MISCONF .* snapshots fail/);
+});

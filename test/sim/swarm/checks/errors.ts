@@ -96,7 +96,7 @@ function isExcused(run: Run, result: Result, text: string, context: Context): bo
     return context.expects?.test('ERR ') === true;
   if (isLimit(result, text)) return true;
   // The slot map is in the log, so a group without room for it cannot learn where a slot has gone.
-  if (held(['shortage']) && isMisrouted(run, result, text)) return true;
+  if (held(['full-disk']) && isMisrouted(run, result, text)) return true;
   // There it stands for those of a cluster.
   if (
     result.isStandalone &&
