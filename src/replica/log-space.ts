@@ -186,8 +186,8 @@ interface LogSpaceSetup extends ShortageSetup {
 }
 
 /**
- * What a refusal of the log means for an entry that ends a lock or updates the slot map. Reads and other
- * groups depend on these, and they are few, so they pass while only the snapshots fail.
+ * What a refusal of the log means for an entry that ends a lock or a move, or updates the slot map. Reads
+ * and other groups depend on these, and they are few, so they pass while only the snapshots fail.
  */
 export function forBookkeeping(refusal: ErrorReply | null): ErrorReply | null {
   return refusal === SNAPSHOTS_FAIL ? null : refusal;

@@ -26,6 +26,14 @@ import { LEADER_CHANGED, OwnProposal } from './own-proposal.ts';
 
 /** Milliseconds between two attempts to write a member's mark. */
 const MARK_RETRY = 10_000;
+/** Without these, slots would stay out of reach. `Intake` refuses pieces of slots that are still served. */
+const BOOKKEEPING: readonly SlotOperation['kind'][] = [
+  'news',
+  'heard-rules',
+  'piece',
+  'decline',
+  'sweep',
+];
 const NO_KEYS: Buffer = Buffer.alloc(0);
 const NO_GROUP = new ErrorReply('ERR this server has no slots and belongs to no group');
 export const OLD_LEVEL: ErrorReply = new ErrorReply(
@@ -227,8 +235,7 @@ export class SlotStore {
     const { leader } = this;
     let refusal =
       leader?.keyspace.level === FIRST_LEVEL ? OLD_LEVEL : (leader?.space.refusal ?? null);
-    if (operation.kind === 'news' || operation.kind === 'heard-rules')
-      refusal = forBookkeeping(refusal);
+    if (BOOKKEEPING.includes(operation.kind)) refusal = forBookkeeping(refusal);
     if (leader === null || refusal !== null) {
       done(refusal ?? LEADER_CHANGED);
       return;

@@ -188,3 +188,25 @@ t.test('a group whose snapshots fail ends its locks, and learns where slots go',
   t.equal(client.call('GET', 'a'), '1');
   t.match(fill(), /^-MISCONF .* snapshots fail/);
 });
+
+t.test('it takes slots that were released to it, and no others', async (t) => {
+  const { s, connect, until } = threeGroups(1, [1, 1, 1], ['--raft.log-max-file-size', '1000000']);
+  const [source, failing] = s.nodes;
+  s.must(source, 'SET', 'b', 'kept');
+  connect(source, 6379).send('RAFT.SLOTS', 'MOVE', s.id(1), 3300);
+  until(() => s.view(source).state.departure !== null);
+  for (const node of [source, failing]) node.crash('power');
+  failing.restart();
+  s.pass(500);
+  s.must(failing, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+  const client = connect(failing);
+  for (let i = 0; i < 50 && client.call('SET', 'g', 'x'.repeat(100_000)) === 'OK'; i++) s.pass(200);
+  t.match(client.call('DEL', 'g'), /^-MISCONF .* snapshots fail/);
+  t.notOk(s.view(failing).serves(3300));
+  source.restart();
+  s.pass(3000);
+  t.equal(client.call('GET', 'b'), 'kept');
+  connect(source, 6379).send('RAFT.SLOTS', 'MOVE', s.id(1), 7);
+  s.pass(3000);
+  t.ok(s.view(source).serves(7));
+});

@@ -1,6 +1,7 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
+import { forBookkeeping } from '../../../replica/log-space.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import { compareAttempts, type Piece, sweepable } from '../../../slots/hand-over.ts';
@@ -116,6 +117,7 @@ export class Intake {
         `ERR it has ${keyspace.count} databases, and the source has ${needs.databases}`,
       );
     }
+    if (space.refusal !== null) return space.refusal;
     if (space.growthRefusal !== null)
       return new ErrorReply('OOM it is too full: its disk space is low. Enlarge its volumes');
     // Whatever the policy: a move that evicts keys to make room has not moved a dataset.
@@ -145,7 +147,7 @@ export class Intake {
 
   #sweep(state: SlotState): void {
     const { leader } = this.#store;
-    if (leader === null || this.#isTidying || leader.space.refusal !== null) return;
+    if (leader === null || this.#isTidying || forBookkeeping(leader.space.refusal) !== null) return;
     if (this.#host.now() < this.#sweptAt + SWEEP_PAUSE) return;
     const slots = sweepable(state);
     const keys: string[] = [];
