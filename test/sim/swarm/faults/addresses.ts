@@ -41,6 +41,11 @@ function isKnownToAll({ fleet }: Run, other?: Node): boolean {
   return fleet.nodes.every((node) => !node.isVoter || node.group === other?.group || lists(node));
 }
 
+/** One that still reads its log does not count as a member yet, and would be left without a MEET. */
+function hasStarted({ members, isEmpty }: Node): boolean {
+  return members.length > 0 || isEmpty;
+}
+
 function restartAt(run: Run, nodes: readonly Node[], hosts: readonly string[]): void {
   const renamed = new Map(nodes.map(({ at }, i) => [at, `${hosts[i]}:6379`]));
   run.say(`new addresses: ${nodes.map(({ name }, i) => `${name} ${hosts[i]}`).join(', ')}`);
@@ -106,13 +111,7 @@ export const readdress: Feature = {
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
         if (kind === 'all' || strandsWitness || isStranger) await introduce(run, random, nodes);
-      } while (
-        !(await run.tasks.until(
-          () => areFound(run) && nodes.every(({ machine }) => machine.running),
-          5000,
-          100,
-        ))
-      );
+      } while (!(await run.tasks.until(() => areFound(run) && nodes.every(hasStarted), 5000, 100)));
     });
     for (const end of ends) end();
     moves.isOpen = false;
