@@ -34,7 +34,10 @@ export const crossMessages: Feature = {
     const publisher = new Connection(run, random, { isStandalone: true, greeting });
     let [skippedAt, count] = [0, 0];
     run.logReaders.push((line) => {
-      if (MAY_SKIP.test(line)) skippedAt = run.now;
+      // A node that starts from its snapshot cannot pass earlier messages on, should it lead next.
+      const mayLead =
+        line.includes('the dataset is loaded') && run.fleet.groups.some(({ leader }) => !leader);
+      if (MAY_SKIP.test(line) || mayLead) skippedAt = run.now;
     });
     const mayMiss = ({ node, start }: Result): boolean =>
       !subscriber.isOpen ||
