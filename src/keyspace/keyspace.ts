@@ -360,7 +360,8 @@ export class Keyspace {
 
   /** The snapshot on disk is lost: the next one is written from scratch. */
   snapshotIsLost(): void {
-    this.changes.startOver([...this.#databases, this.programs].map(({ pages }) => pages));
+    const tables = [...this.#databases, this.programs].map(({ pages }) => pages);
+    this.changes.startOver([...tables, this.deletions]);
   }
 
   /** Changes that snapshots do not have yet. */

@@ -151,7 +151,8 @@ export class Changes implements ChangeLog {
   /** No snapshot is left: the next one holds all of `tables` and all large values. */
   startOver(tables: Iterable<Parts>): void {
     assert(this.#writing === null, 'no snapshot is written while none is there');
-    for (const parts of [...tables, ...this.#values]) parts.startOver();
+    // The records of emptied tables are gone too, and must not be subtracted from the new totals.
+    for (const parts of [...tables, ...this.#values, ...this.#dead]) parts.startOver();
     this.totals = { records: 0, sum: 0, bytes: 0 };
   }
 
