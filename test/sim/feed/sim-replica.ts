@@ -166,8 +166,8 @@ export class SimReplica {
       items.push(item);
       commands.push(args.strings());
     } while (isOpen || db !== '0');
-    // Late, as far as times that it is told are concerned.
-    scratch.begin(0, asUnixMs(Math.ceil(this.#world.clock.wall()) + 60_000));
+    // Later than any clock of its source, because XCLAIM replaces a time in the future with its own.
+    scratch.begin(0, asUnixMs(Math.ceil(this.#world.clock.wall()) + 365 * 86_400_000));
     const outcome = this.keyspace.asSource(() => runSourceItems(scratch, items, 0));
     if (outcome !== 0) throw new Error(`${JSON.stringify(commands)}: ${outcome}`);
     for (const words of commands) this.commands.push(words);
