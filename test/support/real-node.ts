@@ -149,8 +149,7 @@ export class RealNode {
 
   /** Returns once the process has stopped: data sent from then on is not read. */
   pause(): void {
-    this.process?.kill('SIGSTOP');
-    while (!/^\d+ \(.*\) T/.test(readFileSync(`/proc/${this.process?.pid}/stat`, 'latin1')));
+    suspend(this.process);
     this.paused = true;
   }
 
@@ -177,4 +176,10 @@ export class RealNode {
     await ended;
     return this.exitCode;
   }
+}
+
+/** Returns once the process has stopped. Its threads run on until one of them takes the signal. */
+export function suspend(child: ChildProcess | null): void {
+  child?.kill('SIGSTOP');
+  while (!/^\d+ \(.*\) T/.test(readFileSync(`/proc/${child?.pid}/stat`, 'latin1')));
 }

@@ -2,6 +2,7 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { suspend } from '../support/real-node.ts';
 import type { TestCertificates } from '../support/test-certificates.ts';
 
 const SLAPD = '/usr/sbin/slapd';
@@ -117,6 +118,7 @@ export class Slapd {
 
   /** SIGSTOP: it takes connections and says nothing. */
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
-    this.#process?.kill(name);
+    if (name === 'SIGSTOP') suspend(this.#process);
+    else this.#process?.kill(name);
   }
 }
