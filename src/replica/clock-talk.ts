@@ -36,10 +36,12 @@ export class ClockTalk {
   }
 
   /** False if the frame is malformed. */
-  heard(from: NodeId, isLeader: boolean, header: Buffer): boolean {
+  heard(from: NodeId, isLeader: boolean, header: Buffer, isMember = true): boolean {
     const report = unpackClockReport(header);
-    if (report !== null) this.#clock.heard(from, isLeader, report);
-    return report !== null;
+    if (report === null) return false;
+    if (isMember) this.#clock.heard(from, isLeader, report);
+    else this.#clock.heardNonMember(from, isLeader, report);
+    return true;
   }
 
   /** Called every turn. */

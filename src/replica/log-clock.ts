@@ -139,6 +139,16 @@ export class LogClock {
   }
 
   /**
+   * The same for a node that is no member here. Its wall clock has no say, but it may lead: until it has
+   * committed its own removal, or because that entry will be truncated.
+   */
+  heardNonMember(from: NodeId, isLeader: boolean, { time, rate, isKnown }: ClockReport): void {
+    if (!isKnown) return;
+    this.#told.set(from, { time, rate, at: this.#clock.monotonic() });
+    if (isLeader) this.follow(from);
+  }
+
+  /**
    * Takes the time from that node's last report, even if it is behind: a node that is ahead of its leader
    * would shorten every time to live when it takes over. A report may precede the news of who leads.
    */
@@ -153,7 +163,7 @@ export class LogClock {
 
   /** Forgets the clocks of all nodes but `members`. */
   retain(members: readonly { readonly id: NodeId }[]): void {
-    for (const id of this.#others.keys()) {
+    for (const id of [...this.#others.keys(), ...this.#told.keys()]) {
       if (members.some((member) => member.id === id)) continue;
       this.#others.delete(id);
       this.#told.delete(id);

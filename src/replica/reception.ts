@@ -171,7 +171,7 @@ export class Reception {
     const { members } = raft.configuration;
     // A new node is told the time before it knows the members of its cluster.
     const isStranger = members.length > 0 && findMember(raft.configuration, from) === undefined;
-    return isStranger || clockTalk.heard(from, from === raft.leader, header);
+    return clockTalk.heard(from, from === raft.leader, header, !isStranger);
   }
 
   /** A refusal needs no answer: the sender does not wait for long. */

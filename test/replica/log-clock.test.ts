@@ -110,3 +110,19 @@ t.test(
     t.ok(Math.abs(clock.read() - leading.read()) <= 1);
   },
 );
+
+t.test(
+  'a leader whose removal is appended still tells the time; its wall clock has no say',
+  async (t) => {
+    const hands = new HandClock();
+    const clock = new LogClock(hands, asUnixMs(START));
+    const [leaving, other] = [asNodeId(2), asNodeId(3)];
+    const report = { wall: START + DAY, time: START - 300, rate: 1, isKnown: true };
+    clock.heard(leaving, false, { ...report, wall: START, time: START });
+    for (const id of [leaving, other]) clock.heardNonMember(id, false, report);
+    t.equal(clock.read(), START);
+    clock.follow(leaving);
+    t.equal(clock.read(), START - 300);
+    t.equal(clock.skew, 0);
+  },
+);
