@@ -76,16 +76,24 @@ function holdings(state: SlotState | null): string {
   return JSON.stringify(state && [heldBy(state, state.self), state.departure]);
 }
 
+/** A copy that its source has given up stays for a minute, and is no reason to keep writes waiting. */
+function isBusy({ state, status }: SlotFacts, groups: readonly SlotFacts[]): boolean {
+  const isSending = (source: string): boolean =>
+    groups
+      .find((group) => group.state?.self === source)
+      ?.moves.some((move) => move.state === 'copying' && move.target === state?.self) === true;
+  if ((status.sharding?.crossGroup?.writeLocks ?? 0) > 0) return true;
+  if (state === null) return false;
+  return state.departure !== null || state.arrivals.some(({ source }) => isSending(source));
+}
+
 /** The groups, once the batches and transactions that were under way are through, or the time is over. */
 async function untilStill(nodes: Nodes, leaders: readonly string[]): Promise<SlotFacts[]> {
-  const isBusy = ({ state, status }: SlotFacts): boolean =>
-    (state?.departure ?? state?.arrivals[0]) !== undefined ||
-    (status.sharding?.crossGroup?.writeLocks ?? 0) > 0;
   const end = nodes.now + PAUSE_MS;
   // Twice, because a lock that was appended before the pause shows only once it is applied.
   for (let stillLooks = 0; ; await nodes.pause()) {
     const groups = await Promise.all(leaders.map((leader) => slotFacts(nodes, leader)));
-    stillLooks = groups.some(isBusy) ? 0 : stillLooks + 1;
+    stillLooks = groups.some((group) => isBusy(group, groups)) ? 0 : stillLooks + 1;
     if (stillLooks >= Math.min(2, leaders.length) || nodes.now >= end) return groups;
   }
 }

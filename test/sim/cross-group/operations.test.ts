@@ -55,6 +55,27 @@ for (const command of [['backup', '--all'], ['export']])
     ),
   );
 
+t.test('a backup does not wait for a move that its source has given up', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [a, b]) => {
+      await run.ask(a, 'SET', 'b', '1');
+      run.ask(a, 'RAFT.SLOTS', 'MOVE', b.group.id, '3300');
+      const hasArrival = () => b.replica.keyspace.slots.state.arrivals.length > 0;
+      await run.tasks.until(hasArrival, 1000, 0.05);
+      a.crash('kill');
+      a.restart();
+      await run.sleep(2000);
+      t.ok(hasArrival());
+      const { status, start } = await admin(run, ['backup', '--all', '--from', a.at, 'backup']);
+      t.equal(status, 0);
+      t.ok(run.now - start < 1000, `it took ${run.now - start} ms`);
+    },
+    PORT,
+  ),
+);
+
 t.test('level 2: a BLMOVE from before sharding pushes to no slot that has left', (t) =>
   story(
     t,
