@@ -23,6 +23,9 @@ const OUTCOMES: readonly (readonly [RegExp, Outcome])[] = [
   [/^ERR (one voting change only$|.*, and it answers: |.* would lose the quorum)/, 'not-run'],
 ];
 
+const FOREIGN =
+  /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|(this node is )?a witness))/;
+
 /** Takes the place of a reply that has not come. Its text is the reason, without an error code. */
 export class ConnectionError extends ErrorReply {
   readonly wasSent: boolean;
@@ -55,9 +58,9 @@ export function redirectTarget(error: ErrorReply): Address | undefined {
   return outcomeOf(error) === 'redirect' ? splitAddress(error.text.split(' ')[2] ?? '') : undefined;
 }
 
-/** Whether a server of another cluster could have answered this, before it saw whom the call is for. */
+/** Whether a witness, or a server of another cluster, could have answered this whomever the call is for. */
 export function mayBeForeign({ text }: ErrorReply): boolean {
-  return /^(NOAUTH|WRONGPASS|NOPERM|DENIED|ERR (AUTH|unknown command|a witness))/.test(text);
+  return FOREIGN.test(text);
 }
 
 /** Whether a server says this unasked, before it closes a new connection. */

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { GroupClient } from '../../../src/client/group-client.ts';
 import { ONE_DATA_MEMBER, reportedProblems } from '../../../src/status/health.ts';
 import { loseVolume } from '../bootstrap/peers-cluster.ts';
 import { Simulation } from '../machine/sim-world.ts';
@@ -110,6 +111,27 @@ t.test('a witness gets a snapshot only for as many bytes of log', async (t) => {
     pass(cluster, 400);
   }
   t.ok(received > 0 && memberOf(w).snapshots.received <= received + 1);
+});
+
+t.test('a call to a group passes over a witness, unless it knows no other address', async (t) => {
+  const { cluster, a, b, w } = group(8);
+  fill(cluster, a, 0, 5);
+  const { world } = b.machine;
+  const addresses = [w.address];
+  const client = new GroupClient({
+    world,
+    connection: () => ({ world, tls: false, login: [], timeout: 1000 }),
+    addresses: () => addresses,
+  });
+  const call = () => {
+    const replies = [];
+    client.call(['DBSIZE'], { timeout: 1000, isIdempotent: false }, (one) => replies.push(one));
+    cluster.until('it is answered', () => replies.length > 0);
+    return replies[0];
+  };
+  t.match(call().text, /is a witness/);
+  addresses.push(a.address);
+  t.equal(call(), 5);
 });
 
 t.test('a witness tells clients where to go, and is no replica', async (t) => {
