@@ -193,6 +193,12 @@ export abstract class ReadableDatabase {
     return Math.max(changed, gone, this.history.clearedAt) <= -version;
   }
 
+  /** The key has changed in another group. If it has come and gone there, it is not unchanged. */
+  noteIfMissing(key: string): void {
+    if (this.table.find(key) === -1)
+      this.state.noteDeletion(this.index, this.hash.of(key), this.state.index);
+  }
+
   /** No entry after this one has created, changed or deleted the key. Nodes may name different ones. */
   lastChange(key: string): number {
     const id = this.table.find(key);

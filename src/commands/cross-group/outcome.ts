@@ -65,6 +65,7 @@ function commit(table: CommandTable, whole: RunContext, { call, words }: Outcome
   const replies = keyspace.at(asUnixMs(lock.time), () => {
     const result = part === null ? [] : runPrepared(whole, part);
     const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
+    for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
     // These writes have ended the tracking that began with the lock.
     whole.stopwatch?.lends?.([...stored, ...keysRead(part?.steps ?? [])]);
     return result;

@@ -183,3 +183,16 @@ t.test('a group below level 3 still runs scripts on one slot', async (t) => {
   t.equal(other.call('EVAL', "return redis.call('incr', '{a}' .. 1)", 1, 'a'), 1);
   t.equal(other.call('DBSIZE'), 1);
 });
+
+t.test('WATCH notices a key that comes and goes in a script of another group', async (t) => {
+  const [watcher, other] = [connect(), connect()];
+  const script = "redis.call('set', KEYS[1], 1) redis.call('del', KEYS[1])";
+  for (const [key, partner] of ['ac', 'ca']) {
+    watcher.call('WATCH', key);
+    other.call('EVAL', script, 2, key, partner);
+    t.equal(exec(watcher, ['SET', 'b', 1]), null);
+    watcher.call('WATCH', partner);
+    other.call('EVAL', script, 2, key, partner);
+    t.same(exec(watcher, ['SET', 'b', 1]), ['OK']);
+  }
+});
