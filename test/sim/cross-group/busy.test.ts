@@ -103,3 +103,20 @@ t.test('idle workers do not hold up a producer', async (t) => {
   const perJob = (entries() - before) / numbers.length;
   t.ok(perJob < 20, `${perJob} entries for each job`);
 });
+
+t.test('a flush outlasts a series of moves that is longer than its timeout', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1], ['--raft.proxy-response-timeout', '200']);
+  const client = connect(s.leader(2));
+  const { network } = s.simulation;
+  // Its node's slot map is always out of date.
+  for (const i of [0, 1]) {
+    const latency = { ...network.options.latency, minimum: 10 };
+    network.setLatency(s.leader(i).machine.name, s.leader(2).machine.name, latency);
+  }
+  const start = s.simulation.now;
+  for (let slot = 0; s.simulation.now < start + 500; slot++) {
+    s.move(0, 1, slot);
+    if (slot === 5) client.send('FLUSHDB');
+  }
+  t.equal(client.next(), 'OK');
+});

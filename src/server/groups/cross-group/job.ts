@@ -2,6 +2,7 @@ import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import { discardedFor, type ExecRequest } from '../../../commands/transactions/exec.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
+import type { HeldRange } from '../../../slots/state.ts';
 import { clientCommands, decodeCommand, isExec } from '../../observe/carried.ts';
 import type { PendingReply } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
@@ -10,7 +11,7 @@ import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
 import type { CommitBatching } from './commit-batching.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
-import { type Cluster, type Result, Transaction } from './transaction.ts';
+import { type Cluster, type Result, SLOT_IN_MOVE, Transaction } from './transaction.ts';
 import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
 
 /** Milliseconds between two attempts grow up to this. */
@@ -40,13 +41,14 @@ export interface JobParts {
 
 /** Makes attempts until one has a result, or the time is over. */
 export function persist(
-  { host, caller, counters, timeout }: JobParts,
+  { host, cluster, caller, counters, timeout }: JobParts,
   principal: Principal,
   attempt: () => Steps<Result>,
   done: (result: Result) => void,
 ): void {
   let deadline = host.now() + timeout();
   let backoff = 0;
+  let { ranges } = cluster.view.state;
   const start = (): void => caller.run(attempt(), principal, ended);
   const retry = (isAtOnce: boolean): void => {
     counters.retries++;
@@ -54,13 +56,20 @@ export function persist(
     else host.world.timers.after(Math.min(MAX_BACKOFF, ++backoff), start);
   };
   const ended = (result: Result): void => {
-    if (result.kind === 'paused') deadline = host.now() + timeout();
+    // Each move of a rebalancing may be in the way of a command on many slots, but they do end.
+    const hasMoved = result === SLOT_IN_MOVE && !isSameMap(ranges, cluster.view.state.ranges);
+    ranges = cluster.view.state.ranges;
+    if (result.kind === 'paused' || hasMoved) deadline = host.now() + timeout();
     const isGone = typeof principal !== 'string' && principal.isGone;
     if (!('error' in result) || result.kind === 'failed') done(result);
     else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
     else retry(result.kind === 'again');
   };
   start();
+}
+
+function isSameMap(a: readonly HeldRange[], b: readonly HeldRange[]): boolean {
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
 /** A client's command or transaction that the coordinator runs. */

@@ -61,6 +61,7 @@ export type Result =
   | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
 
 export const AGAIN: Result = { kind: 'again', error: SLOT_LOCKED };
+export const SLOT_IN_MOVE: Result = { kind: 'later', error: MOVING };
 
 /** Changes the home's part by what the other groups' checks have found. A result ends the transaction. */
 export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPart | Result;
@@ -231,7 +232,7 @@ export class Transaction {
     if (reason === 'check') return { kind: 'check', replies };
     if (reason === 'large') return yield* this.#measure(plan);
     if (reason === 'paused') return { kind: 'paused', error: SLOT_LOCKED };
-    if (status === 'moved') return { kind: 'later', error: MOVING };
+    if (status === 'moved') return SLOT_IN_MOVE;
     if (status === 'refused') {
       const error = replies.find(isError) ?? ABORTED;
       return error.text === TRANSFERRING.text
