@@ -56,9 +56,7 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   const claim = claimOf(head, slots);
   const status = isServed(keyspace, part, slots) ? admission(keyspace, part, claim) : 'moved';
   if (status !== 'ok') return answer(status);
-  const writes = steps.some(({ command }) => command.flags.includes('write'));
-  if (keyspace.isReadOnly && (writes || (head.call === 'prepare' && !head.isShared)))
-    return refusedWith(READ_ONLY);
+  if (keyspace.isReadOnly && isOfWrite(part)) return refusedWith(READ_ONLY);
   if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
     return refusedWith(OOM);
   const failure = failedCheck(keyspace, part);
@@ -76,6 +74,12 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   return withLoans(keyspace, head.loans, part.args.bytes(PART_HEAD), () =>
     run(context, part, replies),
   );
+}
+
+/** A script alone may run on a replica, but not fail there while other groups commit their parts. */
+function isOfWrite({ head, steps }: PartRequest): boolean {
+  if ((head.call === 'prepare' && !head.isShared) || (head.writers ?? []).length > 0) return true;
+  return steps.some(({ command }) => command.flags.includes('write'));
 }
 
 function needsMemory({ steps }: PartRequest): boolean {

@@ -50,8 +50,7 @@ export function routeBySlot(
   task: Task,
 ): Route | null {
   const { slot, command } = task;
-  // The client's node may have sent it by other placement rules.
-  if (slot === SEVERAL_SLOTS && slots.rulesVersion > 0 && session.transport.kind === 'proxy')
+  if (slot === SEVERAL_SLOTS && session.transport.kind === 'proxy' && mayDifferInRules(replica))
     return BOUNCE;
   // A node that replays its log may yet learn that the group has stopped being sharded.
   if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session))
@@ -95,6 +94,12 @@ export function routeBySlot(
     return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
   }
   return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
+}
+
+/** Whether another node may go by other placement rules. The first rule comes under a lock on all slots. */
+function mayDifferInRules({ keyspace, servesReads }: Replica): boolean {
+  const { slots, crossGroup } = keyspace;
+  return slots?.rulesVersion !== 0 || crossGroup.ledger.locksAllSlots || !servesReads;
 }
 
 /** Null: the command is not about all keys, or needs no other group. */

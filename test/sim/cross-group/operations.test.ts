@@ -8,7 +8,7 @@ import { emptyNodes } from '../swarm/actions/members.ts';
 import { admin } from '../swarm/admin.ts';
 import { Connection } from '../swarm/connection.ts';
 import { story } from '../swarm/story.ts';
-import { threeGroups } from './three-groups.ts';
+import { exec, threeGroups } from './three-groups.ts';
 
 const PORT = { 'raft.standalone-port': '6400' };
 const connect = (run, node) =>
@@ -223,3 +223,35 @@ t.test('reads that are under way do not notice a change of the placement rules',
   t.same([...new Set(operator.heard)], ['OK']);
   for (const { heard } of readers) t.same([...new Set(heard)], ['value']);
 });
+
+t.test('a transaction on the slot of the first rule waits for a group that lacks it', async (t) => {
+  const { s, connect, until } = threeGroups(1, [1, 1, 1]);
+  const [coordinator, far, near] = [0, 1, 2].map((i) => s.leader(i));
+  const [client, operator] = [connect(near), connect(coordinator, 6379)];
+  client.call('SELECT', 1);
+  const { network } = s.simulation;
+  network.setLatency(coordinator.machine.name, far.machine.name, {
+    ...network.options.latency,
+    minimum: 20,
+  });
+  operator.send('RAFT.SLOTS', 'RULE', 'ADD', 'DB', 1, 'SLOT', 7365);
+  until(() => s.view(near).rulesVersion > 0);
+  t.equal(s.view(far).rulesVersion, 0);
+  t.same(exec(client, ['INCR', 'a'], ['INCR', 'b']), [1, 1]);
+});
+
+t.test('no part of a transaction commits while its script is in a group that follows', (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [first, second]) => {
+      await run.ask(first, 'REPLICAOF', '10.0.0.99', '6379');
+      const client = connect(run, second);
+      const script = ['EVAL', "return redis.pcall('incr', KEYS[1])", '1', 'b'];
+      const results = await client.send([['MULTI'], ['INCR', 'a'], script, ['EXEC']]);
+      t.match(results.at(-1).error, /^READONLY/);
+      t.has(await client.call('GET', 'a'), { error: '', value: null });
+    },
+    PORT,
+  ),
+);
