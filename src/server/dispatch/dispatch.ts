@@ -203,9 +203,6 @@ export class Dispatcher {
       case 'by-slot':
         this.#proxyBySlot(session, task);
         break;
-      case 'all-groups':
-        this.#toAllGroups(session, task);
-        break;
       case 'bounce':
         session.remote?.bounce();
         break;
@@ -285,12 +282,6 @@ export class Dispatcher {
     const pending = this.#tasks.pending(session, task);
     session.enqueueRelayed(pending);
     this.#host.groups.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
-  }
-
-  #toAllGroups(session: Session, task: Task): void {
-    const pending = this.#tasks.pending(session, task);
-    session.enqueue(pending);
-    this.#host.groups.runInAll(pending, task.args);
   }
 
   #redirect(session: Session, task: Task): void {
@@ -388,7 +379,7 @@ export class Dispatcher {
     }
     const mayMove =
       settings.raftFollowerProxy || session.isStandalone || command.keys === undefined;
-    if (mayMove && session.transport.kind === 'socket') pending.sent = encodeArgs(args);
+    if (mayMove && session.transport.kind !== 'proxy') pending.sent = encodeArgs(args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
     session.addRead(pending);
     if (session.pending === 1 && reads.isReady(pending)) session.drain();

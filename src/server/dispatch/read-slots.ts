@@ -1,5 +1,6 @@
 import type { DataCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { hasUndeclaredKeys } from '../../commands/cross-group/confined.ts';
 import { getKeys } from '../../commands/key-positions.ts';
 import { CROSS_SLOT, movedTo } from '../../commands/slots/errors.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
@@ -12,6 +13,7 @@ import { keySlot, NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
 import { decodeCommand } from '../observe/carried.ts';
+import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { PendingReply } from '../session/session.ts';
 
 const SLOTS_CHANGED = new ErrorReply('TRYAGAIN slots began to move while the command waited');
@@ -44,7 +46,13 @@ export function findSlot(table: CommandTable, slots: SlotView, read: PendingRepl
     read.predatesSlots ||= read.slot !== NO_SLOT;
   }
   if (!read.predatesSlots || command.kind === 'local') return;
-  if (sent !== null) read.slot = slotOfCommand(table, command, decodeCommand(sent), slots, db);
+  if (sent !== null) {
+    const args = decodeCommand(sent);
+    // It arrived when one group had all keys, so nobody has checked which ones it may use.
+    const mayUseAnyKey =
+      read.slot === NO_SLOT && isStandaloneClient(read.session) && hasUndeclaredKeys(command, args);
+    read.slot = mayUseAnyKey ? SEVERAL_SLOTS : slotOfCommand(table, command, args, slots, db);
+  }
   // Without its arguments, only its first key is known.
   else if (command.hasSeveralKeys === true || command.runsOthers === true) return;
   else if (typeof route === 'string') read.slot = slots.slotOf(db, route);
@@ -55,6 +63,12 @@ export function findSlot(table: CommandTable, slots: SlotView, read: PendingRepl
   read.predatesSlots = false;
 }
 
+/** Whether only a group that serves every slot can answer the read. {@link findSlot} comes first. */
+export function needsAllSlots({ slot, predatesSlots, session, command }: PendingReply): boolean {
+  if (predatesSlots || slot === SEVERAL_SLOTS) return true;
+  return slot === NO_SLOT && isStandaloneClient(session) && policyOf(command) !== null;
+}
+
 /** Why this group's data cannot answer a read now, whatever held when it arrived; null: it can. */
 export function slotRefusal(
   table: CommandTable,
@@ -63,9 +77,11 @@ export function slotRefusal(
 ): ErrorReply | null {
   findSlot(table, slots, read);
   const { slot, predatesSlots, session } = read;
-  if (predatesSlots) return slots.servesAll ? null : SLOTS_CHANGED;
+  if (needsAllSlots(read)) {
+    if (slots.servesAll) return null;
+    return predatesSlots || isStandaloneClient(session) ? SLOTS_CHANGED : CROSS_SLOT;
+  }
   if (slot === NO_SLOT) return null;
-  if (slot === SEVERAL_SLOTS) return slots.servesAll ? null : CROSS_SLOT;
   if (!slots.serves(slot)) return movedTo(slots, slot, session.isSecure);
   // Its keys may have left one by one.
   return slots.isOpen(slot) ? SLOTS_CHANGED : null;

@@ -29,7 +29,15 @@ import type { PendingReply, Session } from '../session/session.ts';
 import { storedBy } from './copies.ts';
 import type { NodeFacts } from './facts.ts';
 import { ReadRunner, type ReadRunnerHost } from './read-runner.ts';
-import { findSlot, isLockedOut, lockOf, routeOf, slotOf, slotRefusal } from './read-slots.ts';
+import {
+  findSlot,
+  isLockedOut,
+  lockOf,
+  needsAllSlots,
+  routeOf,
+  slotOf,
+  slotRefusal,
+} from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
@@ -285,11 +293,19 @@ export class Reads {
 
   /** Runs the waiting reads of these slots now. An entry appended after they arrived is committed. */
   runWaiting(isWanted: (slot: number) => boolean): void {
-    const slots = this.#attached?.replica.keyspace.slots ?? null;
+    if (this.#attached === null) return;
+    const { replica } = this.#attached;
+    const { slots } = replica.keyspace;
+    // Reads of all slots are not held meanwhile, so they may have arrived behind that entry.
+    const isDue = (read: PendingReply): boolean =>
+      slots?.servesAll === true &&
+      read.index <= replica.applied &&
+      this.#isConfirmed(replica, read);
     for (const session of this.#waiting) {
       for (const pending of session.waitingReads()) {
         if (slots !== null) findSlot(this.#host.table, slots, pending);
-        if (pending.state !== REPLY_OF_READ || !isWanted(pending.slot)) continue;
+        const isAffected = needsAllSlots(pending) ? isDue(pending) : isWanted(pending.slot);
+        if (pending.state !== REPLY_OF_READ || !isAffected) continue;
         session.finish(pending, session.host.runRead(pending));
       }
     }

@@ -10,10 +10,8 @@ export type Route =
    * do. `close`: the client has hung up.
    */
   | { readonly kind: 'here' | 'follower-read' | 'stale-read' | 'proxy' | 'redirect' | 'close' }
-  /** `by-slot`: proxied to the group that serves its slot. `bounce`: back to the node that has proxied it. */
+  /** `by-slot`: proxied to the groups of its slots. `bounce`: back to the node that has proxied it. */
   | { readonly kind: 'by-slot' | 'bounce' }
-  /** It is about all keys of a sharded cluster, and its client is one of the standalone port. */
-  | { readonly kind: 'all-groups' }
   /** Until there is a leader, or else it gets `reply`. `atLeast`: in ms, whatever `raft.election-hold` is. */
   | { readonly kind: 'hold-for-leader'; readonly reply: Reply; readonly atLeast?: number }
   /** Until the turn ends, the session's earlier commands are answered, or the log has room. */

@@ -17,13 +17,12 @@ import type { Groups } from '../groups/groups.ts';
 import { policyOf } from '../groups/keyspace/merging.ts';
 import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
 import type { Node } from '../node/node.ts';
-import { STANDALONE } from '../session/observation.ts';
+import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { Session } from '../session/session.ts';
 import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import type { Task } from './task.ts';
 
 const BY_SLOT: Route = { kind: 'by-slot' };
-const ALL_GROUPS: Route = { kind: 'all-groups' };
 const REFUSE_APART: Route = {
   kind: 'refuse',
   reply: new ErrorReply(
@@ -72,9 +71,8 @@ export function routeBySlot(
   if (slot === NO_SLOT) {
     if (session.isStandalone) return toAllGroups(groups, replica, session, task);
     // Its node has yet to learn that the group is sharded.
-    const isMisled =
-      ((session.remote?.observation ?? 0) & STANDALONE) !== 0 && policyOf(command) !== null;
-    return isMisled && !slots.servesAll ? BOUNCE : null;
+    const isMisled = isStandaloneClient(session) && policyOf(command) !== null;
+    return isMisled && !(slots.servesAll && groups.store.isApart) ? BOUNCE : null;
   }
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
   // Holding it would hold all clients of the other node.
@@ -115,7 +113,7 @@ function toAllGroups(
     return reply === null || isWhole() ? null : { kind: 'refuse', reply };
   }
   if (groups.store.isApart) return isWhole() ? null : REFUSE_APART;
-  return session.pending > 0 ? HOLD_UNTIL_IDLE : ALL_GROUPS;
+  return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
 }
 
 /** Whether a command on many keys may miss the other groups, if it went the way of an unsharded one. */

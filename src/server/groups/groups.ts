@@ -1,15 +1,13 @@
-import { assert } from '../../base/assert.ts';
 import type { Command } from '../../commands/command.ts';
 import type { Deferred, LocalSession } from '../../commands/local.ts';
 import type { LocalGroups } from '../../commands/slots/local-groups.ts';
 import { allKeysOf, commonSlot, slotOfCommand, slotOfKeys } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
-import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import { NO_SLOT, SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
 import type { Alarm } from '../../status/types.ts';
-import { LoginReceiver } from '../session/internal.ts';
-import type { PendingReply, Session } from '../session/session.ts';
+import type { Session } from '../session/session.ts';
 import { Calls } from './calls/calls.ts';
 import { OwnCommands } from './calls/own-commands.ts';
 import { Channels } from './channels/channels.ts';
@@ -25,11 +23,10 @@ import { ShardGroups } from './external/shard-groups.ts';
 import { Founding } from './founding.ts';
 import { Gossip } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
-import { AllGroupsCommand } from './keyspace/all-groups.ts';
+import { runInAllGroups } from './keyspace/all-groups.ts';
 import { ChangeSender } from './keyspace/change-sender.ts';
 import { ChangeWatch } from './keyspace/change-watch.ts';
 import { GroupSessions } from './keyspace/group-session.ts';
-import { policyOf } from './keyspace/merging.ts';
 import { Migrations } from './migrate/migrations.ts';
 import { Intake } from './moves/intake.ts';
 import { Moves } from './moves/moves.ts';
@@ -56,7 +53,6 @@ export class Groups implements LocalGroups {
   readonly proxy: GroupProxy;
   readonly crossGroup: Coordinator;
   readonly locks: LockQueue;
-  readonly #sessions: GroupSessions;
   readonly changes: ChangeWatch;
   readonly definitions: Definitions;
   readonly shardGroups: ShardGroups;
@@ -103,18 +99,13 @@ export class Groups implements LocalGroups {
     requests.add('RULE', 'operator', -1, (args, done) => ruleRequest(host, this, args, done));
     const discovery = new Discovery(host, { store, gossip, sightings });
     this.discovery = discovery;
-    this.admin = new GroupAdmin(host, {
-      store,
-      founding,
-      moves,
-      calls,
-      requests,
-      waits,
-      discovery,
-    });
+    const parts = { store, founding, calls, requests, waits };
+    this.admin = new GroupAdmin(host, { ...parts, moves, discovery });
     this.proxy = new GroupProxy(host, store, calls);
-    this.#sessions = new GroupSessions(host, this.proxy);
-    this.crossGroup = new Coordinator(host, this, this.#sessions);
+    const sessions = new GroupSessions(host, this.proxy);
+    this.proxy.policy.allGroups = (forward, done) =>
+      runInAllGroups({ host, store, sessions, timeout: calls.timeout }, forward, done);
+    this.crossGroup = new Coordinator(host, this, sessions);
     this.changes = new ChangeWatch(host, store, this.proxy, this.#usesWatches);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
@@ -155,24 +146,6 @@ export class Groups implements LocalGroups {
 
   isUnreachable(group: string): boolean {
     return this.#gossip.isUnreachable(group);
-  }
-
-  /** Runs a command about all keys in all groups. Later commands of its client wait for it. */
-  runInAll(pending: PendingReply, args: Args): void {
-    const { command, session } = pending;
-    const policy = policyOf(command);
-    assert(
-      policy !== null && command.kind !== 'local',
-      'only commands about all keys go to all groups',
-    );
-    const request = command.parse(args);
-    if (isError(request)) {
-      session.finish(pending, request);
-      return;
-    }
-    pending.receiver = new LoginReceiver(session);
-    const parts = { host: this.#host, store: this.store, sessions: this.#sessions };
-    new AllGroupsCommand(parts, pending, this.calls.timeout).start(policy, args);
   }
 
   request(session: LocalSession, args: Args, defer: () => Done): Reply | Deferred {

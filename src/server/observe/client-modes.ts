@@ -12,6 +12,11 @@ export function modesOf(session: Session): number {
   return lasting | loop | (mayCache(session) ? TRACK : 0);
 }
 
+/** Whether the client is one of the standalone port, of this node or of a follower that proxies for it. */
+export function isStandaloneClient({ isStandalone, remote }: Session): boolean {
+  return isStandalone || (remote !== null && (remote.observation & STANDALONE) !== 0);
+}
+
 /** CLIENT commands in a transaction run after it, so it is tracked whole if any step must be. */
 function mayCache({ tracking, transaction }: Session): boolean {
   let remembers = tracking?.remembers() ?? false;

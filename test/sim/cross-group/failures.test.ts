@@ -210,3 +210,21 @@ t.test('it takes slots that were released to it, and no others', async (t) => {
   s.pass(3000);
   t.ok(s.view(source).serves(7));
 });
+
+t.test('reads at a leader that hands over get no error', async (t) => {
+  const { s, connect } = threeGroups(1);
+  const clients = s.groups[0].nodes.map((node) => connect(node));
+  clients[0].call('MSET', 'a', 1, 'b', 2);
+  for (let i = 0; i < 4; i++) {
+    const leader = s.leader(0);
+    const operator = connect(leader, 6379);
+    operator.send('RAFT.TRANSFER_LEADER');
+    while (operator.heard.length === 0) {
+      for (const client of clients) client.send('MGET', 'a', 'b');
+      s.pass(0.1);
+    }
+    t.not(s.leader(0), leader);
+    s.pass(500);
+  }
+  t.same([...new Set(clients.flatMap(({ heard }) => heard.map(String)))], ['1,2']);
+});

@@ -124,5 +124,5 @@ t.test("a leader's reads that wait from before the first slot map see no gap", a
   s.pass(1000);
   reads.isReady = isReady;
   t.equal(s.call(leader, 'GET', '{b}k'), `-MOVED 3300 ${addressOf(second)}`);
-  t.same(repliesOf(s, ...waiting), ['old', 'TRYAGAIN']);
+  t.same(repliesOf(s, ...waiting), ['old', ['here', 'old']]);
 });

@@ -7,8 +7,8 @@ import type { Args } from '../../../resp/args.ts';
 import { isError, OK, type Reply } from '../../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
+import { isStandaloneClient } from '../../observe/client-modes.ts';
 import type { UnblockWhy } from '../../proxy/protocol.ts';
-import { STANDALONE } from '../../session/observation.ts';
 import type { Session } from '../../session/session.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
@@ -110,9 +110,8 @@ export class Coordinator implements Cluster, Coordinating {
   }
 
   /** Whether the session's commands may cross slots. A follower's client counts as it does there. */
-  serves({ isStandalone, transport, remote }: Session): boolean {
-    const isProxied = remote !== null && (remote.observation & STANDALONE) !== 0;
-    if (!isStandalone && !isProxied && transport.kind !== 'own') return false;
+  serves(session: Session): boolean {
+    if (!isStandaloneClient(session) && session.transport.kind !== 'own') return false;
     const { store } = this.#others;
     return (this.#host.node.level > SECOND_LEVEL || store.isAwaited) && !store.isApart;
   }

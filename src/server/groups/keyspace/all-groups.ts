@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import { outcomeOf } from '../../../client/errors.ts';
 import { readCursor } from '../../../commands/scan-options.ts';
 import { servedSlots } from '../../../commands/slots/served.ts';
@@ -14,13 +15,15 @@ import {
   without,
 } from '../../../slots/ranges.ts';
 import type { EpochRange } from '../../../slots/state.ts';
+import { decodeCommand } from '../../observe/carried.ts';
 import type { PendingReply } from '../../session/session.ts';
 import { fanOut } from '../calls/fan-out.ts';
 import { listIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
+import type { Forward } from '../proxy/forward.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { GroupSessions, Step } from './group-session.ts';
-import type { Part, Policy } from './merging.ts';
+import { type Part, type Policy, policyOf } from './merging.ts';
 
 /** Milliseconds between two attempts while slots change hands. */
 const RETRY_DELAY = 10;
@@ -34,6 +37,23 @@ export interface AllGroupsParts {
   readonly host: GroupsHost;
   readonly store: SlotStore;
   readonly sessions: GroupSessions;
+  /** Milliseconds after which no new attempt begins. */
+  readonly timeout: number;
+}
+
+/** Runs a command about all keys. `done` is never called at once. */
+export function runInAllGroups(
+  parts: AllGroupsParts,
+  { pending, body }: Forward,
+  done: Done,
+): void {
+  const { command } = pending;
+  const policy = policyOf(command);
+  assert(policy !== null && command.kind !== 'local', 'the command is about all keys');
+  const args = decodeCommand(body);
+  const request = command.parse(args);
+  if (isError(request)) parts.host.later(() => done(request));
+  else new AllGroupsCommand(parts, pending, done).start(policy, args);
 }
 
 /** What one group has answered, and for which slots. */
@@ -46,18 +66,20 @@ interface Answer extends Part {
  * may be old. So each group says before and after which slots it serves, and the client is answered only
  * when every slot is accounted for.
  */
-export class AllGroupsCommand {
+class AllGroupsCommand {
   readonly #parts: AllGroupsParts;
   readonly #pending: PendingReply;
+  readonly #done: Done;
   readonly #deadline: number;
   #answers: Answer[] = [];
   #hasWritten = false;
   #missing: readonly SlotRange[] = ALL_SLOTS;
 
-  constructor(parts: AllGroupsParts, pending: PendingReply, timeout: number) {
+  constructor(parts: AllGroupsParts, pending: PendingReply, done: Done) {
     this.#parts = parts;
     this.#pending = pending;
-    this.#deadline = parts.host.now() + timeout;
+    this.#done = done;
+    this.#deadline = parts.host.now() + parts.timeout;
   }
 
   start(policy: Policy | 'scan', args: Args): void {
@@ -153,7 +175,7 @@ export class AllGroupsCommand {
 
   readonly #finish: Done = (reply) => {
     const isUnknown = isError(reply) && reply.text.startsWith("ERR unknown command 'raft.");
-    this.#pending.session.finish(this.#pending, isUnknown ? TOO_OLD : this.#inPart(reply));
+    this.#done(isUnknown ? TOO_OLD : this.#inPart(reply));
     this.#parts.host.touch();
   };
 

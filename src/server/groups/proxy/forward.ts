@@ -48,6 +48,8 @@ export class Forward {
 
 /** In place of a group: the commands are with this node's coordinator. */
 export const COORDINATOR = 'coordinator';
+/** The same for a command about all keys. */
+export const ALL_GROUPS = 'all-groups';
 
 /** Runs the commands that are not confined to one slot. */
 export interface Coordinating {

@@ -22,9 +22,10 @@ import { decoded } from '../../session/decoded.ts';
 import { REPLY_FROM_ELSEWHERE } from '../../session/reply-state.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
-import type { GroupsHost } from '../host.ts';
+import type { Done, GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
 import {
+  ALL_GROUPS,
   COORDINATOR,
   type Coordinating,
   Forward,
@@ -139,6 +140,11 @@ export class GroupProxy {
     const { slot, session } = pending;
     if (slot === SEVERAL_SLOTS && this.policy.coordinator?.serves(session) === true)
       return this.#coordinate(this.policy.coordinator, forward);
+    if (this.policy.isForAllGroups(pending)) {
+      if (lane.sent > 0) return false;
+      this.policy.allGroups(forward, this.#handOver(forward, ALL_GROUPS));
+      return true;
+    }
     if (slot === SEVERAL_SLOTS && this.#store.view !== null && view.rulesVersion > 0) {
       if (lane.sent > 0) return false;
       lane.waiting.shift();
@@ -183,15 +189,21 @@ export class GroupProxy {
   #coordinate(coordinator: Coordinating, forward: Forward): boolean {
     const { pending, lane } = forward;
     if (!lane.mayTake(forward, COORDINATOR) || (pending.isPatient && lane.sent > 0)) return false;
+    coordinator.start(forward, this.#handOver(forward, COORDINATOR));
+    return true;
+  }
+
+  /** Counts the first waiting command as sent, although not over a link. Returns what takes its reply. */
+  #handOver(forward: Forward, to: string): Done {
+    const { pending, lane } = forward;
     lane.waiting.shift();
-    lane.take(forward, COORDINATOR);
+    lane.take(forward, to);
     forward.sequence = lane.attempt;
-    coordinator.start(forward, (reply) => {
+    return (reply) => {
       lane.settle(forward);
       pending.session.finish(pending, reply);
       this.#send(lane);
-    });
-    return true;
+    };
   }
 
   /** Opens it if there is none, and keeps it from being closed as idle. */

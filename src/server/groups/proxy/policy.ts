@@ -1,3 +1,4 @@
+import { fail } from '../../../base/assert.ts';
 import { NO_NODE } from '../../../base/ids.ts';
 import { slotOfCommand } from '../../../commands/slots/slot-of.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -5,15 +6,18 @@ import { NO_SLOT, SEVERAL_SLOTS } from '../../../slots/key-slot.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import type { PendingReply, Session } from '../../session/session.ts';
-import type { GroupsHost } from '../host.ts';
+import type { Done, GroupsHost } from '../host.ts';
+import { policyOf } from '../keyspace/merging.ts';
 import type { SlotStore } from '../slot-store.ts';
-import type { Coordinating } from './forward.ts';
+import type { Coordinating, Forward } from './forward.ts';
 
 /** Decides which commands this node forwards to other groups, and by which slot. */
 export class ForwardingPolicy {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   coordinator: Coordinating | null = null;
+  /** Runs the commands that {@link isForAllGroups} selects. It never calls `done` at once. */
+  allGroups: (forward: Forward, done: Done) => void = () => fail('all groups can be asked');
 
   constructor(host: GroupsHost, store: SlotStore) {
     this.#host = host;
@@ -41,14 +45,21 @@ export class ForwardingPolicy {
     return replica?.isLeader === false && replica.leader !== NO_NODE ? replica : null;
   }
 
+  /** Whether each group answers for its keys, as for KEYS or DBSIZE. The coordinator has its own flushes. */
+  isForAllGroups({ slot, session, command }: PendingReply): boolean {
+    if (slot !== NO_SLOT || !session.isStandalone) return false;
+    return policyOf(command) !== null && !this.#store.isApart;
+  }
+
   /** Whether a command that was meant for this group's leader, and has not run, goes by its slot instead. */
   wants(pending: PendingReply, body: Buffer, wasRefused: boolean): boolean {
     const { view, isAwaited } = this.#store;
     if (view === null && !isAwaited) return false;
-    if (pending.slot === NO_SLOT || pending.rulesVersion !== view?.rulesVersion)
+    if (pending.slot < 0 || pending.rulesVersion !== view?.rulesVersion)
       this.findSlot(pending, body, view);
     if (pending.slot === SEVERAL_SLOTS) return this.coordinator?.serves(pending.session) === true;
-    return pending.slot >= 0 && (wasRefused || this.isPlain(pending.session));
+    if (pending.slot === NO_SLOT) return this.isForAllGroups(pending);
+    return wasRefused || this.isPlain(pending.session);
   }
 
   /** Sets the command's slot by the placement rules of `view`. */
