@@ -11,7 +11,7 @@ import {
 } from '../../resp/parser-limits.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { HandshakeError } from '../../world/network/handshake-error.ts';
-import type { Socket, SocketEvents } from '../../world/world.ts';
+import type { Socket, SocketEvents, Timer, World } from '../../world/world.ts';
 import { canonicalCommand } from './client-names.ts';
 import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
@@ -25,6 +25,7 @@ export interface ConnectionSettings {
 /** What a connection needs of its server. */
 export interface ConnectionHost {
   readonly settings: ConnectionSettings;
+  readonly world: World;
   now(): MonotonicMs;
   newSession(transport: Transport, port: PortHandler): Session;
   /** A valid certificate with this common name belongs to the client. */
@@ -65,6 +66,9 @@ const MAX_UNANSWERED_INPUT_BYTES = 64 * 1024 * 1024;
 
 /** Commands of one client processed in one turn; then others have theirs. */
 const MAX_COMMANDS_PER_TURN = 16_384;
+
+/** Milliseconds for which the commands of a client that has reset its connection go on. */
+const MAX_LINGER = 10_000;
 
 /** Takes over a connection that is no longer a client's. */
 export interface Upgraded {
@@ -118,6 +122,8 @@ export class Connection implements Transport, SocketEvents {
   /** The client sends no more, but waits for the remaining replies. */
   #inputEnded = false;
   #overSoftLimitSince: MonotonicMs | null = null;
+  /** Set while the socket is closed, and commands that had arrived still run. */
+  #linger: Timer | null = null;
 
   constructor(host: ConnectionHost, socket: Socket, port: ClientPort) {
     this.#host = host;
@@ -388,7 +394,8 @@ export class Connection implements Transport, SocketEvents {
     if (this.#closed) return;
     this.activate();
     const { length } = session.out;
-    if (length > 0) {
+    if (this.#linger !== null) session.out.reset();
+    else if (length > 0) {
       this.#host.statistics.netOutput += length;
       this.netOutput += length;
       if (this.socket.write(session.out.buffer, length)) session.out.reset();
@@ -403,7 +410,8 @@ export class Connection implements Transport, SocketEvents {
     // The rest of what did not fit, if the socket has taken everything so far.
     if (length > session.maxUnread) session.drain();
     if (session.closing && session.pending === 0 && session.out.length === 0 && !this.#inDispatch) {
-      this.socket.end();
+      if (this.#linger === null) this.socket.end();
+      else this.close();
       return;
     }
     if (session.resumes) {
@@ -444,12 +452,31 @@ export class Connection implements Transport, SocketEvents {
   }
 
   close(): void {
-    this.socket.destroy();
+    if (this.#linger === null) this.socket.destroy();
+    else this.#host.later(() => this.closed(null));
+  }
+
+  /**
+   * Redis runs all that it has read, even if the client does not wait for the replies. Here commands for
+   * different groups wait for each other, so the socket may be found closed before the last has run.
+   */
+  #lingers(): boolean {
+    const { session } = this;
+    const isForwarding = session.groupLane?.isIdle === false;
+    const isInLine = this.#held !== null && (session.pending > 0 || session.resumes);
+    // What a blocking command has taken here goes back only if the session is known to be gone.
+    if (!isForwarding && (!isInLine || session.blockedOn !== null)) return false;
+    if (session.unsent !== null || this.role !== 'client') return false;
+    this.#linger = this.#host.world.timers.after(MAX_LINGER, () => this.closed(null));
+    this.ended();
+    session.taken();
+    return true;
   }
 
   closed(error: Error | null): void {
-    if (this.#closed) return;
+    if (this.#closed || (error !== null && this.#lingers())) return;
     this.#closed = true;
+    this.#linger?.cancel();
     if (error instanceof HandshakeError) this.#complain(`TLS handshake failed: ${error.message}`);
     this.#held = null;
     this.session.gone = true;

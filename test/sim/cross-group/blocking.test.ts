@@ -1,7 +1,7 @@
 import t from 'tap';
 import { exec, threeGroups } from './three-groups.ts';
 
-const { s, connect, ledger, until } = threeGroups(1, [2, 3, 1]);
+const { s, connect, follower, ledger, until } = threeGroups(1, [2, 3, 1]);
 const producer = connect(s.leader(2));
 
 function blocked(...words) {
@@ -28,6 +28,11 @@ t.test('a client that hangs up or is unblocked takes nothing', async (t) => {
   const unblocked = blocked('BLMOVE', 'a', 'c', 'LEFT', 'LEFT', 0);
   t.equal(producer.call('CLIENT', 'UNBLOCK', unblocked.id, 'ERROR'), 1);
   t.match(unblocked.next(), /^-UNBLOCKED/);
+  // The node must see the connection close before it has the element.
+  const { network } = s.simulation;
+  const link = [s.leader(2).machine.name, follower().machine.name];
+  network.setLatency(...link, { ...network.options.latency, minimum: 5 });
+  t.teardown(() => network.setLatency(...link, network.options.latency));
   for (const words of [
     ['BLMOVE', 'a', 'c', 'LEFT', 'LEFT', 0],
     ['BLPOP', 'c', 'a', 0],

@@ -228,3 +228,38 @@ t.test('reads at a leader that hands over get no error', async (t) => {
   }
   t.same([...new Set(clients.flatMap(({ heard }) => heard.map(String)))], ['1,2']);
 });
+
+t.test('a pipeline runs to its end although its client has closed', async (t) => {
+  const { s, connect, follower } = threeGroups(1);
+  const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);
+  const observer = connect(s.leader(2));
+  for (const node of [s.leader(0), follower()]) {
+    for (const end of ['close', 'reset']) {
+      const clients = node.server.clients.count;
+      const client = connect(node);
+      for (const key of keys) client.send('SET', key, 1);
+      client.send('MSET', 'a', 1, 'b', 1);
+      client.send('BLPOP', 'c', '{a}jobs', 0);
+      if (end === 'reset') client.next();
+      client[end]();
+      s.pass(500);
+      t.equal(observer.call('DEL', 'a', 'b', ...keys), 22);
+      t.equal(node.server.clients.count, clients);
+    }
+  }
+});
+
+t.test('what a closed client has left waiting ends after ten seconds', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1]);
+  const { clients } = s.leader(0).server;
+  const before = clients.count;
+  const client = connect();
+  for (const key of 'bac') client.send('SET', key, 1);
+  client.send('WAIT', 5, 0);
+  client.next();
+  client.reset();
+  s.pass(100);
+  t.equal(clients.count, before + 1);
+  s.pass(10_000);
+  t.equal(clients.count, before);
+});

@@ -81,6 +81,11 @@ export class PlainClient {
   close() {
     this.#socket.destroy();
   }
+
+  /** As a system closes a socket that has unread replies. */
+  reset() {
+    this.#socket.reset();
+  }
 }
 
 /** Three nodes with default settings and a standalone port. */
