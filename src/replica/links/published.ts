@@ -50,8 +50,11 @@ export function readMessageFrame({
   return { message, after: asLogIndex(header.readDoubleLE(1)) };
 }
 
-export function sendSubscribers(link: PeerLink, { isWhole, counts }: SubscriberReport): void {
-  if (!link.connected) return;
+export function sendSubscribers(link: PeerLink, report: SubscriberReport): void {
+  if (link.connected) for (const frame of subscriberFrames(report)) link.send([frame]);
+}
+
+export function* subscriberFrames({ isWhole, counts }: SubscriberReport): Iterable<Uint8Array> {
   let at = 0;
   do {
     const from = at;
@@ -59,7 +62,7 @@ export function sendSubscribers(link: PeerLink, { isWhole, counts }: SubscriberR
       chars += counts[at]?.[1].length ?? 0;
     }
     const portion = { isWhole: isWhole && from === 0, counts: counts.slice(from, at) };
-    link.send([frameHead(FRAME_SUBSCRIBERS, Buffer.from(JSON.stringify(portion)), 0)]);
+    yield frameHead(FRAME_SUBSCRIBERS, Buffer.from(JSON.stringify(portion)), 0);
   } while (at < counts.length);
 }
 

@@ -13,6 +13,7 @@ import { redirect } from '../node/redirect.ts';
 import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
+import { ClusterSubscriptions } from './cluster-subscriptions.ts';
 import { Notifications } from './notifications.ts';
 import { KeyObservers } from './observers.ts';
 import { type SubscriberCount, Subscriptions } from './subscriptions.ts';
@@ -39,9 +40,10 @@ export class Exchange implements PubSubEvents {
   readonly #server: ExchangeHost;
   readonly subscriptions: Subscriptions = new Subscriptions({
     changed: (counts) => this.#tell({ isWhole: false, counts }),
-    isThere: (node) => this.#server.node.replica?.peers.link(node)?.connected === true,
+    isThere: (node) => this.#server.node.replica?.peers.link(node as NodeId)?.connected === true,
     areAskedToo: () => this.#hasOnlyClusterClients,
   });
+  readonly inCluster: ClusterSubscriptions = new ClusterSubscriptions(this.subscriptions);
 
   readonly observers: KeyObservers = new KeyObservers();
   readonly tracking: Tracking;
@@ -93,7 +95,7 @@ export class Exchange implements PubSubEvents {
   }
 
   attach(keyspace: Keyspace): void {
-    keyspace.outbox.receivers = (message) => this.subscriptions.receivers(message);
+    keyspace.outbox.receivers = (message) => this.inCluster.receivers(message);
     this.observers.attach(keyspace);
     this.#notifications.attach(keyspace, this.#server.config);
   }
@@ -183,5 +185,7 @@ export class Exchange implements PubSubEvents {
 
   heard(from: NodeId, { isWhole, counts }: SubscriberReport): void {
     this.subscriptions.heard(from, counts as readonly SubscriberCount[], isWhole);
+    // A leader tells the other groups at the end of its turn.
+    if (this.passOn !== null) this.#server.node.replica?.touch();
   }
 }

@@ -8,7 +8,7 @@ import { ClientSubscriptions } from '../session/client-subscriptions.ts';
 import type { Session } from '../session/session.ts';
 import { PatternIndex } from './pattern-index.ts';
 
-const KINDS: readonly SubscriptionKind[] = ['channel', 'pattern', 'shard'];
+export const KINDS: readonly SubscriptionKind[] = ['channel', 'pattern', 'shard'];
 const PREFIXES: Readonly<Record<SubscriptionKind, string>> = {
   channel: '',
   pattern: 'p',
@@ -30,6 +30,11 @@ const TOO_MANY_NAMES = new ErrorReply(
 /** How many clients of a node have subscribed to a name. */
 export type SubscriberCount = readonly [kind: SubscriptionKind, name: string, count: number];
 
+export type CountListener = (kind: SubscriptionKind, name: string) => void;
+
+/** Who has told numbers of subscribers: a node of this group, or another group. */
+type Reporter = NodeId | string;
+
 /** Subscribers of one kind, by name. */
 type Subscribers = Map<string, Set<Session>>;
 
@@ -37,7 +42,7 @@ type Subscribers = Map<string, Set<Session>>;
 interface OtherNodes {
   /** To be told what has changed here. */
   changed(counts: readonly SubscriberCount[]): void;
-  isThere(node: NodeId): boolean;
+  isThere(node: Reporter): boolean;
   /** Clients ask each of them, and add up the counts. */
   areAskedToo(): boolean;
 }
@@ -55,15 +60,20 @@ export class Subscriptions implements LocalSubscriptions {
   };
   /** Those of all nodes. */
   readonly #patterns = new PatternIndex();
-  readonly #others: Map<NodeId, Map<string, SubscriberCount>> = new Map();
+  readonly #others: Map<Reporter, Map<string, SubscriberCount>> = new Map();
   /** Distinct names here and on `nodes`: counted when first asked for, then kept up to date. */
-  #tally: ({ readonly nodes: readonly NodeId[] } & Record<SubscriptionKind, number>) | null = null;
+  #tally: ({ readonly nodes: readonly Reporter[] } & Record<SubscriptionKind, number>) | null =
+    null;
   readonly #nodes: OtherNodes;
-  /** Called when the number of a name's subscribers may have changed, on any node. */
-  onChange: (kind: SubscriptionKind, name: string) => void = () => {};
+  readonly #listeners: CountListener[] = [];
 
   constructor(nodes: OtherNodes) {
     this.#nodes = nodes;
+  }
+
+  /** `listener` is called when the number of a name's subscribers may have changed, on any node. */
+  onChange(listener: CountListener): void {
+    this.#listeners.push(listener);
   }
 
   /** What the nodes that can be reached have told. */
@@ -170,7 +180,7 @@ export class Subscriptions implements LocalSubscriptions {
   #retally(kind: SubscriptionKind, name: string, sign: -1 | 1): void {
     const tally = this.#tally;
     if (tally === null) return;
-    const isOn = (node: NodeId): boolean => this.#others.get(node)?.has(kind + name) === true;
+    const isOn = (node: Reporter): boolean => this.#others.get(node)?.has(kind + name) === true;
     if (this.#subscribers[kind].has(name) || tally.nodes.some(isOn)) tally[kind] += sign;
   }
 
@@ -196,7 +206,7 @@ export class Subscriptions implements LocalSubscriptions {
       if (isWanted) this.#patterns.add(name);
       else this.#patterns.delete(name);
     }
-    this.onChange(kind, name);
+    for (const listener of this.#listeners) listener(kind, name);
   }
 
   /** Everything that this node's clients have subscribed to. */
@@ -207,7 +217,7 @@ export class Subscriptions implements LocalSubscriptions {
   }
 
   /** `isWhole`: what was known of this node before is out of date. */
-  heard(from: NodeId, counts: readonly SubscriberCount[], isWhole: boolean): void {
+  heard(from: Reporter, counts: readonly SubscriberCount[], isWhole: boolean): void {
     const outdated = isWhole ? (this.#others.get(from)?.values() ?? []) : [];
     const known = isWhole ? new Map() : (this.#others.get(from) ?? new Map());
     if (isWhole) this.#tally = null;

@@ -17,7 +17,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { ScriptPolicy } from '../policy/script-policy.ts';
-import type { Subscriptions } from '../pubsub/subscriptions.ts';
+import type { CountSource } from '../pubsub/count-changes.ts';
 import type { Session } from '../session/session.ts';
 import { CacheWatch } from './cache-watch.ts';
 import { DryRun, type DryRunHost } from './dry-run.ts';
@@ -29,7 +29,7 @@ const MAX_SOURCE_CHARS: number = 16 * 1024 * 1024;
 
 export interface PlannerHost extends DryRunHost {
   readonly facts: { readonly logRefusal: ErrorReply | null; readonly scriptPolicy: ScriptPolicy };
-  readonly pubsub: { readonly subscriptions: Subscriptions };
+  readonly pubsub: { readonly inCluster: CountSource };
 }
 
 /** A command as it goes into the log. */
@@ -142,7 +142,7 @@ export class ScriptPlanner {
   }
 
   #updateSubscribers(replica: Replica): void {
-    this.#subscribers ??= new SubscriberWatch(this.#host.pubsub.subscriptions);
+    this.#subscribers ??= new SubscriberWatch(this.#host.pubsub.inCluster);
     this.#subscribers.update(replica);
   }
 

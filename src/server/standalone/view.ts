@@ -1,4 +1,10 @@
-import type { ClientFacts, ClusterFacts, LocalSession, Postponed } from '../../commands/local.ts';
+import type {
+  ClientFacts,
+  ClusterFacts,
+  LocalSession,
+  LocalSubscriptions,
+  Postponed,
+} from '../../commands/local.ts';
 import type { NameAndValue } from '../../config/config.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { infoText } from '../local/info.ts';
@@ -31,6 +37,10 @@ export class StandaloneView extends LocalView {
 
   override get role(): 'leader' {
     return 'leader';
+  }
+
+  override get subscriptions(): LocalSubscriptions {
+    return this.#server.pubsub.inCluster;
   }
 
   override followers(): [] {

@@ -22,7 +22,7 @@ for (const [victim, whose] of ['subscriber', 'publisher'].entries()) {
     for (const words of [['MULTI'], ...store(1), ['EXEC']]) publisher.send(...words);
     until(() => raft.last > last);
     s.leader(victim).crash('power');
-    t.same(numbers(4).map(() => publisher.next())[3], ['OK', 0]);
+    t.same(numbers(4).map(() => publisher.next())[3], ['OK', 1]);
     for (const n of numbers(6).slice(2)) exec(publisher, ...store(n));
     s.pass(5000);
     t.same(texts(subscriber), numbers(6));
@@ -58,3 +58,67 @@ for (const level of ['2', '3']) {
     for (const subscriber of [...subscribers, ofShard]) t.same(texts(subscriber), numbers(3));
   });
 }
+
+t.test('PUBLISH and PUBSUB count the subscribers of all groups, at every node', async (t) => {
+  const { s, connect } = threeGroups(4);
+  const subscribers = s.nodes.map((node) => connect(node));
+  for (const subscriber of subscribers) subscriber.call('SUBSCRIBE', 'news');
+  connect(s.leader(1)).call('SUBSCRIBE', 'rare');
+  for (const i of [0, 2]) connect(s.leader(i)).call('PSUBSCRIBE', 'n*');
+  connect(s.leader(2)).call('SSUBSCRIBE', 'b');
+  s.pass(10);
+  for (const node of s.nodes) {
+    const client = connect(node);
+    t.same(client.call('PUBSUB', 'NUMSUB', 'news', 'rare'), ['news', 5, 'rare', 1]);
+    t.same(client.call('PUBSUB', 'CHANNELS').sort(), ['news', 'rare']);
+    t.equal(client.call('PUBSUB', 'NUMPAT'), 1);
+    t.same(client.call('PUBSUB', 'SHARDNUMSUB', 'b'), ['b', 1]);
+    t.same([client.call('PUBLISH', 'news', 1), client.call('SPUBLISH', 'b', 1)], [7, 1]);
+    t.same(exec(client, ['DEL', 'a'], ['PUBLISH', 'rare', 1]), [0, 1]);
+    t.equal(client.call('EVAL', "return redis.call('publish', 'news', 1)", 1, 'a'), 7);
+  }
+  // Cluster clients add up the masters' counts.
+  t.same(connect(s.leader(1), 6379).call('PUBSUB', 'NUMSUB', 'news'), ['news', 1]);
+  for (const subscriber of subscribers.slice(1)) subscriber.close();
+  s.pass(10);
+  t.equal(connect(s.leader(2)).call('EVAL', "return redis.call('publish', 'news', 1)", 0), 3);
+});
+
+t.test("a group's subscribers count through its elections, and not while it is down", async (t) => {
+  const { s, connect, follower } = threeGroups(5, [1, 3, 1]);
+  const client = connect();
+  const count = () => client.call('PUBSUB', 'NUMSUB', 'news')[1];
+  for (const node of [follower(1), s.leader(1), s.leader(2)])
+    connect(node).call('SUBSCRIBE', 'news');
+  s.pass(10);
+  t.equal(count(), 3);
+  s.leader(1).crash('process');
+  const seen = new Set();
+  for (let i = 0; i < 50; i++) {
+    s.pass(100);
+    seen.add(count());
+  }
+  t.same([...seen], [3, 2]);
+  s.simulation.network.isolate(s.leader(2).machine.name);
+  s.pass(6000);
+  t.equal(count(), 1);
+  s.simulation.network.healAll();
+  s.pass(3000);
+  t.equal(count(), 2);
+});
+
+t.test("a removed member's subscribers stop counting, although its link outlasts it", async (t) => {
+  const { s, connect, follower } = threeGroups(5, [1, 4, 1]);
+  const count = () => connect().call('PUBSUB', 'NUMSUB', 'news')[1];
+  const leaving = follower(1);
+  connect(leaving).call('SUBSCRIBE', 'news');
+  s.pass(1000);
+  t.equal(count(), 1);
+  const { self } = leaving.server.node.replica;
+  leaving.machine.pause(2000);
+  // The link stays until the removal is committed.
+  for (const node of s.groups[1].nodes) node.machine.disk.slowSyncs(300);
+  s.must(s.leader(1), 'RAFT.NODE', 'REMOVE', self);
+  s.pass(5000);
+  t.equal(count(), 0);
+});

@@ -10,6 +10,7 @@ import { served } from '../../../slots/state.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import type { ProxyServer } from '../../proxy/server.ts';
 import type { RemoteClient } from '../../session/observation.ts';
+import { CountSender } from '../channels/count-sender.ts';
 import type { GroupsHost } from '../host.ts';
 import {
   FRAME_CHANGED_KEYS,
@@ -36,6 +37,7 @@ export class ChangeSender implements KeyObserver {
   readonly #watchers: Map<ProxyServer, Watcher> = new Map();
   readonly #carriesMessages: () => boolean;
   readonly #recent: RecentMessages = new RecentMessages();
+  readonly #counts: CountSender;
   readonly #warnedOf: WeakSet<ProxyServer> = new WeakSet();
   /** Counts the batches of messages that have no entry. */
   #unlogged = 0;
@@ -47,6 +49,7 @@ export class ChangeSender implements KeyObserver {
   constructor(host: GroupsHost, carriesMessages: () => boolean) {
     this.#carriesMessages = carriesMessages;
     this.#host = host;
+    this.#counts = new CountSender(host);
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots !== this.#view) this.#mapChanged(slots);
       if (this.#watchers.size > 0) this.#sendKeys();
@@ -66,6 +69,7 @@ export class ChangeSender implements KeyObserver {
     this.#sendKeys();
     this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null });
     this.#observe();
+    if (age !== undefined) this.#counts.add(link);
     if (this.#recent.hasDroppedAfter([index, number])) this.#warnOfLoss(link);
     const missed =
       age === undefined ? [] : this.#recent.after([index, number], this.#host.now() - age);

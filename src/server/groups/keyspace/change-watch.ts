@@ -1,5 +1,6 @@
-import { FRAME_PROXY_EVENT, type Frame } from '../../../replica/links/frame.ts';
+import { FRAME_PROXY_EVENT, FRAME_SUBSCRIBERS, type Frame } from '../../../replica/links/frame.ts';
 import { readNumbers } from '../../../replica/links/packed-numbers.ts';
+import { readSubscribers } from '../../../replica/links/published.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
@@ -24,6 +25,8 @@ import type { Position } from './recent-messages.ts';
 
 /** Election timeouts for which CLIENT TRACKING waits for a group, and by which news of one may lag. */
 const ELECTIONS = 10;
+/** Election timeouts without a link after which a group's subscribers no longer count. */
+const COUNTED_ELECTIONS = 3;
 
 /** What this node knows of one other group. */
 class Watched {
@@ -46,7 +49,8 @@ const isStandalone = (session: Session): boolean => session.isStandalone;
 
 /**
  * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its
- * clients would hear from a single server: messages, notifications, invalidations, and the number of keys.
+ * clients would hear from a single server: messages, notifications, invalidations, and the numbers of keys
+ * and subscribers.
  */
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
@@ -122,16 +126,23 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
     const prefixes = this.#host.pubsub.tracking.standalonePrefixes();
-    const isChanged = JSON.stringify(prefixes) !== JSON.stringify(this.#prefixes);
+    const isChanged =
+      JSON.stringify(prefixes) !== JSON.stringify(this.#prefixes) ||
+      others.some((group) => !this.#groups.has(group));
     this.#prefixes = prefixes;
     if (isChanged) this.#serial++;
-    for (const group of this.#groups.keys())
-      if (!others.includes(group)) this.#groups.delete(group);
+    const { inCluster } = this.#host.pubsub;
+    for (const group of this.#groups.keys()) {
+      if (others.includes(group)) continue;
+      this.#groups.delete(group);
+      inCluster.forget(group);
+    }
+    const limit = this.#host.now() - COUNTED_ELECTIONS * this.#host.settings.raftElectionTimeout;
     for (const group of others) {
-      const isNew = !this.#groups.has(group);
-      if (isNew) this.#groups.set(group, new Watched());
+      if (!this.#groups.has(group)) this.#groups.set(group, new Watched());
       const link = this.#proxy.linkTo(group);
-      if (isNew || isChanged) this.ready(group, link);
+      if (isChanged) this.ready(group, link);
+      if (!link.isReady && link.readyAt < limit) inCluster.forget(group);
     }
     this.#settle();
   }
@@ -179,8 +190,13 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (frame.type === FRAME_PROXY_EVENT) this.#event(group, frame);
     const watched = this.#groups.get(group);
     if (watched === undefined) return;
-    const { tracking } = this.#host.pubsub;
+    const { tracking, inCluster } = this.#host.pubsub;
     const { type, header, body } = frame;
+    if (type === FRAME_SUBSCRIBERS) {
+      const report = readSubscribers(frame);
+      if (report !== null) inCluster.heard(group, report);
+      return;
+    }
     const [first = 0, second = 0, third = 0] = readNumbers(header) ?? [];
     if (type === FRAME_NOTIFICATIONS) this.#notifications(group, [first, second], wordsIn(body));
     else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);

@@ -15,7 +15,8 @@ export const FRAME_SETTLED = 42;
 /**
  * To the leader. Header: a serial number; then, if messages are missing, the position that they follow and,
  * for position 0, their greatest age in ms. Body: the prefixes of the keys whose changes are wanted.
- * It replaces the last such frame.
+ * It replaces the last such frame. One with a position also asks for the group's numbers of subscribers,
+ * which come as between the nodes of a group.
  */
 export const FRAME_WATCH = 43;
 /** Header: that serial number, and the current position. All later changes follow. */

@@ -5,6 +5,7 @@ import type { Group } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import type { Run } from '../run.ts';
 import { whatIsLeftOver } from './leftovers.ts';
+import { whatIsMiscounted } from './subscribers.ts';
 
 /** Milliseconds. It covers the minute after which an abandoned move is dropped. */
 const LIMIT = 120_000;
@@ -22,6 +23,7 @@ export async function recover(run: Run, features: readonly Feature[]): Promise<v
       (await whatIsUnserved(run)) ??
       (await whatStatusFinds(run)) ??
       whatIsUnsettled(run) ??
+      whatIsMiscounted(run) ??
       (run.isEnding ? whatIsLeftOver(run) : null);
     if (lack === null) break;
     run.say(`not recovered: ${lack}`);

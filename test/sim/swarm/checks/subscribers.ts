@@ -1,0 +1,27 @@
+import { otherGroups } from '../../../../src/server/groups/definitions/definitions.ts';
+import type { Run } from '../run.ts';
+
+/** Those of the swarm's clients. */
+const CHANNELS = ['news', 'results'];
+
+/** Each node with a standalone port counts the subscribers that the leaders of all groups count. */
+export function whatIsMiscounted({ fleet }: Run): string | null {
+  for (const { name, server, replica, settings } of fleet.groups.flatMap(({ nodes }) => nodes)) {
+    if (!replica || replica.isWitness || !Number(settings['raft.standalone-port'])) continue;
+    const { view, isApart } = server.groups.store;
+    if (view === null || isApart || view.group(view.state.self)?.status === 'forgotten') continue;
+    const leaders = otherGroups(view.state).map(
+      ({ id }) => fleet.groups.find((group) => group.id === id)?.leader?.server,
+    );
+    if (!leaders.every(Boolean)) continue;
+    for (const channel of CHANNELS) {
+      const found = server.pubsub.inCluster.count('channel', channel);
+      const expected = [server, ...leaders]
+        .map(({ pubsub }) => pubsub.subscriptions.count('channel', channel))
+        .reduce((sum, count) => sum + count);
+      if (found !== expected)
+        return `${name} counts ${found} subscribers of ${channel}, and the groups ${expected}`;
+    }
+  }
+  return null;
+}
