@@ -38,15 +38,22 @@ import { needsJournal, PartContext, rehearse, runCharged } from './steps.ts';
 function runPart(whole: RunContext, part: PartRequest): Reply {
   const { keyspace } = whole;
   const { head } = part;
+  const messages = keyspace.outbox.length;
   let result: Reply[];
   try {
     result = runChecked(new PartContext(whole, head), part);
   } catch (error) {
     result = refusedWith(refusalOf(error));
   }
+  if (isProbe(part)) keyspace.outbox.truncate(messages);
   if (head.isChained === true && result[0] !== 'ok' && result[0] !== 'fenced')
     keyspace.crossGroup.ledger.fence(head.id, keyspace.index);
   return result;
+}
+
+/** Reads that the coordinator makes to plan a command. Their misses are not the client's. */
+function isProbe({ head, steps }: PartRequest): boolean {
+  return head.original !== undefined && steps.every(({ command }) => command.kind === 'read');
 }
 
 function runChecked(context: PartContext, part: PartRequest): Reply[] {

@@ -107,6 +107,21 @@ t.test("a group's subscribers count through its elections, and not while it is d
   t.equal(count(), 2);
 });
 
+t.test('only the reads that a client has sent report missing keys', async (t) => {
+  const { s, connect } = threeGroups(1, [1, 1, 1], ['--notify-keyspace-events', 'Em']);
+  const [client, subscriber] = [connect(), connect()];
+  subscriber.call('SUBSCRIBE', '__keyevent@0__:keymiss');
+  const misses = (command) => {
+    client.call(...command.split(' '));
+    s.pass(300);
+    return subscriber.heard.splice(0).map((message) => message.at(-1));
+  };
+  client.call('RPUSH', 'c', 1);
+  for (const command of ['BLPOP a b c 0', 'BZPOPMIN a b c 0.1', 'LMPOP 3 a b c LEFT'])
+    t.same(misses(command), [], command);
+  t.same(misses('MGET a b c').sort(), ['a', 'b', 'c']);
+});
+
 t.test("a removed member's subscribers stop counting, although its link outlasts it", async (t) => {
   const { s, connect, follower } = threeGroups(5, [1, 4, 1]);
   const count = () => connect().call('PUBSUB', 'NUMSUB', 'news')[1];

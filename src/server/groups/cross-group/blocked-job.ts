@@ -144,7 +144,7 @@ export class BlockedJob implements Sleeper {
     persist(
       this.#parts,
       'node',
-      () => job.transaction.run({ operations }),
+      () => job.transaction.run({ operations, original: [] }),
       (result) =>
         result.kind === 'done' ? then(result.replies) : this.#tried(job.replyOf(result)),
     );
