@@ -137,3 +137,29 @@ t.test("a removed member's subscribers stop counting, although its link outlasts
   s.pass(5000);
   t.equal(count(), 0);
 });
+
+t.test("messages are in flight while the subscriber's node loads a snapshot", async (t) => {
+  const { s, connect, follower } = threeGroups(4, [3, 1, 1]);
+  const { network } = s.simulation;
+  const node = follower();
+  const [subscriber, publisher] = [connect(node), connect(s.leader(1))];
+  const leader = s.leader(0);
+  const operator = connect(leader, 6379);
+  subscriber.call('SUBSCRIBE', 'news');
+  network.setLatency(node.machine.name, s.leader(1).machine.name, {
+    ...network.options.latency,
+    minimum: 40,
+  });
+  network.cut(node.machine.name, leader.machine.name);
+  s.pass(12_000);
+  for (const n of numbers(200)) operator.call('SET', `{b}${n}`, 'x'.repeat(5000));
+  operator.call('RAFT.DEBUG', 'COMPACT');
+  network.healAll();
+  for (const n of numbers(1000)) {
+    publisher.call('PUBLISH', 'news', n);
+    s.pass(5);
+  }
+  s.pass(1000);
+  t.equal(node.server.node.replica.snapshots.received, 1);
+  t.same(texts(subscriber), numbers(1000));
+});

@@ -74,7 +74,7 @@ export class ChangeSender implements KeyObserver {
     const missed =
       age === undefined ? [] : this.#recent.after([index, number], this.#host.now() - age);
     for (const { position, messages } of missed)
-      send(link, FRAME_NOTIFICATIONS, position, encodeMessages(messages));
+      send(link, FRAME_NOTIFICATIONS, [...position, serial], encodeMessages(messages));
     send(link, FRAME_WATCHING, [serial, ...this.#position], NO_WORDS);
     link.flush();
   }

@@ -34,9 +34,17 @@ class Watched {
   confirmed = 0;
   /** Without a position, messages before this time are not wanted. */
   since: number | undefined;
-  /** It was asked for the missing notifications on this connection. */
-  hasAsked = false;
+  /** The serial number of the watch that has asked for missed messages on this connection; 0: none. */
+  asked = 0;
   sizes: readonly number[] = [];
+
+  /**
+   * A connection outlasts the loading of a snapshot, after which this node asks again. What was in flight
+   * then is part of the answer too, and must not be delivered ahead of it.
+   */
+  accepts(serial: number): boolean {
+    return this.confirmed > 0 || serial === this.asked;
+  }
 }
 
 interface Waiter {
@@ -174,13 +182,13 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       ...(this.#positions.get(group) ?? [0, 0]),
       Math.ceil(this.#host.now() - watched.since),
     ];
-    link.tell(FRAME_WATCH, [this.#serial, ...(watched.hasAsked ? [] : missing)], body);
-    watched.hasAsked = link.isReady;
+    link.tell(FRAME_WATCH, [this.#serial, ...(watched.asked > 0 ? [] : missing)], body);
+    watched.asked = link.isReady ? watched.asked || this.#serial : 0;
   }
 
   lost(group: string, hasTracked: boolean): void {
     const watched = this.#groups.get(group);
-    if (watched !== undefined) Object.assign(watched, { confirmed: 0, hasAsked: false });
+    if (watched !== undefined) Object.assign(watched, { confirmed: 0, asked: 0 });
     const { tracking } = this.#host.pubsub;
     if (hasTracked) tracking.forgetAcrossGroups();
     else if (watched !== undefined) tracking.changedElsewhere(null);
@@ -198,11 +206,12 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       return;
     }
     const [first = 0, second = 0, third = 0] = readNumbers(header) ?? [];
-    if (type === FRAME_NOTIFICATIONS) this.#notifications(group, [first, second], wordsIn(body));
+    if (type === FRAME_NOTIFICATIONS && watched.accepts(third))
+      this.#notifications(group, [first, second], wordsIn(body));
     else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
     else if (type === FRAME_CHANGED_KEYS)
       tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body), first);
-    else if (type === FRAME_WATCHING) {
+    else if (type === FRAME_WATCHING && watched.accepts(first)) {
       // Clients that were tracking before may have missed changes.
       if (watched.confirmed === 0) tracking.changedElsewhere(null);
       watched.confirmed = first;

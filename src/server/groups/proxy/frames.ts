@@ -21,7 +21,10 @@ export const FRAME_SETTLED = 42;
 export const FRAME_WATCH = 43;
 /** Header: that serial number, and the current position. All later changes follow. */
 export const FRAME_WATCHING = 44;
-/** Header: a position. Body: kind, channel and text of each message; no kind for a keyspace notification. */
+/**
+ * Header: a position; for missed messages also the serial number that asked for them. Body: kind, channel and
+ * text of each message; no kind for a keyspace notification.
+ */
 export const FRAME_NOTIFICATIONS = 45;
 /** Header: the session with NOLOOP that wrote them, or 0. Body: changed keys; none: all may have changed. */
 export const FRAME_CHANGED_KEYS = 46;
