@@ -108,7 +108,7 @@ export class LogSpace {
   look(now: number): void {
     this.#lookForAnswer(now);
     this.#setup.snapshots.reserve.look(now);
-    this.shortage.look(now, this.isStuck);
+    this.shortage.look(now, this.status);
     const { successor, state } = this.shortage;
     if (successor !== NO_NODE && !this.isStuck)
       this.#handOver(now, successor, state === 'low' ? 'disk space is low' : 'snapshots fail');

@@ -48,9 +48,10 @@ export function groupView({ reports, hasAskedAll, absences = {} }: GroupReports)
   const nodes = members.map((member) =>
     nodeView(member, reportOf(member.id), { ...group, isLinked: isLinked(member.id) }),
   );
-  const works = ({ id, progress, isWitness }: MemberStatus): boolean => {
+  const works = ({ id, progress, isWitness, diskFault }: MemberStatus): boolean => {
     const report = reportOf(id);
     if (report !== undefined) return isHeard(progress) && canStore(report);
+    if (diskFault === 'full' || diskFault === 'hangs') return false;
     // Without the leader's report, a link is all that is known. That will do while there is a leader.
     return isLinked(id) && isHeard(progress) && (leaderId !== null || isWitness);
   };

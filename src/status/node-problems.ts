@@ -1,4 +1,5 @@
 /** Judges one node by its own report. The texts here continue "Node host:port". */
+import { addressText } from '../base/address.ts';
 import { listText, type Problem, type ProblemCode, problem, shortId } from './problems.ts';
 import { whyNotReady } from './readiness.ts';
 import type { NodeStatus } from './types.ts';
@@ -20,10 +21,18 @@ const OF_GROUP: readonly ProblemCode[] = [
 
 type Finding = readonly [code: ProblemCode, text: string] | false;
 
+const DISK_FAULTS = {
+  full: ['disk-full', 'has a full disk. Free some space'],
+  hangs: ['disk-hangs', 'has a disk that does not answer'],
+  low: ['disk-reserve', 'is down to its disk reserve. Delete keys, or free some space'],
+} as const;
+
 export function nodeProblems(report: NodeStatus): Problem[] {
   const { server, raft, log, serving, alarms = [] } = report;
   const found = [
-    ...[ofDisk, ofData, ofMemory, ofAdmission, ofMachine].flatMap((judge) => judge(report)),
+    ...[ofDisk, ofWitnesses, ofData, ofMemory, ofAdmission, ofMachine].flatMap((judge) =>
+      judge(report),
+    ),
     ...alarms.map(({ code, text }): Finding => [code, text]),
   ].filter((finding) => finding !== false);
   const unready = serving === undefined ? null : whyNotReady({ raft, log, serving });
@@ -40,12 +49,8 @@ function ofDisk({ raft, log, snapshot }: NodeStatus): Finding[] {
   const refused = refuses === 'all' ? 'all writes' : 'writes that add data';
   const misconf = `refuses ${refused} with MISCONF. Check the disks of all members, witnesses included`;
   return [
-    log.disk === 'full' && ['disk-full', 'has a full disk. Free some space'],
-    log.disk === 'hangs' && ['disk-hangs', 'has a disk that does not answer'],
-    log.room?.state === 'low' && [
-      'disk-reserve',
-      'is down to its disk reserve. Delete keys, or free some space',
-    ],
+    log.disk !== 'ok' && DISK_FAULTS[log.disk],
+    log.room?.state === 'low' && DISK_FAULTS.low,
     log.room?.state === 'failing' && [
       'log-full',
       'takes no writes: its log is full, and snapshots fail',
@@ -55,6 +60,15 @@ function ofDisk({ raft, log, snapshot }: NodeStatus): Finding[] {
     log.isFull && ['writes-slowed', 'slows writes down until a snapshot makes room in its log'],
     snapshot.failure !== null && ['snapshot-failed', `cannot take snapshots: ${snapshot.failure}`],
   ];
+}
+
+/** A witness is not asked for a report, so its leader speaks for it. */
+function ofWitnesses({ raft }: NodeStatus): Finding[] {
+  return raft.members.map((member) => {
+    if (raft.role !== 'leader' || member.diskFault === undefined) return false;
+    const [code, text] = DISK_FAULTS[member.diskFault];
+    return [code, `reports that witness ${addressText(member)} ${text}`];
+  });
 }
 
 function ofData({ raft, log: { checksum, storage, durability } }: NodeStatus): Finding[] {

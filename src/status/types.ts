@@ -123,6 +123,8 @@ export interface MemberStatus {
   readonly link: LinkStatus | null;
   /** Only a leader knows: its last entry that is on this member's disk, and how long it is silent. */
   readonly progress: { readonly match: number; readonly silentMs: number } | null;
+  /** What a witness has said is wrong with its disk. Other members tell that in their own reports. */
+  readonly diskFault?: 'full' | 'hangs' | 'low';
 }
 
 export interface LinkStatus {

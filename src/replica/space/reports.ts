@@ -2,16 +2,18 @@ import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { NodeId } from '../../base/ids.ts';
 import { FRAME_SPACE, numbersFrame, readNumbers } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
-import type { SpaceState } from './verdict.ts';
+import type { DiskState, SpaceState } from './verdict.ts';
 
 /** In the order of their numbers in a frame. */
 const STATES: readonly SpaceState[] = ['ample', 'tight', 'low', 'failing'];
+const DISKS: readonly DiskState[] = ['ok', 'full', 'hangs'];
 /** Milliseconds between two reports, and for which one counts. */
 const REPORT_INTERVAL = 100;
 const REPORT_LIFETIME = 3000;
 
 export interface SpaceReport {
   readonly state: SpaceState;
+  readonly disk: DiskState;
   /** What the free space allows for the sender's log, and for one entry. */
   readonly limit: number;
   readonly largestEntry: number;
@@ -43,12 +45,20 @@ export class SpaceReports {
 
   /** False if the frame is malformed. An empty one withdraws the last report. */
   heard(from: NodeId, header: Buffer, at: number): boolean {
-    const [code = -1, limit = 0, largestEntry = 0, leastGain = 0, capacity, ...excused] =
-      readNumbers(header);
+    const [
+      code = -1,
+      limit = 0,
+      largestEntry = 0,
+      leastGain = 0,
+      capacity,
+      diskCode = 0,
+      ...excused
+    ] = readNumbers(header);
     const state = STATES[code];
     this.#heard.delete(from);
     if (state === undefined || capacity === undefined) return header.length === 0;
-    const report = { state, limit, largestEntry, leastGain, capacity, excused };
+    const disk = DISKS[diskCode] ?? 'ok';
+    const report = { state, disk, limit, largestEntry, leastGain, capacity, excused };
     this.#heard.set(from, { report, at });
     return true;
   }
@@ -72,6 +82,14 @@ export class SpaceReports {
 }
 
 function numbersOf(report: SpaceReport): number[] {
-  const { state, limit, largestEntry, leastGain, capacity, excused } = report;
-  return [STATES.indexOf(state), limit, largestEntry, leastGain, capacity, ...excused];
+  const { state, disk, limit, largestEntry, leastGain, capacity, excused } = report;
+  return [
+    STATES.indexOf(state),
+    limit,
+    largestEntry,
+    leastGain,
+    capacity,
+    DISKS.indexOf(disk),
+    ...excused,
+  ];
 }

@@ -6,7 +6,14 @@ import type { ReplicaEvents, ReplicaSettings } from '../replica-setup.ts';
 import { logLimit } from '../snapshot/bound/log-bound.ts';
 import { Relief, type ReliefSetup } from './relief.ts';
 import { SpaceReports } from './reports.ts';
-import { isShort, ofMajority, type SpaceState, type Verdict, verdictOf } from './verdict.ts';
+import {
+  type DiskState,
+  isShort,
+  ofMajority,
+  type SpaceState,
+  type Verdict,
+  verdictOf,
+} from './verdict.ts';
 
 /** Milliseconds between two lines in the log: a node at the edge of its reserve crosses it often. */
 const TELL_INTERVAL = 5000;
@@ -45,13 +52,13 @@ export class Shortage {
     this.relief = new Relief(setup, this.reports);
   }
 
-  /** Called periodically. `isStuck`: this node's log takes nothing at the moment. */
-  look(now: number, isStuck: boolean): void {
+  /** Called periodically. */
+  look(now: number, disk: DiskState): void {
     const { raft, snapshots, settings } = this.#setup;
     const { reserve, bound } = snapshots;
     const { budget, largestEntry } = reserve;
     const { limit, leastGain } = budget;
-    const state = this.#ownState(isStuck);
+    const state = this.#ownState(disk !== 'ok');
     this.state = state;
     this.verdict = 'none';
     this.successor = NO_NODE;
@@ -65,7 +72,9 @@ export class Shortage {
     const isLimited = limit < logLimit(settings) && bound.limit < Number.POSITIVE_INFINITY;
     const hasNews = state !== 'ample' || isLimited || excused.length > 0;
     const capacity = state === 'low' ? reserve.capacity : 0;
-    const report = hasNews ? { state, limit, largestEntry, leastGain, capacity, excused } : null;
+    const report = hasNews
+      ? { state, disk, limit, largestEntry, leastGain, capacity, excused }
+      : null;
     this.reports.exchange(report, now);
     this.relief.look(judges ? this.#othersIn('low') : NOBODY);
     this.#tell(now);

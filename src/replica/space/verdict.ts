@@ -3,6 +3,9 @@ import type { SpaceLevel } from './budget.ts';
 /** `failing`: its log is at the bound, and its snapshots fail although there is space. */
 export type SpaceState = SpaceLevel | 'failing';
 
+/** Whether the log's disk takes writes now. */
+export type DiskState = 'ok' | 'full' | 'hangs';
+
 /** What a leader refuses. `low`: commands that add data. `failing`: all writes. */
 export type Verdict = 'none' | 'low' | 'failing';
 

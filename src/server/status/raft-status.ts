@@ -62,8 +62,15 @@ function members(source: StatusSource, replica: Replica): MemberStatus[] {
               match: follower.match,
               silentMs: Math.max(0, Math.round(now - follower.lastContact)),
             },
+      ...(member.isWitness === true && diskFault(replica, id)),
     };
   });
+}
+
+function diskFault({ space }: Replica, id: NodeId): Pick<MemberStatus, 'diskFault'> {
+  const { disk = 'ok', state } = space.shortage.reports.of(id) ?? {};
+  if (disk !== 'ok') return { diskFault: disk };
+  return state === 'low' ? { diskFault: state } : {};
 }
 
 function linkStatus({ peers }: Replica, id: NodeId, now: number): LinkStatus {

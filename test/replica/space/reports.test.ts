@@ -7,6 +7,7 @@ import { type SpaceReport, SpaceReports } from '../../../src/replica/space/repor
 const PEER = asNodeId(2);
 const LOW: SpaceReport = {
   state: 'low',
+  disk: 'full',
   limit: 5,
   largestEntry: 7,
   leastGain: 9,

@@ -274,3 +274,30 @@ t.test(
       });
     }),
 );
+
+for (const [code, spoil] of [
+  ['disk-full', (disk) => disk.limitSpace(disk.names.used())],
+  ['disk-hangs', (disk) => disk.slowSyncs(8000)],
+]) {
+  t.test(`status names a witness that cannot store entries: ${code}`, (t) =>
+    story(t, { groups: [2], witness: true }, async (run, [a, , witness]) => {
+      const { disk } = witness.machine;
+      const view = () => groupView({ reports: [a.server.status.read()], hasAskedAll: false });
+      const end = run.conditions.begin('full-disk');
+      spoil(disk);
+      await run.ask(a, 'SET', 'large', 'x'.repeat(600_000));
+      await run.sleep(5000);
+      t.match(await admin(run, ['cluster', 'status', a.at]), {
+        status: 1,
+        text: new RegExp(`PROBLEM.*witness ${witness.at} has a`),
+      });
+      t.match(view(), { failuresTolerated: 0, problems: [{ code }] });
+      disk.limitSpace(null);
+      disk.slowSyncs(0);
+      await run.sleep(5000);
+      end();
+      t.same(view().problems, []);
+      t.equal(view().failuresTolerated, 1);
+    }),
+  );
+}

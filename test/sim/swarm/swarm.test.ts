@@ -67,7 +67,7 @@ t.test('a disk shortage between two polls is seen, and counts only after a disk 
     const dip = () => {
       for (const level of ['low', budget.level]) {
         snapshots.reserve.budget = { ...budget, level };
-        space.shortage.look(node.machine.world.clock.monotonic(), false);
+        space.shortage.look(node.machine.world.clock.monotonic(), 'ok');
       }
       return run.conditions.held(['shortage'], run.now);
     };
