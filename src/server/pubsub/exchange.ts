@@ -82,6 +82,10 @@ export class Exchange implements PubSubEvents {
     const { events } = server;
     events.turnEnded.add(() => this.#turnEnded());
     events.memberTick.add(() => this.#sendElsewhere());
+    events.memberTick.add(({ isLeader, space, snapshots, self }) => {
+      if (!isLeader && (space.isStuck || snapshots.bound.excused.includes(self)))
+        this.tracking.stalled();
+    });
     events.tick.add(() => this.tracking.tick());
     events.leadershipChanged.add(() => this.tracking.forgetAll());
     events.loaded.add(() => this.tracking.forgetAll());

@@ -19,6 +19,9 @@ const CHANNEL = '__redis__:invalidate';
 /** The latest proxied writes of NOLOOP clients that a follower recognises when it applies them. */
 const MAX_PROXIED_WRITES = 10_000;
 
+/** Milliseconds between two orders to drop everything, on a node that applies no entries. */
+const STALLED_INTERVAL = 1000;
+
 /** NOLOOP does not hide these, even if the client's own command comes upon them. */
 const NOT_BY_CLIENT: readonly KeyChange[] = ['expired', 'evicted', 'fields-expired', 'fields-gone'];
 
@@ -85,6 +88,7 @@ export class Tracking implements LocalTracking, KeyObserver {
   readonly #news: Map<Session, Set<string>> = new Map();
   /** Whole databases have gone in this turn. */
   #isReplaced = false;
+  #nextStalledAt = 0;
   redirects: RemoteRedirects | null = null;
   changes: RemoteChanges | null = null;
 
@@ -230,6 +234,14 @@ export class Tracking implements LocalTracking, KeyObserver {
       for (const key of keys ?? []) this.#note(session, key);
     }
     this.#sendNews();
+  }
+
+  /** Called periodically while the group goes on without this node, which thus sees no key change. */
+  stalled(): void {
+    const now = this.#host.now();
+    if (now < this.#nextStalledAt) return;
+    this.#nextStalledAt = now + STALLED_INTERVAL;
+    for (const session of this.#broadcast) this.#tell(session, null);
   }
 
   /** The prefixes that clients of the standalone port track. */
