@@ -60,7 +60,12 @@ function restartAt(run: Run, nodes: readonly Node[], hosts: readonly string[]): 
 }
 
 /** What Redis needs when no address has stayed, or the tool that does the same. */
-async function introduce(run: Run, random: Prng, nodes: readonly Node[]): Promise<void> {
+async function introduce(run: Run, random: Prng, moved: readonly Node[]): Promise<void> {
+  // A group may have replaced all its servers since the move.
+  const renewed = run.fleet.groups.filter(
+    (group) => !group.nodes.some((node) => node.isVoter && moved.includes(node)),
+  );
+  const nodes = [...new Set([...moved, ...renewed.flatMap((group) => group.nodes)])];
   const members = nodes.filter(({ isVoter }) => isVoter);
   const from = pick(random, members);
   // It also evens out groups of one and three, for which a member leaves.
@@ -101,6 +106,10 @@ export const readdress: Feature = {
     const strandsWitness =
       kind === 'all but one' && nodes.some((node) => node.isWitness && node.group !== stays?.group);
     const isStranger = kind === 'all but one' && !isKnownToAll(run, stays);
+    const groups = nodes.map(({ group }) => group);
+    // The servers of a group that is lost meanwhile may be kept down until this outage ends.
+    const haveStarted = (): boolean =>
+      nodes.every((node, i) => groups[i]?.isLost || hasStarted(node));
     const ends = [run.conditions.begin('outage'), run.conditions.begin('no-holder')];
     await naming(run, nodes, async () => {
       restartAt(run, nodes, hosts);
@@ -111,7 +120,7 @@ export const readdress: Feature = {
         if (run.now > calmAt + FOUND_WITHIN)
           return run.fail('recovery', `servers that have moved (${kind}) do not find each other`);
         if (kind === 'all' || strandsWitness || isStranger) await introduce(run, random, nodes);
-      } while (!(await run.tasks.until(() => areFound(run) && nodes.every(hasStarted), 5000, 100)));
+      } while (!(await run.tasks.until(() => areFound(run) && haveStarted(), 5000, 100)));
     });
     for (const end of ends) end();
     moves.isOpen = false;

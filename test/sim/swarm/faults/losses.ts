@@ -111,7 +111,7 @@ export const lostGroup: Feature = {
     const isCalm = (): boolean => !run.conditions.held(['outage'], run.now);
     if (mayClaim) await run.tasks.until(isCalm, CALM_LIMIT, 100);
     const returns = nodes.map((node) => comeBack(run, node, random.below(200)));
-    if (mayClaim) await fence(run, nodes);
+    if (mayClaim) await fence(run, group, nodes);
     await Promise.all(returns);
     // A backup is of use only if no slot has moved to or from the group since.
     const isCurrent = group.slots?.state === saved?.state && !group.slots?.isMoving;
@@ -123,11 +123,15 @@ export const lostGroup: Feature = {
  * Empty servers that are set to take all slots can know better only from the calls of other groups.
  * While those may not get through, it takes an operator to keep such servers down.
  */
-async function fence(run: Run, nodes: readonly Node[]): Promise<void> {
+async function fence(run: Run, { id }: Group, nodes: readonly Node[]): Promise<void> {
+  const recorded = run.fleet.groups.flatMap(({ slots }) => slots?.group(id)?.nodes ?? []);
+  const isAddressUnknown = !nodes.some(({ address }) =>
+    recorded.some(({ host }) => host === address.host),
+  );
   let since = run.now;
   while (run.now < since + FIRST_CALL) {
     if (nodes.some(({ machine }) => !machine.running)) since = run.now;
-    if (run.conditions.held(['outage'], run.now)) {
+    if (isAddressUnknown || run.conditions.held(['outage'], run.now)) {
       for (const node of nodes) node.isRetired = true;
       for (const node of nodes) node.crash('kill');
       return;
