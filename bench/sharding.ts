@@ -5,6 +5,7 @@ import { slotOfKey } from '../src/slots/key-slot.ts';
 import {
   eventually,
   freePort,
+  OWN_STANDALONE_PORT,
   RealCluster,
   temporaryFolder,
 } from '../test/support/real-cluster.ts';
@@ -14,8 +15,9 @@ import { across } from './compare/cross-group.ts';
 import { cpuSeconds } from './peers.ts';
 
 /**
- * Real processes, groups of three with fsync. PARTS='cpu keys queue across', KEYS=1000000, ROUNDS=4.
+ * Real processes, groups of three with fsync. PARTS='cpu scripts keys queue across', KEYS=1000000, ROUNDS=4.
  * - cpu: the leader's CPU per request in one of three groups, beside a lone group at the same time.
+ * - scripts: one group's CPU per script on one slot, through the standalone port beside the main port.
  * - keys: moving small keys, beside a Redis Cluster of two masters with `appendfsync always`.
  * - queue: the longest wait of a busy 100 MB list's clients while it moves.
  * - across: commands on several groups, beside the same on one.
@@ -67,6 +69,42 @@ async function cpu(): Promise<void> {
     console.log(`${name} x ${pipeline}`.padEnd(23) + cells.join(''));
   }
   await Promise.all([lone.stop(), three.stop()]);
+}
+
+/** The source of the second does not show which keys it uses, so it goes through the coordinator. */
+const SCRIPTS = {
+  declared: "return redis.call('incr', KEYS[1])",
+  computed: "return redis.call('incr', KEYS[1] .. ARGV[1])",
+};
+
+async function scripts(): Promise<void> {
+  const options = [OWN_STANDALONE_PORT, '--raft.election-timeout', '5000'];
+  const cluster = await RealGroups.start(2, 3, options);
+  const [group] = cluster.groups;
+  const leader = await group.leader();
+  const ports = [leader.port, group.standalonePorts[group.nodes.indexOf(leader)]];
+  const cpuOfGroup = () =>
+    group.nodes.reduce((sum, { process }) => sum + cpuSeconds(process.pid), 0);
+  console.log('µs of CPU per script   main port standalone  ratio');
+  for (const [name, source] of Object.entries(SCRIPTS)) {
+    const hash = await callAt(leader.port, 'SCRIPT', 'LOAD', source);
+    for (const pipeline of [1, 16]) {
+      const requests = 16_000;
+      const load = `-c 50 -P ${pipeline} -n ${requests} -r 1000 -q EVALSHA ${hash} 1 ${TAG} __rand_int__`;
+      const sums = [0, 0];
+      // The first round compiles the code.
+      for (let round = 0; round <= ROUNDS; round++) {
+        for (const [i, port] of ports.entries()) {
+          const before = cpuOfGroup();
+          await run('redis-benchmark', `-p ${port} ${load}`.split(' '));
+          if (round > 0) sums[i] += ((cpuOfGroup() - before) * 1e6) / requests / ROUNDS;
+        }
+      }
+      const cells = [...sums, sums[1] / sums[0]].map((value) => value.toFixed(2).padStart(9));
+      console.log(`${name} x ${pipeline}`.padEnd(23) + cells.join(''));
+    }
+  }
+  await cluster.stop();
 }
 
 /** Small keys, all in the lower half of the slots. */
@@ -200,6 +238,6 @@ async function queue(): Promise<void> {
   await cluster.stop();
 }
 
-const PARTS = { cpu, keys, queue, across };
-for (const part of (process.env['PARTS'] || 'cpu keys queue across').split(' '))
+const PARTS = { cpu, scripts, keys, queue, across };
+for (const part of (process.env['PARTS'] || 'cpu scripts keys queue across').split(' '))
   await PARTS[part]();

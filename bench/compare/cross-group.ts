@@ -37,19 +37,28 @@ function row(name: string, cells: readonly number[], digits: number): void {
   console.log(name.padEnd(18) + cells.map((cell) => cell.toFixed(digits).padStart(13)).join(''));
 }
 
-async function latencies(client: RespClient): Promise<void> {
-  for (const [name, load] of Object.entries(LOADS)) {
-    if (!name.match(process.env['LOADS'] ?? '')) continue;
-    const times = PLACES.map((): number[] => []);
-    // The first half compiles the code, in nine processes.
-    for (let round = 0; round < 2 * ROUNDS; round++) {
-      if (round === ROUNDS) for (const all of times) all.length = 0;
-      for (const [i, tags] of PLACES.entries())
-        for (let n = 0; n < PER_ROUND; n++) times[i].push(await milliseconds(client, load(tags)));
-    }
-    const [own, other, across] = times.map((all) => all.sort((a, b) => a - b)[all.length >> 1]);
-    row(name, [own, other, across, across / own, across / other], 2);
+async function compare(name: string, time: (tags: string[]) => Promise<number>): Promise<void> {
+  if (!name.match(process.env['LOADS'] ?? '')) return;
+  const times = PLACES.map((): number[] => []);
+  // The first half compiles the code, in nine processes.
+  for (let round = 0; round < 2 * ROUNDS; round++) {
+    if (round === ROUNDS) for (const all of times) all.length = 0;
+    for (const [i, tags] of PLACES.entries())
+      for (let n = 0; n < PER_ROUND; n++) times[i].push(await time(tags));
   }
+  const [own, other, across] = times.map((all) => all.sort((a, b) => a - b)[all.length >> 1]);
+  row(name, [own, other, across, across / own, across / other], 2);
+}
+
+/** The least that a read of three groups can take: one GET for each, at once and not atomic. */
+async function separateReads(port: number): Promise<void> {
+  const clients = await Promise.all(PLACES.map(() => RespClient.connect(port)));
+  await compare('3 GETs, not atomic', async (tags) => {
+    const start = performance.now();
+    await Promise.all([...new Set(tags)].map((tag, i) => clients[i].ok('GET', `${tag}1`)));
+    return performance.now() - start;
+  });
+  for (const client of clients) client.close();
 }
 
 async function popsPerSecond(port: number, tags: string[]): Promise<number> {
@@ -83,10 +92,14 @@ export async function across(): Promise<void> {
     console.log(
       `\n${`${role}, ms`.padEnd(18)}    own group  other group       across        / own      / other`,
     );
-    await latencies(client);
-    const rates = [];
-    for (const tags of PLACES) rates.push(await popsPerSecond(port, tags));
-    row(`BRPOP/s, ${WORKERS} clients`, rates, 0);
+    for (const [name, load] of Object.entries(LOADS))
+      await compare(name, (tags) => milliseconds(client, load(tags)));
+    await separateReads(port);
+    if ('BRPOP'.match(process.env['LOADS'] ?? '')) {
+      const rates = [];
+      for (const tags of PLACES) rates.push(await popsPerSecond(port, tags));
+      row(`BRPOP/s, ${WORKERS} clients`, rates, 0);
+    }
     client.close();
   }
   await cluster.stop();
