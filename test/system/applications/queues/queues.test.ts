@@ -16,6 +16,8 @@ import { DJANGO_CACHE, QUEUES } from './programs.ts';
 const timeout = 300_000 + FAILOVERS * 120_000;
 /** BullMQ finds a job whose reply was lost after two checks for stalled jobs, 30 seconds apart. */
 const DRAIN_MS = 120_000;
+/** On a reconnect Celery reads results, then subscribes. It misses one in between, also on Redis. */
+const MISSED_RESULT = /missed a stored result while reconnecting/;
 
 t.setTimeout(4 * timeout);
 
@@ -64,10 +66,11 @@ async function reporting(
   report(t, faults, queues.map(String));
 }
 
-function noticedNothing(t: Test, queue: JobQueue): void {
+function noticedNothing(t: Test, queue: JobQueue, allowed?: RegExp): void {
   t.equal(queue.workerExits, 0, `${queue.name}: no worker exits`);
   t.same(queue.missing(), [], `${queue.name}: no job is lost`);
-  t.same(queue.producerErrors, [], `${queue.name}: no error in the producer`);
+  const errors = queue.producerErrors.filter((error) => !allowed?.test(error));
+  t.same(errors, [], `${queue.name}: no error in the producer`);
 }
 
 t.test('the URL names a node that survives', { timeout }, async (t) => {
@@ -149,7 +152,7 @@ t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY
     }
     await drain(queues);
   });
-  for (const queue of queues) noticedNothing(t, queue);
+  for (const queue of queues) noticedNothing(t, queue, MISSED_RESULT);
 });
 
 t.test('HAProxy, and leaders die under load', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {
