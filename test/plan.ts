@@ -68,11 +68,17 @@ export const LONG: readonly string[] = [
   'world/real-snapshot-store',
 ];
 
-/** These mostly wait for real processes, so they run beside the files that compute. */
+/**
+ * These mostly wait for real processes, so they run beside the files that compute. Those have a lower
+ * priority, which a server inherits, so a file that starts balsa belongs here.
+ */
 export const WAITING: readonly string[] = [
   'admin/recover',
+  'conformance/script-library-cases',
+  'conformance/scripts',
   'examples/',
   'jepsen/main',
+  'jepsen/systems/balsa',
   'support/suite',
   'system/',
   '!system/install/',

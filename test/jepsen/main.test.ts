@@ -2,18 +2,18 @@ import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { eventually } from '../support/real-cluster.ts';
+import { RespClient } from '../support/resp-client.ts';
 
 t.setTimeout(60_000);
 
 const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
 const SETTINGS = ['--hosts', 'proxies', '--nodes', '1', '--workload', 'sets'];
 
-/** Ms in which clients do something. */
-const ENOUGH = 3000;
+/** With much fewer writes a run is undecided. */
+const ENOUGH_WRITES = 100;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'balsa-jepsen-test-'));
 const data = mkdtempSync(path.join(folder, 'data-'));
@@ -43,20 +43,36 @@ function start(
   return { pid: child.pid ?? 0, ended };
 }
 
+function nodePort(): string | undefined {
+  const lines = spawnSync('ps', ['-axo', 'args']).stdout.toString().split('\n');
+  return lines.find((line) => line.includes(`--dir ${data}`))?.match(/--port (\d+)/)?.[1];
+}
+
 function nodesRun(areRunning: boolean): Promise<true> {
-  return eventually(`nodes: ${areRunning}`, () => {
-    const { stdout } = spawnSync('ps', ['-axo', 'args']);
-    return stdout.toString().includes(`--dir ${data}`) === areRunning ? true : undefined;
-  });
+  return eventually(
+    `nodes: ${areRunning}`,
+    () => (nodePort() !== undefined) === areRunning || undefined,
+  );
+}
+
+/** A run that gets Ctrl-C as soon as it has enough writes for a verdict. */
+async function interruptedRun() {
+  const { pid, ended } = start(50);
+  await nodesRun(true);
+  const port = Number(nodePort());
+  const hasEnough = async () => {
+    const client = await RespClient.connect(port);
+    const count = await client.call('SCARD', 'set').finally(() => client.close());
+    return count >= ENOUGH_WRITES || undefined;
+  };
+  await eventually('enough writes', hasEnough, 45_000);
+  process.kill(-pid, 'SIGINT');
+  return ended;
 }
 
 t.test('Ctrl-C ends a run early, and does not reach the nodes', async (t) => {
-  const { pid, ended } = start(50);
-  await nodesRun(true);
-  // With less a run would be undecided.
-  await sleep(ENOUGH);
-  process.kill(-pid, 'SIGINT');
-  const { code, text } = await ended;
+  const { code, text } = await interruptedRun();
+  t.match(text, 'Ending this run');
   t.match(text, 'no violations');
   t.equal(code, 0);
   t.same(readdirSync(data), []);
@@ -69,7 +85,7 @@ t.test('nodes end with a run that is killed, and the next one removes their data
   await ended;
   await nodesRun(false);
   t.equal(readdirSync(data).length, 1);
-  t.match(await start(3).ended, { code: 0 });
+  t.match(await interruptedRun(), { code: 0 });
   t.same(readdirSync(data), []);
 });
 
