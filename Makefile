@@ -34,7 +34,7 @@ FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformanc
 SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,runs/queue failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%
-CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/groups/power-cuts
+CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/disks/damaged-snapshot sim/groups/power-cuts
 
 # Tests print their seed; without SEED= the long random ones draw a new one.
 DRAWN := $(shell date +%s)

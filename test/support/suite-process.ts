@@ -34,7 +34,8 @@ const BACKGROUND_PRIORITY = 5;
 /** A process that runs one test file after the other. */
 export class SuiteProcess {
   readonly #child = fork(CHILD, {
-    execArgv: ['--enable-source-maps'],
+    // Other files keep the other cores busy, so the collector's helper threads would only add work.
+    execArgv: ['--enable-source-maps', '--single-threaded-gc'],
     env: { ...process.env, TAP_TIMEOUT: '0' },
   });
 

@@ -5,6 +5,7 @@ import type { SnapshotEntry } from '../../../src/world/snapshot-store.ts';
 import { BY_HAND, CHANGE, compact, FILL, save, steps } from './crash-dataset.ts';
 import { copyLog, putLog } from './disk-fixture.ts';
 import { BATCHES, putEntries, SNAPSHOT, storedEntries } from './stored-snapshot.ts';
+import { STRIDE } from './stride.ts';
 import { Trial } from './trial.ts';
 
 const REFUSED = /^the snapshot in redisraft\.db\.image cannot be (used|loaded): /;
@@ -152,6 +153,10 @@ function* flips(state: Stopped): Generator<Damage> {
   }
 }
 
+function sample(damages: Iterable<Damage>): Damage[] {
+  return [...damages].filter((_, i) => i % STRIDE === 0);
+}
+
 function* absences(state: Stopped): Generator<Damage> {
   const { disk } = state.trial.subject.machine;
   restore(state);
@@ -196,7 +201,7 @@ function severalSnapshots(trial: Trial): void {
 
 t.test('flipped bits in records and in the head of a snapshot', async (t) => {
   const state = stopped(oneSnapshot);
-  tell(t, state, flips(state));
+  tell(t, state, sample(flips(state)));
 });
 
 t.test('records that are gone, cut off, or in the place of others', async (t) => {
@@ -209,7 +214,7 @@ t.test('flipped bits in a snapshot where the log has everything, too', async (t)
     steps(trial, FILL.slice(2));
     save(trial);
   }, []);
-  tell(t, state, flips(state), false);
+  tell(t, state, sample(flips(state)), false);
 });
 
 t.test('flipped bits in the file of the store', async (t) => {

@@ -30,7 +30,7 @@ function tried(run: FaultRun, faults: readonly DiskFault[], options: FaultOption
     let points = 0;
     let ends = 0;
     for (const fault of faults) {
-      const found = enumerateFaults(run, fault, { ...options, stride: STRIDE });
+      const found = enumerateFaults(run, fault, { stride: STRIDE, ...options });
       for (const problem of found.problems.slice(0, 3)) t.fail(problem);
       points += found.points;
       ends += found.ends;
@@ -56,7 +56,8 @@ tried(CHECKPOINT, inTurns(STORE_FAULTS));
 tried(CHECKPOINT, inTurns(WRITES), { lasts: true });
 tried(OF_ITS_OWN, inTurns(STORE_FAULTS));
 tried(OF_ITS_OWN, inTurns(WRITES), { lasts: true });
-tried(WITH_ENTRIES, STORE_FAULTS, { path: '' });
+// A longer stride passes over the few calls to the log.
+tried(WITH_ENTRIES, STORE_FAULTS, { path: '', stride: Math.min(STRIDE, 4) });
 tried(START, inTurns(STORE_FAULTS));
 tried({ ...START, ends: undefined }, FULL, { lasts: true });
 tried(RECEIVING, inTurns(STORE_FAULTS));

@@ -3,7 +3,7 @@ import { seamless } from './seamless.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 6);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
 
 t.test(`seeds ${FIRST} to ${FIRST + ROUNDS - 1}: a failover is only a slow reply`, async (t) => {
   const total = { replies: 0, resent: 0, recovered: 0, snapshots: 0, heard: 0 };

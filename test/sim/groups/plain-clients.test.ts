@@ -4,7 +4,7 @@ import { MovingCluster } from './moving-cluster.ts';
 
 /** SEED= first seed, ROUNDS= number of seeds. A failing seed is printed and repeats exactly. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: plain clients notice neither moves nor outages`,

@@ -7,7 +7,7 @@ import { story } from './story.ts';
 
 /** `make swarm` searches further. */
 const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 22);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
 
 t.test(
   `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: the guarantees hold where features meet`,

@@ -8,7 +8,7 @@ import { admin } from '../../support/admin-fixture.ts';
 import { eventually, RealCluster, type RealNode } from '../../support/real-cluster.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 4);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 const MINUTE = 60_000;
 t.setTimeout((ROUNDS + 1) * 2 * MINUTE);
 

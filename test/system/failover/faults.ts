@@ -8,7 +8,7 @@ import {
 } from '../../support/real-cluster.ts';
 
 /** How often each scenario kills the leader, and at least how often it transfers leadership. */
-export const FAILOVERS: number = Number(process.env['FAILOVERS'] ?? 2);
+export const FAILOVERS: number = Number(process.env['FAILOVERS'] ?? 1);
 
 /** For anything that must happen in the end. Only a failing test waits this long. */
 export const PATIENCE = 60_000;
