@@ -5,7 +5,7 @@ import { textIn } from '../groups/calls/own-commands.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { Shared } from '../node/shared.ts';
-import { UNREACHABLE, WITNESS } from '../status/peer-questions.ts';
+import { SILENT, UNREACHABLE, WITNESS } from '../status/peer-questions.ts';
 import type { Answer } from '../status/questions.ts';
 import type { Status } from '../status/status.ts';
 
@@ -29,6 +29,8 @@ export interface NodeRef {
 export interface NodeRequest {
   readonly kind: string;
   readonly body: unknown;
+  /** A node that does not answer in time counts as down. Only for requests that look something up. */
+  readonly skipsSilent?: boolean;
 }
 
 /** The answers of the nodes that could be reached; an error if one of them, or a whole group, has failed. */
@@ -131,7 +133,7 @@ export class AllNodes {
     const question = { kind: KIND, parameters: { request }, user: '', from: '' };
     // Less than another group waits for this node's answer.
     status.peers.askAll(ids, question, groups.calls.timeout / 4, (answers) => {
-      done(gathered(answers));
+      done(gathered(answers, request));
       this.#host.touch();
     });
   }
@@ -156,9 +158,10 @@ export class AllNodes {
   }
 }
 
-function gathered(answers: ReadonlyMap<number, Answer>): Gathered {
+function gathered(answers: ReadonlyMap<number, Answer>, request: string): Gathered {
   const values: { node: NodeRef; value: unknown }[] = [];
   for (const [id, answer] of answers) {
+    if (answer === SILENT && requestIn(request).skipsSilent === true) continue;
     if (answer.status === 200) values.push({ node: { group: null, id }, value: answer.value });
     else if (answer !== UNREACHABLE && answer !== WITNESS) {
       const why = answer.status === 409 ? TOO_OLD : answer.error;

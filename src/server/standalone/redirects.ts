@@ -82,7 +82,7 @@ export class Redirects implements RemoteRedirects {
     const search = ([group, ...rest]: readonly (string | null)[]): void => {
       if (group === undefined) done(false);
       else
-        this.#nodes.askGroups([group], { kind: KIND, body }, (answers) => {
+        this.#nodes.askGroups([group], { kind: KIND, body, skipsSilent: true }, (answers) => {
           const found = listed(answers).find(({ value }) => (value as number[]).length === 0);
           if (found === undefined) return search(rest);
           this.#targets.set(client, this.#destinationAt(found.node));

@@ -138,7 +138,9 @@ export class SpreadCommands {
   #ask(body: CommandRequest, done: (replies: Reply[] | ErrorReply) => void): void {
     const replyIn = (text: unknown): Reply =>
       decoded(new EncodedReply(Buffer.from(`${text}`, 'latin1')));
-    this.#nodes.ask({ kind: KIND, body }, (answers) =>
+    // Workers list the clients when they start, and must not fail because another machine has died.
+    const skipsSilent = body.words[1]?.toLowerCase() === 'list';
+    this.#nodes.ask({ kind: KIND, body, skipsSilent }, (answers) =>
       done(answers instanceof ErrorReply ? answers : answers.map(({ value }) => replyIn(value))),
     );
   }

@@ -19,7 +19,7 @@ const IDLE_MS = 60_000;
 const MAX_UNSENT_BYTES: number = 64 * 1024;
 
 export const UNREACHABLE: Answer = { status: 503, error: 'That node is unreachable' };
-const SILENT: Answer = { status: 503, error: 'That node has not answered in time' };
+export const SILENT: Answer = { status: 503, error: 'That node has not answered in time' };
 export const WITNESS: Answer = { status: 409, error: 'That node is a witness, and has no dataset' };
 const TOO_OLD: Answer = { status: 409, error: 'That node runs an older release' };
 

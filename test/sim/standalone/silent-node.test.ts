@@ -1,0 +1,38 @@
+import t from 'tap';
+import { threeGroups } from '../cross-group/three-groups.ts';
+
+const { s, connect, follower } = threeGroups(1, [3, 3, 1]);
+
+function carriesOnWithout(t, group, silent) {
+  const others = s.nodes.filter((node) => node !== silent);
+  const clients = others.map((node) => connect(node));
+  const ids = clients.map((client) => client.call('CLIENT', 'ID'));
+  const neighbour = others.findLastIndex((node) => s.groups[group].nodes.includes(node));
+  const listers = clients.slice(0, 2);
+  const cache = connect(others[0]);
+  for (const lister of listers) lister.send('CLIENT', 'LIST');
+  cache.send('CLIENT', 'TRACKING', 'ON', 'REDIRECT', ids[neighbour]);
+  for (const list of listers.map((lister) => lister.next())) {
+    const missing = ids.filter((id) => !list.includes(`id=${id} `));
+    t.same(missing, [], 'CLIENT LIST, which RQ sends when it starts, has the other nodes');
+  }
+  t.equal(cache.next(), 'OK');
+}
+
+for (const [group, whose] of ['its own', 'another'].entries()) {
+  t.test(`a node of ${whose} group keeps its links, but is too busy to answer`, async (t) => {
+    const { answerers } = follower(group).server.status;
+    const answerer = answerers.get('standalone');
+    answerers.set('standalone', () => {});
+    carriesOnWithout(t, group, follower(group));
+    const killed = connect(s.leader(0)).call('CLIENT', 'KILL', 'TYPE', 'pubsub');
+    t.match(killed, /^-ERR the command has not reached/, 'a change needs all nodes');
+    answerers.set('standalone', answerer);
+  });
+}
+
+t.test("the leader's machine hangs", async (t) => {
+  const leader = s.leader(0);
+  leader.machine.pause(60_000);
+  carriesOnWithout(t, 0, leader);
+});
