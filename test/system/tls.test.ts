@@ -93,10 +93,12 @@ t.test('with two ports each client is sent to the one of its kind', async (t) =>
     `MOVED 12182 127.0.0.1:${tlsPorts.get(first.port)}`,
   );
   t.equal(await second.say('SET', 'foo', 'bar'), `MOVED 12182 127.0.0.1:${first.port}`);
-  const slots = JSON.stringify(await client.call('CLUSTER', 'SLOTS'));
-  for (const [plain, secure] of tlsPorts) {
-    t.ok(slots.includes(`,${secure},`) && !slots.includes(`,${plain},`), slots);
-  }
+  // A follower learns a new member's TLS port when that member first connects to it.
+  const slots = await eventually('all TLS ports in CLUSTER SLOTS', async () => {
+    const text = JSON.stringify(await client.call('CLUSTER', 'SLOTS'));
+    return [...tlsPorts.values()].every((port) => text.includes(`,${port},`)) ? text : undefined;
+  });
+  for (const plain of tlsPorts.keys()) t.notOk(slots.includes(`,${plain},`), slots);
   client.close();
 });
 
