@@ -66,6 +66,8 @@ export class RealNode {
     const child = spawn(this.program, this.words, {
       stdio: ['ignore', 'pipe', 'pipe'],
       cwd: this.dir,
+      // Node.js would parse a system's whole bundle at every start. Tests name their own authorities.
+      env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     });
     children.add(child);
     this.process = child;

@@ -3,6 +3,12 @@ import { rmSync } from 'node:fs';
 import type { Test } from 'tap';
 import { temporaryFolder } from '../support/real-cluster.ts';
 
+/**
+ * Gives a program its own process group, so that what it forks ends with it. Node's `detached` also starts a
+ * session, and Linux shares the CPU equally between sessions: ten workers would starve all servers.
+ */
+const IN_OWN_GROUP = 'setpgrp; exec { $ARGV[0] } @ARGV or die "cannot run $ARGV[0]: $!"';
+
 const running: Set<Daemon> = new Set();
 process.once('exit', () => {
   for (const daemon of running) daemon.kill();
@@ -29,8 +35,7 @@ export class Daemon {
   ) {
     // Not the test's environment, whose variables could name another server.
     const env = { PATH: process.env['PATH'], LANG: 'C.UTF-8', ...variables };
-    // A process group of its own, so that what it forks ends with it.
-    this.process = spawn(program, args, { cwd: dir, env, detached: true });
+    this.process = spawn('perl', ['-e', IN_OWN_GROUP, program, ...args], { cwd: dir, env });
     running.add(this);
     const closed = new Promise((resolve) => this.process.once('close', resolve));
     this.process.once('exit', () => this.kill());
@@ -54,6 +59,8 @@ export class Daemon {
   kill(): void {
     const { pid } = this.process;
     if (!running.delete(this) || pid === undefined) return;
+    // It may not have its group yet.
+    this.process.kill('SIGKILL');
     try {
       process.kill(-pid, 'SIGKILL');
     } catch {
