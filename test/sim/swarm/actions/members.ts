@@ -123,6 +123,20 @@ export async function repairMembers(run: Run): Promise<void> {
   }
 }
 
+/** The remedy that the output of `cluster status` names for a server whose join has failed. */
+export async function forgetFailedJoins(run: Run, status: string): Promise<void> {
+  for (const node of run.fleet.nodes) {
+    if (!node.isEmpty || !status.includes(`server ${node.at} could not join its group`)) continue;
+    for (const { leader } of run.fleet.groups) {
+      if (leader === undefined) continue;
+      // Not by CLUSTER MYID: a server without a group takes a new id when it restarts.
+      const lines = `${(await run.ask(leader, 'CLUSTER', 'NODES')).value}`.split('\n');
+      const id = lines.find((line) => line.includes(` ${node.at}@`))?.split(' ')[0];
+      if (id !== undefined) await run.ask(leader, 'CLUSTER', 'FORGET', id);
+    }
+  }
+}
+
 function lacksVote({ fleet }: Run, { voters, members, slots }: Group): boolean {
   const linked = fleet.groups.filter(({ id }) => slots?.group(id)?.status === 'active');
   const isHosted = linked.length > 1 && !members.some(({ isWitness }) => isWitness);

@@ -1,3 +1,4 @@
+import { forgetFailedJoins } from '../actions/members.ts';
 import { assignFreeSlots } from '../actions/sharding.ts';
 import { admin } from '../admin.ts';
 import type { Feature } from '../feature.ts';
@@ -53,6 +54,7 @@ async function whatStatusFinds(run: Run): Promise<string | null> {
   const problems = text.split('\n').filter((line) => /PROBLEM|^balsa-admin/.test(line));
   const isOnlyFull = problems.length > 0 && problems.every((line) => /memory/i.test(line));
   if (status === 0 || (isOnlyFull && run.conditions.held(['memory'], run.now))) return null;
+  await forgetFailedJoins(run, text);
   return `cluster status says: ${problems.join('; ')}`;
 }
 
