@@ -11,7 +11,8 @@ import {
   WaitReply,
 } from '../resp/reply.ts';
 import { readStrings } from './args.ts';
-import { type DataCommand, dataCommand } from './command.ts';
+import { type DataCommand, dataCommand, type Effect } from './command.ts';
+import { blockingPop as plainPop } from './feed/key-effects.ts';
 
 const NOT_A_TIMEOUT: ErrorReply = new ErrorReply('ERR timeout is not a float or out of range');
 const NEGATIVE: ErrorReply = new ErrorReply('ERR timeout is negative');
@@ -48,6 +49,7 @@ interface BlockingForm {
   readonly empty: Reply;
   readonly keys: (args: Args) => readonly string[];
   readonly putBack?: PutBack;
+  readonly effect: Effect;
 }
 
 type PutBack = NonNullable<DataCommand['blocking']>['putBack'];
@@ -58,6 +60,7 @@ export function blockingForm(form: BlockingForm): DataCommand {
   return dataCommand<BlockingRequest>({
     ...form.facts,
     kind: 'write',
+    effect: form.effect,
     parse(args) {
       const timeout = readTimeout(args, timeoutAt === 'first' ? 1 : args.count - 1);
       const rest = new Args();
@@ -99,6 +102,8 @@ export function blockingPop({ facts, type, pop, reply, putBack }: PopForm): Data
   return dataCommand<{ readonly keys: readonly string[]; readonly timeout: number }>({
     ...facts,
     kind: 'write',
+    event: pop.name,
+    effect: plainPop(pop.name.toUpperCase()),
     parse(args) {
       const timeout = readTimeout(args, args.count - 1);
       if (isError(timeout)) return timeout;

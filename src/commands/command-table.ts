@@ -1,10 +1,9 @@
 import { assert } from '../base/assert.ts';
-import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import type { Args } from '../resp/args.ts';
 import { ErrorReply } from '../resp/reply.ts';
 import type { Command, ContainerCommand, DataCommand, LocalCommand } from './command.ts';
 import { wrongArity } from './errors.ts';
-import { ADDED_AT_LEVEL_2 } from './level-1/names.ts';
 import { missingReason } from './missing.ts';
 
 /** Redis cuts what it quotes in errors to this length. */
@@ -62,8 +61,8 @@ export class CommandTable {
     return found !== undefined && this.#isTooNew(found) ? undefined : found;
   }
 
-  #isTooNew({ name }: Command): boolean {
-    return this.#level() === FIRST_LEVEL && ADDED_AT_LEVEL_2.has(name);
+  #isTooNew({ level }: Command): boolean {
+    return level !== undefined && level > this.#level();
   }
 
   /** All commands in the order given, without sub-commands. */
@@ -72,8 +71,8 @@ export class CommandTable {
   }
 
   /**
-   * The command that `args` mean, sub-commands included, or an error if it is unknown. {@link
-   * arityError} checks the number of arguments.
+   * The command that `args` mean, sub-commands included, or an error if it is unknown or above the
+   * feature level. {@link arityError} checks the number of arguments.
    */
   resolve(args: Args): DataCommand | LocalCommand | ErrorReply {
     return this.#known(args) ?? unknownCommand(args);
@@ -88,7 +87,11 @@ export class CommandTable {
 
   #known(args: Args): DataCommand | LocalCommand | ErrorReply | undefined {
     const command = this.lookup(args);
-    return command?.kind === 'container' ? this.#resolveSubcommand(command, args) : command;
+    if (command === undefined) return undefined;
+    // A node answers a local command by itself, whichever release the others run.
+    if (command.kind !== 'local' && this.#isTooNew(command))
+      return new LevelError(command, this.#level());
+    return command.kind === 'container' ? this.#resolveSubcommand(command, args) : command;
   }
 
   isInternal(command: Command): boolean {
@@ -120,7 +123,7 @@ export class CommandTable {
     const index = this.#subcommands.get(container);
     const found = index?.find(args.buffer, args.start(1), args.end(1));
     if (found === undefined) return unknownSubcommand(container, args);
-    return this.#isTooNew(found) ? needsLevel2(found) : found;
+    return this.#isTooNew(found) ? new LevelError(found, this.#level()) : found;
   }
 }
 
@@ -131,11 +134,19 @@ export function arityError(command: Command, args: Args): ErrorReply | null {
   return fits ? null : wrongArity(command.name);
 }
 
-function needsLevel2({ name }: Command): ErrorReply {
-  return new ErrorReply(
-    `ERR '${name}' needs feature level 2, and the cluster is at level 1. ` +
-      'Upgrade all nodes, and check raft.max-feature-level',
-  );
+/** Whether the releases of feature level `level` lack the command. */
+export function isAbove(command: Command, level: FeatureLevel): boolean {
+  return command.level !== undefined && command.level > level;
+}
+
+/** Refuses a command that some nodes of the cluster may not know. */
+export class LevelError extends ErrorReply {
+  constructor({ name, level }: Command, current: FeatureLevel) {
+    super(
+      `ERR '${name}' needs feature level ${level}, and the cluster is at level ${current}. ` +
+        'Upgrade all nodes, and check raft.max-feature-level',
+    );
+  }
 }
 
 export function unknownCommand(args: Args): ErrorReply {

@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../base/feature-level.ts';
 import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import type { TypeName } from '../keyspace/collection.ts';
@@ -5,6 +6,7 @@ import type { Database, Keyspace } from '../keyspace/keyspace.ts';
 import type { Args } from '../resp/args.ts';
 import type { ErrorReply, Reply } from '../resp/reply.ts';
 import type { Budget } from './budget.ts';
+import type { EffectWriter, Word } from './feed/effect-writer.ts';
 import type {
   Copies,
   CopiesWanted,
@@ -73,6 +75,9 @@ export type CommandGroup =
   | 'bitmap'
   | 'hyperloglog'
   | 'geo'
+  | 'json'
+  | 'bf'
+  | 'search'
   | 'pubsub'
   | 'transactions'
   | 'scripting'
@@ -146,6 +151,8 @@ export interface CommandFacts {
   readonly group: CommandGroup;
   /** Redis version that introduced it (balsa's for RAFT.*). */
   readonly since: string;
+  /** The feature level that added it; absent: the first. A container's level covers its subcommands. */
+  readonly level?: FeatureLevel;
   readonly summary: string;
   readonly complexity: string;
   /** The arguments as documented, e.g. `key value [NX | XX]`. */
@@ -280,6 +287,36 @@ export interface Blocking<Request = unknown> {
   readonly waitsForTime?: (request: Request) => boolean;
 }
 
+/** A write command that is being applied, as its effect sees it. */
+export interface Call {
+  readonly command: DataCommand;
+  readonly request: unknown;
+  readonly keyspace: Keyspace;
+  readonly db: Database;
+  readonly out: EffectWriter;
+  /** Some keys or fields count as gone, but are not deleted yet: a replica still has them. */
+  readonly hasLeftovers: boolean;
+  /** Known after {@link run}: the reply, and the changed keys in the order of their changes. */
+  readonly reply: Reply;
+  readonly keys: readonly string[];
+  /** Runs the command. Returns whether it has changed something that its effect must tell. */
+  run(): boolean;
+  /** Its arguments. A command that has waited has none. */
+  words(): Args;
+  /** Sends a command in the same database. */
+  send(words: readonly Word[]): void;
+  /** Sends the command itself. */
+  repeat(): void;
+  /** Sends the changed keys whole. */
+  sendResults(): void;
+}
+
+/**
+ * Runs a command once, and sends what brings a replica to the same data. For Redis's own types it
+ * sends only commands of Redis 7.0, HPEXPIREAT and, at level 2, HPERSIST.
+ */
+export type Effect = (call: Call) => void;
+
 /** A command on the dataset. `write`: runs on every node on apply. `read`: on one node, no entry. */
 export interface DataCommand<Request = unknown> extends CommandFacts {
   readonly kind: 'write' | 'read';
@@ -288,6 +325,13 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
    * request must not refer to the buffer of `args`. `args.count` satisfies `arity`.
    */
   parse(args: Args): Request | ErrorReply;
+  /** The keyspace notification for a key that it changes. Absent: its name. Null: `run` sends its own. */
+  readonly event?: string | null;
+  /**
+   * What a write sends to replicas. Null: nothing of its own, because it runs other commands or changes
+   * no key. Expiry, eviction, libraries and slots are recorded where they change.
+   */
+  readonly effect?: Effect | null;
   readonly blocking?: Blocking<Request>;
   /** Whether this request is subject to `denyoom`, for commands without that flag. */
   readonly deniesOom?: (request: Request) => boolean;
@@ -336,9 +380,11 @@ function hasOneKey({ keys, getKeys }: CommandFacts): boolean {
 
 /**
  * Prepares a command for the table by hiding its request type, which only its own `parse` and `run`
- * know.
+ * know. A write must declare its effect.
  */
-export function dataCommand<Request>(command: DataCommand<Request>): DataCommand {
+export function dataCommand<Request>(
+  command: DataCommand<Request> & ({ readonly kind: 'read' } | { readonly effect: Effect | null }),
+): DataCommand {
   const hasSeveralKeys = command.keys !== undefined && !hasOneKey(command);
   return Object.assign({ ...BLANK }, command, { hasSeveralKeys }) as DataCommand;
 }
@@ -357,6 +403,9 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   channels: undefined,
   group: undefined,
   since: undefined,
+  level: undefined,
+  event: undefined,
+  effect: undefined,
   summary: undefined,
   complexity: undefined,
   syntax: undefined,

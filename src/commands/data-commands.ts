@@ -1,11 +1,14 @@
 import { bitmapCommands } from './bitmap/bitmap-commands.ts';
+import { bloomCommands } from './bloom/bloom-commands.ts';
 import type { Command } from './command.ts';
 import { geoCommands } from './geo/geo-commands.ts';
 import { hashCommands } from './hash/hash-commands.ts';
 import { hyperloglogCommands } from './hyperloglog/hyperloglog-commands.ts';
+import { jsonCommands } from './json/json-commands.ts';
 import { keyCommands } from './keys/key-commands.ts';
 import { listCommands } from './list/list-commands.ts';
 import { publish, spublish } from './pubsub/publish.ts';
+import { searchCommands } from './search/search-commands.ts';
 import { setCommands } from './set/set-commands.ts';
 import { sortedSetCommands } from './sorted-set/sorted-set-commands.ts';
 import { streamCommands } from './stream/stream-commands.ts';
@@ -22,6 +25,9 @@ export const dataCommands: readonly Command[] = [
   ...setCommands,
   ...sortedSetCommands,
   ...streamCommands,
+  ...jsonCommands,
+  ...bloomCommands,
+  ...searchCommands,
   ...keyCommands,
   publish,
   spublish,

@@ -1,5 +1,10 @@
 import { PROGRAMS_INDEX } from '../keyspace/keyspace.ts';
-import type { CommandObserver, KeyChange, KeyObserver } from '../keyspace/observer.ts';
+import type {
+  CommandObserver,
+  KeyChange,
+  KeyObserver,
+  ObservedCommand,
+} from '../keyspace/observer.ts';
 import type { Outbox } from '../keyspace/outbox.ts';
 
 /** What `A` in `notify-keyspace-events` stands for. */
@@ -17,6 +22,9 @@ const CLASSES: Readonly<Record<string, string>> = {
   'sorted-set': 'z',
   geo: 'z',
   stream: 't',
+  json: 'd',
+  bf: 'd',
+  search: 'd',
 };
 
 /** Events of another class than their command's. */
@@ -33,34 +41,6 @@ const OTHER_CLASSES: ReadonlyMap<string, string> = new Map([
   ['hdel', 'h'],
 ]);
 
-/** Commands whose event does not have their name. Null: the command tells its events itself. */
-const EVENTS: ReadonlyMap<string, string | null> = new Map([
-  ...named('set', ['setex', 'psetex', 'setnx', 'getset', 'mset', 'msetnx', 'bitop']),
-  ...named('incrby', ['incr', 'decr', 'decrby']),
-  ...named('setbit', ['bitfield']),
-  ...named('pfadd', ['pfmerge']),
-  ...named('lpush', ['lpushx']),
-  ...named('rpush', ['rpushx']),
-  ...named('lpop', ['blpop']),
-  ...named('rpop', ['brpop']),
-  ...named('hset', ['hmset', 'hsetnx']),
-  ...named('hdel', ['hgetdel']),
-  ...named(null, ['xdelex', 'xackdel']),
-  ...named('zpopmin', ['bzpopmin']),
-  ...named('zpopmax', ['bzpopmax']),
-  ...named('georadiusstore', ['georadius', 'georadiusbymember']),
-  ...named('sortstore', ['sort']),
-  ...named(null, ['rename', 'renamenx', 'move', 'copy', 'restore', 'restore-asking']),
-  ...named(null, ['lmove', 'blmove', 'rpoplpush', 'brpoplpush', 'raft.unmove', 'lmpop', 'blmpop']),
-  ...named(null, ['smove', 'zadd', 'zincrby', 'geoadd', 'zmpop', 'bzmpop']),
-  ...named(null, ['hexpire', 'hpexpire', 'hexpireat', 'hpexpireat', 'hgetex', 'hsetex']),
-  ...named(null, ['xreadgroup', 'xclaim', 'xautoclaim', 'xack', 'msetex', 'pfdebug']),
-]);
-
-function named(event: string | null, commands: readonly string[]): [string, string | null][] {
-  return commands.map((command) => [command, event]);
-}
-
 /** Groups whose commands take elements away, and delete the key with the last one. */
 const COLLECTIONS: readonly string[] = ['list', 'set', 'hash', 'sorted-set'];
 
@@ -72,10 +52,11 @@ interface Rule {
   readonly deletion: 'last-element' | 'key' | 'none';
 }
 
-function ruleOf(name: string, group: string): Rule {
+function ruleOf(command: ObservedCommand): Rule {
+  const { name, group } = command;
   const kind = CLASSES[group] ?? 'g';
   // What the server does to its keys by itself has no name.
-  const event = group in CLASSES ? EVENTS.get(name) : null;
+  const event = group in CLASSES ? command.event : null;
   const isTold = event === null;
   if (isTold && kind === 'g') return { event, kind, deletion: 'none' };
   const takes = !isTold && COLLECTIONS.includes(group) && !name.endsWith('store');
@@ -96,7 +77,7 @@ export class KeyEvents implements KeyObserver, CommandObserver {
   readonly #isForeign: (db: number, key: string) => boolean;
   readonly #isReplica: () => boolean;
   readonly #rules: Map<string, Rule> = new Map();
-  #rule: Rule = ruleOf('', '');
+  #rule: Rule = ruleOf({ name: '', group: '' });
 
   /**
    * `classes`: as `notify-keyspace-events` has them. Keys of other groups' slots cause no events.
@@ -114,10 +95,11 @@ export class KeyEvents implements KeyObserver, CommandObserver {
     this.#classes = classes.replace('A', ALL_EVENTS);
   }
 
-  begins({ name, group }: { readonly name: string; readonly group: string }): void {
+  begins(command: ObservedCommand): void {
+    const { name } = command;
     let rule = this.#rules.get(name);
     if (rule === undefined) {
-      rule = ruleOf(name, group);
+      rule = ruleOf(command);
       this.#rules.set(name, rule);
     }
     this.#rule = rule;

@@ -26,7 +26,14 @@ export interface KeyObserver {
 /** Hears what changes alone do not say: which command makes them, and what only the command knows. */
 export interface CommandObserver {
   /** The changes that follow are this command's. */
-  begins(command: { readonly name: string; readonly group: string }): void;
+  begins(command: ObservedCommand): void;
   /** `event`: Redis's name for what has happened to the key. */
   told(db: number, key: string, event: string): void;
+}
+
+/** The fields of a command that name its notifications. */
+export interface ObservedCommand {
+  readonly name: string;
+  readonly group: string;
+  readonly event?: string | null;
 }

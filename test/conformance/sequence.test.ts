@@ -1,6 +1,7 @@
 import t from 'tap';
 import { asUnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
+import { MODULE_OF_GROUP } from '../../src/commands/categories.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';
 import { MISSING } from '../../src/commands/missing.ts';
 import { digest } from '../../src/keyspace/digest.ts';
@@ -19,6 +20,7 @@ t.test('every command on data is compared with Redis', async (t) => {
       kind !== 'local' &&
       group !== 'raft' &&
       group !== 'pubsub' &&
+      !(group in MODULE_OF_GROUP) &&
       !drawn.has(name) &&
       !WITHOUT.includes(name)
     );

@@ -27,6 +27,9 @@ const CATEGORIES: readonly string[] = [
   'connection',
   'transaction',
   'scripting',
+  'json',
+  'bloom',
+  'search',
 ];
 
 export const aclCat: LocalCommand = {

@@ -20,7 +20,7 @@ import { aclCat } from './acl-cat.ts';
 import { isUserName } from './acl-file.ts';
 import { DELETE_USERS, SET_USER } from './internal-users.ts';
 import type { Denial, Selector } from './selector.ts';
-import { DEFAULT_USER, findUser, rulesOf, userNames } from './stored-users.ts';
+import { DEFAULT_USER, effectiveRules, findUser, userNames } from './stored-users.ts';
 import { applyTypedRules } from './typed-rules.ts';
 import { joinSelectors, splitRules, User } from './user.ts';
 
@@ -60,7 +60,7 @@ const setUser: LocalCommand = {
       );
     }
     const { table } = context;
-    const before = rulesOf(users.keyspace, name);
+    const before = effectiveRules(users.keyspace, name, table);
     const user = User.of(splitRules(before ?? ''), table);
     const first = before === undefined && users.openChannels ? ['allchannels'] : [];
     // As in Redis, `requirepass` is the password that these rules add to or remove.
@@ -75,7 +75,7 @@ const setUser: LocalCommand = {
         `ERR Error in ACL SETUSER modifier '${typed[changes.at]}': ${changes.reason}`,
       );
     }
-    const sent = keyspace?.level === FIRST_LEVEL ? level1Rules(changes) : changes;
+    const sent = keyspace?.level === FIRST_LEVEL ? level1Rules(changes, table) : changes;
     return context.internal(argsOf(SET_USER, name, ...sent));
   },
 };

@@ -2,7 +2,14 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type CommandLookup, type DataCommand, dataCommand } from '../command.ts';
-import { DEFAULT_USER, dropRoles, dropUser, keepUser, rulesOf } from './stored-users.ts';
+import {
+  DEFAULT_USER,
+  dropRoles,
+  dropUser,
+  effectiveRules,
+  keepUser,
+  rulesOf,
+} from './stored-users.ts';
 import { splitRules, User } from './user.ts';
 
 export const SET_DIRECTORY_USER = 'raft.user-of-directory';
@@ -23,7 +30,7 @@ export function directoryRoles(
   name: string,
   table: CommandLookup,
 ): ReadonlySet<string> | 'local' | null {
-  const rules = rulesOf(keyspace, name);
+  const rules = effectiveRules(keyspace, name, table);
   if (rules === undefined) return name === DEFAULT_USER ? 'local' : null;
   const user = User.of(splitRules(rules), table);
   return user.isOfDirectory ? user.roles : 'local';
@@ -47,6 +54,7 @@ export function setDirectoryUser(table: CommandLookup): DataCommand {
     summary:
       'Gives a user from the directory these roles instead of others; without any it is deleted.',
     syntax: 'username [role ...]',
+    effect: null,
     parse: (args) => ({ name: args.string(1), roles: readStrings(args, 2) }),
     run({ keyspace }, { name, roles }): Reply {
       if (directoryRoles(keyspace, name, table) === 'local') return IS_LOCAL;

@@ -1,6 +1,7 @@
 /**
- * Commands and categories of Redis 5 to 8 and Valkey 9 that balsa lacks. A rule may name them, and is
- * stored without effect. Log entries depend on these lists: they may grow only with the feature level.
+ * Commands and categories of Redis 5 to 8 and Valkey 9 that feature level 1 lacks. From level 2 on
+ * a rule may name them. It is stored, and takes effect once balsa has the command.
+ * Log entries depend on these lists: they may grow only with the feature level.
  */
 
 const wordsOf = (text: string): readonly string[] => text.split(/\s+/);

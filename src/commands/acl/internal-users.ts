@@ -12,6 +12,7 @@ import {
   DEFAULT_USER,
   dropRoles,
   dropUser,
+  effectiveRules,
   findUser,
   hasUsers,
   keepUser,
@@ -86,11 +87,12 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
       flags: ['write'],
       summary: 'Makes or changes a user.',
       syntax: 'username [rule ...]',
+      effect: null,
       parse: (args) => ({ name: args.string(1), changes: readStrings(args, 2) }),
       run({ keyspace }, { name, changes }): Reply {
         const spaced = changes.find((rule) => SPACED_RULE.test(rule));
         if (spaced !== undefined && keyspace.level > FIRST_LEVEL) return brokenRule(spaced, SYNTAX);
-        const user = changedUser(rulesOf(keyspace, name), changes, table);
+        const user = changedUser(effectiveRules(keyspace, name, table), changes, table);
         if (isError(user)) return user;
         const missing = missingRole(user, (role) => rulesOf(keyspace, role) !== undefined);
         if (missing !== undefined) return brokenRule(`role:${missing}`, NO_SUCH_USER);
@@ -109,6 +111,7 @@ export function userCommands(table: CommandTable): readonly DataCommand[] {
       flags: ['write'],
       summary: 'Deletes users.',
       syntax: 'username [username ...]',
+      effect: null,
       parse: (args) => readStrings(args, 1),
       run({ keyspace }, names) {
         const dropped = names.filter((name) => dropUser(keyspace, name));
@@ -139,9 +142,10 @@ function setPassword(table: CommandTable): DataCommand {
     flags: ['write'],
     summary: 'Replaces the passwords of a user by one.',
     syntax: 'username hash',
+    effect: null,
     parse: (args) => ({ name: args.string(1), hash: args.string(2) }),
     run({ keyspace }, { name, hash }): Reply {
-      const rules = rulesOf(keyspace, name);
+      const rules = effectiveRules(keyspace, name, table);
       if (rules === undefined) return GONE;
       const user = changedUser(rules, [], table);
       if (isError(user)) return user;
@@ -164,6 +168,7 @@ function replaceUsers(table: CommandTable, name: string): DataCommand {
     flags: ['write'],
     summary: 'Replaces all users.',
     syntax: '[username rules ...]',
+    effect: null,
     parse: (args) => readStrings(args, 1),
     run({ keyspace }, words): Reply {
       if (name !== FIRST_USERS || !hasUsers(keyspace)) putUsers(keyspace, words, table);
@@ -212,6 +217,7 @@ function asUser(table: CommandTable, name: string, kind: 'read' | 'write'): Data
       if (inner === null) return [];
       return getKeys(inner.command, inner.args).map((position) => position + INNER);
     },
+    effect: null,
     parse(args) {
       const inner = innerOf(args);
       if (inner === null) return MALFORMED;
@@ -246,6 +252,7 @@ function sourceUsers(table: CommandTable): DataCommand {
     flags: ['write'],
     summary: "Records a node's ACL file or user lines, and applies what was edited.",
     syntax: 'occasion node-id [username rules ...]',
+    effect: null,
     parse(args) {
       const occasion = OCCASIONS.find((known) => known === args.string(1));
       if (occasion === undefined || args.count % 2 === 0) return MALFORMED;

@@ -1,7 +1,9 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Args } from '../../resp/args.ts';
 import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../budget.ts';
 import { aclCategories } from '../categories.ts';
 import type { Command, CommandLookup, KeySpec } from '../command.ts';
+import { isAbove } from '../command-table.ts';
 import { Glob } from '../glob.ts';
 import { keyUses } from '../key-positions.ts';
 import { SENTINEL_IN_RULES } from '../sentinel/sentinel.ts';
@@ -158,13 +160,9 @@ export class Selector {
 
   #change(what: string, isAllowed: boolean, table: CommandLookup): string | null {
     const name = what.toLowerCase();
-    if (isForeignName(name) && table.get(name) === undefined) {
-      this.#note(name, isAllowed);
-      return null;
-    }
     if (name.startsWith('@')) {
       const found = everyCommand(table).filter((one) => aclCategories(one).includes(name.slice(1)));
-      if (found.length === 0) return UNKNOWN_COMMAND;
+      if (found.length === 0 && !isForeignName(name)) return UNKNOWN_COMMAND;
       for (const command of found) this.#set(command, isAllowed);
       this.#note(name, isAllowed);
       return null;
@@ -176,7 +174,14 @@ export class Selector {
       this.#note(name, isAllowed);
       return null;
     }
-    return this.#changeFirstArgument(name, isAllowed, table);
+    const owner = table.get(name.split('|')[0] ?? '');
+    const isNew = owner !== undefined && isAbove(owner, SECOND_LEVEL);
+    // Which rules are accepted must not depend on commands that level 2 lacks.
+    if (!isForeignName(name))
+      return isNew ? UNKNOWN_COMMAND : this.#changeFirstArgument(name, isAllowed, table);
+    if (isNew && isAllowed && owner.kind !== 'container') this.#firstArguments.add(name);
+    this.#note(name, isAllowed);
+    return null;
   }
 
   #changeFirstArgument(name: string, isAllowed: boolean, table: CommandLookup): string | null {

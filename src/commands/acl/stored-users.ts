@@ -48,18 +48,26 @@ export function copyUsers(keyspace: Keyspace): Keyspace {
 
 /** The rules of a user; undefined: there is none. */
 export function rulesOf(keyspace: Keyspace, name: string): string | undefined {
-  const text = storedText(keyspace, PREFIX + name);
-  if (text !== undefined) return keyspace.level === FIRST_LEVEL ? level1Stored(text) : text;
-  return name === DEFAULT_USER ? DEFAULT_RULES : undefined;
+  return storedText(keyspace, PREFIX + name) ?? (name === DEFAULT_USER ? DEFAULT_RULES : undefined);
+}
+
+/** The same without the rules that the feature level ignores. A `User` is built from these. */
+export function effectiveRules(
+  keyspace: Keyspace,
+  name: string,
+  table: CommandLookup,
+): string | undefined {
+  const text = rulesOf(keyspace, name);
+  return text !== undefined && keyspace.level === FIRST_LEVEL ? level1Stored(text, table) : text;
 }
 
 /** With what its roles allow. Not to be changed: others may have got the same one. */
 export function findUser(keyspace: Keyspace, name: string, table: CommandLookup): User | undefined {
-  const rules = rulesOf(keyspace, name);
+  const rules = effectiveRules(keyspace, name, table);
   if (rules === undefined) return undefined;
   const user = userOf(rules, table);
   if (user.roles.size === 0) return user;
-  const lent = [...user.roles].flatMap((role) => rulesOf(keyspace, role) ?? []);
+  const lent = [...user.roles].flatMap((role) => effectiveRules(keyspace, role, table) ?? []);
   // No rule has a line break, so other rules make another text.
   const all = [rules, ...lent].join('\n');
   return known.get(all) ?? remember(all, withRoles(rules, lent, table));
@@ -131,11 +139,11 @@ export function dropRoles(
   table: CommandLookup,
 ): void {
   const rolesOf = (name: string): readonly string[] => {
-    const rules = rulesOf(keyspace, name) ?? '';
+    const rules = effectiveRules(keyspace, name, table) ?? '';
     return rules.includes(' role:') ? [...userOf(rules, table).roles] : [];
   };
   for (const name of holdersOf(keyspace, names, { names: () => userNames(keyspace), rolesOf })) {
-    const user = User.of(splitRules(rulesOf(keyspace, name) ?? ''), table);
+    const user = User.of(splitRules(effectiveRules(keyspace, name, table) ?? ''), table);
     const lost = [...user.roles].filter((role) => names.has(role));
     for (const role of lost) user.apply(`norole:${role}`, table);
     if (lost.length > 0) keepUser(keyspace, name, user);

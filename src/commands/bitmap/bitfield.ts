@@ -5,6 +5,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findString, readString, spendGrowth } from '../string/lookup.ts';
 import { byteOf } from './bits.ts';
 import { type Field, fit, type Overflow, readField, small, writeField } from './field.ts';
@@ -203,6 +204,8 @@ export const bitfield: DataCommand = dataCommand<BitfieldRequest>({
     '<SET encoding offset value | INCRBY encoding offset increment> ' +
     '[GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] ' +
     '<SET encoding offset value | INCRBY encoding offset increment> ...]]',
+  event: 'setbit',
+  effect: verbatim,
   parse: parseBitfield,
   run: runBitfield,
 });

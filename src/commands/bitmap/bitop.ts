@@ -5,6 +5,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { bitop as bitopEffect } from '../feed/key-effects.ts';
 import { findString } from '../string/lookup.ts';
 import { and, andNot, or, xor } from './bitwise.ts';
 import { bytesOf } from './value.ts';
@@ -156,6 +157,8 @@ export const bitop: DataCommand = dataCommand<BitopRequest>({
   summary: 'Combines string values bit by bit and stores the result; returns its length.',
   complexity: 'O(N) for N bytes of all sources',
   syntax: '<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]',
+  event: 'set',
+  effect: bitopEffect,
   parse: parseBitop,
   run: runBitop,
 });

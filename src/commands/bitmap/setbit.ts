@@ -1,6 +1,7 @@
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findString, readString, spendGrowth } from '../string/lookup.ts';
 import { byteOf } from './bits.ts';
 import {
@@ -78,6 +79,7 @@ export const setbit: DataCommand = dataCommand<SetbitRequest>({
   summary: 'Sets or clears one bit of a string value, which grows as needed; returns the old bit.',
   complexity: 'O(1)',
   syntax: 'key offset value',
+  effect: verbatim,
   parse: parseSetbit,
   run: runSetbit,
 });

@@ -20,7 +20,10 @@ const BAD_ACTION = new ErrorReply(
 );
 const ACTIONS: readonly SlotAction[] = ['IMPORTING', 'MIGRATING', 'NODE', 'STABLE'];
 
-type Facts = Pick<LocalCommand, 'arity' | 'summary' | 'syntax' | 'run' | 'runQueued' | 'tips'> & {
+type Facts = Pick<
+  LocalCommand,
+  'arity' | 'summary' | 'syntax' | 'run' | 'runQueued' | 'tips' | 'level'
+> & {
   readonly since?: string;
   readonly flags?: LocalCommand['flags'];
 };
@@ -153,6 +156,7 @@ function withOption(args: Args, options: readonly string[]): boolean {
 /** The sub-commands of CLUSTER that change who serves what. */
 export const administration: readonly LocalCommand[] = [
   subcommand('addslots', {
+    level: 2,
     arity: -3,
     summary: 'Gives this group slots that nobody holds. An empty server founds a group with them.',
     syntax: 'slot [slot ...]',
@@ -160,6 +164,7 @@ export const administration: readonly LocalCommand[] = [
     runQueued: addSlotsQueued,
   }),
   subcommand('addslotsrange', {
+    level: 2,
     arity: -4,
     since: '7.0.0',
     summary: 'Like ADDSLOTS, for ranges.',
@@ -173,6 +178,7 @@ export const administration: readonly LocalCommand[] = [
       ),
   }),
   subcommand('bumpepoch', {
+    level: 2,
     arity: 2,
     summary: 'Answers STILL and the epoch of this group: epochs rise only when slots move.',
     syntax: '',
@@ -181,6 +187,7 @@ export const administration: readonly LocalCommand[] = [
     runQueued: bumpEpoch,
   }),
   subcommand('cancelslotmigrations', {
+    level: 2,
     arity: 2,
     since: '9.0.0',
     summary: 'Cancels the slot moves of this group. Slots that have moved stay where they are.',
@@ -188,6 +195,7 @@ export const administration: readonly LocalCommand[] = [
     run: ({ node }) => node.groups.admin.cancelMigrations(),
   }),
   subcommand('delslots', {
+    level: 2,
     arity: -3,
     summary: 'Always answers an error: a slot leaves its group only by a move.',
     syntax: 'slot [slot ...]',
@@ -210,6 +218,7 @@ export const administration: readonly LocalCommand[] = [
     run: (context, args) => later(context, (admin, done) => admin.forget(args.string(2), done)),
   }),
   subcommand('getslotmigrations', {
+    level: 2,
     arity: 2,
     since: '9.0.0',
     summary: 'Lists the running and recent slot moves of this leader.',
@@ -223,6 +232,7 @@ export const administration: readonly LocalCommand[] = [
     run: meet,
   }),
   subcommand('migrateslots', {
+    level: 2,
     arity: -7,
     since: '9.0.0',
     summary: 'Starts to move slots to the group of another node.',
@@ -250,12 +260,14 @@ export const administration: readonly LocalCommand[] = [
         : SYNTAX_ERROR,
   }),
   subcommand('saveconfig', {
+    level: 2,
     arity: 2,
     summary: 'Answers OK: the slot map is on disk before any change is acknowledged.',
     syntax: '',
     run: () => OK,
   }),
   subcommand('set-config-epoch', {
+    level: 2,
     arity: 3,
     summary: 'Answers OK: slots have epochs of their own, so groups need no distinct ones.',
     syntax: 'config-epoch',
@@ -265,6 +277,7 @@ export const administration: readonly LocalCommand[] = [
         : new ErrorReply(`ERR Invalid config epoch specified: ${args.string(2)}`),
   }),
   subcommand('setslot', {
+    level: 2,
     arity: -4,
     summary: 'Moves a slot. MIGRATING answers when the target serves the slot with all its keys.',
     syntax: 'slot <IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE>',

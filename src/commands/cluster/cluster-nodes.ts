@@ -52,6 +52,7 @@ export const clusterMyId: LocalCommand = {
 export const clusterMyShardId: LocalCommand = {
   ...clusterMyId,
   name: 'cluster|myshardid',
+  level: 2,
   since: '7.2.0',
   summary: 'Returns the id of the shard, which is the same on all nodes of a group.',
   tips: ['nondeterministic_output'],

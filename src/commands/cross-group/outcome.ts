@@ -132,6 +132,7 @@ export function outcomeCommand(table: CommandTable): DataCommand {
     summary: 'Applies, asks for or forgets the outcome of a transaction across groups.',
     complexity: 'That of the prepared commands',
     syntax: 'call id [arg ...]',
+    effect: null,
     parse(args) {
       const call = CALLS.find((known) => known === args.string(1));
       return call === undefined ? SYNTAX_ERROR : { call, words: readStrings(args, 2) };

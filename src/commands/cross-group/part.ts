@@ -203,6 +203,7 @@ export function partCommands(table: CommandTable): readonly DataCommand[] {
       syntax: 'head values watches [db version key ...] [db count word [word ...] ...]',
       runsOthers: true,
       deniesOom: needsMemory,
+      effect: null,
       parse: (args) => readPart(table, args),
       run: runPart,
     }),

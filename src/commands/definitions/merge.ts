@@ -71,6 +71,7 @@ export const mergeDefinitions: DataCommand = dataCommand<MergeRequest>({
   summary: 'Takes in users, libraries and scripts of other groups, where they are newer.',
   complexity: 'O(N) with N definitions',
   syntax: '<merge | complete | prune> [item stamp value ...]',
+  effect: null,
   parse(args) {
     const action = ACTIONS.find((known) => known === args.string(1));
     const definitions = readDefinitions(args, 2);

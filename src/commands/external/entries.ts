@@ -12,6 +12,7 @@ import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { namesWith, setStanding, standingOf } from '../definitions/stamps.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import { dump, restore } from '../keys/dump.ts';
 import { entryExclusion, type Operation } from '../load/exclusions.ts';
 import { scanSome } from '../scan-options.ts';
@@ -79,6 +80,7 @@ const setShardGroups = dataCommand<ShardGroupChange>({
   summary: 'Adds a group to the slot map, or replaces the map.',
   complexity: 'O(N) with N slots',
   syntax: 'change',
+  effect: null,
   parse: (args) => JSON.parse(args.string(1)),
   run({ keyspace }, change): Reply {
     const state = changedMap(keyspace, change, entryExclusion);
@@ -184,6 +186,7 @@ const importKeys = dataCommand<ImportRequest>({
   summary: 'Stores keys of an importing slot.',
   complexity: 'O(N) with N bytes of the values',
   syntax: 'term session-key key payload [key payload ...]',
+  effect: results,
   parse: parseImport,
   run: runImport,
 });
@@ -223,6 +226,7 @@ const lockKeys = dataCommand<readonly string[]>({
   summary: 'Locks keys of a migrating slot, and returns their values.',
   complexity: 'O(N) with N bytes of the values',
   syntax: 'key [key ...]',
+  effect: null,
   parse: (args) => readStrings(args, 1),
   run: runLock,
 });
@@ -234,6 +238,7 @@ const unlockKeys = dataCommand<readonly string[]>({
   summary: 'Deletes the keys that the entry at this index has locked.',
   complexity: 'O(N) with N keys',
   syntax: 'index key [key ...]',
+  effect: results,
   parse: (args) => readStrings(args, 1),
   run({ keyspace, db }, [index, ...keys]): Reply {
     if (keys.some((key) => storedText(keyspace, lockName(db.index, key)) !== `at ${index}`))

@@ -4,6 +4,9 @@ import type { Args } from '../../resp/args.ts';
 import { commandBytes, writeCommand } from '../../resp/command-encoder.ts';
 import { CR, LF, putHeader } from '../../resp/put.ts';
 
+/** Raised by every release that changes a byte of what an entry sends at a released feature level. */
+export const FEED_FORMAT = 1;
+
 export type Word = string | Uint8Array;
 
 /** An entry with more ends the feed: a full synchronization is cheaper, and needs no such buffer. */

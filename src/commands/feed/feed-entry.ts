@@ -49,6 +49,7 @@ export const feedEntry: DataCommand = dataCommand<FeedOperation>({
   summary: 'Starts, keeps or ends the stream of effects that replicas get.',
   complexity: 'O(1)',
   syntax: 'operation',
+  effect: null,
   parse: (args) => JSON.parse(args.string(1)) as FeedOperation,
   run({ keyspace }, operation) {
     run(keyspace, operation);

@@ -1,8 +1,8 @@
 import type { ConsumerGroup, GroupListener, Pending } from '../../keyspace/stream/group.ts';
 import type { StreamId } from '../../keyspace/stream/id.ts';
 import type { Stream } from '../../keyspace/stream/stream.ts';
+import type { Call } from '../command.ts';
 import { idReply } from '../stream/replies.ts';
-import type { Call } from './call.ts';
 
 interface OfGroup {
   hasMoved: boolean;

@@ -1,8 +1,8 @@
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { HashValue } from '../../keyspace/hash/value.ts';
 import { isError } from '../../resp/reply.ts';
+import type { Call } from '../command.ts';
 import type { FieldsRequest } from '../hash/fields.ts';
-import type { Call } from './call.ts';
 import type { EffectWriter } from './effect-writer.ts';
 
 /** What a replica must do to the fields of one hash. */

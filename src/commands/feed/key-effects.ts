@@ -4,8 +4,8 @@ import { dumpValue } from '../../keyspace/rdb/dump.ts';
 import { replyOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { SetReply } from '../../resp/reply.ts';
+import type { Call } from '../command.ts';
 import { getKeys } from '../key-positions.ts';
-import type { Call } from './call.ts';
 import { type EffectWriter, MAX_EFFECT_BYTES } from './effect-writer.ts';
 import { sendHash } from './hash-effects.ts';
 

@@ -1,8 +1,9 @@
 /* balsa reads numbers as Redis 7.0 does. Later servers refuse some forms, such as hexadecimal scores. */
+
 import type { ScoreRange } from '../../keyspace/sorted-set/range.ts';
 import type { Args } from '../../resp/args.ts';
 import { formatDouble, parseDouble } from '../../resp/numbers.ts';
-import type { Call, Effect } from './call.ts';
+import type { Call, Effect } from '../command.ts';
 import { ALL, deleteLeftovers } from './key-effects.ts';
 
 const PLAIN = /^-?\d{1,15}(\.\d{1,20})?$/;

@@ -7,13 +7,11 @@ import { isString } from '../../keyspace/value.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import type { DataCommand, RunContext } from '../command.ts';
+import type { Call, DataCommand, RunContext } from '../command.ts';
 import { LIBRARY } from '../scripting/libraries.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';
 import { unwrapped } from '../transactions/wrappers.ts';
-import type { Call } from './call.ts';
 import { EffectWriter, type Word } from './effect-writer.ts';
-import { EFFECTS } from './effects.ts';
 import { sendKey } from './key-effects.ts';
 
 /** A command's arguments, or where they are among those of its transaction. Null: it is the entry. */
@@ -78,7 +76,7 @@ export class Recorder implements FeedRecorder, Call {
   }
 
   record(context: RunContext, command: DataCommand, request: unknown, words: Words): Reply {
-    const effect = EFFECTS.get(command.name);
+    const { effect } = command;
     if (effect === undefined || effect === null) return command.run(context, request);
     this.sendResults();
     if (this.#usesLoan(context, command, words)) {

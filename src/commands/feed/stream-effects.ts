@@ -3,9 +3,9 @@ import { compareIds, type StreamId } from '../../keyspace/stream/id.ts';
 import { trimLimit } from '../../keyspace/stream/limits.ts';
 import type { References } from '../../keyspace/stream/references.ts';
 import { Stream } from '../../keyspace/stream/stream.ts';
+import type { Call } from '../command.ts';
+import type { Deletion } from '../stream/references.ts';
 import { idReply } from '../stream/replies.ts';
-import type { DeleteRequest } from '../stream/xdelex.ts';
-import type { Call } from './call.ts';
 import type { Word } from './effect-writer.ts';
 import { GroupChanges, positionOf } from './group-changes.ts';
 
@@ -50,7 +50,7 @@ export function groupPosition(call: Call): void {
 
 /** XDELEX and XACKDEL. */
 export function deletion(call: Call): void {
-  const { key, ids } = call.request as DeleteRequest;
+  const { key, ids } = call.request as Deletion & { readonly key: string };
   const entries = streamAt(call, key)?.entries;
   const present = ids.filter((id) => entries?.find(id) !== undefined);
   if (!groups(call)) return;

@@ -65,6 +65,7 @@ export function followEntry(table: CommandTable): DataCommand {
     summary: 'Changes which Redis the cluster follows, or applies what that has sent.',
     complexity: 'That of its commands',
     syntax: 'operation bytes',
+    effect: null,
     parse(args) {
       const operation = JSON.parse(args.string(1)) as FollowOperation;
       if (operation.kind !== 'stream') return { operation, bytes: args.bytes(2), items: [] };

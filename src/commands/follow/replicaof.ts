@@ -50,6 +50,7 @@ export const replicaof: LocalCommand = {
   arity: -3,
   flags: ['admin', 'noscript', 'stale', 'no_async_loading', 'no_multi'],
   group: 'server',
+  level: 2,
   since: '5.0.0',
   summary: 'Makes the cluster a read-only copy of a Redis or Valkey server, or ends that.',
   complexity: 'O(1)',

@@ -4,7 +4,7 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { refusalOf } from '../budget.ts';
 import type { DataCommand, RunContext } from '../command.ts';
-import { arityError, type CommandTable } from '../command-table.ts';
+import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { runRecorded } from '../feed/recorder.ts';
@@ -29,6 +29,7 @@ const MALFORMED = new ErrorReply('ERR malformed commands of a source');
 
 export function readSourceItem(table: CommandTable, given: Args): SourceItem | ErrorReply {
   const command = table.resolve(given);
+  if (command instanceof LevelError) return command;
   if (isError(command)) return new ErrorReply('ERR unknown command');
   const wrong = arityError(command, given);
   if (wrong !== null) return wrong;

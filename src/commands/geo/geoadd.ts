@@ -2,6 +2,7 @@ import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { coordinates } from '../feed/number-effects.ts';
 import { type AddRequest, runZadd } from '../sorted-set/zadd.ts';
 import { readPosition } from './geo-args.ts';
 import { scoreAt } from './geohash.ts';
@@ -46,6 +47,8 @@ export const geoadd: DataCommand = dataCommand<AddRequest>({
   summary: 'Adds members with positions on the Earth to a sorted set, or moves those in it.',
   complexity: 'O(log(N)) for each member, for N in the set',
   syntax: 'key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]',
+  event: null,
+  effect: coordinates,
   parse: parseGeoadd,
   run: runZadd,
 });

@@ -2,6 +2,7 @@ import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { results } from '../feed/key-effects.ts';
 import { findAs, readAs } from '../lookup.ts';
 import { sorted } from '../sorted-set/combine.ts';
 import { Elements } from '../sorted-set/replies.ts';
@@ -116,6 +117,8 @@ function writeCommand(facts: Facts, family: SearchForm['family']): DataCommand {
     flags: family === 'geosearch' ? ['write', 'denyoom'] : ['write', 'denyoom', 'movablekeys'],
     group: 'geo',
     complexity: COMPLEXITY,
+    event: family === 'geosearch' ? facts.name : 'georadiusstore',
+    effect: results,
     parse: (args) => parseSearch(args, { family, store: true }),
     run: (context, request) => runSearch(context, request, true),
   });

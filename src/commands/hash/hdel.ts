@@ -3,6 +3,8 @@ import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { fieldDeadlines } from '../feed/hash-effects.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { type FieldsRequest, readFields } from './fields.ts';
 
@@ -57,6 +59,7 @@ export const hdel: DataCommand = dataCommand<DeleteRequest>({
   summary: 'Deletes fields of a hash and returns how many existed.',
   complexity: 'O(N) for N fields',
   syntax: 'key field [field ...]',
+  effect: verbatim,
   parse: (args) => ({ key: args.string(1), fields: readStrings(args, 2) }),
   run: runHdel,
 });
@@ -72,6 +75,8 @@ export const hgetdel: DataCommand = dataCommand<FieldsRequest<readonly string[]>
   summary: 'Returns the values of fields of a hash and deletes these fields.',
   complexity: 'O(N) for N fields',
   syntax: 'key FIELDS <numfields field [field ...]>',
+  event: 'hdel',
+  effect: fieldDeadlines,
   parse: parseHgetdel,
   run: runHgetdel,
 });

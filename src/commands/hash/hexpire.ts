@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { Ttl, TtlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { fieldDeadlines } from '../feed/hash-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import {
   type FieldsRequest,
@@ -107,6 +108,8 @@ function expireCommand(
     group: 'hash',
     since: '7.4.0',
     complexity: 'O(N log M) for N fields named and M fields with a deadline',
+    event: null,
+    effect: fieldDeadlines,
     parse: (args) => parseExpire(args, form, facts.name),
     run: runExpire,
   });

@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type Ttl, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { fieldDeadlines } from '../feed/hash-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import {
   type FieldsRequest,
@@ -103,6 +104,8 @@ export const hgetex: DataCommand = dataCommand<FieldsRequest<Asked>>({
   syntax:
     'key [EX seconds | PX milliseconds | EXAT unix-time-seconds | ' +
     'PXAT unix-time-milliseconds | PERSIST] FIELDS <numfields field [field ...]>',
+  event: null,
+  effect: fieldDeadlines,
   parse: parseHgetex,
   run: runHgetex,
 });

@@ -6,6 +6,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT } from '../errors.ts';
+import { fieldUpdate, fieldValues } from '../feed/hash-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import {
   addLongDoubles,
@@ -116,6 +117,7 @@ export const hincrby: DataCommand = dataCommand<IncrementRequest<number | bigint
   summary: 'Adds a number to the integer in a field of a hash, which counts as 0 if absent.',
   complexity: 'O(1)',
   syntax: 'key field increment',
+  effect: fieldUpdate,
   parse: parseHincrby,
   run: runHincrby,
 });
@@ -131,6 +133,7 @@ export const hincrbyfloat: DataCommand = dataCommand<FloatRequest>({
   summary: 'Adds a floating point number to the number in a field of a hash, 0 if absent.',
   complexity: 'O(1)',
   syntax: 'key field increment',
+  effect: fieldValues,
   parse: parseHincrbyfloat,
   run: runHincrbyfloat,
 });

@@ -4,6 +4,8 @@ import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { fieldUpdate } from '../feed/hash-effects.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { findAs, oweForm } from '../lookup.ts';
 import { UPDATED } from './key.ts';
@@ -68,6 +70,7 @@ export const hset: DataCommand = dataCommand<SetRequest>({
   summary: 'Sets fields of a hash and returns how many of them are new.',
   complexity: 'O(N) for N fields',
   syntax: 'key field value [field value ...]',
+  effect: verbatim,
   parse: (args) => parseSet(args, 'hset'),
   run: runSet,
 });
@@ -84,6 +87,8 @@ export const hmset: DataCommand = dataCommand<SetRequest>({
   complexity: 'O(N) for N fields',
   syntax: 'key field value [field value ...]',
   deprecated: { since: '4.0.0', instead: '`HSET` with several fields' },
+  event: 'hset',
+  effect: verbatim,
   parse: (args) => parseSet(args, 'hmset'),
   run: runHmset,
 });
@@ -99,6 +104,8 @@ export const hsetnx: DataCommand = dataCommand<SetnxRequest>({
   summary: 'Sets a field of a hash if the field does not exist.',
   complexity: 'O(1)',
   syntax: 'key field value',
+  event: 'hset',
+  effect: fieldUpdate,
   parse: (args) => ({ key: args.string(1), field: args.string(2), value: args.string(3) }),
   run: runHsetnx,
 });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings, type Ttl, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { fieldValues } from '../feed/hash-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
 import { fieldDeadline, readFieldTime, withFieldsLast } from './fields.ts';
@@ -143,6 +144,8 @@ export const hsetex: DataCommand = dataCommand<SetexRequest>({
   syntax:
     'key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | ' +
     'PXAT unix-time-milliseconds | KEEPTTL] FIELDS <numfields field value [field value ...]>',
+  event: null,
+  effect: fieldValues,
   parse: parseHsetex,
   run: runHsetex,
 });

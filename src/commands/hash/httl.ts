@@ -2,6 +2,7 @@ import { HashValue } from '../../keyspace/hash/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { fieldDeadlines } from '../feed/hash-effects.ts';
 import { findAs, noteChange, readAs } from '../lookup.ts';
 import { type FieldsRequest, NO_FIELD, readFields } from './fields.ts';
 import { READ, UPDATED } from './key.ts';
@@ -121,6 +122,7 @@ export const hpersist: DataCommand = dataCommand<Request>({
   summary: 'Removes the TTL of fields of a hash.',
   complexity: 'O(N log M) for N fields named and M fields with a deadline',
   syntax: SYNTAX,
+  effect: fieldDeadlines,
   parse: parseFields,
   run: runHpersist,
 });

@@ -3,6 +3,7 @@ import { placeOf, RANK_SHIFT } from '../../keyspace/string/hyperloglog-hash.ts';
 import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_AN_EDIT } from './lookup.ts';
 
@@ -48,6 +49,7 @@ export const pfadd: DataCommand = dataCommand<PfaddRequest>({
   summary: 'Adds elements to a HyperLogLog, creating it if needed.',
   complexity: 'O(N) for N elements given',
   syntax: 'key [element [element ...]]',
+  effect: verbatim,
   parse: parsePfadd,
   run: runPfadd,
 });

@@ -9,6 +9,7 @@ import {
 import type { RawString } from '../../keyspace/string/raw-string.ts';
 import { ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { results } from '../feed/key-effects.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_A_MERGE } from './lookup.ts';
 
 interface PfdebugRequest {
@@ -79,6 +80,8 @@ export const pfdebug: DataCommand = dataCommand<PfdebugRequest>({
   summary: 'Inspects a HyperLogLog, or converts it to the dense encoding.',
   complexity: 'O(N) for N registers',
   syntax: 'subcommand key',
+  event: null,
+  effect: results,
   parse: (args) => ({ subcommand: args.string(1), key: args.string(2) }),
   run: runPfdebug,
 });

@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { CORRUPT, findHyperloglog, STEPS_OF_A_MERGE } from './lookup.ts';
 import { emptyUnion } from './union.ts';
@@ -68,6 +69,8 @@ export const pfmerge: DataCommand = dataCommand<PfmergeRequest>({
   summary: 'Stores the union of HyperLogLogs.',
   complexity: 'O(N) for N keys, each with all its registers',
   syntax: 'destkey [sourcekey [sourcekey ...]]',
+  event: 'pfadd',
+  effect: verbatim,
   parse: parsePfmerge,
   run: runPfmerge,
 });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, SAME_OBJECT, SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { NO_SWAPDB } from '../slots/errors.ts';
 import { swapRefusal } from '../slots/placement.ts';
 import { copyKey, moveKey, spendCopy } from './move-key.ts';
@@ -122,6 +123,8 @@ export const copy: DataCommand = dataCommand<CopyRequest>({
   summary: 'Copies the value and the time to live of a key to another key.',
   complexity: 'O(N) for a value of N elements, O(1) for a string',
   syntax: 'source destination [DB destination-db] [REPLACE]',
+  event: null,
+  effect: verbatim,
   parse: parseCopy,
   run: runCopy,
 });
@@ -137,6 +140,8 @@ export const move: DataCommand = dataCommand<MoveRequest>({
   summary: 'Moves a key to another database, unless that has a key of this name.',
   complexity: 'O(1)',
   syntax: 'key db',
+  event: null,
+  effect: verbatim,
   parse: parseMove,
   run: runMove,
 });
@@ -152,6 +157,7 @@ export const swapdb: DataCommand = dataCommand<SwapRequest>({
   complexity: 'O(1)',
   syntax: 'index1 index2',
   categories: ['keyspace', 'dangerous'],
+  effect: verbatim,
   parse: parseSwapdb,
   run: runSwapdb,
 });

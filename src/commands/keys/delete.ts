@@ -2,6 +2,7 @@ import { isString } from '../../keyspace/value.ts';
 import type { Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 
 /** The garbage collector frees memory gradually, so UNLINK does no more than DEL. */
 function runDelete(context: RunContext, keys: readonly string[]): Reply {
@@ -41,6 +42,7 @@ export const del: DataCommand = dataCommand<readonly string[]>({
   complexity: 'O(N) for N keys',
   syntax: 'key [key ...]',
   tips: ['request_policy:multi_shard', 'response_policy:agg_sum'],
+  effect: verbatim,
   parse: (args) => readStrings(args, 1),
   run: runDelete,
 });
@@ -57,6 +59,7 @@ export const unlink: DataCommand = dataCommand<readonly string[]>({
   complexity: 'O(N) for N keys',
   syntax: 'key [key ...]',
   tips: ['request_policy:multi_shard', 'response_policy:agg_sum'],
+  effect: verbatim,
   parse: (args) => readStrings(args, 1),
   run: runUnlink,
 });

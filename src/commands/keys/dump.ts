@@ -9,6 +9,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readNumber, type Ttl } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { oweForm } from '../lookup.ts';
 import { type Restored, readRestored, unpackRestored } from './restored.ts';
@@ -181,6 +182,8 @@ function restoreCommand(
     complexity: 'O(N) with N bytes of the value; O(N*log(N)) for sorted sets',
     syntax: 'key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]',
     categories: ['keyspace', 'dangerous'],
+    event: null,
+    effect: results,
     parse: parseRestore,
     run: runRestore,
   });

@@ -28,6 +28,7 @@ export const evict: DataCommand = dataCommand<readonly Victim[]>({
   summary: 'Deletes keys because memory is full, unless they have changed.',
   complexity: 'O(N) with N keys',
   syntax: 'db key version [db key version ...]',
+  effect: null,
   parse(args) {
     if (args.count % 3 !== 1) return MALFORMED;
     const victims: Victim[] = [];

@@ -3,6 +3,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { invalidExpire } from '../errors.ts';
+import { deadline } from '../feed/key-effects.ts';
 
 /** One of the four commands: its unit, and whether it counts from now or from the epoch. */
 interface Form {
@@ -114,6 +115,7 @@ function expireCommand(
     keys: KEY,
     group: 'generic',
     complexity: 'O(log N) for N keys with a deadline',
+    effect: deadline,
     parse: (args) => parseExpire(args, form),
     run: runExpire,
   });

@@ -3,6 +3,7 @@ import { type ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 
 /** A database is emptied by creating another. */
 const STEPS_OF_A_DATABASE = 20_000;
@@ -53,6 +54,7 @@ export const flushdb: DataCommand = dataCommand<FlushRequest>({
   syntax: '[ASYNC | SYNC]',
   categories: ['keyspace', 'dangerous'],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
+  effect: verbatim,
   parse: parseFlush,
   run: runFlushdb,
 });
@@ -70,6 +72,7 @@ export const flushall: DataCommand = dataCommand<FlushRequest>({
   syntax: '[ASYNC | SYNC]',
   categories: ['keyspace', 'dangerous'],
   tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
+  effect: verbatim,
   parse: parseFlush,
   run: runFlushall,
 });

@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NO_SUCH_KEY } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { moveKey } from './move-key.ts';
 
 interface RenameRequest {
@@ -52,6 +53,8 @@ export const rename: DataCommand = dataCommand<RenameRequest>({
   summary: 'Renames a key, replacing any key of the new name.',
   complexity: 'O(1)',
   syntax: 'key newkey',
+  event: null,
+  effect: verbatim,
   parse: parseRename,
   run: runRename,
 });
@@ -70,6 +73,8 @@ export const renamenx: DataCommand = dataCommand<RenameRequest>({
   summary: 'Renames a key unless the new name exists.',
   complexity: 'O(1)',
   syntax: 'key newkey',
+  event: null,
+  effect: verbatim,
   parse: parseRename,
   run: runRenamenx,
 });

@@ -10,6 +10,7 @@ import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { scopeOf } from '../cross-group/scope.ts';
 import { STRING_TOO_LONG, SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import { chargesWholeValue } from '../level-1/data-rules.ts';
 import { spendSeek } from '../list/read.ts';
 import { deniedSortOption } from '../slots/errors.ts';
@@ -252,6 +253,8 @@ export const sort: DataCommand = dataCommand<SortRequest>({
   complexity: COMPLEXITY,
   syntax: `${OPTIONS} [STORE destination]`,
   categories: ['set', 'sortedset', 'list', 'dangerous'],
+  event: 'sortstore',
+  effect: results,
   parse: (args) => parseSort(args, true),
   run: runSort,
 });

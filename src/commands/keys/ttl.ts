@@ -1,5 +1,6 @@
 import type { Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 
 const NO_KEY = -2;
 const NO_DEADLINE = -1;
@@ -96,6 +97,7 @@ export const persist: DataCommand = dataCommand<string>({
   summary: 'Removes the TTL of a key.',
   complexity: 'O(log N) for N keys with a deadline',
   syntax: 'key',
+  effect: verbatim,
   parse: (args) => args.string(1),
   run: (context, key) => (context.db.persist(key) ? 1 : 0),
 });

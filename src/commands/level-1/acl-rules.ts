@@ -1,25 +1,31 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { isForeignName } from '../acl/foreign-names.ts';
 import { filterRules, splitRules } from '../acl/user.ts';
-import { ADDED_AT_LEVEL_2, LOCAL_SINCE_LEVEL_2 } from './names.ts';
+import type { CommandLookup } from '../command.ts';
 
-function isKnown(rule: string): boolean {
+function isKnown(rule: string, table: CommandLookup): boolean {
   const name = rule.slice(1).toLowerCase();
-  const isNew = ADDED_AT_LEVEL_2.has(name) || LOCAL_SINCE_LEVEL_2.has(name.split('|')[0] ?? '');
+  const command = table.get(name.split('|')[0] ?? '');
+  const subcommand =
+    command?.kind === 'container'
+      ? command.subcommands.find((one) => one.name === name)
+      : undefined;
+  const isNew = (subcommand?.level ?? command?.level) === SECOND_LEVEL;
   return !(/^[+-]/.test(rule) && (isForeignName(name) || isNew));
 }
 
 /** Leaves out the rules that balsa 0.1 rejects. They are about commands that level 1 does not have. */
-export function level1Rules(rules: readonly string[]): readonly string[] {
-  return filterRules(rules, isKnown);
+export function level1Rules(rules: readonly string[], table: CommandLookup): readonly string[] {
+  return filterRules(rules, (rule) => isKnown(rule, table));
 }
 
 /**
  * Stored rules as balsa 0.1 reads them. It let any text in after `+command|`, and skips each rule or
  * selector there that it does not know.
  */
-export function level1Stored(text: string): string {
+export function level1Stored(text: string, table: CommandLookup): string {
   if (!text.includes('|')) return text;
   const rules = splitRules(text);
-  const known = rules.filter((rule) => level1Rules([rule])[0] === rule);
+  const known = rules.filter((rule) => level1Rules([rule], table)[0] === rule);
   return known.length === rules.length ? text : known.join(' ');
 }

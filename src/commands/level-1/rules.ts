@@ -37,6 +37,7 @@ export class Level1Rules {
     const { rejects, run } = override;
     return dataCommand({
       ...current,
+      effect: current.effect ?? null,
       parse: (args) =>
         (this.#level() === FIRST_LEVEL ? rejects?.(args) : null) ?? current.parse(args),
       run: (context, request) =>

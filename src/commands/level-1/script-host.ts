@@ -1,14 +1,14 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { ScriptHost } from '../../lua/redis-library.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, PONG, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
 import { Overspent } from '../budget.ts';
 import type { CommandLookup, DataCommand, RunContext } from '../command.ts';
-import { arityError } from '../command-table.ts';
+import { arityError, isAbove } from '../command-table.ts';
 import { DATABASE_OUT_OF_RANGE, OOM } from '../errors.ts';
 import { publishes } from '../pubsub/publish.ts';
 import { StepContext } from '../step.ts';
-import { LOCAL_SINCE_LEVEL_2 } from './names.ts';
 import { runWholeScan } from './script-scan.ts';
 import { runLevel1Step } from './step.ts';
 
@@ -52,11 +52,10 @@ export class Level1ScriptHost implements ScriptHost {
   }
 
   call(args: Args): Reply {
+    const found = this.#table.lookup(args);
+    if (found === undefined || isAbove(found, FIRST_LEVEL)) return UNKNOWN;
     const command = this.#table.resolve(args);
-    if (isError(command)) {
-      return args.count === 1 && this.#table.lookup(args) !== undefined ? WRONG_ARITY : UNKNOWN;
-    }
-    if (LOCAL_SINCE_LEVEL_2.has(command.name)) return UNKNOWN;
+    if (isError(command)) return args.count === 1 ? WRONG_ARITY : UNKNOWN;
     if (arityError(command, args) !== null) return WRONG_ARITY;
     if (command.flags.includes('noscript') || BLOCKING.test(command.name)) return NOT_ALLOWED;
     this.#context.stopwatch?.scriptCalls?.(command, args, this.#db);
@@ -116,7 +115,7 @@ export class Level1ScriptHost implements ScriptHost {
   allows(args: Args): boolean | null {
     const command = this.#table.resolve(args);
     if (isError(command) || arityError(command, args) !== null) return null;
-    if (LOCAL_SINCE_LEVEL_2.has(command.name)) return null;
+    if (isAbove(command, FIRST_LEVEL)) return null;
     return (this.#context.rights?.check(command, args) ?? null) === null;
   }
 

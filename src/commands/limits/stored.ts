@@ -62,6 +62,7 @@ export const setDataLimits: DataCommand = dataCommand<DataLimits>({
   summary: 'Sets the encoding thresholds and the maximum length of strings from now on.',
   complexity: 'O(1)',
   syntax: 'limits',
+  effect: null,
   parse: (args) => parseLimits(args.string(1)) ?? MALFORMED,
   run({ keyspace: { programs } }, limits) {
     if (areSameLimits(limits, DEFAULT_LIMITS)) programs.delete(KEY, 0);

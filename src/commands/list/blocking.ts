@@ -3,6 +3,7 @@ import { NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { blockingForm, blockingPop, textsOf } from '../blocking.ts';
 import type { DataCommand } from '../command.ts';
+import { blockingMultiPop, move } from '../feed/key-effects.ts';
 import { lmove, rpoplpush, unmove } from './move.ts';
 import { lmpop, lpop, rpop } from './pop.ts';
 
@@ -59,6 +60,7 @@ export const blmove: DataCommand = blockingForm({
   },
   type: 'list',
   of: lmove,
+  effect: move,
   timeoutAt: 'last',
   empty: null,
   keys: (args) => [args.string(1)],
@@ -78,6 +80,7 @@ export const brpoplpush: DataCommand = blockingForm({
   },
   type: 'list',
   of: rpoplpush,
+  effect: move,
   timeoutAt: 'last',
   empty: null,
   keys: (args) => [args.string(1)],
@@ -96,6 +99,7 @@ export const blmpop: DataCommand = blockingForm({
   },
   type: 'list',
   of: lmpop,
+  effect: blockingMultiPop,
   timeoutAt: 'first',
   empty: NULL_ARRAY,
   keys: (args) => readStrings(args, 2).slice(0, Number(args.string(1))),

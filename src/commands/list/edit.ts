@@ -4,6 +4,8 @@ import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
+import { lrem as lremEffect } from '../feed/number-effects.ts';
 import { chargesWholeValue } from '../level-1/data-rules.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import {
@@ -125,6 +127,7 @@ export const linsert: DataCommand = dataCommand<InsertRequest>({
   summary: 'Inserts an element before or after the first occurrence of the pivot.',
   complexity: 'O(N) for N elements before the pivot',
   syntax: 'key <BEFORE | AFTER> pivot element',
+  effect: verbatim,
   parse: parseInsert,
   run: runInsert,
 });
@@ -140,6 +143,7 @@ export const lrem: DataCommand = dataCommand<RemoveRequest>({
   summary: 'Removes occurrences of an element from a list.',
   complexity: 'O(N+M) for a list of N elements of which M are removed',
   syntax: 'key count element',
+  effect: lremEffect,
   parse: parseRemove,
   run: runRemove,
 });
@@ -155,6 +159,7 @@ export const ltrim: DataCommand = dataCommand<TrimRequest>({
   summary: 'Removes from a list all elements outside a range.',
   complexity: 'O(N) for N elements removed',
   syntax: 'key start stop',
+  effect: verbatim,
   parse: parseTrim,
   run: runTrim,
 });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NO_SUCH_KEY } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findAs, readAs } from '../lookup.ts';
 import { depthOf, KEY_READ, spendEdit, spendSeek } from './read.ts';
 
@@ -98,6 +99,7 @@ export const lset: DataCommand = dataCommand<SetRequest>({
   summary: 'Replaces the element at an index of a list.',
   complexity: 'O(N) for N elements between the index and the nearer end',
   syntax: 'key index element',
+  effect: verbatim,
   parse: parseSet,
   run: runSet,
 });

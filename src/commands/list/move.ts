@@ -5,6 +5,7 @@ import { apart } from '../../keyspace/tables/packed.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { move, verbatim } from '../feed/key-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { readEnd } from './read.ts';
 
@@ -71,6 +72,8 @@ export const unmove: DataCommand = dataCommand<UnmoveRequest>({
   summary: 'Moves an element back, if nothing has been put before it.',
   complexity: 'O(1)',
   syntax: 'source destination <LEFT | RIGHT> <LEFT | RIGHT> element',
+  event: null,
+  effect: move,
   parse(args) {
     const move = parseMove(args);
     return isError(move) ? move : { ...move, element: args.string(5) };
@@ -94,6 +97,8 @@ export const lmove: DataCommand = dataCommand<MoveRequest>({
   summary: 'Moves an element from an end of a list to an end of another, and returns it.',
   complexity: 'O(1)',
   syntax: 'source destination <LEFT | RIGHT> <LEFT | RIGHT>',
+  event: null,
+  effect: verbatim,
   parse: parseMove,
   run: runMove,
 });
@@ -110,6 +115,8 @@ export const rpoplpush: DataCommand = dataCommand<MoveRequest>({
   complexity: 'O(1)',
   syntax: 'source destination',
   deprecated: { since: '6.2.0', instead: '`LMOVE` with the arguments `RIGHT` and `LEFT`' },
+  event: null,
+  effect: verbatim,
   parse: parseRpoplpush,
   run: runMove,
 });

@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { ELEMENT_BYTES, NOT_POSITIVE, readAtLeast, readEnd } from './read.ts';
 
@@ -94,6 +95,7 @@ function popCommand(end: End, name: 'lpop' | 'rpop'): DataCommand {
     summary: `Removes elements at the ${end} of a list and returns them.`,
     complexity: 'O(N) for N elements returned',
     syntax: 'key [count]',
+    effect: verbatim,
     parse: (args) => parsePop(args, name),
     run: (context, request) => runPop(context, request, end),
   });
@@ -113,6 +115,8 @@ export const lmpop: DataCommand = dataCommand<MultiPopRequest>({
   summary: 'Pops elements from the first non-empty list.',
   complexity: 'O(N+M) for N keys and M elements returned',
   syntax: 'numkeys key [key ...] <LEFT | RIGHT> [COUNT count]',
+  event: null,
+  effect: verbatim,
   parse: parseMultiPop,
   run: runMultiPop,
 });

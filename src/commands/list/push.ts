@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findAs } from '../lookup.ts';
 import { KEY_INSERTED } from './read.ts';
 
@@ -51,6 +52,8 @@ function pushCommand(
     group: 'list',
     complexity: 'O(N) for N elements added',
     syntax: 'key element [element ...]',
+    event: kind.end === 'head' ? 'lpush' : 'rpush',
+    effect: verbatim,
     parse: parsePush,
     run: (context, request) => runPush(context, request, kind),
   });

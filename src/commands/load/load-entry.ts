@@ -170,6 +170,7 @@ export function loadCommands(table: CommandLookup): readonly DataCommand[] {
       complexity: 'O(N) with N bytes of the piece',
       syntax:
         '<BEGIN id [REPLACE | FOUNDER node] | PIECE id n version bytes | END id n | ABORT [id]>',
+      effect: null,
       parse: parseStep,
       run: (context, step) => runStep(context, table, step),
     }),

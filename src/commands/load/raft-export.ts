@@ -13,6 +13,7 @@ const FORMS: readonly FieldDeadlineForm[] = ['redis', 'valkey', 'drop'];
 
 export const raftExport: LocalCommand = raftCommand({
   name: 'raft.export',
+  level: 2,
   since: '0.2.0',
   flags: ['admin', 'noscript', 'no_multi', 'loading', 'stale', 'module'],
   summary: 'Streams the keys of this node as records of an RDB file; used by balsa-admin export.',

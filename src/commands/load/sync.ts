@@ -13,6 +13,7 @@ export const sync: LocalCommand = {
   arity: 1,
   flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
   group: 'server',
+  level: 2,
   since: '1.0.0',
   summary: 'Sends the dataset of this node as an RDB file, or its writes to redis-cli --replica.',
   complexity: 'O(N) with N keys, without blocking other clients',

@@ -91,6 +91,7 @@ export const migrate: LocalCommand = {
   ],
   getKeys: keyPositions,
   group: 'generic',
+  level: 2,
   since: '2.6.0',
   summary: 'Moves keys to another balsa cluster or Redis server.',
   complexity: 'That of DUMP and DEL here, and of RESTORE on the target',

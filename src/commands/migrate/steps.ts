@@ -2,11 +2,13 @@
  * The two halves of MIGRATE, from feature level 2 on. Nothing is locked between them: the second deletes
  * only keys that are still what the first has read.
  */
+
 import { sha1 } from '../../base/sha1.ts';
 import { typeName } from '../../keyspace/value.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { results } from '../feed/key-effects.ts';
 import { dump } from '../keys/dump.ts';
 import { withEpoch, withoutEpoch } from '../slots/versions.ts';
 
@@ -77,6 +79,7 @@ const remove = dataCommand<readonly string[]>({
   keys: [{ first: 2, last: -1, step: 3, access: 'RM' }],
   summary: 'Deletes the keys that MIGRATE has sent, unless they have changed.',
   syntax: 'mark key version fingerprint [key version fingerprint ...]',
+  effect: results,
   parse: (args) =>
     args.count % 3 === 2 ? readStrings(args, 1) : new ErrorReply('ERR malformed command'),
   run(context, [mark, ...words]): Reply {

@@ -57,6 +57,7 @@ export const setSettings: DataCommand = dataCommand<readonly string[]>({
   syntax: 'name value [name value ...]',
   // Like a change of users, it is answered once the other nodes have it.
   changesUsersFor: 'config|set',
+  effect: null,
   parse: (args) => (args.count % 2 === 1 ? readStrings(args, 1) : SYNTAX_ERROR),
   run({ keyspace }, words) {
     for (let i = 0; i < words.length; i += 2) {

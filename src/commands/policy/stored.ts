@@ -62,6 +62,7 @@ export const setPolicy: DataCommand = dataCommand<readonly [key: string, value: 
   summary: 'Replicates a setting of one node.',
   complexity: 'O(1)',
   syntax: 'name value',
+  effect: null,
   parse: (args) => [`policy:${args.string(1)}`, args.string(2)],
   run({ keyspace: { programs } }, [key, value]) {
     if (value === '') programs.delete(key, 0);

@@ -74,6 +74,7 @@ export function withAnswers(table: CommandTable): DataCommand {
     summary: "Runs a script or transaction with the leader's answers about itself.",
     complexity: 'That of its commands',
     syntax: 'answers command [arg ...]',
+    effect: null,
     parse: (args) => parseAnswered(table, args),
     run: runAnswered,
   });

@@ -20,6 +20,7 @@ export function cacheCommands(engine: ScriptEngine): readonly DataCommand[] {
       summary: 'Caches a script, if it compiles.',
       complexity: 'O(N) with N bytes of the script',
       syntax: 'script',
+      effect: null,
       parse: (args) => args.string(1),
       run(context, source): Reply {
         const hash = hashOf(source);
@@ -37,6 +38,7 @@ export function cacheCommands(engine: ScriptEngine): readonly DataCommand[] {
       summary: 'Marks cached scripts as recently used.',
       complexity: 'O(N) for N scripts',
       syntax: 'sha1 [sha1 ...]',
+      effect: null,
       parse: (args) => readStrings(args, 1),
       run({ keyspace }, hashes): Reply {
         for (const hash of hashes) noteUse(keyspace, hash);

@@ -152,6 +152,7 @@ export function evalCommands(engine: ScriptEngine): readonly DataCommand[] {
       complexity: 'That of the script',
       syntax: `${form.isHash ? 'sha1' : 'script'} numkeys [key [key ...]] [arg [arg ...]]`,
       runsOthers: true,
+      effect: null,
       parse: parseEval,
       run: (context, request) => runEval(engine, form, context, request),
     });

@@ -61,6 +61,7 @@ function fcallCommand(engine: ScriptEngine, isReadOnly: boolean): DataCommand {
     complexity: 'That of the function',
     syntax: 'function numkeys [key [key ...]] [arg [arg ...]]',
     runsOthers: true,
+    effect: null,
     parse: parseCall,
     run: (context, request) => runCall(engine, context, request, isReadOnly),
   });

@@ -124,6 +124,7 @@ function load(engine: ScriptEngine): DataCommand {
     complexity: 'That of running the code of the library',
     syntax: '[REPLACE] code',
     tips: ON_ALL,
+    effect: null,
     parse(args) {
       const last = args.count - 1;
       for (let i = 2; i < last; i++) {
@@ -155,6 +156,7 @@ const remove: DataCommand = dataCommand<string>({
   complexity: 'O(N) for N scripts and functions',
   syntax: 'library-name',
   tips: ON_ALL,
+  effect: null,
   parse: (args) => args.string(2),
   run({ keyspace, budget }, name): Reply {
     if (!hasLibrary(keyspace, name) && !cameFromElsewhere(keyspace, LIBRARY + name))
@@ -175,6 +177,7 @@ const flush: DataCommand = dataCommand<null>({
   complexity: 'O(N) for N scripts and functions',
   syntax: '[ASYNC | SYNC]',
   tips: ON_ALL,
+  effect: null,
   parse(args) {
     if (args.count > 3) return tooMany(args);
     const isKnown = args.count === 2 || args.is(2, 'SYNC') || args.is(2, 'ASYNC');
@@ -349,6 +352,7 @@ function restore(engine: ScriptEngine): DataCommand {
     complexity: 'That of running the code of the libraries',
     syntax: 'payload [FLUSH | APPEND | REPLACE]',
     tips: ON_ALL,
+    effect: null,
     parse: parseRestore,
     run(context, { payload, policy }): Reply {
       const libraries = readLibraries(engine, context, payload);

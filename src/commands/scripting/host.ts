@@ -10,7 +10,7 @@ import type {
   RunContext,
   ScriptNode,
 } from '../command.ts';
-import { arityError } from '../command-table.ts';
+import { arityError, isAbove } from '../command-table.ts';
 import { LockedOut, scopeOf } from '../cross-group/scope.ts';
 import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
@@ -112,7 +112,8 @@ export class CommandHost implements ScriptHost, ScriptSession {
 
   #resolve(args: Args): DataCommand | LocalCommand | ErrorReply {
     const found = this.#table.lookup(args);
-    if (found?.kind !== 'container') return found ?? UNKNOWN;
+    if (found === undefined || isAbove(found, this.context.keyspace.level)) return UNKNOWN;
+    if (found.kind !== 'container') return found;
     const command = this.#table.resolve(args);
     if (!isError(command)) return command;
     return args.count === 1 ? WRONG_ARITY : UNKNOWN;

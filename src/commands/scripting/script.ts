@@ -36,6 +36,7 @@ function load(engine: ScriptEngine): DataCommand {
     complexity: 'O(N) with N bytes of the script',
     syntax: 'script',
     tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+    effect: null,
     parse: (args) => args.string(2),
     run(context, source): Reply {
       const shebang = readShebang(source);
@@ -86,6 +87,7 @@ const flush: DataCommand = dataCommand<null>({
   complexity: 'O(N) for N scripts',
   syntax: '[ASYNC | SYNC]',
   tips: ['request_policy:all_nodes', 'response_policy:all_succeeded'],
+  effect: null,
   parse: (args) => {
     if (args.count === 2) return null;
     return args.count === 3 && (args.is(2, 'SYNC') || args.is(2, 'ASYNC')) ? null : WRONG_FLUSH;

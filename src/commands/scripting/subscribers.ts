@@ -25,6 +25,7 @@ export const setSubscribers: DataCommand = dataCommand<readonly string[]>({
   summary: 'Sets the numbers of subscribers that scripts see.',
   complexity: 'O(N) for N names',
   syntax: 'kind name count [name count ...]',
+  effect: null,
   parse: (args) => readStrings(args, 1),
   run({ keyspace: { programs } }, [kind, ...words]): Reply {
     const key = SUBSCRIBERS + kind;

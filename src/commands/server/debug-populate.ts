@@ -5,6 +5,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 
 export const POPULATE: string = 'debug-populate';
 
@@ -71,6 +72,7 @@ export const debugPopulate: DataCommand = dataCommand<PopulateRequest>({
   summary: 'The entry of DEBUG POPULATE: makes string keys named by a prefix and a number.',
   complexity: 'O(N) with N keys',
   syntax: 'count [prefix [size]]',
+  effect: results,
   parse: parsePopulate,
   run: runPopulate,
 });

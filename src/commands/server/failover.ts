@@ -46,6 +46,7 @@ export const failover: LocalCommand = {
   arity: -1,
   flags: ['admin', 'noscript', 'stale'],
   group: 'server',
+  level: 2,
   since: '6.2.0',
   summary:
     'Transfers leadership to another node, and replies when that leads. It gives up after ' +

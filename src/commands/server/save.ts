@@ -91,6 +91,7 @@ export const bgrewriteaof: LocalCommand = {
   arity: 1,
   flags: FLAGS,
   group: 'server',
+  level: 2,
   since: '1.0.0',
   summary: 'Starts a snapshot of this node, and then compacts its log.',
   complexity: COMPLEXITY,

@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { findAs, noteChange, oweForm } from '../lookup.ts';
 
@@ -90,6 +91,7 @@ export const sadd: DataCommand = dataCommand<MembersRequest>({
   summary: 'Adds members to a set, creating it if needed.',
   complexity: 'O(N) for N members given',
   syntax: 'key member [member ...]',
+  effect: verbatim,
   parse: parseMembers,
   run: runSadd,
 });
@@ -105,6 +107,7 @@ export const srem: DataCommand = dataCommand<MembersRequest>({
   summary: 'Removes members from a set; a set without members is deleted.',
   complexity: 'O(N) for N members given',
   syntax: 'key member [member ...]',
+  effect: verbatim,
   parse: parseMembers,
   run: runSrem,
 });
@@ -123,6 +126,8 @@ export const smove: DataCommand = dataCommand<SmoveRequest>({
   summary: 'Moves a member from one set to another.',
   complexity: 'O(1)',
   syntax: 'source destination member',
+  event: null,
+  effect: verbatim,
   parse: parseSmove,
   run: runSmove,
 });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply, SetReply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { intersect, intersectionSize } from './algebra.ts';
 import { ALL_READ, REST_READ } from './keys.ts';
@@ -111,6 +112,7 @@ export const sinterstore: DataCommand = dataCommand<StoreRequest>({
   summary: 'Stores the members that several sets have in common as a set.',
   complexity: 'O(N*M) at worst for M sets, the smallest of which has N members',
   syntax: 'destination key [key ...]',
+  effect: verbatim,
   parse: parseStore,
   run: runSinterstore,
 });

@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply, SetReply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { spop as spopEffect } from '../feed/key-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { sample } from './sample.ts';
 
@@ -84,6 +85,7 @@ export const spop: DataCommand = dataCommand<SpopRequest>({
   complexity: 'O(1), or O(N) for a count of N',
   syntax: 'key [count]',
   tips: ['nondeterministic_output'],
+  effect: spopEffect,
   parse: parseSpop,
   run: runSpop,
 });

@@ -2,6 +2,7 @@ import { SetValue } from '../../keyspace/set/value.ts';
 import { isError, type Reply, SetReply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { difference, differenceList, unionList, unite } from './algebra.ts';
 import { ALL_READ, REST_READ } from './keys.ts';
@@ -74,6 +75,7 @@ export const sunionstore: DataCommand = dataCommand<StoreRequest>({
   summary: 'Stores the union of sets.',
   complexity: 'O(N) for N members in all sets',
   syntax: 'destination key [key ...]',
+  effect: verbatim,
   parse: parseStore,
   run: runSunionstore,
 });
@@ -105,6 +107,7 @@ export const sdiffstore: DataCommand = dataCommand<StoreRequest>({
   summary: 'Stores the members of the first set that no other set has as a set.',
   complexity: 'O(N) for N members in all sets',
   syntax: 'destination key [key ...]',
+  effect: verbatim,
   parse: parseStore,
   run: runSdiffstore,
 });

@@ -158,6 +158,7 @@ export const placementCommands: readonly DataCommand[] = [
     kind: 'write',
     flags: ['write', 'admin'],
     summary: 'Replaces the placement rules.',
+    effect: null,
     parse: (args) => JSON.parse(args.string(1)),
     run({ keyspace }, next): Reply {
       if (keyspace.slots !== null) setPlacement(keyspace, keyspace.slots.state, next);

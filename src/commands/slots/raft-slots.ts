@@ -4,6 +4,7 @@ import { raftCommand } from '../raft/facts.ts';
 export const raftSlots: LocalCommand = {
   ...raftCommand({
     name: 'raft.slots',
+    level: 2,
     flags: ['admin', 'noscript', 'loading', 'stale', 'module', 'skip_monitor', 'skip_slowlog'],
     summary:
       'Shows and changes the slot map of a sharded cluster. Groups also send it to each other.',

@@ -109,6 +109,7 @@ export const slotEntry: DataCommand = dataCommand<SlotEntry>({
   summary: 'Changes which slots this group serves, or what it knows of other groups.',
   complexity: 'O(N) with N keys in the entry',
   syntax: 'operation keys',
+  effect: null,
   parse: (args) => ({
     operation: JSON.parse(args.string(1)),
     keys: Buffer.from(args.buffer.subarray(args.start(2), args.end(2))),

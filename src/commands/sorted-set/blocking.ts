@@ -2,6 +2,7 @@ import { NULL_ARRAY, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { blockingForm, blockingPop, textsOf } from '../blocking.ts';
 import type { DataCommand } from '../command.ts';
+import { blockingMultiPop } from '../feed/key-effects.ts';
 import { zmpop, zpopmax, zpopmin } from './zpop.ts';
 
 /** The command that adds popped members back to `key`. Those that exist again stay as they are. */
@@ -56,6 +57,7 @@ export const bzmpop: DataCommand = blockingForm({
   },
   type: 'zset',
   of: zmpop,
+  effect: blockingMultiPop,
   timeoutAt: 'first',
   empty: NULL_ARRAY,
   keys: (args) => readStrings(args, 2).slice(0, Number(args.string(1))),

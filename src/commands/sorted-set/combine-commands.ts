@@ -2,6 +2,8 @@ import type { KeyHash } from '../../keyspace/tables/key-hash.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
 import type { Budget } from '../budget.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
+import { weights } from '../feed/number-effects.ts';
 import {
   type Aggregate,
   difference,
@@ -104,6 +106,7 @@ function storeCommand(
     keys: STORED,
     group: 'sorted-set',
     syntax: `destination numkeys key [key ...]${weighted ? WEIGHTED : ''}`,
+    effect: weighted ? weights : verbatim,
     parse: (args) => parseCombine(args, form),
     run: (context, request) => runCombine(context, request, combine),
   });

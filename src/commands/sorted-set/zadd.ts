@@ -4,6 +4,7 @@ import { parseDouble, parseInteger } from '../../resp/numbers.ts';
 import { DoubleReply, ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT, SYNTAX_ERROR } from '../errors.ts';
+import { scores } from '../feed/number-effects.ts';
 import { limitsOf } from '../limits/stored.ts';
 import { findAs, oweForm } from '../lookup.ts';
 
@@ -141,6 +142,8 @@ export const zadd: DataCommand = dataCommand<AddRequest>({
   summary: 'Adds members with scores to a sorted set, or changes the scores of those in it.',
   complexity: 'O(log(N)) for each member, for N in the set',
   syntax: 'key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]',
+  event: null,
+  effect: scores,
   parse: (args) => parseZadd(args, false),
   run: runZadd,
 });
@@ -156,6 +159,8 @@ export const zincrby: DataCommand = dataCommand<AddRequest>({
   summary: 'Adds to the score of a member, which counts as 0 if it is not there.',
   complexity: 'O(log(N)) for N members',
   syntax: 'key increment member',
+  event: null,
+  effect: scores,
   parse: (args) => parseZadd(args, true),
   run: runZadd,
 });

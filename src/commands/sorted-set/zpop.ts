@@ -5,6 +5,7 @@ import { readNumber } from '../args.ts';
 import { charsOf } from '../budget.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { Elements, SCORED_BYTES } from './replies.ts';
 
@@ -106,6 +107,7 @@ function popCommand(end: End, summary: string): DataCommand {
     summary,
     complexity: 'O(log(N)*M) for M members removed from N',
     syntax: 'key [count]',
+    effect: verbatim,
     parse: (args) => parsePop(args, end),
     run: runPop,
   });
@@ -132,6 +134,8 @@ export const zmpop: DataCommand = dataCommand<MultiPopRequest>({
   summary: 'Pops members from the first non-empty sorted set.',
   complexity: 'O(K)+O(log(N)*M) for K keys, and M members removed from N',
   syntax: 'numkeys key [key ...] <MIN | MAX> [COUNT count]',
+  event: null,
+  effect: verbatim,
   parse: parseZmpop,
   run: runZmpop,
 });

@@ -2,6 +2,7 @@ import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { results } from '../feed/key-effects.ts';
 import { findAs, readAs } from '../lookup.ts';
 import { parseRange, type RangeForm, type RangeRequest, spanOf } from './range-request.ts';
 import { Elements } from './replies.ts';
@@ -141,6 +142,7 @@ export const zrangestore: DataCommand = dataCommand<StoreRequest>({
   summary: 'Stores the members of a sorted set in a range, with their scores, as another.',
   complexity: 'O(log(N)+M) for M members stored of N',
   syntax: 'dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]',
+  effect: results,
   parse: parseZrangestore,
   run: runZrangestore,
 });

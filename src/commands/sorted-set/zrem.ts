@@ -3,7 +3,15 @@ import { SortedSet } from '../../keyspace/sorted-set/sorted-set.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
-import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import {
+  type DataCommand,
+  dataCommand,
+  type Effect,
+  type KeySpec,
+  type RunContext,
+} from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
+import { scoreRange } from '../feed/number-effects.ts';
 import { findAs, noteChange } from '../lookup.ts';
 import { clampRanks, readLexRange, readScoreRange } from './ranges.ts';
 import { MEMBER_BYTES } from './replies.ts';
@@ -47,12 +55,13 @@ export const zrem: DataCommand = dataCommand<RemoveRequest>({
   summary: 'Removes members from a sorted set.',
   complexity: 'O(M*log(N)) for M members removed from N',
   syntax: 'key member [member ...]',
+  effect: verbatim,
   parse: (args) => ({ key: args.string(1), members: readStrings(args, 2) }),
   run: runZrem,
 });
 
 function removeRangeCommand<Range>(
-  facts: Pick<DataCommand, 'name' | 'since' | 'summary' | 'syntax'>,
+  facts: Pick<DataCommand, 'name' | 'since' | 'summary' | 'syntax'> & { readonly effect: Effect },
   read: (args: Args, min: number, max: number) => Range | ErrorReply,
   spanOf: (set: SortedSet, range: Range) => Span,
 ): DataCommand {
@@ -98,6 +107,7 @@ export const zremrangebyrank: DataCommand = removeRangeCommand<Ranks>(
     since: '2.0.0',
     summary: 'Removes the members of a sorted set with ranks in a range.',
     syntax: 'key start stop',
+    effect: verbatim,
   },
   readRanks,
   (set, { start, stop }) => clampRanks(start, stop, set.size),
@@ -109,6 +119,7 @@ export const zremrangebyscore: DataCommand = removeRangeCommand<ScoreRange>(
     since: '1.2.0',
     summary: 'Removes the members of a sorted set with scores in a range.',
     syntax: 'key min max',
+    effect: scoreRange,
   },
   readScoreRange,
   (set, range) => set.scoreSpan(range),
@@ -120,6 +131,7 @@ export const zremrangebylex: DataCommand = removeRangeCommand<LexRange>(
     since: '2.8.9',
     summary: 'Removes the members of a sorted set in a lexicographic range.',
     syntax: 'key min max',
+    effect: verbatim,
   },
   readLexRange,
   (set, range) => set.lexSpan(range),

@@ -18,6 +18,7 @@ export const nodeLimits: DataCommand = dataCommand<StreamLimits>({
   summary: 'Sets how large the nodes of streams grow from now on.',
   complexity: 'O(1)',
   syntax: 'max-entries max-bytes',
+  effect: null,
   parse(args) {
     const entries = readNumber(args, 1);
     const bytes = readNumber(args, 2);

@@ -2,6 +2,7 @@ import type { StreamId } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { readIds } from './ids.ts';
 import { findGroup, noteGroupChange } from './lookup.ts';
 
@@ -40,6 +41,8 @@ export const xack: DataCommand = dataCommand<AckRequest>({
   summary: 'Acknowledges entries that a group has delivered and returns how many were pending.',
   complexity: 'O(1) for each id',
   syntax: 'key group id [id ...]',
+  event: null,
+  effect: verbatim,
   parse: parseAck,
   run: runAck,
 });

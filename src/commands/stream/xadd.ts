@@ -14,6 +14,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { addOrTrim } from '../feed/stream-effects.ts';
 import { oweForm } from '../lookup.ts';
 import { readId, readTimeId } from './ids.ts';
 import { findStream, timeOf } from './lookup.ts';
@@ -165,6 +166,7 @@ export const xadd: DataCommand = dataCommand<AddRequest>({
     'key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] ' +
     '<* | id> field value [field value ...]',
   tips: ['nondeterministic_output'],
+  effect: addOrTrim,
   parse: parseAdd,
   run: runAdd,
 });

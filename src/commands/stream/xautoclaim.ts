@@ -5,6 +5,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { groups } from '../feed/stream-effects.ts';
 import { noKeyOrGroup } from './errors.ts';
 import { readStart } from './ids.ts';
 import {
@@ -153,6 +154,8 @@ export const xautoclaim: DataCommand = dataCommand<AutoclaimRequest>({
   complexity: 'O(1) if COUNT is small',
   syntax: 'key group consumer min-idle-time start [COUNT count] [JUSTID]',
   tips: ['nondeterministic_output'],
+  event: null,
+  effect: groups,
   parse: parseAutoclaim,
   run: runAutoclaim,
 });

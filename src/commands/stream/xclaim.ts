@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger, readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { groups } from '../feed/stream-effects.ts';
 import { noKeyOrGroup, quoted } from './errors.ts';
 import { readId } from './ids.ts';
 import {
@@ -187,6 +188,8 @@ export const xclaim: DataCommand = dataCommand<ClaimRequest>({
     'key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] ' +
     '[RETRYCOUNT count] [FORCE] [JUSTID] [LASTID lastid]',
   tips: ['nondeterministic_output'],
+  event: null,
+  effect: groups,
   parse: parseClaim,
   run: runClaim,
 });

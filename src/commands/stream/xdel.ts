@@ -2,6 +2,7 @@ import type { StreamId } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { readIds } from './ids.ts';
 import { findStream, noteRemoval } from './lookup.ts';
 
@@ -39,6 +40,7 @@ export const xdel: DataCommand = dataCommand<DelRequest>({
   summary: 'Deletes entries from a stream by their ids and returns how many were there.',
   complexity: 'O(1) for each id, whatever the length of the stream',
   syntax: 'key id [id ...]',
+  effect: verbatim,
   parse: parseDel,
   run: runDel,
 });

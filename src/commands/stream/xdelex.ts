@@ -2,13 +2,14 @@ import { deleteReferenced } from '../../keyspace/stream/references.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { deletion } from '../feed/stream-effects.ts';
 import { findStream, noteGroupChange, noteRemoval } from './lookup.ts';
 import { type Deletion, readDeletion } from './references.ts';
 
 /** What became of each entry, as numbers in the reply. */
 const OUTCOMES = { deleted: 1, missing: -1, referenced: 2 } as const;
 
-export interface DeleteRequest extends Deletion {
+interface DeleteRequest extends Deletion {
   readonly key: string;
   /** Entries are first acknowledged in this group; null: XDELEX. */
   readonly group: string | null;
@@ -57,6 +58,8 @@ export const xdelex: DataCommand = dataCommand<DeleteRequest>({
   summary: 'Deletes stream entries, with a policy for references from consumer groups.',
   complexity: 'O(N) for each id, with N groups',
   syntax: 'key [KEEPREF | DELREF | ACKED] IDS <numids id [id ...]>',
+  event: null,
+  effect: deletion,
   parse: (args) => parseDelete(args, null),
   run: runDelete,
 });
@@ -72,6 +75,8 @@ export const xackdel: DataCommand = dataCommand<DeleteRequest>({
   summary: 'Acknowledges entries that a group has delivered, and deletes them from the stream.',
   complexity: 'O(N) for each id, with N groups',
   syntax: 'key group [KEEPREF | DELREF | ACKED] IDS <numids id [id ...]>',
+  event: null,
+  effect: deletion,
   parse: (args) => parseDelete(args, args.string(2)),
   run: runDelete,
 });

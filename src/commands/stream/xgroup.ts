@@ -11,6 +11,8 @@ import {
   type KeySpec,
   type RunContext,
 } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
+import { groupPosition } from '../feed/stream-effects.ts';
 import { helpCommand } from '../help.ts';
 import { oweForm } from '../lookup.ts';
 import { noGroup, subcommandError } from './errors.ts';
@@ -207,6 +209,7 @@ const create: DataCommand = dataCommand<CreateRequest>({
   summary: 'Creates a consumer group that reads the entries after an id.',
   complexity: 'O(1)',
   syntax: 'key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]',
+  effect: groupPosition,
   parse: parseCreate,
   run: runCreate,
 });
@@ -222,6 +225,7 @@ const setid: DataCommand = dataCommand<SetIdRequest>({
   summary: 'Sets the last delivered id of a group.',
   complexity: 'O(1)',
   syntax: 'key group <id | $> [ENTRIESREAD entries-read]',
+  effect: groupPosition,
   parse: parseSetId,
   run: runSetId,
 });
@@ -237,6 +241,7 @@ const destroy: DataCommand = dataCommand<GroupName>({
   summary: 'Deletes a group with its consumers and pending entries.',
   complexity: 'O(N) for N pending entries',
   syntax: 'key group',
+  effect: verbatim,
   parse: parseName,
   run: runDestroy,
 });
@@ -252,6 +257,7 @@ const createconsumer: DataCommand = dataCommand<ConsumerRequest>({
   summary: 'Creates a consumer in a group, unless it exists.',
   complexity: 'O(1)',
   syntax: 'key group consumer',
+  effect: verbatim,
   parse: parseConsumer,
   run: runCreateConsumer,
 });
@@ -267,6 +273,7 @@ const delconsumer: DataCommand = dataCommand<ConsumerRequest>({
   summary: 'Deletes a consumer from a group and returns how many entries it had pending.',
   complexity: 'O(N) for N entries it had pending',
   syntax: 'key group consumer',
+  effect: verbatim,
   parse: parseConsumer,
   run: runDeleteConsumer,
 });

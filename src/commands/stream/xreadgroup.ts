@@ -4,6 +4,7 @@ import { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, NULL_ARRAY, type Reply, WaitReply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { groups } from '../feed/stream-effects.ts';
 import { rerunsOnEveryChange } from '../level-1/data-rules.ts';
 import { claimIdle, findIdle } from './claim-idle.ts';
 import { noKeyOrGroup } from './errors.ts';
@@ -257,6 +258,8 @@ export const xreadgroup: DataCommand = dataCommand<ReadGroupRequest>({
   syntax:
     'GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] ' +
     'STREAMS key [key ...] id [id ...]',
+  event: null,
+  effect: groups,
   parse: parseReadGroup,
   run: runReadGroup,
   blocking: {

@@ -4,6 +4,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NO_SUCH_KEY, SYNTAX_ERROR } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { readId } from './ids.ts';
 import { findStream } from './lookup.ts';
 
@@ -81,6 +82,7 @@ export const xsetid: DataCommand = dataCommand<SetIdRequest>({
   summary: 'Sets the last id, the count of added entries and the highest deleted id of a stream.',
   complexity: 'O(1)',
   syntax: 'key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]',
+  effect: verbatim,
   parse: parseSetId,
   run: runSetId,
 });

@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { addOrTrim } from '../feed/stream-effects.ts';
 import { findStream, noteRemoval } from './lookup.ts';
 import { trimStream } from './references.ts';
 import { TrimOptions } from './trim-options.ts';
@@ -52,6 +53,7 @@ export const xtrim: DataCommand = dataCommand<TrimRequest>({
   complexity: 'O(N) for N entries removed, and little for each',
   syntax: 'key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED]',
   tips: ['nondeterministic_output'],
+  effect: addOrTrim,
   parse: parseTrim,
   run: runTrim,
 });

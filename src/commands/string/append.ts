@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readPart } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { checkLength, findString, spendGrowth } from './lookup.ts';
 
 interface AppendRequest {
@@ -89,6 +90,7 @@ export const append: DataCommand = dataCommand<AppendRequest>({
   summary: 'Adds bytes to the end of a string value, which is empty if it does not exist.',
   complexity: 'O(1), amortised, for short additions',
   syntax: 'key value',
+  effect: verbatim,
   parse: parseAppend,
   run: runAppend,
 });
@@ -104,6 +106,7 @@ export const setrange: DataCommand = dataCommand<SetrangeRequest>({
   summary: 'Overwrites a part of a string value from an offset on; a gap is filled with zeros.',
   complexity: 'O(N) for N bytes written',
   syntax: 'key offset value',
+  effect: verbatim,
   parse: parseSetrange,
   run: runSetrange,
 });

@@ -2,6 +2,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import { findString, readString } from './lookup.ts';
 import { digestOf, isMatch, type Match, readMatch } from './match.ts';
 
@@ -57,6 +58,7 @@ export const delex: DataCommand = dataCommand<DeleteRequest>({
   summary: 'Deletes a key, optionally on a condition about its string value or digest.',
   complexity: 'O(N) with N bytes compared',
   syntax: 'key [IFEQ match-value | IFNE match-value | IFDEQ match-digest | IFDNE match-digest]',
+  effect: results,
   parse: parseDelex,
   run: runDelex,
 });

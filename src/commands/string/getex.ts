@@ -3,6 +3,7 @@ import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readTtl, type Ttl, type TtlForm, ttlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { deadline, results } from '../feed/key-effects.ts';
 import { answerOf, findString } from './lookup.ts';
 
 interface GetexRequest {
@@ -82,6 +83,7 @@ export const getex: DataCommand = dataCommand<GetexRequest>({
   syntax:
     'key [EX seconds | PX milliseconds | EXAT unix-time-seconds | ' +
     'PXAT unix-time-milliseconds | PERSIST]',
+  effect: deadline,
   parse: parseGetex,
   run: runGetex,
 });
@@ -97,6 +99,7 @@ export const getdel: DataCommand = dataCommand<string>({
   summary: 'Returns the string value of a key and deletes the key.',
   complexity: 'O(1)',
   syntax: 'key',
+  effect: results,
   parse: (args) => args.string(1),
   run: runGetdel,
 });

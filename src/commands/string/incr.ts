@@ -5,6 +5,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { NOT_AN_INTEGER } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 import { findString } from './lookup.ts';
 
 /** All four commands add; numbers are exact over the full 64-bit range. */
@@ -63,6 +64,8 @@ export const incr: DataCommand = dataCommand<IncrementRequest>({
   summary: 'Adds one to the integer at a key, which counts as 0 if it does not exist.',
   complexity: 'O(1)',
   syntax: 'key',
+  event: 'incrby',
+  effect: verbatim,
   parse: (args) => ({ key: args.string(1), by: 1 }),
   run: runIncrement,
 });
@@ -78,6 +81,8 @@ export const decr: DataCommand = dataCommand<IncrementRequest>({
   summary: 'Subtracts one from the integer at a key, which counts as 0 if it does not exist.',
   complexity: 'O(1)',
   syntax: 'key',
+  event: 'incrby',
+  effect: verbatim,
   parse: (args) => ({ key: args.string(1), by: -1 }),
   run: runIncrement,
 });
@@ -93,6 +98,7 @@ export const incrby: DataCommand = dataCommand<IncrementRequest>({
   summary: 'Adds a number to the integer at a key, which counts as 0 if it does not exist.',
   complexity: 'O(1)',
   syntax: 'key increment',
+  effect: verbatim,
   parse: parseIncrby,
   run: runIncrement,
 });
@@ -108,6 +114,8 @@ export const decrby: DataCommand = dataCommand<IncrementRequest>({
   summary: 'Subtracts a number from the integer at a key, which counts as 0 if it does not exist.',
   complexity: 'O(1)',
   syntax: 'key decrement',
+  event: 'incrby',
+  effect: verbatim,
   parse: parseDecrby,
   run: runIncrement,
 });

@@ -4,6 +4,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { NOT_A_FLOAT } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import {
   addLongDoubles,
   formatLongDouble,
@@ -60,6 +61,7 @@ export const incrbyfloat: DataCommand = dataCommand<IncrementFloatRequest>({
   summary: 'Adds a floating point number to the number at a key, which counts as 0 if absent.',
   complexity: 'O(1)',
   syntax: 'key increment',
+  effect: results,
   parse: parseIncrbyfloat,
   run: runIncrbyfloat,
 });

@@ -4,6 +4,7 @@ import { type ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings, readValue } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
 
 interface MsetRequest {
   readonly keys: readonly string[];
@@ -54,6 +55,8 @@ export const mset: DataCommand = dataCommand<MsetRequest>({
   complexity: 'O(N) for N keys',
   syntax: 'key value [key value ...]',
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
+  event: 'set',
+  effect: verbatim,
   parse: (args) => parseMset(args, 'mset'),
   run: runMset,
 });
@@ -70,6 +73,8 @@ export const msetnx: DataCommand = dataCommand<MsetRequest>({
   complexity: 'O(N) for N keys',
   syntax: 'key value [key value ...]',
   tips: ['request_policy:multi_shard', 'response_policy:agg_min'],
+  event: 'set',
+  effect: verbatim,
   parse: (args) => parseMset(args, 'msetnx'),
   run: runMsetnx,
 });

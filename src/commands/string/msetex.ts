@@ -4,6 +4,7 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, readNumber, readValue } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
+import { results } from '../feed/key-effects.ts';
 import { readSetOptions, type SetOptions } from './set-options.ts';
 
 interface MsetexRequest {
@@ -64,6 +65,8 @@ export const msetex: DataCommand = dataCommand<MsetexRequest>({
     'numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | ' +
     'EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]',
   tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
+  event: null,
+  effect: results,
   parse: parseMsetex,
   run: runMsetex,
 });

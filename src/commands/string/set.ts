@@ -3,6 +3,7 @@ import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { deadlineOf, EX, PX, readTtl, readValue, type Ttl, type TtlForm } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { results, set as setEffect, verbatim } from '../feed/key-effects.ts';
 import { answerOf, findString } from './lookup.ts';
 import { isMatch } from './match.ts';
 import { readSetOptions, type SetOptions } from './set-options.ts';
@@ -127,6 +128,7 @@ export const set: DataCommand = dataCommand<SetRequest>({
     'key value [NX | XX | IFEQ match-value | IFNE match-value | IFDEQ match-digest | ' +
     'IFDNE match-digest] [GET] [EX seconds | PX milliseconds | ' +
     'EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]',
+  effect: setEffect,
   parse: parseSet,
   run: runSet,
 });
@@ -143,6 +145,8 @@ export const setex: DataCommand = dataCommand<SetRequest>({
   complexity: 'O(1)',
   syntax: 'key seconds value',
   deprecated: { since: '2.6.12', instead: '`SET` with the option `EX`' },
+  event: 'set',
+  effect: results,
   parse: (args) => parseSetex(args, EX, 'setex'),
   run: runSet,
 });
@@ -159,6 +163,8 @@ export const psetex: DataCommand = dataCommand<SetRequest>({
   complexity: 'O(1)',
   syntax: 'key milliseconds value',
   deprecated: { since: '2.6.12', instead: '`SET` with the option `PX`' },
+  event: 'set',
+  effect: results,
   parse: (args) => parseSetex(args, PX, 'psetex'),
   run: runSet,
 });
@@ -175,6 +181,8 @@ export const setnx: DataCommand = dataCommand<SetRequest>({
   complexity: 'O(1)',
   syntax: 'key value',
   deprecated: { since: '2.6.12', instead: '`SET` with the option `NX`' },
+  event: 'set',
+  effect: verbatim,
   parse: parseSetnx,
   run: runSet,
 });
@@ -191,6 +199,8 @@ export const getset: DataCommand = dataCommand<SetRequest>({
   complexity: 'O(1)',
   syntax: 'key value',
   deprecated: { since: '6.2.0', instead: '`SET` with the option `GET`' },
+  event: 'set',
+  effect: results,
   parse: parseGetset,
   run: runSet,
 });

@@ -176,6 +176,7 @@ function execCommand(kind: 'write' | 'read', table: CommandTable): DataCommand {
     refused: discardedFor,
     runsOthers: true,
     deniesOom: ({ steps }) => steps.some(({ command }) => command.flags.includes('denyoom')),
+    effect: null,
     parse: (args) => new ExecReader(table, args).read(),
     run: (context, request) => runExec(context, request, kind === 'write'),
   });

@@ -28,6 +28,7 @@ export function sparing(table: CommandTable): DataCommand {
     summary: 'Runs a script or transaction without the commands that need memory.',
     complexity: 'That of its commands',
     syntax: 'command [arg ...]',
+    effect: null,
     parse(args: Args) {
       const inner = args.rest(1);
       const command = table.resolveInternal(inner);

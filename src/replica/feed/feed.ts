@@ -1,5 +1,5 @@
 import { crc32c } from '../../../raftlog/index.ts';
-import { FEED_FORMAT } from '../../commands/feed/effects.ts';
+import { FEED_FORMAT } from '../../commands/feed/effect-writer.ts';
 import { Recorder } from '../../commands/feed/recorder.ts';
 import { sendSlotChanges } from '../../commands/feed/slot-effects.ts';
 import type { FeedState } from '../../keyspace/feed.ts';

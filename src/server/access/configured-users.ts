@@ -113,7 +113,10 @@ export class ConfiguredUsers {
   #forLevel(users: Users): Users {
     if (!this.#isLevel1) return users;
     return new Map(
-      [...users].map(([name, text]) => [name, level1Rules(splitRules(text)).join(' ')]),
+      [...users].map(([name, text]) => [
+        name,
+        level1Rules(splitRules(text), this.#host.table).join(' '),
+      ]),
     );
   }
 

@@ -1,7 +1,7 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
 import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
-import { arityError } from '../../commands/command-table.ts';
+import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
@@ -91,8 +91,7 @@ export class Dispatcher {
     const command =
       session.transport.kind === 'proxy' ? table.resolveInternal(args) : table.resolve(args);
     if (isError(command)) {
-      if (isForeignCommand(args)) this.#host.notClient(session);
-      else this.#refused(session, command);
+      this.#unresolved(session, command, args);
       return;
     }
     const refusal = arityError(command, args) ?? allGates(command, session, this.#host.facts, args);
@@ -111,6 +110,16 @@ export class Dispatcher {
     } else {
       this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
+  }
+
+  #unresolved(session: Session, error: ErrorReply, args: Args): void {
+    const refusal =
+      error instanceof LevelError
+        ? this.#host.held.holdForLevel(session.transport, args, error)
+        : error;
+    if (refusal === null) return;
+    if (isForeignCommand(args)) this.#host.notClient(session);
+    else this.#refused(session, refusal);
   }
 
   /** Refused before it was queued or run: a transaction that misses a command is aborted. */
@@ -180,6 +189,8 @@ export class Dispatcher {
     else if (session.transaction !== null) this.#refused(session, NOT_IN_TRANSACTION);
     else if (!mayBeForced(command)) {
       session.reply(new ErrorReply(`ERR '${command.name}' cannot be sent through the log`));
+    } else if (isAbove(command, this.#host.node.level)) {
+      session.reply(new LevelError(command, this.#host.node.level));
     } else this.#data(session, this.#tasks.task(session, command, args, whole, null));
   }
 

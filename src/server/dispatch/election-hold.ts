@@ -1,7 +1,9 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Args } from '../../resp/args.ts';
+import type { ErrorReply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
+import { LOADING, NO_LEADER } from '../errors.ts';
 import { holdHasEnded } from '../node/hold-time.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Holder } from '../session/holder.ts';
@@ -23,6 +25,8 @@ export class ElectionHold {
   readonly #host: Shared;
   readonly #holders: Map<Holder, Wait> = new Map();
   #timer: Timer | null = null;
+  /** The feature level at the end of the last turn. */
+  #level = 0;
   /** Held commands are being given up: they must not be held again. */
   #refusing = false;
   /** Their commands arrived between a change of leadership and the end of its turn. */
@@ -57,6 +61,20 @@ export class ElectionHold {
     return true;
   }
 
+  /**
+   * For a command above the feature level. A node that starts knows the cluster's level only once it has
+   * applied its log, so the command waits for that. Returns null if it is held, or else its reply.
+   */
+  holdForLevel(holder: Holder, args: Args, refusal: ErrorReply): ErrorReply | null {
+    const { replica } = this.#host.node;
+    if (replica === null) return refusal;
+    const { levels, applied, keyspace } = replica;
+    const isBehind = applied === 0 || levels.required > keyspace.level || levels.isRising(applied);
+    if (!isBehind) return refusal;
+    if (this.hold(holder, args)) return null;
+    return replica.leader === NO_NODE ? NO_LEADER : LOADING;
+  }
+
   holdForTurn(holder: Holder, args: Args): void {
     holder.hold(args);
     this.#forTurn.add(holder);
@@ -64,7 +82,10 @@ export class ElectionHold {
   }
 
   #turnEnded(replica: Replica): void {
-    if (replica.servesReads && replica.raft.acceptsProposals) this.retry();
+    const { level } = replica.keyspace;
+    const hasRisen = level > this.#level;
+    this.#level = level;
+    if (hasRisen || (replica.servesReads && replica.raft.acceptsProposals)) this.retry();
     if (this.#forTurn.size === 0) return;
     const holders = [...this.#forTurn];
     this.#forTurn.clear();

@@ -110,7 +110,6 @@ const SAME: readonly string[] = [
   'MODULE foo',
   'ACL WHOAMI',
   'ACL USERS',
-  'ACL CAT',
   'ACL CAT foo',
   'ACL CAT a b',
   'ACL foo',

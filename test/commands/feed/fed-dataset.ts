@@ -2,7 +2,7 @@ import { asLogIndex, asUnixMs } from '../../../src/base/ids.ts';
 import { ApplyContext } from '../../../src/commands/apply-context.ts';
 import { arityError } from '../../../src/commands/command-table.ts';
 import { beginEntry } from '../../../src/commands/entry-budget.ts';
-import { FEED_FORMAT } from '../../../src/commands/feed/effects.ts';
+import { FEED_FORMAT } from '../../../src/commands/feed/effect-writer.ts';
 import { feedArgs } from '../../../src/commands/feed/feed-entry.ts';
 import { runRecorded } from '../../../src/commands/feed/recorder.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';

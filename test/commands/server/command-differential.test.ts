@@ -1,4 +1,5 @@
 import t from 'tap';
+import { MODULE_OF_GROUP } from '../../../src/commands/categories.ts';
 import type { Command } from '../../../src/commands/command.ts';
 import { MISSING } from '../../../src/commands/missing.ts';
 import { docsReply, infoReply } from '../../../src/commands/server/command-reply.ts';
@@ -113,7 +114,7 @@ t.test('a real Redis', { skip: skipWithoutRedis() }, async (t) => {
 
   await t.test('lacks only what is newer', async (t) => {
     for (const { name, since, group } of commands) {
-      if (names.includes(name) || group === 'raft') continue;
+      if (names.includes(name) || group === 'raft' || group in MODULE_OF_GROUP) continue;
       const [major = 0, minor = 0] = since.split('.').map(Number);
       t.ok(major > 7 || (major === 7 && minor > 0), `${name} is of Redis ${since}`);
     }

@@ -127,7 +127,7 @@ t.test('ACL knows one user', async (t) => {
 
 t.test('ACL CAT lists categories, or the commands of one', async (t) => {
   const context = new FakeContext();
-  t.match(context.wire('ACL CAT'), '*21\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n');
+  t.match(context.wire('ACL CAT'), '*24\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n');
   const dangerous = context.call('ACL', 'CAT', 'DANGEROUS');
   t.ok(Array.isArray(dangerous));
   for (const name of ['role', 'info', 'shutdown', 'config|set', 'raft.cluster', 'client|kill']) {

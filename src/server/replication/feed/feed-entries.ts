@@ -1,4 +1,4 @@
-import { FEED_FORMAT } from '../../../commands/feed/effects.ts';
+import { FEED_FORMAT } from '../../../commands/feed/effect-writer.ts';
 import {
   type FeedIdentity,
   type FeedOperation,
