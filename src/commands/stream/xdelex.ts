@@ -9,7 +9,7 @@ import { type Deletion, readDeletion } from './references.ts';
 /** What became of each entry, as numbers in the reply. */
 const OUTCOMES = { deleted: 1, missing: -1, referenced: 2 } as const;
 
-interface DeleteRequest extends Deletion {
+export interface DeleteRequest extends Deletion {
   readonly key: string;
   /** Entries are first acknowledged in this group; null: XDELEX. */
   readonly group: string | null;
