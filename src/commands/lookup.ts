@@ -1,5 +1,6 @@
 import type { Collection } from '../keyspace/collection.ts';
 import type { Database } from '../keyspace/database.ts';
+import { TABLE_BYTES } from '../keyspace/types/costs.ts';
 import type { ErrorReply } from '../resp/reply.ts';
 import type { Budget } from './budget.ts';
 import type { RunContext } from './command.ts';
@@ -27,9 +28,6 @@ export function findAs<C extends Collection>(
   const value = db.lookupWrite(key);
   return value === undefined || value instanceof kind ? value : WRONG_TYPE;
 }
-
-/** Bytes a collection takes once it is no longer packed, however few elements it has. */
-export const TABLE_BYTES = 2500;
 
 /** Charges for a new encoding after elements were added. `before`: the old one; undefined if new. */
 export function oweForm(budget: Budget, before: string | undefined, value: Collection): void {

@@ -1,13 +1,13 @@
 import type { Expiry } from './expiry.ts';
 import { writePackedHash } from './hash/packed-record.ts';
+import { TAG_HASH } from './hash/type.ts';
 import { Malformed } from './snapshot/byte-reader.ts';
 import type { ByteWriter } from './snapshot/byte-writer.ts';
 import type { Changes } from './snapshot/changes.ts';
 import { Parts } from './snapshot/parts.ts';
 import { TextParts } from './snapshot/text-parts.ts';
 import { type KeyEntries, NO_PART } from './tables/key-entries.ts';
-import { FORM_HASH } from './tables/packed-value.ts';
-import { encodeInline, encodeValue, type ObjectValue, TAG_HASH, TAG_TEXT } from './value-codec.ts';
+import { encodeInline, encodeValue, type ObjectValue, TAG_TEXT } from './value-codec.ts';
 
 /**
  * Keys per page, as a power of two: few, so that one changed key costs little; several, so that a
@@ -103,7 +103,7 @@ export class KeyPages extends Parts {
 }
 
 function encodePacked(entries: KeyEntries, id: number, into: ByteWriter): void {
-  if (entries.packedForm(id) === FORM_HASH) {
+  if (entries.packedForm(id) === TAG_HASH) {
     into.byte(TAG_HASH);
     if (writePackedHash(entries.span(id), into)) return;
     into.rewind(into.length - 1);

@@ -1,8 +1,4 @@
-import { unreachable } from '../base/assert.ts';
-import { hashForm } from './hash/snapshot-form.ts';
 import { parseInteger } from './integer-text.ts';
-import { listForm } from './list/snapshot-form.ts';
-import { setForm } from './set/snapshot-form.ts';
 import { ByteReader, Malformed } from './snapshot/byte-reader.ts';
 import { ByteWriter } from './snapshot/byte-writer.ts';
 import type { Changes } from './snapshot/changes.ts';
@@ -10,10 +6,7 @@ import type { Parts } from './snapshot/parts.ts';
 import type { LoadContext, ValueForm, ValueLoader } from './snapshot/value-form.ts';
 import { KIND_WHOLE, type ValueParts } from './snapshot/value-parts.ts';
 import { WholeParts } from './snapshot/whole-parts.ts';
-import { sortedSetForm } from './sorted-set/snapshot-form.ts';
-import { streamForm } from './stream/snapshot-form.ts';
-import { RawString } from './string/raw-string.ts';
-import { rawStringForm } from './string/snapshot-form.ts';
+import { BY_TAG, typeOf } from './types/registry.ts';
 import type { Value } from './value.ts';
 
 /** A value stored as an object. */
@@ -22,13 +15,7 @@ export type ObjectValue = Exclude<Value, number | bigint | string>;
 /** The first byte of a value. These numbers are on disk forever. */
 const TAG_INTEGER = 1;
 export const TAG_TEXT = 2;
-const TAG_RAW_STRING = 3;
-export const TAG_HASH = 4;
-const TAG_LIST = 5;
-const TAG_SET = 6;
-const TAG_SORTED_SET = 7;
-const TAG_STREAM = 8;
-// 14 is in snapshot/text-reference.ts.
+// Each type has its own, and 14 is in snapshot/text-reference.ts.
 /** A value stored in parts. Their id, kind, the tag of the type, and the parts' header follow. */
 const TAG_PARTS = 15;
 
@@ -63,8 +50,7 @@ function encodeObject(
   into: ByteWriter,
   { changes, home }: { readonly changes: Changes; readonly home: Parts },
 ): void {
-  const tag = tagOf(value);
-  const form = formOf(tag);
+  const { tag, snapshot: form } = typeOf(value);
   const byParts = form.parts(value, changes);
   if (byParts !== undefined) changes.noLongerWhole(value);
   let held = byParts ?? changes.whole(value);
@@ -89,13 +75,13 @@ function encodeObject(
 
 /** Writes a small value into the record of its key, however many bytes that takes. */
 export function encodeInline(value: ObjectValue, into: ByteWriter): void {
-  const tag = tagOf(value);
+  const { tag, snapshot } = typeOf(value);
   into.byte(tag);
-  formOf(tag).encode(value, into);
+  snapshot.encode(value, into);
 }
 
 function wholeOf(value: ObjectValue, changes: Changes, id?: number): WholeParts {
-  const form = formOf(tagOf(value));
+  const form = typeOf(value).snapshot;
   return new WholeParts(changes, { value, encode: (into) => form.encode(value, into) }, id);
 }
 
@@ -166,40 +152,12 @@ export function decodeValue(from: ByteReader, context: LoadContext): Value | Ref
 /** The key that had `value` no longer has it. */
 export function noteLost(value: Value, changes: Changes): void {
   if (typeof value !== 'object') return;
-  const parts = formOf(tagOf(value)).attached(value) ?? changes.whole(value);
+  const parts = typeOf(value).snapshot.attached(value) ?? changes.whole(value);
   if (parts !== undefined) changes.died(parts);
 }
 
-function tagOf(value: ObjectValue): number {
-  if (value instanceof RawString) return TAG_RAW_STRING;
-  switch (value.type) {
-    case 'hash':
-      return TAG_HASH;
-    case 'list':
-      return TAG_LIST;
-    case 'set':
-      return TAG_SET;
-    case 'zset':
-      return TAG_SORTED_SET;
-    case 'stream':
-      return TAG_STREAM;
-    default:
-      return unreachable(value.type);
-  }
-}
-
-/** The form for a tag. It fits the class of every value that {@link tagOf} gives the tag to. */
 function formOf(tag: number): ValueForm<ObjectValue> {
-  const form = FORMS[tag];
-  if (form === undefined) throw new Malformed(`a value of the unknown type ${tag}`);
-  return form as unknown as ValueForm<ObjectValue>;
+  const type = BY_TAG[tag];
+  if (type === undefined) throw new Malformed(`a value of the unknown type ${tag}`);
+  return type.snapshot;
 }
-
-const FORMS: Readonly<Record<number, unknown>> = {
-  [TAG_RAW_STRING]: rawStringForm,
-  [TAG_HASH]: hashForm,
-  [TAG_LIST]: listForm,
-  [TAG_SET]: setForm,
-  [TAG_SORTED_SET]: sortedSetForm,
-  [TAG_STREAM]: streamForm,
-};

@@ -1,15 +1,24 @@
+import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { Overspent } from '../commands/budget.ts';
 import type { LoadSize } from '../commands/load/local-replication.ts';
 import { loadLibrary, PART_FIRST, PART_LAST, WHOLE } from '../commands/load/piece.ts';
-import { buildValue } from '../keyspace/rdb/build.ts';
+import { buildValue, builtValue } from '../keyspace/rdb/build.ts';
 import { decodeFileValue } from '../keyspace/rdb/decode.ts';
 import { buildListpackHash } from '../keyspace/rdb/listpack-hash.ts';
 import { Allowance, demand, Malformed } from '../keyspace/rdb/malformed.ts';
-import { RDB_FUNCTION, RDB_HASH_LISTPACK, RDB_STRING } from '../keyspace/rdb/rdb-type.ts';
+import { decodeModule } from '../keyspace/rdb/module.ts';
+import {
+  RDB_FUNCTION,
+  RDB_HASH_LISTPACK,
+  RDB_MODULE,
+  RDB_STRING,
+} from '../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../keyspace/rdb/reader.ts';
 import { compareIds, MIN_ID, type StreamId } from '../keyspace/stream/id.ts';
 import { Stream } from '../keyspace/stream/stream.ts';
 import { LARGE_STRING_BYTES } from '../keyspace/string/value.ts';
+import { packedValue } from '../keyspace/tables/packed-value.ts';
+import { typeOf } from '../keyspace/types/registry.ts';
 import { keyBytes, textKeyBytes } from '../keyspace/weight.ts';
 import { groupOf, type KeyCounts, PIECE_BYTES, type Routing } from './pieces.ts';
 import { FileProblem, located, type Place, placeText } from './problem.ts';
@@ -26,6 +35,8 @@ const MAX_RECORD_BYTES: number = 511 * 1024 * 1024;
 export interface Target {
   readonly routing: Routing;
   readonly databases: number;
+  /** Its feature level. Absent: the newest. */
+  readonly level?: FeatureLevel;
   /** Keys that have expired by now take no memory. */
   readonly now: number;
   /** Hears of each key in the file. */
@@ -42,6 +53,11 @@ export interface Contents {
   readonly counts: readonly KeyCounts[];
   /** The database that a source's stream has selected where its file ends. */
   readonly streamDb: number;
+}
+
+interface Memory {
+  readonly bytes: number;
+  readonly isOnHeap: boolean;
 }
 
 /** Decodes every record as the cluster will, and keeps none. */
@@ -113,8 +129,7 @@ export class RdbCheck implements Contents {
     const file = this.#file;
     const { routing, databases, now } = this.#target;
     if (file.db >= databases) throw noSuchDatabase(file.place, file.db, databases);
-    const isString = file.type === RDB_STRING;
-    const bytes = isString ? this.#string() : this.#collection();
+    const { bytes, isOnHeap } = this.#memory();
     const isExpired = file.deadline !== undefined && file.deadline <= now;
     const group = groupOf(file, routing);
     if (file.part === WHOLE || file.part === PART_LAST) {
@@ -126,7 +141,6 @@ export class RdbCheck implements Contents {
         counts?.set(file.db, (counts.get(file.db) ?? 0) + 1);
       }
     }
-    const isOnHeap = !isString || (file.part === WHOLE && bytes <= LARGE_STRING_BYTES);
     this.#count(group, isExpired ? 0 : bytes, isExpired || !isOnHeap ? 0 : bytes);
   }
 
@@ -136,6 +150,34 @@ export class RdbCheck implements Contents {
     size.bytes += bytes;
     size.heapBytes += heapBytes;
     size.pieceBytes = Math.max(size.pieceBytes, PIECE_BYTES + this.#file.end - this.#file.start);
+  }
+
+  /** Checks the value. */
+  #memory(): Memory {
+    const { type, part } = this.#file;
+    if (type === RDB_MODULE) return this.#moduleValue();
+    if (type !== RDB_STRING) return { bytes: this.#collection(), isOnHeap: true };
+    const bytes = this.#string();
+    return { bytes, isOnHeap: part === WHOLE && bytes <= LARGE_STRING_BYTES };
+  }
+
+  /** It is checked as a whole, at its first part. */
+  #moduleValue(): Memory {
+    const { part, moduleValue, place } = this.#file;
+    if (part !== WHOLE && part !== PART_FIRST) return { bytes: 0, isOnHeap: false };
+    const decoded = decodeModule(new Reader(moduleValue, 0, moduleValue.length, new Allowance()));
+    const value = builtValue(buildValue(decoded, { hash: this.#scratch.keyspace.hash, now: 0 }));
+    demand(value !== undefined, 'an empty value');
+    const type = typeOf(value);
+    const { level = NEWEST_LEVEL } = this.#target;
+    if (type.level > level) {
+      throw new FileProblem(
+        `${placeText(place)}: the type ${decoded.name} needs feature level ${type.level}, and the ` +
+          `cluster is at level ${level}. Upgrade all nodes, and check raft.max-feature-level`,
+      );
+    }
+    const isOnHeap = type.isOffHeap?.(value) !== true && packedValue(value) === undefined;
+    return { bytes: keyBytes(this.#reader().text(), value), isOnHeap };
   }
 
   /** Returns the memory that it takes. Only compressed bytes can be wrong. */

@@ -1,5 +1,12 @@
 import type { StreamForm } from '../keyspace/rdb/decode-stream.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
+import {
+  ITEM_END,
+  ITEM_FLOAT,
+  ITEM_STRING,
+  ITEM_UNSIGNED,
+  moduleName,
+} from '../keyspace/rdb/module.ts';
 import { ID_BYTES } from '../keyspace/rdb/packed-id.ts';
 import * as rdb from '../keyspace/rdb/rdb-type.ts';
 import { MAX_STRING_BYTES } from '../keyspace/string/value.ts';
@@ -149,29 +156,24 @@ function skipGroup(window: Window, form: StreamForm): number {
   return released;
 }
 
-const MODULE_NAME_CHARS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-
-/** Reads the id of a module's type: nine chars of six bits, then ten bits of version. */
+/** Reads the id of a module's type. */
 export function readModuleName(window: Window): string {
   demand(window.byte() === 0x81, 'a module without a name');
   const at = window.take(8);
-  const id = window.buffer.readBigUInt64BE(at);
-  let name = '';
-  for (let shift = 58n; shift >= 10n; shift -= 6n) {
-    name += MODULE_NAME_CHARS.charAt(Number((id >> shift) & 63n));
-  }
-  return name;
+  return moduleName(window.buffer.readBigUInt64BE(at));
 }
 
-/** Each item that a module saves follows its kind: the end, two of integers, float, double, string. */
-export function skipModuleItems(window: Window): void {
-  for (let kind = readLength(window); kind !== 0; kind = readLength(window)) {
-    demand(kind <= 5, 'an unknown item among the data of a module');
-    if (kind <= 2) readLength(window);
-    else if (kind === 5) skipString(window);
-    else window.take(kind === 3 ? 4 : 8);
-    window.mark = window.at;
+/** Returns the unpacked size of the strings among them. With `keeps` the window holds on to all. */
+export function skipModuleItems(window: Window, keeps = false): number {
+  let bytes = 0;
+  for (let kind = readLength(window); kind !== ITEM_END; kind = readLength(window)) {
+    demand(kind <= ITEM_STRING, 'an unknown item among the data of a module');
+    if (kind <= ITEM_UNSIGNED) readLength(window);
+    else if (kind === ITEM_STRING) bytes += skipString(window);
+    else window.take(kind === ITEM_FLOAT ? 4 : 8);
+    if (!keeps) window.mark = window.at;
   }
+  return bytes;
 }
 
 /** An array of Redis 8.8: a count, perhaps a cursor, then index, kind and value of each element. */

@@ -1,10 +1,11 @@
 import { WHOLE } from '../commands/load/piece.ts';
-import { streamForm } from '../keyspace/rdb/decode.ts';
 import type { StreamForm } from '../keyspace/rdb/decode-stream.ts';
 import { Allowance, demand, Malformed } from '../keyspace/rdb/malformed.ts';
 import * as rdb from '../keyspace/rdb/rdb-type.ts';
 import { Reader } from '../keyspace/rdb/reader.ts';
+import { streamForm } from '../keyspace/stream/rdb.ts';
 import { MAX_STRING_BYTES } from '../keyspace/string/value.ts';
+import { typeOfModule } from '../keyspace/types/registry.ts';
 import {
   type Layout,
   LZF,
@@ -40,6 +41,14 @@ const FIRST_WITH_CHECKSUM = 5;
 const MAX_AUX_BYTES = 64;
 const MIN_KEY_BYTES = 8;
 const LENGTH_32 = 0x80;
+
+const INDEXES = 'the definitions of search indexes: create them again with FT.CREATE';
+/** What search modules keep beside the keys. They write a record without strings if they have none. */
+const SEARCH_DATA: ReadonlyMap<string, string> = new Map([
+  ['ft_index0', INDEXES],
+  ['Vk-Search', INDEXES],
+  ['scdtype00', 'the dictionaries of FT.SPELLCHECK'],
+]);
 
 /** Whether a file that begins with this text is an RDB file, or an AOF with such a preamble. */
 export function isRdbHeader(start: string): boolean {
@@ -104,6 +113,12 @@ export class RdbReader {
     return (
       bytes[start + 1] === LZF || (this.part === WHOLE && bytes[start + this.#headBytes] === LZF)
     );
+  }
+
+  /** At a module's value, or at any of its parts: all that follows the key. */
+  get moduleValue(): Buffer {
+    const { buffer, mark, at } = this.window;
+    return buffer.subarray(mark + this.#headBytes, at);
   }
 
   get place(): Place {
@@ -200,12 +215,9 @@ export class RdbReader {
       case rdb.RDB_SLOT_INFO:
         for (let left = 3; left > 0; left--) readLength(window);
         break;
-      case rdb.RDB_MODULE_DATA: {
-        const name = readModuleName(window);
-        skipModuleItems(window);
-        this.#warn(`left out data that the module ${name} keeps beside the keys`);
+      case rdb.RDB_MODULE_DATA:
+        this.#moduleData();
         break;
-      }
       default:
         demand(false, 'a function library of a release candidate of Redis 7.0');
     }
@@ -249,11 +261,35 @@ export class RdbReader {
     if (layout !== undefined) return this.#collection(layout, form, keyWeight);
     this.#key = this.#keyAtMark();
     demand(type !== rdb.RDB_MODULE_EARLY, 'a module value of a release candidate of Redis 4.0');
-    const what = isArray ? 'an array' : `a value of the module type ${readModuleName(window)}`;
-    unsupported(this.#leniency, this.place, what);
-    if (isArray) skipArray(window);
-    else skipModuleItems(window);
+    if (isModule) return this.#moduleValue(keyWeight);
+    unsupported(this.#leniency, this.place, 'an array');
+    skipArray(window);
     return this.#leaveOut();
+  }
+
+  #moduleValue(keyWeight: number): boolean {
+    const { window } = this;
+    const name = readModuleName(window);
+    if (typeOfModule(name) === undefined) {
+      unsupported(this.#leniency, this.place, `a value of the module type ${name}`);
+      skipModuleItems(window);
+      return this.#leaveOut();
+    }
+    const weight = skipModuleItems(window, true);
+    const { length } = this.moduleValue;
+    demand(length <= MAX_STRING_BYTES, `a value of the module type ${name} of more than 512 MB`);
+    return length > STRING_PART_BYTES
+      ? this.#cutBytes(this.moduleValue)
+      : this.#whole(keyWeight + weight);
+  }
+
+  #moduleData(): void {
+    const name = readModuleName(this.window);
+    const hasNames = skipModuleItems(this.window) > 0;
+    const what = SEARCH_DATA.get(name);
+    if (what === undefined)
+      this.#warn(`left out data that the module ${name} keeps beside the keys`);
+    else if (hasNames) this.#warn(`left out ${what}`);
   }
 
   #string(keyWeight: number): boolean {
@@ -270,9 +306,13 @@ export class RdbReader {
     const length = skipString(window);
     if (form !== LZF || length <= STRING_PART_BYTES) return this.#whole(keyWeight + length);
     const start = window.mark + this.#headBytes;
-    let rest = new Reader(window.buffer, start, window.at, new Allowance()).bytes();
+    return this.#cutBytes(new Reader(window.buffer, start, window.at, new Allowance()).bytes());
+  }
+
+  #cutBytes(bytes: Buffer): true {
+    let rest = bytes;
     return this.#cut(
-      stringParts(this.#takeHead(0), length, (count) => {
+      stringParts(this.#takeHead(0), bytes.length, (count) => {
         const part = rest.subarray(0, count);
         rest = rest.subarray(count);
         return part;

@@ -1,5 +1,6 @@
 import { listLibraries } from '../commands/scripting/libraries.ts';
-import { encodeRecord, type KeyRecord, SLICE_BYTES } from '../keyspace/rdb/encode-record.ts';
+import { SLICE_BYTES } from '../keyspace/rdb/codec.ts';
+import { encodeRecord, type KeyRecord } from '../keyspace/rdb/encode-record.ts';
 import { RDB_DATABASE, RDB_VERSION_7_4 } from '../keyspace/rdb/rdb-type.ts';
 import { Writer } from '../keyspace/rdb/writer.ts';
 import { RdbEnvelope } from './rdb-writer.ts';

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { moduleId } from '../../src/keyspace/rdb/module.ts';
 import { Writer } from '../../src/keyspace/rdb/writer.ts';
 import { RdbReader } from '../../src/redis-files/rdb-reader.ts';
 import { Dataset, everyType, imported, NOW } from './fixture.ts';
@@ -98,19 +99,39 @@ t.test(
   },
 );
 
+function idOf(module: string): Buffer {
+  const writer = new Writer();
+  writer.length(moduleId(module, 3));
+  return writer.written();
+}
+
+t.test('the data of a search module is reported only if it defines an index', async (t) => {
+  t.equal(idOf('ReJSON-RL').toString('hex'), '8145e25238df912c03');
+  const unused = [247, idOf('scdtype00'), 2, 1, 2, 0, 0, 247, idOf('ft_index0'), 2, 1, 2, 0, 0];
+  t.same(imported(file('REDIS0012', ...unused, 0, 'k', 'v')).warnings, []);
+  const index = [247, idOf('ft_index0'), 2, 1, 2, 1, 5, 'books', 0];
+  const { data, warnings } = imported(file('REDIS0012', ...index, 0, 'k', 'v'));
+  t.match(warnings, [/left out the definitions of search indexes/]);
+  t.equal(data.call('GET', 'k'), 'v');
+});
+
 t.test('values that balsa lacks are refused by key, or listed and left out', async (t) => {
-  // The id of the module type ReJSON-RL; then a string, an integer and the end.
-  const module = [Buffer.from('8145e25238df912c03', 'hex'), 5, '{}', 2, 9, 0];
+  // A string, an integer and the end.
+  const module = [idOf('TSDB-TYPE'), 5, '{}', 2, 9, 0];
   const array = [2, 1, 1, 0, 3, 'x', 1, 1, int64(7)];
   const bytes = file(
     'REDIS0014',
-    ...[247, ...module, 252, int64(NOW + 1), 7, 'json', ...module, 28, 'array', ...array],
+    ...[247, ...module, 252, int64(NOW + 1), 7, 'series', ...module, 28, 'array', ...array],
     ...[0, 'k', 'v'],
   );
-  t.throws(() => imported(bytes), { message: /key "json": .* module type ReJSON-RL/ });
+  t.throws(() => imported(bytes), { message: /key "series": .* module type TSDB-TYPE/ });
   const { data, warnings } = imported(bytes, { skipsUnsupported: true });
   t.same([data.call('KEYS', '*'), data.call('PTTL', 'k')], [['k'], -1]);
-  t.match(warnings, [/beside the keys/, /"json": left out a value/, /"array": left out an array/]);
+  t.match(warnings, [
+    /beside the keys/,
+    /"series": left out a value/,
+    /"array": left out an array/,
+  ]);
 });
 
 t.test('compressed bytes that do not unpack are found before anything is loaded', async (t) => {

@@ -1,3 +1,4 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Renames } from '../../commands/policy/renames.ts';
 import type { Contents } from '../../redis-files/check.ts';
@@ -35,7 +36,7 @@ get a LOADING error.
 
   --to HOST:PORT        any node of the cluster
   --replace             delete the keys and functions that the cluster has; users stay
-  --skip-unsupported    list and leave out what balsa lacks, such as the values of modules
+  --skip-unsupported    list and leave out what balsa lacks, such as time series and vector sets
   --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
                         Needs an archive, or an append-only file with timestamps
   --renamed OLD=NEW,... the rename-command lines of the server that wrote an append-only file
@@ -147,10 +148,11 @@ class ImportRun {
 
   async run(inputs: readonly Input[]): Promise<void> {
     const { tools, options, layout, until, renames } = this.#setup;
-    const { databases, isEmpty } = await this.#lookAtCluster();
+    const { databases, level, isEmpty } = await this.#lookAtCluster();
     const setup: ImportSetup = {
       routing: layout.routing,
       databases,
+      level,
       now: tools.world.clock.wall(),
       scripts: tools.world.scripts,
       skipsUnsupported: options.values.has('skip-unsupported'),
@@ -191,7 +193,7 @@ class ImportRun {
     return loadInOnePass(links[0], randomDigits(tools.world.random, 2), data, show);
   }
 
-  async #lookAtCluster(): Promise<{ databases: number; isEmpty: boolean }> {
+  async #lookAtCluster(): Promise<{ databases: number; level: number; isEmpty: boolean }> {
     const { links, options } = this.#setup;
     const groups = await Promise.all(
       links.map(async (link) => fieldsOf(await link.ask(['STATUS']))),
@@ -220,7 +222,9 @@ class ImportRun {
     }
     const isEmpty =
       keys + libraries === 0 && groups.every((group) => group.get('state') === 'none');
-    return { databases: Math.min(...numbers('databases')), isEmpty };
+    // Release 0.2 does not tell it.
+    const level = Math.min(...groups.map((group) => Number(group.get('level') ?? SECOND_LEVEL)));
+    return { databases: Math.min(...numbers('databases')), level, isEmpty };
   }
 
   async #check(sources: readonly Source[]): Promise<Contents[]> {

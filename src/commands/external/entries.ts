@@ -13,7 +13,7 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { namesWith, setStanding, standingOf } from '../definitions/stamps.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { results } from '../feed/key-effects.ts';
-import { dump, restore } from '../keys/dump.ts';
+import { dump, rejectsModuleValue, restore } from '../keys/dump.ts';
 import { entryExclusion, type Operation } from '../load/exclusions.ts';
 import { scanSome } from '../scan-options.ts';
 import { CROSS_SLOT } from '../slots/errors.ts';
@@ -142,7 +142,13 @@ interface ImportRequest {
   }[];
 }
 
-function parseImport(args: Args): ImportRequest | ErrorReply {
+/** Below level 3, a module's value is refused like any bad payload: before a key is stored. */
+export function rejectsImport(args: Args): ErrorReply | null {
+  const request = parseImport(args, rejectsModuleValue);
+  return isError(request) ? request : null;
+}
+
+function parseImport(args: Args, rejects?: typeof rejectsModuleValue): ImportRequest | ErrorReply {
   const keys: ImportRequest['keys'][number][] = [];
   for (let i = 3; i + 1 < args.count; i += 2) {
     const bytes = args.bytes(i + 1);
@@ -150,9 +156,8 @@ function parseImport(args: Args): ImportRequest | ErrorReply {
     const deadline = isWrapped ? String(bytes.readDoubleLE(1)) : '0';
     const payload = isWrapped ? bytes.subarray(ENVELOPE_BYTES) : bytes;
     const key = args.string(i);
-    const restoring = restore.parse(
-      Args.of(['restore', key, deadline, payload, 'REPLACE', 'ABSTTL']),
-    );
+    const words = Args.of(['restore', key, deadline, payload, 'REPLACE', 'ABSTTL']);
+    const restoring = rejects?.(words) ?? restore.parse(words);
     if (isError(restoring)) return restoring;
     keys.push({ slot: slotOfKey(key), db: isWrapped ? bytes.readUInt32LE(9) : null, restoring });
   }

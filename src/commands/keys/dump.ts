@@ -1,8 +1,9 @@
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
-import { buildValue } from '../../keyspace/rdb/build.ts';
-import { dumpValue, hasGoodFooter, unsupportedType } from '../../keyspace/rdb/dump.ts';
+import { buildValue, typeOfDecoded } from '../../keyspace/rdb/build.ts';
+import { dumpValue, hasGoodFooter, holdsArray, holdsModuleValue } from '../../keyspace/rdb/dump.ts';
+import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
 import { isString, sizeOf } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -25,6 +26,10 @@ export const BAD_FOOTER: ErrorReply = new ErrorReply(
   'ERR DUMP payload version or checksum are wrong',
 );
 export const BAD_DATA: ErrorReply = new ErrorReply('ERR Bad data format');
+/** The reply of feature level 2. */
+const NO_MODULES: ErrorReply = unsupported(
+  'a module value (such as JSON, a Bloom filter or a vector set)',
+);
 
 const STEPS_OF_A_BYTE = 4;
 /** Bytes per element while its value is written. */
@@ -84,11 +89,35 @@ function parseContent(args: Args): RestoreContent | ErrorReply {
   if (!hasGoodFooter(payload)) return BAD_FOOTER;
   const restored = readRestored(payload);
   if (restored !== undefined) return { restored, ttl };
-  const type = unsupportedType(payload);
-  if (type === undefined) return BAD_DATA;
+  return holdsArray(payload) ? unsupported('an array') : BAD_DATA;
+}
+
+function unsupported(what: string): ErrorReply {
   return new ErrorReply(
-    `${BAD_DATA.text}: the payload holds ${type}, which balsa does not support`,
+    `${BAD_DATA.text}: the payload holds ${what}, which balsa does not support`,
   );
+}
+
+/** With REPLACE, level 2 keeps a module's value out of the log. */
+export function rejectsModuleValue(args: Args): ErrorReply | null {
+  if (!holdsModuleValue(args.buffer.subarray(args.start(3), args.end(3)))) return null;
+  const request = parseRestore(args);
+  return !isError(request) && request.options.replace ? NO_MODULES : null;
+}
+
+/** The decoded value, if its type exists at the feature level. */
+function unpack(
+  { keyspace: { level }, budget }: RunContext,
+  restored: Restored,
+): RdbValue | ErrorReply {
+  if (restored.kind === 'module' && level <= SECOND_LEVEL) return NO_MODULES;
+  const value = unpackRestored(restored, budget);
+  if (value === undefined) return BAD_DATA;
+  const type = typeOfDecoded(value);
+  if (type !== undefined && type.level <= level) return value;
+  return value.type === 'module'
+    ? unsupported(`a module value of the type ${value.name}`)
+    : BAD_DATA;
 }
 
 export function parseTtl(args: Args): number | ErrorReply {
@@ -131,8 +160,8 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   const { key, content, options } = request;
   if (!options.replace && db.lookupWrite(key) !== undefined) return BUSY_KEY;
   if (isError(content)) return content;
-  const value = unpackRestored(content.restored, context.budget);
-  if (value === undefined) return BAD_DATA;
+  const value = unpack(context, content.restored);
+  if (isError(value)) return value;
   const built = buildValue(value, { hash: db.hash, now, limits: limitsOf(context.keyspace) });
   if (built.kind === 'malformed') return BAD_DATA;
   const ttl: Ttl = { kind: options.absolute ? 'at' : 'in', milliseconds: content.ttl };

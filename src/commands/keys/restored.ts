@@ -1,5 +1,5 @@
-import { unreachable } from '../../base/assert.ts';
-import { readDump } from '../../keyspace/rdb/dump.ts';
+import { typeOfDecoded } from '../../keyspace/rdb/build.ts';
+import { holdsModuleValue, readDump } from '../../keyspace/rdb/dump.ts';
 import { Allowance } from '../../keyspace/rdb/malformed.ts';
 import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
 import type { Budget } from '../budget.ts';
@@ -7,25 +7,22 @@ import type { Budget } from '../budget.ts';
 /**
  * The value of a payload, or the payload itself if its value takes much more memory: that is
  * unpacked when the command runs, at its entry's expense. A transaction may hold thousands.
+ * A module's value also waits until then, because the feature level decides whether it is known.
  */
 export type Restored =
   | { readonly kind: 'value'; readonly value: RdbValue; readonly bytes: number }
-  | { readonly kind: 'packed'; readonly payload: Buffer };
+  | { readonly kind: 'packed' | 'module'; readonly payload: Buffer };
 
 /** A value is kept if it takes at most this many times the memory of its payload, plus a little. */
 const KEPT_FACTOR = 4;
 const KEPT_BYTES = 1024;
 const STEPS_OF_A_BYTE = 4;
-/** Bytes per element besides its text. */
-const ELEMENT_BYTES = 40;
-const SCORED_BYTES = 70;
-const CONSUMER_STEPS = 8000;
-const PENDING_STEPS = 8000;
 
 class TooMuch extends Error {}
 
 /** Undefined if the payload is invalid in spite of a good footer. */
 export function readRestored(payload: Buffer): Restored | undefined {
+  if (holdsModuleValue(payload)) return { kind: 'module', payload: Buffer.from(payload) };
   const most = KEPT_FACTOR * payload.length + KEPT_BYTES;
   let bytes = 0;
   const allowance = new Allowance((more) => {
@@ -60,31 +57,5 @@ export function unpackRestored(restored: Restored, budget: Budget): RdbValue | u
 }
 
 function spendBuilding(budget: Budget, value: RdbValue): void {
-  switch (value.type) {
-    case 'string':
-      return;
-    case 'list':
-      budget.answer(value.elements.length);
-      return;
-    case 'set':
-      budget.put(value.members.length, ELEMENT_BYTES);
-      return;
-    case 'zset':
-      budget.put(value.members.length, SCORED_BYTES);
-      return;
-    case 'hash':
-      budget.put(value.pairs.length / 2, ELEMENT_BYTES);
-      return;
-    case 'stream':
-      for (const { consumers } of value.groups) {
-        budget.spendSteps(consumers.length * CONSUMER_STEPS);
-        for (const { pending } of consumers) {
-          budget.put(pending.length, ELEMENT_BYTES);
-          budget.spendSteps(pending.length * PENDING_STEPS);
-        }
-      }
-      return;
-    default:
-      unreachable(value);
-  }
+  typeOfDecoded(value)?.rdb.spendBuilding(budget, value);
 }

@@ -35,7 +35,7 @@ function runScan(context: RunContext, request: ScanRequest): Reply {
   const isWanted = filterOf(scanBudget(context), pattern);
   const keys: string[] = [];
   const next = scanSome(db, { cursor: request.cursor, count }, (key, found) => {
-    if ((type === undefined || found === type) && isWanted(key)) keys.push(key);
+    if ((type === undefined || found.toLowerCase() === type) && isWanted(key)) keys.push(key);
   });
   return [next, keys];
 }

@@ -1,4 +1,4 @@
-import { hasGoodFooter, versionOf } from '../../keyspace/rdb/dump.ts';
+import { hasGoodFooter, holdsModuleValue, versionOf } from '../../keyspace/rdb/dump.ts';
 import { RDB_VERSION_7_4 } from '../../keyspace/rdb/rdb-type.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
@@ -13,7 +13,7 @@ export function rejectsRestore(args: Args): ErrorReply | null {
   if (isError(ttl)) return ttl;
   const payload = args.buffer.subarray(args.start(3), args.end(3));
   if (isTooNew(payload) || !hasGoodFooter(payload)) return BAD_FOOTER;
-  return readRestored(payload) === undefined ? BAD_DATA : null;
+  return holdsModuleValue(payload) || readRestored(payload) === undefined ? BAD_DATA : null;
 }
 
 /** The same limit for libraries. Errors in the other arguments come first. */

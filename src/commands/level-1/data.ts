@@ -3,8 +3,10 @@ import { lengthOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import { isError } from '../../resp/reply.ts';
 import { SYNTAX_ERROR, WRONG_TYPE } from '../errors.ts';
+import { IMPORT_KEYS, rejectsImport } from '../external/entries.ts';
 import type { FieldsRequest } from '../hash/fields.ts';
 import { parseFieldsLast } from '../hash/hsetex.ts';
+import { rejectsModuleValue } from '../keys/dump.ts';
 import type { DeleteRequest } from '../stream/xdelex.ts';
 import { NOT_A_STRING } from '../string/delex.ts';
 import type { RangeRequest } from '../string/get.ts';
@@ -71,7 +73,8 @@ export const DATA_OVERRIDES: Overrides = {
   hsetex: HSETEX,
   xdelex: XDELEX,
   xackdel: XDELEX,
-  restore: { rejects: rejectsRestore },
-  'restore-asking': { rejects: rejectsRestore },
+  [IMPORT_KEYS]: { rejectsAtLevel2: rejectsImport },
+  restore: { rejects: rejectsRestore, rejectsAtLevel2: rejectsModuleValue },
+  'restore-asking': { rejects: rejectsRestore, rejectsAtLevel2: rejectsModuleValue },
   'function|restore': { rejects: rejectsFunctionRestore },
 };

@@ -10,6 +10,8 @@ import type { DataCommand, RunContext } from '../command.ts';
 export interface Override<Request = unknown> {
   /** The error for arguments that level 1 rejects, or rejects in other words; otherwise null. */
   rejects?(args: Args): ErrorReply | null;
+  /** The same for level 2. */
+  rejectsAtLevel2?(args: Args): ErrorReply | null;
   /** Runs in place of `current.run`. */
   run?(context: RunContext, request: Request, current: DataCommand<Request>): Reply;
 }

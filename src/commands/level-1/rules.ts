@@ -1,8 +1,8 @@
-import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { type Command, type DataCommand, dataCommand } from '../command.ts';
 import type { ScriptEngine } from '../scripting/script-run.ts';
 import { DATA_OVERRIDES } from './data.ts';
-import type { Overrides } from './override.ts';
+import type { Override, Overrides } from './override.ts';
 import { scriptingOverrides } from './scripting.ts';
 import { TRANSACTION_OVERRIDES } from './transactions.ts';
 
@@ -34,12 +34,15 @@ export class Level1Rules {
   applyToData(current: DataCommand): DataCommand {
     const override = this.#overrides[current.name];
     if (override === undefined) return current;
-    const { rejects, run } = override;
+    const { run } = override;
+    const rejects: Readonly<Record<FeatureLevel, Override['rejects']>> = {
+      [FIRST_LEVEL]: override.rejects,
+      [SECOND_LEVEL]: override.rejectsAtLevel2,
+    };
     return dataCommand({
       ...current,
       effect: current.effect ?? null,
-      parse: (args) =>
-        (this.#level() === FIRST_LEVEL ? rejects?.(args) : null) ?? current.parse(args),
+      parse: (args) => rejects[this.#level()]?.(args) ?? current.parse(args),
       run: (context, request) =>
         run !== undefined && context.keyspace.level === FIRST_LEVEL
           ? run(context, request, current)

@@ -190,6 +190,7 @@ export function loadCommands(table: CommandLookup): readonly DataCommand[] {
           ['keys', servedKeys(context.keyspace)],
           ['libraries', libraries(context)],
           ['databases', context.keyspace.count],
+          ['level', context.keyspace.level],
         ]),
     }),
   ];

@@ -1,11 +1,19 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import { MAX_IDLE_SECONDS } from '../../keyspace/accesses.ts';
 import type { Database } from '../../keyspace/keyspace.ts';
-import { type BuildContext, type Built, buildValue } from '../../keyspace/rdb/build.ts';
+import {
+  buildValue,
+  builtValue,
+  demandLevel,
+  extendValue,
+  typeOfDecoded,
+} from '../../keyspace/rdb/build.ts';
+import type { BuildContext } from '../../keyspace/rdb/codec.ts';
 import { decodeFileValue } from '../../keyspace/rdb/decode.ts';
-import { extendValue } from '../../keyspace/rdb/extend.ts';
 import { buildListpackHash } from '../../keyspace/rdb/listpack-hash.ts';
 import { Allowance, demand, Malformed } from '../../keyspace/rdb/malformed.ts';
+import { decodeModule } from '../../keyspace/rdb/module.ts';
 import {
   RDB_DATABASE,
   RDB_DEADLINE,
@@ -13,11 +21,13 @@ import {
   RDB_FUNCTION,
   RDB_HASH_LISTPACK,
   RDB_IDLE,
+  RDB_MODULE,
   RDB_SIZES,
   RDB_STRING,
 } from '../../keyspace/rdb/rdb-type.ts';
 import type { RdbValue } from '../../keyspace/rdb/rdb-value.ts';
 import { Reader } from '../../keyspace/rdb/reader.ts';
+import { RawString } from '../../keyspace/string/raw-string.ts';
 import type { Value } from '../../keyspace/value.ts';
 import { isError } from '../../resp/reply.ts';
 import type { CommandLookup, RunContext } from '../command.ts';
@@ -29,7 +39,8 @@ import { PARTIAL_KEY } from './state.ts';
  * A piece is a run of records as an RDB file has them: keys, functions, and before a key its database, the
  * number of keys that this will have, its deadline and use.
  * It begins in database 0. A large value comes as several values of its type, each
- * after this byte and one of the three below. These numbers are in logs: never change them.
+ * after this byte and one of the three below. A module's value has no elements to cut between, so each
+ * of its parts is a string with some of its bytes. These numbers are in logs: never change them.
  */
 export const PIECE_PART = 200;
 export const PART_FIRST = 1;
@@ -129,6 +140,7 @@ export class PieceLoader {
     if (type === RDB_STRING && this.#part === WHOLE) value = reader.value();
     else if (type === RDB_HASH_LISTPACK && this.#part === WHOLE)
       value = builtValue(buildListpackHash(reader, this.#building));
+    else if (type === RDB_MODULE) value = this.#moduleValue();
     else {
       const decoded = decodeFileValue(type, reader, this.#version);
       value = this.#part === WHOLE ? this.#build(decoded) : this.#addPart(decoded);
@@ -140,8 +152,25 @@ export class PieceLoader {
     this.#part = WHOLE;
   }
 
+  /** Undefined: more parts follow. */
+  #moduleValue(): Value | undefined {
+    const { keyspace, budget } = this.#context;
+    demand(keyspace.level > SECOND_LEVEL, 'a value of an unknown type');
+    let reader = this.#reader;
+    if (this.#part !== WHOLE) {
+      const joined = this.#addPart({ type: 'string', value: reader.value() });
+      if (joined === undefined) return undefined;
+      demand(joined instanceof RawString, 'a part of another value');
+      reader = new Reader(joined.view(), 0, joined.length, reader.allowance);
+    }
+    const decoded = decodeModule(reader);
+    typeOfDecoded(decoded)?.rdb.spendBuilding(budget, decoded);
+    return this.#build(decoded);
+  }
+
   /** Undefined: all its fields have expired. */
   #build(decoded: RdbValue): Value | undefined {
+    demandLevel(decoded, this.#context.keyspace.level);
     return builtValue(buildValue(decoded, this.#building));
   }
 
@@ -175,11 +204,6 @@ export class PieceLoader {
       db.setUse(key, asUnixMs(Math.max(0, now - (this.#idle ?? 0) * 1000)), this.#frequency);
     }
   }
-}
-
-function builtValue(built: Built): Value | undefined {
-  demand(built.kind !== 'malformed', 'an element twice');
-  return built.kind === 'value' ? built.value : undefined;
 }
 
 /** Like FUNCTION LOAD REPLACE. Throws `Malformed` with its error. */

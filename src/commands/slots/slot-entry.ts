@@ -89,7 +89,7 @@ const ORCHESTRATED = new ErrorReply('ERR cannot stop sharding: an orchestrator m
 const OTHER_RULES = new ErrorReply(
   'ERR it has other placement rules: see balsa-admin cluster status',
 );
-const MALFORMED = new ErrorReply('ERR malformed keys in a slot move');
+export const MALFORMED: ErrorReply = new ErrorReply('ERR malformed keys in a slot move');
 
 export function slotEntryArgs({ operation, keys }: SlotEntry): Args {
   const bytes = encodeCommand([NAME, JSON.stringify(operation), keys]);

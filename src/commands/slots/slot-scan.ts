@@ -64,7 +64,7 @@ function run({ keyspace: { slots }, db, budget }: RunContext, request: SlotScan)
       const part = partOf(key);
       if (part < first || part >= end) return;
       visited++;
-      if ((type === undefined || found === type) && isWanted(key)) keys.push(key);
+      if ((type === undefined || found.toLowerCase() === type) && isWanted(key)) keys.push(key);
     });
   }
   return [String(position === END ? 0 : position * SCAN_POSITIONS + version), keys];

@@ -1,8 +1,9 @@
 import { MAX_STRING_BYTES } from '../string/value.ts';
+import { typeOf } from '../types/registry.ts';
 import type { Value } from '../value.ts';
+import type { RdbForm } from './codec.ts';
 import { crc64 } from './crc64.ts';
 import { decodeValue } from './decode.ts';
-import { encodeValue, type RdbForm } from './encode.ts';
 import { Allowance, demand, Malformed } from './malformed.ts';
 import {
   RDB_ARRAY,
@@ -22,7 +23,7 @@ const CHECKSUM_BYTES = 8;
 /** The length of {@link dumpValue}, found without taking its memory. */
 export function dumpLength(value: Value, form: RdbForm = 'oldest'): number {
   const measurer = new Measurer();
-  encodeValue(value, form, measurer);
+  typeOf(value).rdb.dump(value, measurer, form);
   return measurer.size + FOOTER_BYTES;
 }
 
@@ -38,7 +39,7 @@ export function dumpValue(
   const length = dumpLength(value, form);
   if (length > MAX_STRING_BYTES || !admits(length)) return undefined;
   const writer = new Writer(length, length);
-  writer.uint16(encodeValue(value, form, writer));
+  writer.uint16(typeOf(value).rdb.dump(value, writer, form));
   const { low, high } = crc64(writer.written(), 0, writer.size);
   writer.uint32(low);
   writer.uint32(high);
@@ -51,12 +52,13 @@ export function versionOf(payload: Buffer): number | undefined {
   return footer < 0 ? undefined : payload.readUInt16LE(footer);
 }
 
-/** What a payload with a good footer holds, if it is a type of Redis that balsa lacks. */
-export function unsupportedType(payload: Buffer): string | undefined {
-  const [type] = payload;
-  if (type === RDB_MODULE || type === RDB_MODULE_EARLY)
-    return 'a module value (such as JSON, a Bloom filter or a vector set)';
-  return type === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8 ? 'an array' : undefined;
+/** Whether a payload with a good footer holds an array, a type of Redis that balsa lacks. */
+export function holdsArray(payload: Buffer): boolean {
+  return payload[0] === RDB_ARRAY && versionOf(payload) === RDB_VERSION_8_8;
+}
+
+export function holdsModuleValue([type]: Buffer): boolean {
+  return type === RDB_MODULE || type === RDB_MODULE_EARLY;
 }
 
 /** Whether the version is known and the checksum correct. */

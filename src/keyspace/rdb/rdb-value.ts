@@ -6,7 +6,26 @@ import type { StringValue } from '../string/value.ts';
  * A value between its RDB form and the keyspace. Fully checked except for duplicate elements, which
  * are found when it is built. Texts are flat latin1 strings.
  */
-export type RdbValue = RdbString | RdbList | RdbSet | RdbSortedSet | RdbHash | RdbStream;
+export type RdbValue =
+  | RdbString
+  | RdbList
+  | RdbSet
+  | RdbSortedSet
+  | RdbHash
+  | RdbStream
+  | RdbModule;
+
+/** Only its framing is checked: its type reads the items when it is built. */
+export interface RdbModule {
+  readonly type: 'module';
+  readonly name: string;
+  /** The module's encoding version. */
+  readonly version: number;
+  /** With their end mark. A view of the bytes that were decoded. */
+  readonly items: Buffer;
+  /** About their size when unpacked. */
+  readonly bytes: number;
+}
 
 export interface RdbString {
   readonly type: 'string';

@@ -142,6 +142,22 @@ export class Reader {
     return RawString.ofBytes(isOwn ? bytes : Buffer.from(bytes));
   }
 
+  /** Passes over a string in any format, and returns its length when unpacked. */
+  skipString(): number {
+    if (this.#peek() !== LZF) return this.bytes().length;
+    this.byte();
+    const packed = this.length();
+    const length = this.length();
+    demand(lzfCanHold(packed, length), 'a packed string too short');
+    this.#take(packed);
+    return length;
+  }
+
+  /** A view of what has not been read. */
+  rest(): Buffer {
+    return this.#bytes.subarray(this.#at, this.#end);
+  }
+
   #peek(): number {
     demand(this.#at < this.#end, 'the end where a string should be');
     return this.#bytes[this.#at] as number;

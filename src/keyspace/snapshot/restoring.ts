@@ -2,14 +2,15 @@ import { type Span, textIn } from '../../base/bytes.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import type { Expiry } from '../expiry.ts';
 import { readPackedHash } from '../hash/packed-record.ts';
+import { TAG_HASH } from '../hash/type.ts';
 import type { KeyPages } from '../key-pages.ts';
 import { ACCESSED, HASH } from '../tables/entries.ts';
 import { type KeyEntries, MAX_CELL_CHARS } from '../tables/key-entries.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
-import { FORM_HASH, MAX_PACKED_VALUE_CHARS } from '../tables/packed-value.ts';
 import type { UnpackedValues } from '../tables/unpacked-values.ts';
+import { MAX_PACKED_VALUE_CHARS } from '../types/value-type.ts';
 import type { Value } from '../value.ts';
-import { TAG_HASH, TAG_TEXT } from '../value-codec.ts';
+import { TAG_TEXT } from '../value-codec.ts';
 import { keyBytes, packedHashKeyBytes, textKeyBytes } from '../weight.ts';
 import { type ByteReader, Malformed } from './byte-reader.ts';
 import { TextReference } from './text-reference.ts';
@@ -71,7 +72,7 @@ export class Restoring {
     if (reference !== null) return this.#apart(name, reference);
     const hash = isShort ? readPackedHash(from, TAG_HASH, MAX_PACKED_VALUE_CHARS) : null;
     if (hash === null) return -1;
-    const id = entries.addPacked(name, hash.text, FORM_HASH, hash.size);
+    const id = entries.addPacked(name, hash.text, TAG_HASH, hash.size);
     return this.#named(id, name, packedHashKeyBytes(name.length, hash.text.length));
   }
 

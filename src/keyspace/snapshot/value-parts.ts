@@ -12,15 +12,8 @@ export const KIND_STREAM = 7;
 /** The long texts of a database. No record names this kind. */
 export const KIND_TEXTS = 8;
 
-export type ValueKind =
-  | typeof KIND_WHOLE
-  | typeof KIND_RAW_STRING
-  | typeof KIND_HASH_TABLE
-  | typeof KIND_SET_TABLE
-  | typeof KIND_SORTED_SET
-  | typeof KIND_QUICKLIST
-  | typeof KIND_STREAM
-  | typeof KIND_TEXTS;
+/** One of these, or a further one that a type defines in its own folder. */
+export type ValueKind = number;
 
 /** A large value in snapshots. Created when the first snapshot finds the value, or when it is loaded. */
 export abstract class ValueParts extends Parts {

@@ -1,55 +1,20 @@
-import { assert } from '../../base/assert.ts';
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { Database } from '../database.ts';
-import { HashValue } from '../hash/value.ts';
 import type { DataLimits } from '../limits.ts';
-import { ListValue } from '../list/value.ts';
-import { SetValue } from '../set/value.ts';
 import { ByteReader, Malformed } from '../snapshot/byte-reader.ts';
 import { ByteWriter } from '../snapshot/byte-writer.ts';
-import { SortedSet } from '../sorted-set/sorted-set.ts';
-import { Stream } from '../stream/stream.ts';
-import { RawString } from '../string/raw-string.ts';
 import { lengthOf } from '../string/value.ts';
-import { isString, type Value } from '../value.ts';
-import { ListSender, patchList } from './list.ts';
-import { memberSender } from './member-senders.ts';
-import {
-  membersOfHash,
-  membersOfSet,
-  membersOfSortedSet,
-  patchHash,
-  patchSet,
-  patchSortedSet,
-} from './members.ts';
-import { PatchWriter, type Sender, type Target } from './patch.ts';
-import { patchStream, StreamSender } from './stream.ts';
-import { PlainStringSender, patchPlainString, patchRawString, RawStringSender } from './string.ts';
+import { BY_PATCH_TYPE, TYPES, typeOf } from '../types/registry.ts';
+import { isString, sizeOf, type Value } from '../value.ts';
+import { PatchWriter, type Sender } from './patch.ts';
+import { PlainStringSender, patchPlainString } from './string.ts';
 
 const LARGE_BYTES: number = 256 * 1024;
 
 /** The first two bytes of a patch: see FORMAT.md. These numbers are in logs forever. */
 const PLAIN_STRING = 1;
-const RAW_STRING = 2;
-const LIST = 3;
-const HASH = 4;
-const SET = 5;
-const SORTED_SET = 6;
-const STREAM = 7;
 const CONTINUES = 0;
 const REPLACES = 1;
-
-/** Changes `old`, or makes a value if there is none. Throws `Malformed`. */
-type Patcher = (old: Value | undefined, from: ByteReader, target: Target) => Value;
-
-const PATCHERS: Readonly<Record<number, Patcher>> = {
-  [PLAIN_STRING]: patchPlainString,
-  [RAW_STRING]: patchRawString,
-  [LIST]: patchList,
-  [HASH]: patchHash,
-  [SET]: patchSet,
-  [SORTED_SET]: patchSortedSet,
-  [STREAM]: patchStream,
-};
 
 const scratch: ByteWriter = new ByteWriter();
 
@@ -71,6 +36,7 @@ export interface PatchContext {
   /** The keyspace's clock. */
   readonly now: number;
   readonly limits: DataLimits;
+  readonly level: FeatureLevel;
 }
 
 function bytesOf(value: Value): number {
@@ -95,13 +61,8 @@ interface Pass {
 function passOver(value: Value): Pass {
   if (typeof value !== 'object')
     return { type: PLAIN_STRING, sender: new PlainStringSender(value) };
-  if (value instanceof RawString) return { type: RAW_STRING, sender: new RawStringSender(value) };
-  if (value instanceof ListValue) return { type: LIST, sender: new ListSender(value) };
-  if (value instanceof Stream) return { type: STREAM, sender: new StreamSender(value) };
-  if (value instanceof HashValue) return { type: HASH, sender: memberSender(membersOfHash(value)) };
-  if (value instanceof SetValue) return { type: SET, sender: memberSender(membersOfSet(value)) };
-  assert(value instanceof SortedSet, 'every type can be copied in parts');
-  return { type: SORTED_SET, sender: memberSender(membersOfSortedSet(value)) };
+  const { transfer } = typeOf(value);
+  return { type: transfer.patchType, sender: transfer.sender(value) };
 }
 
 class PartialCopy implements ValueCopy {
@@ -147,13 +108,14 @@ export function applyPatch(
   patch: Buffer,
   context: PatchContext,
 ): boolean {
-  const [type = 0, mode] = patch;
-  const patcher = PATCHERS[type];
-  if (patcher === undefined || (mode !== REPLACES && mode !== CONTINUES)) return false;
+  const [patchType = 0, mode] = patch;
+  const type = patchType === PLAIN_STRING ? TYPES.string : BY_PATCH_TYPE[patchType];
+  if (type === undefined || type.level > context.level) return false;
+  if (mode !== REPLACES && mode !== CONTINUES) return false;
   const old = mode === REPLACES ? undefined : db.lookupWrite(key);
   // Other types lose their key while the target has none of their elements.
-  const keepsKey = type === PLAIN_STRING || type === RAW_STRING || type === STREAM;
-  if (mode === CONTINUES && old === undefined && keepsKey) return false;
+  if (mode === CONTINUES && old === undefined && type.mayBeEmpty) return false;
+  const patcher = patchType === PLAIN_STRING ? patchPlainString : type.transfer.patch;
   const target = { hash: db.hash, now: context.now, limits: context.limits };
   try {
     store(db, key, patcher(old, new ByteReader(patch, 2), target), old);
@@ -166,7 +128,7 @@ export function applyPatch(
 }
 
 function store(db: Database, key: string, value: Value, old: Value | undefined): void {
-  if (!isString(value) && value.type !== 'stream' && value.size === 0) db.delete(key);
+  if (!typeOf(value).mayBeEmpty && sizeOf(value) === 0) db.delete(key);
   else if (value === old) db.touch(key);
   else db.set(key, value);
 }

@@ -1,14 +1,12 @@
-import { NEVER } from '../hash/fields.ts';
-import { HashValue } from '../hash/value.ts';
+import { type FeatureLevel, FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../keyspace.ts';
 import type { DataLimits } from '../limits.ts';
-import { buildValue } from '../rdb/build.ts';
+import { buildValue, builtValue, demandLevel } from '../rdb/build.ts';
 import { decodeValue } from '../rdb/decode.ts';
-import { encodeValue } from '../rdb/encode.ts';
 import { Allowance, demand, Malformed } from '../rdb/malformed.ts';
 import { Reader } from '../rdb/reader.ts';
 import { Writer } from '../rdb/writer.ts';
-import { Stream } from '../stream/stream.ts';
+import { BY_PATCH_TYPE, typeOf } from '../types/registry.ts';
 import type { Value } from '../value.ts';
 import { applyPatch, copyInParts } from './large-value.ts';
 import { shifted } from './patch.ts';
@@ -32,6 +30,8 @@ export class MovedKeys {
   readonly #writer: Writer = new Writer();
   /** Milliseconds by which the target's clock is ahead. Every time in the piece is by that clock. */
   readonly shift: number;
+  /** The feature level that the target needs for the types in the piece. */
+  level: FeatureLevel = FIRST_LEVEL;
 
   constructor(shift = 0) {
     this.shift = shift;
@@ -47,7 +47,8 @@ export class MovedKeys {
 
   /** Replaces the key, and removes its deadline. */
   value(db: number, key: string, value: Value): void {
-    if (!fitsRdb(value)) {
+    const { transfer, rdb, level } = typeOf(value);
+    if (typeof value === 'object' && transfer.needsPatches?.(value) === true) {
       const copy = copyInParts(value);
       try {
         const next = (): Buffer | null => copy.next(Number.MAX_SAFE_INTEGER, this.shift);
@@ -58,7 +59,8 @@ export class MovedKeys {
       return;
     }
     this.#begin(VALUE, db, key);
-    encodeValue(value, 'newest', this.#writer);
+    rdb.dump(value, this.#writer, 'newest');
+    this.level = Math.max(this.level, level);
   }
 
   deletion(db: number, key: string): void {
@@ -73,6 +75,7 @@ export class MovedKeys {
   patch(db: number, key: string, patch: Buffer): void {
     this.#begin(PATCH, db, key);
     this.#writer.bytes(patch);
+    this.level = Math.max(this.level, BY_PATCH_TYPE[patch[0] as number]?.level ?? FIRST_LEVEL);
   }
 
   #begin(kind: number, db: number, key: string): void {
@@ -80,11 +83,6 @@ export class MovedKeys {
     this.#writer.length(db);
     this.#writer.text(key);
   }
-}
-
-/** RDB's encoder cannot shift times, and its decoder refuses some streams that commands can build. */
-function fitsRdb(value: Value): boolean {
-  return value instanceof HashValue ? value.nextDeadline() === NEVER : !(value instanceof Stream);
 }
 
 /** Applies the records. False if one is malformed or `accepts` refuses its key; earlier ones stay. */
@@ -95,7 +93,7 @@ export function applyMovedKeys(
   accepts: (key: string, db: number) => boolean,
 ): boolean {
   const reader = new Reader(bytes, 0, bytes.length, new Allowance());
-  const context = { hash: keyspace.hash, now: keyspace.clock, limits };
+  const context = { hash: keyspace.hash, now: keyspace.clock, limits, level: keyspace.level };
   try {
     while (reader.remaining > 0) {
       const kind = reader.byte();
@@ -104,10 +102,11 @@ export function applyMovedKeys(
       demand(index < keyspace.count && accepts(key, index), 'a key that does not belong here');
       const db = keyspace.database(index);
       if (kind === VALUE) {
-        const built = buildValue(decodeValue(reader.byte(), reader), context);
-        demand(built.kind !== 'malformed', 'an element twice');
-        if (built.kind === 'value') db.set(key, built.value);
-        else db.delete(key);
+        const decoded = decodeValue(reader.byte(), reader);
+        demandLevel(decoded, context.level);
+        const value = builtValue(buildValue(decoded, context));
+        if (value === undefined) db.delete(key);
+        else db.set(key, value);
       } else if (kind === DELETION) db.delete(key);
       else if (kind === DEADLINE) db.expireAt(key, Number(reader.int64()), 0);
       else demand(kind === PATCH && applyPatch(db, key, reader.bytes(), context), 'a bad patch');

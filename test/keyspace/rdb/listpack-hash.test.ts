@@ -1,7 +1,8 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { DEFAULT_LIMITS } from '../../../src/keyspace/limits.ts';
-import { type Built, buildValue } from '../../../src/keyspace/rdb/build.ts';
+import { buildValue } from '../../../src/keyspace/rdb/build.ts';
+import type { Built } from '../../../src/keyspace/rdb/codec.ts';
 import { decodeValue } from '../../../src/keyspace/rdb/decode.ts';
 import { buildListpackHash } from '../../../src/keyspace/rdb/listpack-hash.ts';
 import { ListpackWriter } from '../../../src/keyspace/rdb/listpack-writer.ts';

@@ -15,6 +15,7 @@ import { Store } from '../store.ts';
 export function apply(store: Store, key: string, patch: Buffer): boolean {
   const { keyspace } = store;
   return applyPatch(keyspace.database(0), key, patch, {
+    level: keyspace.level,
     now: keyspace.clock,
     limits: DEFAULT_LIMITS,
   });

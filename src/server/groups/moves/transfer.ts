@@ -1,7 +1,7 @@
-import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { type FeatureLevel, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { releaseBlockers } from '../../../commands/slots/slot-entry.ts';
+import { MALFORMED, releaseBlockers } from '../../../commands/slots/slot-entry.ts';
 import { TooLarge } from '../../../keyspace/rdb/writer.ts';
 import { MovedKeys } from '../../../keyspace/transfer/moved-keys.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -183,8 +183,8 @@ export class Transfer {
     const piece: Piece = { source, attempt, number: this.#sent++, slots, isLast, clock };
     const needs = { bytes: piece.number === 0 ? bytes : 0, databases: replica.keyspace.count };
     const message = { piece, needs: this.#releasedAt === null ? needs : null, shift: keys.shift };
-    const { size } = keys;
-    this.#call(message, keys.bytes, (reply) => this.#answered(reply, size));
+    const { size, level } = keys;
+    this.#call(message, keys.bytes, (reply) => this.#answered(explained(reply, level), size));
   }
 
   #answered(reply: Reply, bytes: number): void {
@@ -307,4 +307,12 @@ function timeIn(reply: Reply): number | null {
   if (typeof reply === 'number') return reply;
   const ahead = isError(reply) ? /^ERR its clock is (\d+) ms ahead of /.exec(reply.text) : null;
   return ahead === null ? null : Number(ahead[1]);
+}
+
+/** To a target at a lower feature level, a piece with a type of `level` is malformed. */
+function explained(reply: Reply, level: FeatureLevel): Reply {
+  if (level <= SECOND_LEVEL || !isError(reply) || reply.text !== MALFORMED.text) return reply;
+  return new ErrorReply(
+    `ERR it cannot store a key whose type needs feature level ${level}. Upgrade its nodes, and check raft.max-feature-level`,
+  );
 }

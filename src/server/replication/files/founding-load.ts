@@ -129,6 +129,7 @@ export class FoundingLoad {
     return new Import(files, {
       routing: routingOf(keyspace.slots),
       databases: keyspace.count,
+      level: keyspace.level,
       now: world.clock.wall(),
       scripts: world.scripts,
       skipsUnsupported: false,

@@ -1,12 +1,9 @@
 import { LIBRARY } from '../../../commands/scripting/libraries.ts';
+import { hasFieldDeadlines } from '../../../keyspace/hash/rdb.ts';
 import { PAGE_BITS, PAGE_KEYS } from '../../../keyspace/key-pages.ts';
 import { LOAD_STATE_KEY, SLOTS_KEY } from '../../../keyspace/keyspace.ts';
-import {
-  encodeRecord,
-  hasFieldDeadlines,
-  type KeyRecord,
-  SLICE_BYTES,
-} from '../../../keyspace/rdb/encode-record.ts';
+import { SLICE_BYTES } from '../../../keyspace/rdb/codec.ts';
+import { encodeRecord, type KeyRecord } from '../../../keyspace/rdb/encode-record.ts';
 import { RDB_DATABASE, RDB_VERSION_7_0 } from '../../../keyspace/rdb/rdb-type.ts';
 import { Writer } from '../../../keyspace/rdb/writer.ts';
 import type { SavedDatabase } from '../../../keyspace/saved.ts';

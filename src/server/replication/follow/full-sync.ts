@@ -45,6 +45,7 @@ export function* fullSync(
     const source = new Import([file], {
       routing: routingOf(keyspace.slots),
       databases: keyspace.count,
+      level: keyspace.level,
       now: -1,
       scripts: world.scripts,
       skipsUnsupported: false,

@@ -1,0 +1,89 @@
+import { buildStream, extendStream } from '../rdb/build-stream.ts';
+import { type Decoder, type RdbCodec, SLICE_BYTES, type Slices } from '../rdb/codec.ts';
+import { decodeStream, type StreamForm } from '../rdb/decode-stream.ts';
+import { encodeStream, encodeStreamEnd, encodeStreamNode } from '../rdb/encode-stream.ts';
+import { demand } from '../rdb/malformed.ts';
+import {
+  RDB_STREAM,
+  RDB_STREAM_2,
+  RDB_STREAM_3,
+  RDB_STREAM_4,
+  RDB_STREAM_5,
+  RDB_VERSION_7_0,
+  RDB_VERSION_7_2,
+  RDB_VERSION_7_4,
+  RDB_VERSION_VALKEY_9,
+} from '../rdb/rdb-type.ts';
+import type { RdbStream } from '../rdb/rdb-value.ts';
+import type { Writer } from '../rdb/writer.ts';
+import { RESTORED_ELEMENT_BYTES } from '../types/costs.ts';
+import { compareIds } from './id.ts';
+import type { Stream } from './stream.ts';
+
+const CONSUMER_STEPS = 8000;
+const PENDING_STEPS = 8000;
+
+export const streamRdb: RdbCodec<Stream, RdbStream> = {
+  decoders: {
+    [RDB_STREAM]: decoderOf(RDB_STREAM),
+    [RDB_STREAM_2]: decoderOf(RDB_STREAM_2),
+    [RDB_STREAM_3]: decoderOf(RDB_STREAM_3),
+    [RDB_STREAM_4]: decoderOf(RDB_STREAM_4),
+    [RDB_STREAM_5]: decoderOf(RDB_STREAM_5),
+  },
+  spendBuilding(costs, { groups }) {
+    for (const { consumers } of groups) {
+      costs.spendSteps(consumers.length * CONSUMER_STEPS);
+      for (const { pending } of consumers) {
+        costs.put(pending.length, RESTORED_ELEMENT_BYTES);
+        costs.spendSteps(pending.length * PENDING_STEPS);
+      }
+    }
+  },
+  build: (decoded) => ({ kind: 'value', value: buildStream(decoded) }),
+  extend(value, part) {
+    if (!follows(value, part)) return false;
+    extendStream(value, part);
+    return true;
+  },
+  dump(value, writer, form) {
+    writer.byte(form === 'oldest' ? RDB_STREAM_2 : RDB_STREAM_3);
+    encodeStream(value, form === 'newest', writer);
+    return form === 'oldest' ? RDB_VERSION_7_0 : RDB_VERSION_7_2;
+  },
+  recordType: (_value, version) => (version === RDB_VERSION_7_0 ? RDB_STREAM_2 : RDB_STREAM_3),
+  record,
+};
+
+/** Undefined: the type is not that of a stream. */
+export function streamForm(type: number, version: number): StreamForm | undefined {
+  if (type === RDB_STREAM) return 1;
+  if (type === RDB_STREAM_2) return 2;
+  if (type === RDB_STREAM_3) return 3;
+  if (version <= RDB_VERSION_7_4 || version === RDB_VERSION_VALKEY_9) return undefined;
+  if (type === RDB_STREAM_4) return 4;
+  return type === RDB_STREAM_5 ? 5 : undefined;
+}
+
+function decoderOf(type: number): Decoder<RdbStream> {
+  return (reader, version, isOfFile) => {
+    const form = streamForm(type, version);
+    demand(form !== undefined, 'a value of an unknown type');
+    return decodeStream(reader, form, isOfFile);
+  };
+}
+
+function follows(stream: Stream, { nodes: [next] }: RdbStream): boolean {
+  if (stream.groups.length > 0 || next === undefined) return false;
+  return compareIds(stream.entries.last, next.first) < 0;
+}
+
+function* record(value: Stream, writer: Writer, type: number): Slices {
+  const { nodes, nodeCount } = value.entries;
+  writer.length(nodeCount);
+  for (let i = nodes.start; i < nodes.end; i++) {
+    encodeStreamNode(nodes.at(i).save(), writer);
+    if (writer.size >= SLICE_BYTES) yield;
+  }
+  encodeStreamEnd(value, type === RDB_STREAM_3, writer);
+}
