@@ -7,6 +7,7 @@ import {
   MapReply,
   NullArrayReply,
   PairsReply,
+  ProtocolReply,
   type Reply,
   SetReply,
   SimpleString,
@@ -61,6 +62,8 @@ function pushField(lua: Lua, name: string, value: string | number): void {
 function pushObject(lua: Lua, reply: Reply, protocol: Protocol): void {
   if (reply instanceof SimpleString) pushField(lua, 'ok', reply.text);
   else if (reply instanceof ErrorReply) pushField(lua, 'err', reply.text);
+  else if (reply instanceof ProtocolReply)
+    pushReply(lua, protocol === 3 ? reply.resp3 : reply.resp2, protocol);
   else if (protocol === 3) pushTyped(lua, reply);
   else if (reply instanceof DoubleReply) lua.push(reply.text ?? formatDouble(reply.value));
   else if (reply instanceof BooleanReply) lua.push(reply.value ? 1 : 0);

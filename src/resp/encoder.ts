@@ -224,6 +224,9 @@ export class ReplyWriter {
       case 'null-array':
         this.ascii(protocol === 3 ? '_\r\n' : '*-1\r\n');
         return;
+      case 'protocol':
+        this.write(protocol === 3 ? reply.resp3 : reply.resp2, protocol);
+        return;
       case 'encoded':
         this.raw(reply.bytes);
         return;
@@ -303,6 +306,8 @@ export function replyBytes(reply: Reply): number {
     case 'set':
     case 'push':
       return replyBytesOfAll(reply.items);
+    case 'protocol':
+      return Math.max(replyBytes(reply.resp2), replyBytes(reply.resp3));
     case 'encoded':
       return reply.bytes.length;
     case 'verbatim':

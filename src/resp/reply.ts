@@ -23,6 +23,7 @@ export type Reply =
   | PushReply
   | VerbatimReply
   | NullArrayReply
+  | ProtocolReply
   | EncodedReply
   | WaitReply
   | NoReply;
@@ -131,6 +132,17 @@ export class VerbatimReply {
 /** RESP2 `*-1`, RESP3 `_`: the reply of a blocking pop that found nothing. */
 export class NullArrayReply {
   readonly kind = 'null-array';
+}
+
+/** A reply whose two forms differ by more than their types. */
+export class ProtocolReply {
+  readonly kind = 'protocol';
+  readonly resp2: Reply;
+  readonly resp3: Reply;
+  constructor(resp2: Reply, resp3: Reply) {
+    this.resp2 = resp2;
+    this.resp3 = resp3;
+  }
 }
 
 /** A complete reply that another node has already encoded in the client's protocol. */

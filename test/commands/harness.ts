@@ -15,6 +15,7 @@ import {
   MapReply,
   NullArrayReply,
   PairsReply,
+  ProtocolReply,
   type Reply,
   SetReply,
   SimpleString,
@@ -89,6 +90,7 @@ export function plain(reply: Reply): unknown {
   if (Array.isArray(reply)) return reply.map(plain);
   if (reply instanceof SimpleString) return reply.text;
   if (reply instanceof ErrorReply) return { error: reply.text };
+  if (reply instanceof ProtocolReply) return plain(reply.resp2);
   if (reply instanceof MapReply) {
     return reply.isNested
       ? reply.pairs.map((pair) => pair.map(plain))

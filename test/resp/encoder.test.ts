@@ -13,6 +13,7 @@ import {
   NULL_ARRAY,
   OK,
   PairsReply,
+  ProtocolReply,
   PushReply,
   type Reply,
   SetReply,
@@ -65,6 +66,7 @@ const CASES: readonly (readonly [string, Reply, string, string])[] = [
   ['true', new BooleanReply(true), ':1\r\n', '#t\r\n'],
   ['false', new BooleanReply(false), ':0\r\n', '#f\r\n'],
   ['big number', new BigNumberReply('123'), '$3\r\n123\r\n', '(123\r\n'],
+  ['two forms', new ProtocolReply('a', [1]), '$1\r\na\r\n', '*1\r\n:1\r\n'],
   ['verbatim', new VerbatimReply('txt', 'hi'), '$2\r\nhi\r\n', '=6\r\ntxt:hi\r\n'],
   ['empty array', [], '*0\r\n', '*0\r\n'],
   [

@@ -1,7 +1,14 @@
 import type { Database } from '../../keyspace/keyspace.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
-import { DoubleReply, MapReply, PairsReply, type Reply, SetReply } from '../../resp/reply.ts';
+import {
+  DoubleReply,
+  MapReply,
+  PairsReply,
+  ProtocolReply,
+  type Reply,
+  SetReply,
+} from '../../resp/reply.ts';
 import { type Budget, Overspent } from '../budget.ts';
 import type { DataCommand } from '../command.ts';
 
@@ -95,6 +102,7 @@ export function replySteps(reply: Reply): number {
   if (reply instanceof DoubleReply) return DOUBLE_STEPS;
   if (reply instanceof MapReply) return replySteps(reply.pairs);
   if (reply instanceof SetReply || reply instanceof PairsReply) return replySteps(reply.items);
+  if (reply instanceof ProtocolReply) return replySteps(reply.resp3);
   if (!Array.isArray(reply)) return 0;
   const items: readonly Reply[] = reply;
   let steps = items.length * ELEMENT_STEPS;
