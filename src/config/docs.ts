@@ -134,6 +134,8 @@ function row(parameter: Parameter): string {
 
 function values(parameter: Parameter): string {
   switch (parameter.type) {
+    case 'fraction':
+      return 'above 0, below 1';
     case 'int':
       return `${parameter.min} to ${showLimit(parameter.max)}${parameter.unit ? ` ${parameter.unit}` : ''}`;
     case 'memory':

@@ -71,6 +71,12 @@ export interface MemoryParameter extends ParameterFacts {
   readonly max: number;
 }
 
+/** Between 0 and 1, and neither of them. */
+export interface FractionParameter extends ParameterFacts {
+  readonly type: 'fraction';
+  readonly default: number;
+}
+
 export interface BoolParameter extends ParameterFacts {
   readonly type: 'bool';
   readonly default: boolean;
@@ -115,6 +121,7 @@ export interface BufferLimitsParameter extends ParameterFacts {
 export type Parameter =
   | IntParameter
   | MemoryParameter
+  | FractionParameter
   | BoolParameter
   | EnumParameter
   | StringParameter
@@ -126,7 +133,7 @@ export type Parameter =
 export type ParameterOf<Value> = [Value] extends [boolean]
   ? BoolParameter
   : [Value] extends [number]
-    ? IntParameter | MemoryParameter
+    ? IntParameter | MemoryParameter | FractionParameter
     : [Value] extends [BufferLimits]
       ? BufferLimitsParameter
       : [Value] extends [readonly (infer Item extends string)[]]

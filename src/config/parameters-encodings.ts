@@ -1,7 +1,17 @@
-import { type DataLimits, DEFAULT_LIMITS, HIGHEST_LIMITS } from '../keyspace/limits.ts';
-import { INT64_MAX, type ParameterOf } from './parameter.ts';
+import {
+  type DataLimits,
+  DEFAULT_LIMITS,
+  HIGHEST_LIMITS,
+  type ModuleLimits,
+} from '../keyspace/limits.ts';
+import {
+  INT64_MAX,
+  type IntParameter,
+  type MemoryParameter,
+  type ParameterOf,
+} from './parameter.ts';
 
-type EncodingSetting = Exclude<keyof DataLimits, 'protoMaxBulkLen'>;
+type EncodingSetting = Exclude<keyof DataLimits, 'protoMaxBulkLen' | keyof ModuleLimits>;
 
 /** The thresholds at which values leave their compact encodings. */
 export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<number>>> = {
@@ -51,9 +61,56 @@ export const ENCODING_PARAMETERS: Readonly<Record<EncodingSetting, ParameterOf<n
   }),
 };
 
+/** Named as in the modules that have these types. */
+export const MODULE_PARAMETERS: Readonly<Record<keyof ModuleLimits, ParameterOf<number>>> = {
+  bfErrorRate: {
+    name: 'bf-error-rate',
+    type: 'fraction',
+    default: DEFAULT_LIMITS.bfErrorRate,
+    change: 'any-time',
+    text: 'Rate of false positives of a Bloom filter that is created without one; more than 0.25 acts like 0.25. The value of the leader applies.',
+  },
+  bfInitialSize: {
+    name: 'bf-initial-size',
+    type: 'int',
+    default: DEFAULT_LIMITS.bfInitialSize,
+    min: 1,
+    max: HIGHEST_LIMITS.bfInitialSize,
+    change: 'any-time',
+    text: 'Capacity of a Bloom filter that is created without one. The value of the leader applies.',
+  },
+  bfExpansionFactor: {
+    name: 'bf-expansion-factor',
+    type: 'int',
+    default: DEFAULT_LIMITS.bfExpansionFactor,
+    min: 0,
+    max: HIGHEST_LIMITS.bfExpansionFactor,
+    change: 'any-time',
+    text: 'Expansion of a Bloom filter that is created without one; 0: it does not grow. The value of the leader applies.',
+  },
+  jsonMaxPathLimit: {
+    name: 'json.max-path-limit',
+    type: 'int',
+    default: DEFAULT_LIMITS.jsonMaxPathLimit,
+    min: 1,
+    max: HIGHEST_LIMITS.jsonMaxPathLimit,
+    change: 'any-time',
+    text: 'Deepest nesting of a JSON document. The value of the leader applies.',
+  },
+  jsonMaxDocumentSize: {
+    name: 'json.max-document-size',
+    type: 'memory',
+    default: DEFAULT_LIMITS.jsonMaxDocumentSize,
+    min: 0,
+    max: HIGHEST_LIMITS.jsonMaxDocumentSize,
+    change: 'any-time',
+    text: 'Size of the largest JSON document; 0: 256 MB. The value of the leader applies.',
+  },
+};
+
 function threshold(
   setting: EncodingSetting,
-  facts: Pick<ParameterOf<number>, 'name' | 'alias' | 'type' | 'text'>,
+  facts: Pick<IntParameter | MemoryParameter, 'name' | 'alias' | 'type' | 'text'>,
 ): ParameterOf<number> {
   return {
     ...facts,

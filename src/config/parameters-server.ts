@@ -1,7 +1,7 @@
 import type { LdapSettings } from '../base/ldap-settings.ts';
 import { MAX_DATABASES } from '../keyspace/database-count.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
-import { ENCODING_PARAMETERS } from './parameters-encodings.ts';
+import { ENCODING_PARAMETERS, MODULE_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
@@ -402,6 +402,7 @@ export const SERVER_PARAMETERS: { readonly [K in ServerSetting]: ParameterOf<Set
     text: 'Number of entries in ACL LOG.',
   },
   ...ENCODING_PARAMETERS,
+  ...MODULE_PARAMETERS,
   streamNodeMaxEntries: {
     name: 'stream-node-max-entries',
     type: 'int',

@@ -16,6 +16,8 @@ function hasForm(parameter: Parameter, value: SettingValue): boolean {
       const min = parameter.type === 'memory' && parameter.percent === true ? -100 : parameter.min;
       return Number.isInteger(value) && Number(value) >= min && Number(value) <= parameter.max;
     }
+    case 'fraction':
+      return typeof value === 'number' && value > 0 && value < 1;
     case 'bool':
       return typeof value === 'boolean';
     case 'enum':
@@ -48,6 +50,8 @@ function reasonFor(parameter: Parameter, value: SettingValue): string {
         : range(parameter);
     case 'memory':
       return !Number.isInteger(value) ? 'argument must be a memory value' : range(parameter);
+    case 'fraction':
+      return 'argument must be a number between 0 and 1 exclusive';
     case 'bool':
       return "argument must be 'yes' or 'no'";
     case 'enum':

@@ -1,4 +1,4 @@
-import { parseIntegerText } from '../resp/numbers.ts';
+import { parseDouble, parseIntegerText } from '../resp/numbers.ts';
 import { parseEventClasses } from './formats.ts';
 import type { FlagsParameter, ListParameter, Parameter } from './parameter.ts';
 import type { BufferLimit, BufferLimits, SettingValue } from './settings.ts';
@@ -34,6 +34,8 @@ export function readValue(
       const bytes = text === '-1' && parameter.min < 0 ? -1n : parseMemory(text);
       return bytes === null ? { value: text, text } : { value: Number(bytes), text: `${bytes}` };
     }
+    case 'fraction':
+      return { value: parseDouble(text) ?? text, text };
     case 'bool':
       return readBool(text);
     case 'enum': {

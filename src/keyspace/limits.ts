@@ -2,11 +2,29 @@ import { MOST_SPARSE_BYTES } from './string/hyperloglog-format.ts';
 import { MAX_STRING_BYTES } from './string/value.ts';
 import { MAX_PACKED_ELEMENT } from './tables/packed.ts';
 
+/** The {@link DataLimits} of the types that Redis has in modules. They exist from feature level 3 on. */
+export interface ModuleLimits {
+  readonly bfErrorRate: number;
+  readonly bfInitialSize: number;
+  readonly bfExpansionFactor: number;
+  readonly jsonMaxPathLimit: number;
+  /** 0: the highest. */
+  readonly jsonMaxDocumentSize: number;
+}
+
+export const DEFAULT_MODULE_LIMITS: ModuleLimits = {
+  bfErrorRate: 0.01,
+  bfInitialSize: 100,
+  bfExpansionFactor: 2,
+  jsonMaxPathLimit: 128,
+  jsonMaxDocumentSize: 0,
+};
+
 /**
  * Settings that decide what commands do to values, named as their parameters. They are replicated:
  * the leader's values apply on every node.
  */
-export interface DataLimits {
+export interface DataLimits extends ModuleLimits {
   readonly hashMaxListpackEntries: number;
   readonly hashMaxListpackValue: number;
   readonly setMaxIntsetEntries: number;
@@ -29,6 +47,7 @@ export const DEFAULT_LIMITS: DataLimits = {
   zsetMaxListpackValue: 64,
   hllSparseMaxBytes: 3000,
   protoMaxBulkLen: MAX_STRING_BYTES,
+  ...DEFAULT_MODULE_LIMITS,
 };
 
 /**
@@ -45,6 +64,11 @@ export const HIGHEST_LIMITS: DataLimits = {
   zsetMaxListpackValue: MAX_PACKED_ELEMENT,
   hllSparseMaxBytes: MOST_SPARSE_BYTES,
   protoMaxBulkLen: MAX_STRING_BYTES,
+  bfErrorRate: 0.25,
+  bfInitialSize: 2 ** 30,
+  bfExpansionFactor: 32768,
+  jsonMaxPathLimit: 512,
+  jsonMaxDocumentSize: 256 * 1024 * 1024,
 };
 
 /** For the same reason, no packed set or sorted set takes a new member beyond this size. */
@@ -61,6 +85,11 @@ export function areSameLimits(a: DataLimits, b: DataLimits): boolean {
     a.zsetMaxListpackEntries === b.zsetMaxListpackEntries &&
     a.zsetMaxListpackValue === b.zsetMaxListpackValue &&
     a.hllSparseMaxBytes === b.hllSparseMaxBytes &&
-    a.protoMaxBulkLen === b.protoMaxBulkLen
+    a.protoMaxBulkLen === b.protoMaxBulkLen &&
+    a.bfErrorRate === b.bfErrorRate &&
+    a.bfInitialSize === b.bfInitialSize &&
+    a.bfExpansionFactor === b.bfExpansionFactor &&
+    a.jsonMaxPathLimit === b.jsonMaxPathLimit &&
+    a.jsonMaxDocumentSize === b.jsonMaxDocumentSize
   );
 }

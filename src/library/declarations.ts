@@ -33,6 +33,7 @@ function describe({ text, ignored, unsupported, only }: Parameter): string {
 
 function typeOf(parameter: Parameter): string {
   switch (parameter.type) {
+    case 'fraction':
     case 'int':
       return PORT_NAMES.some((name) => name === parameter.name) ? 'Port' : 'number';
     case 'memory':

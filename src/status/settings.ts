@@ -16,6 +16,8 @@ const OF_CLUSTER: readonly string[] = [
   ...['hash-max-listpack-entries', 'hash-max-listpack-value', 'list-max-listpack-size'],
   ...['set-max-intset-entries', 'set-max-listpack-entries', 'set-max-listpack-value'],
   ...['zset-max-listpack-entries', 'zset-max-listpack-value', 'hll-sparse-max-bytes'],
+  ...['bf-error-rate', 'bf-initial-size', 'bf-expansion-factor'],
+  ...['json.max-path-limit', 'json.max-document-size'],
   ...['stream-node-max-entries', 'stream-node-max-bytes', 'stop-writes-on-bgsave-error'],
   ...['raft.quorum-reads', 'raft.pubsub', 'raft.max-feature-level'],
 ];

@@ -3,6 +3,7 @@ import {
   areSameLimits,
   type DataLimits,
   DEFAULT_LIMITS,
+  DEFAULT_MODULE_LIMITS,
   HIGHEST_LIMITS,
 } from '../../keyspace/limits.ts';
 import { ErrorReply, OK } from '../../resp/reply.ts';
@@ -30,7 +31,11 @@ export function limitsOf({ programs }: Keyspace): DataLimits {
 
 /** `name=value,...`, as the log and snapshots hold limits. Values are capped. */
 export function formatLimits(limits: DataLimits): string {
-  return NAMES.map((name) => `${name}=${Math.min(limits[name], HIGHEST_LIMITS[name])}`).join(',');
+  // Level 2 does not know the limits of modules, and has their defaults.
+  const names = NAMES.filter(
+    (name) => !(name in DEFAULT_MODULE_LIMITS) || limits[name] !== DEFAULT_LIMITS[name],
+  );
+  return names.map((name) => `${name}=${Math.min(limits[name], HIGHEST_LIMITS[name])}`).join(',');
 }
 
 /** The limits among other settings. */
@@ -43,7 +48,7 @@ export function copyLimits(settings: DataLimits): DataLimits {
 function parseLimits(text: string): DataLimits | undefined {
   const limits = { ...DEFAULT_LIMITS };
   for (const pair of text.split(',')) {
-    const [, given, value] = /^(\w+)=(-?\d{1,15})$/.exec(pair) ?? [];
+    const [, given, value] = /^(\w+)=(-?\d{1,15}(?:\.\d+)?(?:e-\d+)?)$/.exec(pair) ?? [];
     const name = NAMES.find((known) => known === given);
     if (name === undefined) return undefined;
     limits[name] = Number(value);

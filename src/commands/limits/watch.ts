@@ -1,7 +1,7 @@
-import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import { type FeatureLevel, FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { NO_TERM, type Term } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { areSameLimits, type DataLimits } from '../../keyspace/limits.ts';
+import { areSameLimits, type DataLimits, DEFAULT_MODULE_LIMITS } from '../../keyspace/limits.ts';
 import { Args } from '../../resp/args.ts';
 import { copyLimits, formatLimits, limitsOf, setDataLimits } from './stored.ts';
 
@@ -11,6 +11,7 @@ export class DataLimitsWatch {
   /** The term in which the settings were last checked, and their values then. */
   #term: Term = NO_TERM;
   #checked: DataLimits;
+  #level: FeatureLevel = FIRST_LEVEL;
 
   /** `settings` change in place. */
   constructor(settings: DataLimits) {
@@ -24,13 +25,25 @@ export class DataLimitsWatch {
    */
   news(term: Term, keyspace: Keyspace): Args | null {
     const isSameTerm = term === this.#term;
-    if (isSameTerm && areSameLimits(this.#settings, this.#checked)) return null;
+    if (
+      isSameTerm &&
+      keyspace.level === this.#level &&
+      areSameLimits(this.#settings, this.#checked)
+    )
+      return null;
     if (keyspace.level === FIRST_LEVEL) return null;
     // Within a term, what this leader has appended may not be applied yet.
-    const logged = formatLimits(isSameTerm ? this.#checked : limitsOf(keyspace));
+    const logged = formatLimits(isSameTerm ? this.#wanted : limitsOf(keyspace));
     this.#term = term;
     this.#checked = copyLimits(this.#settings);
-    const wanted = formatLimits(this.#checked);
+    this.#level = keyspace.level;
+    const wanted = formatLimits(this.#wanted);
     return wanted === logged ? null : Args.of([setDataLimits.name, wanted]);
+  }
+
+  get #wanted(): DataLimits {
+    return this.#level > SECOND_LEVEL
+      ? this.#checked
+      : { ...this.#checked, ...DEFAULT_MODULE_LIMITS };
   }
 }
