@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { TypeName } from '../collection.ts';
 import { hashType } from '../hash/type.ts';
+import { jsonType } from '../json/type.ts';
 import { listType } from '../list/type.ts';
 import type { RdbValue } from '../rdb/rdb-value.ts';
 import { setType } from '../set/type.ts';
@@ -21,6 +22,7 @@ export const TYPES: Readonly<Record<TypeName, AnyType>> = {
   set: setType,
   zset: sortedSetType,
   stream: streamType,
+  'ReJSON-RL': jsonType,
 };
 
 export function typeOf(value: Value): AnyType {
