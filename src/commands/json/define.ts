@@ -1,0 +1,118 @@
+import { JsonError } from '../../keyspace/json/error.ts';
+import { type JsonPath, LEGACY_ROOT, parsePath } from '../../keyspace/json/path.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { readNumber } from '../args.ts';
+import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import { wrongArity } from '../errors.ts';
+import { verbatim } from '../feed/key-effects.ts';
+import { Draft } from './draft.ts';
+
+/** The values that a command is about. */
+export interface Target {
+  readonly key: string;
+  readonly path: JsonPath;
+}
+
+/** `parse` and `run` throw a {@link JsonError}, which becomes the reply. */
+interface Definition<Request> {
+  readonly name: string;
+  readonly arity: number;
+  /** The most arguments, with the name. */
+  readonly maxArity?: number;
+  readonly syntax: string;
+  readonly summary: string;
+  /** Absent: the first argument is the only key. */
+  readonly keys?: readonly KeySpec[];
+  parse(args: Args): Request;
+}
+
+interface Read<Request> extends Definition<Request> {
+  run(context: RunContext, request: Request): Reply;
+}
+
+interface Write<Request> extends Definition<Request> {
+  /** Whether it is refused when memory is short. */
+  readonly grows: boolean;
+  readonly event?: string;
+  run(draft: Draft, request: Request): Reply;
+}
+
+export const JSON_FACTS = {
+  group: 'json',
+  level: 3,
+  since: '8.0.0',
+  complexity: 'O(N) for N bytes matched or written; a wildcard or filter reads what it searches',
+} as const;
+
+export function jsonRead<Request>({ maxArity, ...read }: Read<Request>): DataCommand {
+  return dataCommand<Request>({
+    ...JSON_FACTS,
+    kind: 'read',
+    flags: ['readonly', 'module'],
+    keys: [{ first: 1, last: 1, step: 1, access: 'RO', effects: ['access'] }],
+    ...read,
+    parse: (args) => parse(read, args, maxArity),
+    run(context, request) {
+      try {
+        return read.run(context, request);
+      } catch (error) {
+        return replyFor(error);
+      }
+    },
+  });
+}
+
+export function jsonWrite<Request>({ maxArity, grows, ...write }: Write<Request>): DataCommand {
+  return dataCommand<Request>({
+    ...JSON_FACTS,
+    kind: 'write',
+    flags: grows ? ['write', 'denyoom', 'module'] : ['write', 'module'],
+    keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['access', 'update'] }],
+    effect: verbatim,
+    ...write,
+    parse: (args) => parse(write, args, maxArity),
+    run(context, request) {
+      const draft = new Draft(context);
+      let reply: Reply;
+      try {
+        reply = write.run(draft, request);
+      } catch (error) {
+        draft.discard();
+        return replyFor(error);
+      }
+      draft.commit();
+      return reply;
+    },
+  });
+}
+
+function parse<Request>(
+  definition: Definition<Request>,
+  args: Args,
+  maxArity: number | undefined,
+): Request | ErrorReply {
+  if (maxArity !== undefined && args.count > maxArity) return wrongArity(definition.name);
+  try {
+    return definition.parse(args);
+  } catch (error) {
+    return replyFor(error);
+  }
+}
+
+function replyFor(error: unknown): ErrorReply {
+  if (error instanceof JsonError) return new ErrorReply(error.message);
+  throw error;
+}
+
+/** `key [path]`, from argument `at` on. */
+export function readTarget(args: Args, at = 1): Target {
+  const path = at + 1 < args.count ? parsePath(args.string(at + 1)) : LEGACY_ROOT;
+  return { key: args.string(at), path };
+}
+
+export function readIndex(args: Args, at: number, ifAbsent = 0): number {
+  const index = at < args.count ? readNumber(args, at) : ifAbsent;
+  if (isError(index)) throw new JsonError(index.text);
+  return index;
+}

@@ -1,0 +1,129 @@
+import { addition, replacement } from '../../keyspace/json/edits.ts';
+import { excerpt, JsonError } from '../../keyspace/json/error.ts';
+import type { Parsed } from '../../keyspace/json/parse.ts';
+import { isStatic } from '../../keyspace/json/path.ts';
+import { Selector } from '../../keyspace/json/select.ts';
+import type { Args } from '../../resp/args.ts';
+import { OK } from '../../resp/reply.ts';
+import type { DataCommand } from '../command.ts';
+import { wrongArity } from '../errors.ts';
+import { jsonWrite, readTarget, type Target } from './define.ts';
+import type { Draft } from './draft.ts';
+import { FLOAT_TYPES, type FloatType, roundArrays } from './float-arrays.ts';
+import { Matches } from './matches.ts';
+
+/** `key path value` */
+export interface Assignment extends Target {
+  readonly value: string;
+}
+
+type Condition = 'NX' | 'XX' | undefined;
+
+interface SetRequest extends Assignment {
+  readonly condition: Condition;
+  readonly floats: FloatType | undefined;
+}
+
+export function readAssignment(args: Args, at = 1): Assignment {
+  const { key, path } = readTarget(args, at);
+  return { key, path, value: args.string(at + 2) };
+}
+
+function parseSet(args: Args): SetRequest {
+  let condition: Condition;
+  let floats: FloatType | undefined;
+  for (let i = 4; i < args.count; i++) {
+    if (condition === undefined && args.is(i, 'NX')) condition = 'NX';
+    else if (condition === undefined && args.is(i, 'XX')) condition = 'XX';
+    else if (floats === undefined && args.is(i, 'FPHA') && ++i < args.count) {
+      floats = FLOAT_TYPES.find(({ name }) => args.is(i, name));
+      if (floats === undefined)
+        throw new JsonError('SYNTAXERR FPHA takes FP16, BF16, FP32 or FP64');
+    } else throw new JsonError('SYNTAXERR syntax error');
+  }
+  const { key, path, value } = readAssignment(args);
+  return { key, path, value, condition, floats };
+}
+
+/** Replaces the matches of a path, or else adds its last name. Returns whether it has done either. */
+function assign(
+  draft: Draft,
+  { key, path }: Target,
+  value: Parsed,
+  condition?: Condition,
+): boolean {
+  const document = draft.find(key);
+  if (document === undefined || path.steps.length === 0) {
+    if (condition === (document === undefined ? 'XX' : 'NX')) return false;
+    if (path.steps.length > 0) throw new JsonError('ERR new objects must be created at the root');
+    draft.put(key, value);
+    return true;
+  }
+  const matches = new Matches(document, path, draft.budget);
+  const { reader, nodes } = matches;
+  if (condition === (nodes.length === 0 ? 'XX' : 'NX')) return false;
+  if (nodes.length === 0) return addMember(draft, key, matches, value);
+  for (const node of nodes) draft.checkDepth(node.depth + value.depth);
+  draft.edit(
+    key,
+    document,
+    nodes.map((node) => replacement(reader, node, value.text)),
+  );
+  return true;
+}
+
+function addMember(draft: Draft, key: string, matches: Matches, value: Parsed): boolean {
+  const { reader, path } = matches;
+  if (!isStatic(path)) throw new JsonError('ERR wrong static path');
+  const last = path.steps.at(-1);
+  if (last?.kind !== 'names') {
+    if (matches.miss === 'bounds') throw new JsonError('ERR index out of bounds');
+    return false;
+  }
+  const [parent] = new Selector(reader).select(path.steps.slice(0, -1));
+  if (parent === undefined || reader.kind(parent) !== 'object') return false;
+  draft.checkDepth(parent.depth + 1 + value.depth);
+  draft.edit(key, matches.document, [addition(reader, parent, `${last.names[0]}:${value.text}`)]);
+  return true;
+}
+
+/** For commands that have no reply for a path that cannot be created. */
+export function assignOrFail(draft: Draft, target: Target, value: Parsed): void {
+  if (assign(draft, target, value)) return;
+  const path = excerpt(target.path.text);
+  throw new JsonError(
+    `NONEXISTENT Path '${path}' does not exist and cannot be created. Set its parent first`,
+  );
+}
+
+export const set: DataCommand = jsonWrite<SetRequest>({
+  name: 'json.set',
+  arity: -4,
+  grows: true,
+  syntax: 'key path value [NX | XX] [FPHA type]',
+  summary: 'Sets a document, replaces the values at a path, or adds a member to an object.',
+  parse: parseSet,
+  run(draft, request) {
+    let value = draft.parse(request.value);
+    if (request.floats !== undefined) value = roundArrays(value, request.floats, draft.budget);
+    return assign(draft, request, value, request.condition) ? OK : null;
+  },
+});
+
+export const mset: DataCommand = jsonWrite<readonly Assignment[]>({
+  name: 'json.mset',
+  arity: -4,
+  grows: true,
+  keys: [{ first: 1, last: -1, step: 3, access: 'RW', effects: ['access', 'update'] }],
+  syntax: 'key path value [key path value ...]',
+  summary: 'Sets values in several documents: all of them, or none.',
+  parse(args) {
+    if (args.count % 3 !== 1) throw new JsonError(wrongArity('json.mset').text);
+    return Array.from({ length: (args.count - 1) / 3 }, (_, i) => readAssignment(args, 1 + 3 * i));
+  },
+  run(draft, assignments) {
+    draft.budget.put(assignments.length);
+    for (const one of assignments) assignOrFail(draft, one, draft.parse(one.value));
+    return OK;
+  },
+});
