@@ -49,7 +49,7 @@ export function jsonRead<Request>({ maxArity, ...read }: Read<Request>): DataCom
   return dataCommand<Request>({
     ...JSON_FACTS,
     kind: 'read',
-    flags: ['readonly', 'module'],
+    flags: ['readonly'],
     keys: [{ first: 1, last: 1, step: 1, access: 'RO', effects: ['access'] }],
     ...read,
     parse: (args) => parse(read, args, maxArity),
@@ -67,7 +67,7 @@ export function jsonWrite<Request>({ maxArity, grows, ...write }: Write<Request>
   return dataCommand<Request>({
     ...JSON_FACTS,
     kind: 'write',
-    flags: grows ? ['write', 'denyoom', 'module'] : ['write', 'module'],
+    flags: grows ? ['write', 'denyoom'] : ['write'],
     keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['access', 'update'] }],
     effect: verbatim,
     ...write,
