@@ -62,10 +62,3 @@ export function aclCategories(command: Command): readonly string[] {
   for (const category of own) categories.add(category);
   return [...categories];
 }
-
-/** The module that has the commands of a group in Redis 8. Here they are built in. */
-export const MODULE_OF_GROUP: Readonly<Partial<Record<CommandGroup, string>>> = {
-  json: 'ReJSON',
-  search: 'search',
-  bf: 'bf',
-};

@@ -235,6 +235,13 @@ function takesWords(parameter: Parameter): boolean {
   }
 }
 
+/** The file names of Redis's and Valkey's modules, and what balsa has of each. */
+const BUILT_IN: readonly (readonly [file: RegExp, notice: string])[] = [
+  [/json[^/]*$/i, 'JSON is built in'],
+  [/search[^/]*$/i, 'search is built in, without full text'],
+  [/bloom[^/]*$/i, 'Bloom filters are built in, but not CF.*, CMS.*, TOPK.* and TDIGEST.*'],
+];
+
 /**
  * `loadmodule PATH`, followed by what RedisRaft took as arguments: `name=value` in its first
  * generation, `name value` in its second.
@@ -243,6 +250,15 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
   const [path, ...args] = words;
   if (path === undefined) return ['wrong number of arguments'];
   const shown = `loadmodule ${fromByteString(path)} has no effect`;
+  const builtIn = BUILT_IN.find(([file]) => file.test(path))?.[1];
+  if (builtIn !== undefined) {
+    launching.notices.add(`${shown}: ${builtIn}`);
+    if (args.length > 0)
+      launching.warnings.add(
+        `${shown}, nor have its arguments. Set the parameters in docs/configuration.md instead`,
+      );
+    return [];
+  }
   const isRaft = /raft[^/]*$/i.test(path);
   launching.hasRaftModule ||= isRaft;
   if (isRaft) launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
@@ -284,8 +300,8 @@ function applyLegacy(
 }
 
 function hint(name: string): string[] {
-  if (/^(search|ts|bf|cf|json)[-.]/i.test(name))
-    return ['balsa loads no modules: remove their parameters'];
+  if (/^(ts|cf)-/i.test(name))
+    return ['balsa has no time series or cuckoo filters: remove their parameters'];
   const equals = name.indexOf('=');
   if (equals > 0 && findParameter(name.slice(0, equals)) !== undefined) {
     return [`Did you mean '${name.slice(0, equals)} ${name.slice(equals + 1)}'?`];

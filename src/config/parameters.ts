@@ -6,6 +6,7 @@ import { SERVER_PARAMETERS } from './parameters-server.ts';
 import { SERVICE_PARAMETERS } from './parameters-service.ts';
 import { TEST_HOOK_PARAMETERS } from './parameters-test-hooks.ts';
 import { TLS_PARAMETERS } from './parameters-tls.ts';
+import { SEARCH_PARAMETERS } from './redis/search.ts';
 import { TUNING_PARAMETERS } from './redis/tuning.ts';
 import { UNSUPPORTED_PARAMETERS } from './redis/unsupported.ts';
 import type { Settings } from './settings.ts';
@@ -26,6 +27,7 @@ export const PARAMETERS: readonly Parameter[] = [
   ...Object.values(PARAMETERS_BY_SETTING),
   ...UNSUPPORTED_PARAMETERS,
   ...TUNING_PARAMETERS,
+  ...SEARCH_PARAMETERS,
 ];
 
 const byName: ReadonlyMap<string, Parameter> = new Map(

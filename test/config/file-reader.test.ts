@@ -63,7 +63,7 @@ t.test('aliases set the same parameter', async (t) => {
 });
 
 t.test('a feature that balsa lacks is named in a warning', async (t) => {
-  for (const line of ['replica-priority 0', 'loadmodule rejson.so']) {
+  for (const line of ['replica-priority 0', 'loadmodule redistimeseries.so']) {
     t.match(start(line).warnings, [new RegExp(`^${line} has no effect: `)]);
   }
 });
@@ -124,4 +124,16 @@ t.test('encodings and line ends do not change a value', async (t) => {
     launch(['--requirepass', Buffer.from([0xe9])], () => ''),
     { config: { settings: { requirepass: '\xe9' } } },
   );
+});
+
+t.test("the lines for Redis 8's JSON, search and Bloom modules cause no warning", async (t) => {
+  const lines = ['redisbloom', 'redisearch', 'rejson'].map(
+    (name) => `loadmodule ./modules/${name}/${name}.so`,
+  );
+  t.same(start([...lines, 'search-workers 4', 'search-timeout 500'].join('\n')).warnings, []);
+});
+
+t.test('search settings that would change replies are named in a warning', async (t) => {
+  t.match(start('search-timeout 1').warnings, [/^search-timeout 1 has no effect/]);
+  t.match(start('loadmodule redisearch.so MAXSEARCHRESULTS 10000').warnings, [/its arguments/]);
 });

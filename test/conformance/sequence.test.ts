@@ -1,9 +1,9 @@
 import t from 'tap';
 import { asUnixMs } from '../../src/base/ids.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { MODULE_OF_GROUP } from '../../src/commands/categories.ts';
 import { dataCommands } from '../../src/commands/data-commands.ts';
 import { MISSING } from '../../src/commands/missing.ts';
+import { MODULE_OF_GROUP } from '../../src/commands/server/module.ts';
 import { digest } from '../../src/keyspace/digest.ts';
 import { SEED } from '../support/seed.ts';
 import { BalsaSide, isHere } from './balsa-side.ts';

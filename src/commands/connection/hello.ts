@@ -3,6 +3,7 @@ import { ErrorReply, MapReply, type Reply } from '../../resp/reply.ts';
 import { readInteger } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import type { LocalNode, NamedLogin } from '../local.ts';
+import { modulesReply } from '../server/module.ts';
 import { logIn, refuseStranger } from './auth.ts';
 import { isClientAttribute } from './client-attribute.ts';
 import { BAD_CLIENT_NAME } from './client-name.ts';
@@ -80,7 +81,7 @@ function greeting({ node, session }: LocalContext): Reply {
     ['id', session.clientId],
     ['mode', node.mode],
     ['role', node.mode === 'sentinel' ? 'sentinel' : roleOf(node)],
-    ['modules', []],
+    ['modules', node.mode === 'sentinel' ? [] : modulesReply()],
   ]);
 }
 

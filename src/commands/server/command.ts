@@ -15,6 +15,7 @@ import { globMatches } from '../glob.ts';
 import { helpCommand } from '../help.ts';
 import { keyUses } from '../key-positions.ts';
 import { docsReply, infoReply, keyFlagsReply } from './command-reply.ts';
+import { MODULE_OF_GROUP } from './module.ts';
 import { accessOf } from './variable-keys.ts';
 
 const INVALID_COMMAND: ErrorReply = new ErrorReply('ERR Invalid command specified');
@@ -101,7 +102,8 @@ function runList(context: LocalContext, args: Args): Reply {
   if (args.count === 2) return namesOf(context, () => true);
   if (args.count !== 5 || !args.is(2, 'FILTERBY')) return SYNTAX_ERROR;
   const wanted = args.string(4).toLowerCase();
-  if (args.is(3, 'MODULE')) return [];
+  if (args.is(3, 'MODULE'))
+    return namesOf(context, ({ group }) => MODULE_OF_GROUP[group]?.toLowerCase() === wanted);
   if (args.is(3, 'ACLCAT')) {
     return namesOf(context, (command) => aclCategories(command).includes(wanted));
   }

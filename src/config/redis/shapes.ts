@@ -1,4 +1,5 @@
 import { INT32_MAX, INT64_MAX, type Parameter, type StringFormat } from '../parameter.ts';
+import type { SettingValue } from '../settings.ts';
 
 /** Short forms for the many Redis parameters that balsa only validates and shows. */
 const COMMON = { change: 'any-time', text: '' } as const;
@@ -47,4 +48,18 @@ export function text(names: string, value = '', format?: StringFormat): Paramete
 
 export function hidden(parameter: Parameter): Parameter {
   return { ...parameter, hidden: true };
+}
+
+export function because(ignored: string, parameters: readonly Parameter[]): Parameter[] {
+  return parameters.map((parameter) => ({ ...parameter, ignored }));
+}
+
+export function warned(parameter: Parameter, unsupported: string): Parameter {
+  return { ...parameter, unsupported };
+}
+
+export function refused(parameter: Parameter, alternative: string): Parameter {
+  const reason = `${parameter.name} is not supported: ${alternative}`;
+  // The default of a parameter is one of its values.
+  return { ...parameter, only: { value: parameter.default as SettingValue, reason } };
 }

@@ -1,5 +1,5 @@
 import type { Parameter } from '../parameter.ts';
-import { hidden, int, long, no, oneOf, size, text, yes } from './shapes.ts';
+import { because, hidden, int, long, no, oneOf, size, text, yes } from './shapes.ts';
 
 const INT32_MIN = -2147483648;
 
@@ -113,10 +113,6 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     int('stream-idmp-duration', 100, 1, 86400),
     int('stream-idmp-maxsize', 100, 1, 10000),
     no('vset-force-single-threaded-execution'),
-    long('commandlog-large-reply-max-len', 128),
-    long('commandlog-large-request-max-len', 128),
-    long('commandlog-reply-larger-than', 1048576, -1),
-    long('commandlog-request-larger-than', 1048576, -1),
     text('rdma-bind'),
     int('rdma-completion-vector', -1, -1, 1024),
     int('rdma-rx-size', 1048576, 65536, 16777216),
@@ -150,7 +146,3 @@ export const TUNING_PARAMETERS: readonly Parameter[] = [
     hidden(text('debug-context')),
   ]),
 ];
-
-function because(ignored: string, parameters: readonly Parameter[]): Parameter[] {
-  return parameters.map((parameter) => ({ ...parameter, ignored }));
-}

@@ -1,6 +1,5 @@
 import type { Parameter } from '../parameter.ts';
-import type { SettingValue } from '../settings.ts';
-import { hidden, int, long, no, oneOf, text, yes } from './shapes.ts';
+import { hidden, int, long, no, oneOf, refused, text, warned, yes } from './shapes.ts';
 
 /**
  * Parameters that promise behaviour which balsa lacks. A value other than the default is refused, or
@@ -89,13 +88,3 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
     text: 'Host and port of a balsa, Redis or Valkey server that this cluster [follows](standby.md). Without `raft.peers` it implies `raft.init`.',
   },
 ];
-
-function warned(parameter: Parameter, unsupported: string): Parameter {
-  return { ...parameter, unsupported };
-}
-
-function refused(parameter: Parameter, alternative: string): Parameter {
-  const reason = `${parameter.name} is not supported: ${alternative}`;
-  // The default of a parameter is one of its values.
-  return { ...parameter, only: { value: parameter.default as SettingValue, reason } };
-}

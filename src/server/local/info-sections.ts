@@ -1,3 +1,4 @@
+import { MODULE_OF_GROUP, MODULE_VERSION } from '../../commands/server/module.ts';
 import { toByteString } from '../../config/words.ts';
 import type { Wait } from '../../replica/blocked-commands.ts';
 import type { DatabaseStatus } from '../../status/types.ts';
@@ -138,7 +139,17 @@ export function cpu({ world }: InfoSource): Fields {
 }
 
 export function modules(): Fields {
-  return [['module', 'name=raft,ver=1,api=1,filters=1,usedby=[],using=[],options=[]']];
+  return [
+    ['module', 'name=raft,ver=1,api=1,filters=1,usedby=[],using=[],options=[]'],
+    ...dataModules(),
+  ];
+}
+
+export function dataModules(): Fields {
+  return Object.values(MODULE_OF_GROUP).map((name) => [
+    'module',
+    `name=${name},ver=${MODULE_VERSION},api=1,filters=0,usedby=[],using=[],options=[]`,
+  ]);
 }
 
 export function errorStats({ statistics }: InfoSource): Fields {

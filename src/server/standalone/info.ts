@@ -3,6 +3,7 @@ import type { SectionFields } from '../local/info.ts';
 import { replication, syncCounts } from '../local/info-replication.ts';
 import {
   clients,
+  dataModules,
   type Fields,
   type InfoSource,
   keyspace,
@@ -37,7 +38,7 @@ const SECTIONS: SectionFields = {
   clients: (source) => clients(source, true),
   persistence: durable,
   replication: (source) => replication(source, standaloneRole(source)),
-  modules: () => [],
+  modules: dataModules,
   keyspace: (source) => keyspace(source, allDatabases(source)),
   cluster: () => [['cluster_enabled', 0]],
 };

@@ -106,7 +106,6 @@ const SAME: readonly string[] = [
   'SHUTDOWN abort now',
   'SHUTDOWN nosave abort',
   'LOLWUT VERSION abc',
-  'MODULE LIST',
   'MODULE foo',
   'ACL WHOAMI',
   'ACL USERS',

@@ -43,7 +43,7 @@ t.test('HELLO greets in the protocol chosen', async (t) => {
     [
       `$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:${proto}\r\n`,
       '$2\r\nid\r\n:7\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n',
-      '$7\r\nmodules\r\n*0\r\n',
+      `$7\r\nmodules\r\n${context.wire('MODULE LIST')}`,
     ].join('');
   t.equal(context.wire('HELLO'), `*14\r\n${fields(2)}`);
   t.equal(context.wire('HELLO 3'), `%7\r\n${fields(3)}`);

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { MODULE_OF_GROUP } from '../../../src/commands/categories.ts';
 import type { Command } from '../../../src/commands/command.ts';
 import { MISSING } from '../../../src/commands/missing.ts';
 import { docsReply, infoReply } from '../../../src/commands/server/command-reply.ts';
+import { MODULE_OF_GROUP } from '../../../src/commands/server/module.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
 import { plain } from '../harness.ts';
 import { RedisServer, skipWithoutRedis } from '../redis-server.ts';

@@ -2,6 +2,7 @@ import t from 'tap';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { fakeCluster } from '../../support/fake-facts.ts';
 import { FakeContext } from '../../support/fake-local-context.ts';
+import { plain } from '../harness.ts';
 
 t.test('INFO passes its sections on in lower case', async (t) => {
   const context = new FakeContext();
@@ -110,9 +111,12 @@ t.test('LOLWUT draws and tells the version', async (t) => {
   t.equal(context.wire('LOLWUT VERSION x'), '-ERR value is not an integer or out of range\r\n');
 });
 
-t.test('MODULE LIST is empty', async (t) => {
+t.test('MODULE LIST names what is built in, and nothing can be loaded', async (t) => {
   const context = new FakeContext();
-  t.equal(context.wire('MODULE LIST'), '*0\r\n');
+  t.same(
+    plain(context.call('MODULE', 'LIST')),
+    ['ReJSON', 'search', 'bf'].map((name) => ['name', name, 'ver', 80000, 'path', '', 'args', []]),
+  );
   t.equal(
     context.wire('MODULE LOAD /x.so'),
     "-ERR unknown subcommand 'LOAD'. Not applicable: balsa cannot load native Redis modules.\r\n",
