@@ -32,7 +32,7 @@ const INTRODUCTION = `# Commands
 <!-- Generated from the table of commands in src/commands. To change it, edit that and run \\\`make docs\\\`. -->
 
 Commands, replies and errors are those of Redis 7.4, with some newer commands and [a few differences](compatibility.md).
-"Since" is the version of Redis that introduced the command, of its module for JSON, search and Bloom filters, or of balsa for its own commands.
+"Since" is the version of Redis or Valkey that introduced the command, of its module for JSON, search and Bloom filters, or of balsa for its own commands.
 \\\`COMMAND DOCS\\\` returns the same information to programs.
 `.replaceAll('\\`', '`');
 

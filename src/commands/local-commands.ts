@@ -22,6 +22,7 @@ import { raftNodeShutdown } from './raft/node-shutdown.ts';
 import { raftPassword } from './raft/password.ts';
 import { raftPeer } from './raft/peer.ts';
 import { raftRejectRandomCommand, raftSortReply } from './raft/sort-reply.ts';
+import { commandlog, slowlog } from './server/command-logs.ts';
 import { config } from './server/config.ts';
 import { debug } from './server/debug.ts';
 import { failover } from './server/failover.ts';
@@ -33,7 +34,6 @@ import { monitor } from './server/monitor.ts';
 import { role } from './server/role.ts';
 import { bgrewriteaof, bgsave, lastsave, save } from './server/save.ts';
 import { shutdown } from './server/shutdown.ts';
-import { slowlog } from './server/slowlog.ts';
 import { time } from './server/time.ts';
 import { raftSlots } from './slots/raft-slots.ts';
 import { discard, exec, multi, unwatch, watch } from './transactions/multi.ts';
@@ -61,6 +61,7 @@ const serverCommands: readonly Command[] = [
   shutdown,
   slaveof,
   slowlog,
+  commandlog,
   sync,
   time,
 ];

@@ -56,6 +56,17 @@ export function addLongDoubles(a: LongDouble, b: LongDouble): LongDouble | undef
   return rounded(sum, 1n, exponent);
 }
 
+export function negated({ significand, exponent }: LongDouble): LongDouble {
+  return { significand: -significand, exponent };
+}
+
+export function isLess(a: LongDouble, b: LongDouble): boolean {
+  const exponent = Math.min(a.exponent, b.exponent);
+  return (
+    a.significand << BigInt(a.exponent - exponent) < b.significand << BigInt(b.exponent - exponent)
+  );
+}
+
 /** Prints up to 17 decimal places without trailing zeros, as Redis does for people. */
 export function formatLongDouble(value: LongDouble): string {
   const negative = value.significand < 0n;

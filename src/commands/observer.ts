@@ -1,13 +1,20 @@
-/** A command in the slow log. */
-export interface SlowCommand {
+/** A command in the slow log, or in that of large requests or replies. */
+export interface LoggedCommand {
   readonly id: number;
   /** Seconds since the Unix epoch. */
   readonly time: number;
-  readonly microseconds: number;
+  /** Microseconds in the slow log, bytes in the others. */
+  readonly amount: number;
   /** Without passwords, and shortened. */
   readonly words: readonly string[];
   readonly address: string;
   readonly clientName: string;
+}
+
+export interface LocalCommandLog {
+  /** Newest first. */
+  readonly commands: readonly LoggedCommand[];
+  clear(): void;
 }
 
 /** The longest delay in one second. */
@@ -34,11 +41,8 @@ export interface TimesOfCommand {
 
 /** What this node remembers about the commands that it has run. */
 export interface LocalObserver {
-  readonly slowLog: {
-    /** Newest first. */
-    readonly commands: readonly SlowCommand[];
-    clear(): void;
-  };
+  readonly slowLog: LocalCommandLog;
+  readonly large: { readonly requests: LocalCommandLog; readonly replies: LocalCommandLog };
   readonly delays: {
     /** 0: none are noted. */
     readonly threshold: number;

@@ -24,10 +24,12 @@ export interface BufferLimits {
 export type EvictionPolicy =
   | 'volatile-lru'
   | 'volatile-lfu'
+  | 'volatile-lrm'
   | 'volatile-random'
   | 'volatile-ttl'
   | 'allkeys-lru'
   | 'allkeys-lfu'
+  | 'allkeys-lrm'
   | 'allkeys-random'
   | 'noeviction';
 
@@ -177,6 +179,10 @@ export interface Settings
   readonly enableDebugCommand: 'no' | 'yes' | 'local';
   readonly slowlogLogSlowerThan: number;
   readonly slowlogMaxLen: number;
+  readonly commandlogRequestLargerThan: number;
+  readonly commandlogLargeRequestMaxLen: number;
+  readonly commandlogReplyLargerThan: number;
+  readonly commandlogLargeReplyMaxLen: number;
   readonly latencyMonitorThreshold: number;
   readonly latencyTracking: boolean;
   readonly latencyTrackingInfoPercentiles: readonly string[];

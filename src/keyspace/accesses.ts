@@ -26,6 +26,8 @@ export interface FrequencySettings {
 export class Accesses {
   /** The running command's client has sent CLIENT NO-TOUCH. */
   isSuspended = false;
+  /** False under the LRM policies, for which only a change is a use. */
+  countsReads = true;
   /** Null: only times are noted. */
   counting: FrequencySettings | null = null;
   /** Never 0. */

@@ -8,8 +8,8 @@ import type { Value } from './value.ts';
 /** Unit of the weight of a key, in bytes. */
 export const WEIGHT_UNIT = 8;
 
-/** Which keys are evicted first: unused for longest, least often used, next to expire, any. */
-export type EvictionOrder = 'lru' | 'lfu' | 'ttl' | 'random';
+/** Which keys are evicted first: unused or unchanged for longest, least often used, next to expire, any. */
+export type EvictionOrder = 'lru' | 'lrm' | 'lfu' | 'ttl' | 'random';
 
 /** What eviction wants to know about the keys of a database. Valid until the next change. */
 export class Candidates {
@@ -56,6 +56,7 @@ export class Candidates {
     const word = this.#table.entries.word(id, ACCESSED);
     switch (order) {
       case 'lru':
+      case 'lrm':
         return idleSeconds(word, now);
       case 'lfu':
         return -this.#accesses.frequency(word, now);

@@ -126,7 +126,7 @@ export abstract class ReadableDatabase {
       return undefined;
     }
     this.state.hits++;
-    this.used(id, now);
+    if (this.state.accesses.countsReads) this.used(id, now);
     return this.expiry.value(id);
   }
 

@@ -311,6 +311,10 @@ export class Server
     this.dispatcher.runOwn(session, args, receive);
   }
 
+  replied(pending: PendingReply, bytes: number): void {
+    this.statistics.observer.large.replied(pending, bytes);
+  }
+
   countError(reply: Reply): void {
     this.statistics.countError(reply);
   }

@@ -154,8 +154,8 @@ const ENUMS: Readonly<Record<string, readonly string[]>> = {
   loglevel: ['notice', 'debug, verbose, notice, warning, nothing'],
   'maxmemory-policy': [
     'noeviction',
-    'volatile-lru, volatile-lfu, volatile-random, volatile-ttl, allkeys-lru, allkeys-lfu, ' +
-      'allkeys-random, noeviction',
+    'volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, ' +
+      'allkeys-random, allkeys-lrm, noeviction',
   ],
 };
 

@@ -24,6 +24,8 @@ export interface CampaignOptions {
   readonly first: number;
   /** Different faults after which it stops. */
   readonly faults: number;
+  /** The other side is Valkey, and only these commands are drawn. */
+  readonly ofValkey?: readonly string[];
   readonly families?: readonly string[];
 }
 
@@ -78,14 +80,15 @@ function plan(options: CampaignOptions, first: number): Planned[] {
     const random = new Prng(options.seed, number);
     const mode: Mode = {
       protocol: random.chance(0.5) ? 2 : 3,
-      dumps: random.chance(DUMPS),
+      dumps: random.chance(DUMPS) && options.ofValkey === undefined,
       newer: options.newer,
     };
     const steps = randomSteps(random, {
       steps: 100 + random.below(400),
       comparable: true,
       newer: options.newer,
-      has: isHere,
+      has: (name) => options.ofValkey?.includes(name) ?? isHere(name),
+      ...(options.ofValkey && { extra: 'valkey' }),
       ...(options.families === undefined ? {} : { families: options.families }),
     });
     round.push({ number, mode, trial: runOurs(steps, mode) });

@@ -2,7 +2,8 @@ import t, { type Test } from 'tap';
 import { RedisServer, skipWithoutRedis } from '../commands/redis-server.ts';
 import { redis8, skipWithoutRedis8 } from '../support/redis-8.ts';
 import { SEED } from '../support/seed.ts';
-import { runCampaign } from './campaign.ts';
+import { skipWithoutValkey, VALKEY } from '../system/migration/redis-process.ts';
+import { type CampaignOptions, runCampaign } from './campaign.ts';
 import { RedisSide } from './redis-side.ts';
 
 const COMMANDS = Number(process.env['COMMANDS'] ?? 30_000);
@@ -20,7 +21,20 @@ t.test(
   (t) => compareWith(t, redis8(), true),
 );
 
-async function compareWith(t: Test, program: string, newer: boolean): Promise<void> {
+t.test('DELIFEQ does what it does in Valkey', { skip: skipWithoutValkey() }, (t) =>
+  compareWith(t, VALKEY, false, {
+    ofValkey: ['delifeq', 'set', 'append', 'del', 'rename', 'sadd'],
+    families: ['string', 'set'],
+    commands: COMMANDS / 10,
+  }),
+);
+
+async function compareWith(
+  t: Test,
+  program: string,
+  newer: boolean,
+  options: Partial<CampaignOptions> = {},
+): Promise<void> {
   t.setTimeout(0);
   t.comment(`SEED=${SEED} COMMANDS=${COMMANDS}`);
   const server = await RedisServer.start(program);
@@ -34,6 +48,7 @@ async function compareWith(t: Test, program: string, newer: boolean): Promise<vo
     first: FIRST,
     faults: FAULTS,
     ...(FAMILIES === undefined ? {} : { families: FAMILIES }),
+    ...options,
   });
   for (const fault of faults) {
     t.comment(fault);

@@ -21,10 +21,10 @@ export interface Generator {
   /** Relative frequency; default 1. */
   readonly weight?: number;
   /**
-   * `newer`: unknown to Redis 7.0, so compared with Redis 8 only. `free`: two servers may correctly
-   * do different things, so never compared.
+   * `newer`: unknown to Redis 7.0, so compared with Redis 8 only. `valkey`: with Valkey 9 only.
+   * `free`: two servers may correctly do different things, so never compared.
    */
-  readonly only?: 'newer' | 'free';
+  readonly only?: 'newer' | 'valkey' | 'free';
   /**
    * How the words may be made invalid. `shape`: only by leaving out or adding words, because a
    * different number would depend on the time, or take too long. `nothing`: not at all.

@@ -65,6 +65,8 @@ export interface SequenceOptions {
   readonly comparable?: boolean;
   /** With `comparable`: also the commands that Redis 8 has and 7.0 lacks. */
   readonly newer?: boolean;
+  /** Also draws the commands that only Valkey has. */
+  readonly extra?: 'valkey';
   /** Whether to use a command, by its name (`object|encoding`); default: all. */
   readonly has?: (name: string) => boolean;
   /** Families to draw from; default: a random choice. */
@@ -86,7 +88,8 @@ export function randomSteps(random: Prng, options: SequenceOptions = {}): Step[]
   const { steps = 300, comparable = false, newer = false, has = () => true } = options;
   const draw = new Draw(random, comparable);
   const usable = ({ name, only }: Generator) =>
-    has(name) && (!comparable || only === undefined || (newer && only === 'newer'));
+    has(name) &&
+    (!comparable || only === undefined || only === options.extra || (newer && only === 'newer'));
   const names = options.families ?? someFamilies(draw);
   const chosen = names.flatMap((name) => weighted((FAMILIES[name] ?? []).filter(usable)));
   const aboutKeys = weighted(keyCommands.filter(usable));

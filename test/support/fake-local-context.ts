@@ -187,6 +187,10 @@ class FakeNode extends FakeFacilities implements LocalNode {
   readonly groups = { shownView: () => null, isAwaited: false, shardGroups: { asks: () => {} } };
   readonly monitors: LocalMonitors = { add: () => {}, remove: () => {} };
   readonly observer: LocalObserver = {
+    large: {
+      requests: { commands: [], clear: () => {} },
+      replies: { commands: [], clear: () => {} },
+    },
     slowLog: { commands: [], clear: () => {} },
     delays: { threshold: 0, byKind: new Map(), clear: () => 0 },
     addDuration: () => {},

@@ -29,11 +29,11 @@ const DYNAMIC =
   /call\s*(?:[,'"[]|\((?!\s*['"]\w+['"]\s*[,)]))|\w(?<!call)\s*=\s*\w+\.p?call\b(?!\s*\()/i;
 /** One of these is in the name of each command that only a node can answer. */
 const NODE_WORDS =
-  'info|lastsave|lolwut|pfselftest|command|cluster|slowlog|idletime|freq|stats|malloc-stats|doctor|purge|help';
+  'info|lastsave|lolwut|pfselftest|command|cluster|slowlog|commandlog|idletime|freq|stats|malloc-stats|doctor|purge|help';
 const QUOTED_NODE_WORD = new RegExp(String.raw`['"[](?:${NODE_WORDS})['"\]]`, 'i');
 const NODE_WORD = new RegExp(`^(?:${NODE_WORDS})$`, 'i');
 /** Their replies depend on what the script did before, or they have an effect. */
-const NOT_IN_ADVANCE = /^(object\||slowlog\|reset)/;
+const NOT_IN_ADVANCE = /^(object\||(slow|command)log\|reset)/;
 
 export function needsOf(table: CommandLookup, source: string): Needs {
   const isDynamic = DYNAMIC.test(source);
@@ -46,7 +46,7 @@ export function needsOf(table: CommandLookup, source: string): Needs {
     if (command?.kind === 'container') dryRun = true;
     if (command === undefined || !asksNode(command)) continue;
     if (closed === undefined || NOT_IN_ADVANCE.test(command.name)) dryRun = true;
-    if (closed !== undefined && command.name !== 'slowlog|reset') questions.push(operands);
+    if (closed !== undefined && !command.name.endsWith('log|reset')) questions.push(operands);
   }
   return { subscribers: isDynamic || /publish|pubsub/i.test(source), questions, dryRun, isDynamic };
 }

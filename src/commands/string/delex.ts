@@ -1,5 +1,6 @@
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { readValue } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SYNTAX_ERROR, wrongArity } from '../errors.ts';
 import { results } from '../feed/key-effects.ts';
@@ -61,6 +62,30 @@ export const delex: DataCommand = dataCommand<DeleteRequest>({
   effect: results,
   parse: parseDelex,
   run: runDelex,
+});
+
+export const delifeq: DataCommand = dataCommand<{ readonly key: string; readonly match: Match }>({
+  name: 'delifeq',
+  kind: 'write',
+  arity: 3,
+  flags: ['write', 'fast'],
+  keys: [{ first: 1, last: 1, step: 1, access: 'RM', effects: ['delete'] }],
+  group: 'string',
+  since: '9.0.0',
+  level: 3,
+  summary: 'Deletes a key if it has this string value.',
+  complexity: 'O(N) with N bytes compared',
+  syntax: 'key value',
+  effect: results,
+  parse: (args) => ({
+    key: args.string(1),
+    match: { wanted: { value: readValue(args, 2) }, isEqual: true },
+  }),
+  run({ db, budget }, { key, match }) {
+    const found = findString(db, key);
+    if (isError(found)) return found;
+    return isMatch(match, found, budget) && db.delete(key) ? 1 : 0;
+  },
 });
 
 export const digest: DataCommand = dataCommand<string>({

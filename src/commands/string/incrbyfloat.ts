@@ -46,7 +46,7 @@ function runIncrbyfloat(context: RunContext, request: IncrementFloatRequest): Re
   return text;
 }
 
-function floatOf(value: StringValue): LongDouble | 'infinite' | undefined {
+export function floatOf(value: StringValue): LongDouble | 'infinite' | undefined {
   return lengthOf(value) > MAX_LONG_DOUBLE_CHARS ? undefined : parseLongDouble(textOf(value));
 }
 

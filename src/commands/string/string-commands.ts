@@ -1,10 +1,11 @@
 import type { Command } from '../command.ts';
 import { append, setrange } from './append.ts';
-import { delex, digest } from './delex.ts';
+import { delex, delifeq, digest } from './delex.ts';
 import { get, getrange, mget, strlen, substr } from './get.ts';
 import { getdel, getex } from './getex.ts';
 import { decr, decrby, incr, incrby } from './incr.ts';
 import { incrbyfloat } from './incrbyfloat.ts';
+import { increx } from './increx.ts';
 import { lcs } from './lcs.ts';
 import { mset, msetnx } from './mset.ts';
 import { msetex } from './msetex.ts';
@@ -15,6 +16,8 @@ export const stringCommands: readonly Command[] = [
   decr,
   decrby,
   delex,
+  delifeq,
+  increx,
   digest,
   get,
   getdel,

@@ -102,6 +102,7 @@ export class Dispatcher {
       return;
     }
     if (observer.monitors.isOn) observer.monitors.show(session, command, args);
+    observer.large.received(session, command, args);
     session.lastCommand = command.name;
     if (session.transaction !== null && command.immediate !== true) {
       this.#queue(session, command, args);
@@ -167,7 +168,7 @@ export class Dispatcher {
     if (reply instanceof Explicit) this.#explicit(session, reply, args);
     else if (reply instanceof Internal) this.#internal(session, reply, args);
     else if (reply instanceof Postponed) reply.start(context.deferAlone());
-    else if (!(reply instanceof Deferred)) session.reply(reply);
+    else if (!(reply instanceof Deferred)) observer.large.reply(session, command, args, reply);
   }
 
   /** Dispatches the dataset command that a local one stands for. */
@@ -286,13 +287,15 @@ export class Dispatcher {
   #proxy(session: Session, task: Task): void {
     const pending = this.#tasks.pending(session, task);
     session.enqueueRelayed(pending);
-    this.#host.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
+    pending.observed ??= pending.sent ?? encodeArgs(task.args);
+    this.#host.proxy.forward(pending, pending.observed);
   }
 
   #proxyBySlot(session: Session, task: Task): void {
     const pending = this.#tasks.pending(session, task);
     session.enqueueRelayed(pending);
-    this.#host.groups.proxy.forward(pending, pending.sent ?? encodeArgs(task.args));
+    pending.observed ??= pending.sent ?? encodeArgs(task.args);
+    this.#host.groups.proxy.forward(pending, pending.observed);
   }
 
   #redirect(session: Session, task: Task): void {
@@ -429,7 +432,7 @@ export class Dispatcher {
       const reply = reads.runStale(command, request, session, isRestricted);
       statistics.observer.leave();
       if (command.kind === 'write' && isForLeader(reply)) return false;
-      session.reply(reply);
+      statistics.observer.large.reply(session, command, args, reply);
     } else {
       const pending = this.#tasks.pending(session, task);
       pending.request = request;

@@ -141,6 +141,7 @@ export class Evictor {
     const { lfuLogFactor: logFactor, lfuDecayTime: decayMinutes } = settings;
     const isCounting = evictionOrder(settings) === 'lfu';
     node.replica.keyspace.accesses.counting = isCounting ? { logFactor, decayMinutes } : null;
+    node.replica.keyspace.accesses.countsReads = evictionOrder(settings) !== 'lrm';
   }
 
   #watch(isExceeded: boolean): void {

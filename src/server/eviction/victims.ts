@@ -20,9 +20,11 @@ const ORDERS: Readonly<Record<EvictionPolicy, EvictionOrder | null>> = {
   'volatile-lfu': 'lfu',
   'volatile-random': 'random',
   'volatile-ttl': 'ttl',
+  'volatile-lrm': 'lrm',
   'allkeys-lru': 'lru',
   'allkeys-lfu': 'lfu',
   'allkeys-random': 'random',
+  'allkeys-lrm': 'lrm',
   noeviction: null,
 };
 

@@ -79,7 +79,7 @@ function slowCommands({ statistics }: HttpHost): SlowCommandView[] {
   return statistics.observer.slowLog.commands.map((line) => ({
     id: line.id,
     time: line.time * 1000,
-    microseconds: line.microseconds,
+    microseconds: line.amount,
     words: line.words.map(readable),
     client: line.address,
     clientName: line.clientName,

@@ -112,7 +112,7 @@ function commands(server: HttpHost): MetricFamily[] {
   const calls = each((time) => time.calls);
   const errors = [...errorCodes].map(([err, count]) => [{ err }, count] as const);
   const slow = observer.slowLog.commands;
-  const lastSlow = (slow[0]?.microseconds ?? 0) / 1e6;
+  const lastSlow = (slow[0]?.amount ?? 0) / 1e6;
   return [
     counter('redis_commands_total', 'Calls that ran here. Every node runs every write.', calls),
     counter('redis_commands_duration_seconds_total', 'Time that they ran.', seconds),

@@ -16,13 +16,14 @@ import { addressOf } from './address.ts';
 import { auditText } from './audit.ts';
 import { clientCommands, decodeCommand, execWords } from './carried.ts';
 import { modesOf } from './client-modes.ts';
+import { CommandLog } from './command-log.ts';
 import { CommandTime } from './command-time.ts';
 import { Delays } from './delays.ts';
 import { type Caller, Execution } from './execution.ts';
+import { LargeCommands } from './large-commands.ts';
 import { Monitors, monitoredWords } from './monitors.ts';
 import { ScriptLog } from './script-log.ts';
-import { SlowLog } from './slow-log.ts';
-import { shortened, transactionOf, withoutSecrets } from './words.ts';
+import { excerptOf, shortened, transactionOf, withoutSecrets } from './words.ts';
 
 const NOT_MEASURED = -1;
 /** If shorter commands than this, in microseconds, are slow, every command is measured. */
@@ -57,7 +58,8 @@ export interface ObserverHost {
 
 /** Watches the commands that this node runs: its clients', and those in the log. */
 export class Observer implements Stopwatch, LocalObserver {
-  readonly slowLog: SlowLog;
+  readonly slowLog: CommandLog;
+  readonly large: LargeCommands;
   readonly delays: Delays;
   readonly monitors: Monitors;
   readonly execution: Execution = new Execution();
@@ -89,7 +91,8 @@ export class Observer implements Stopwatch, LocalObserver {
     this.#host = host;
     this.#world = world;
     this.#scriptLog = new ScriptLog(logger, world.clock);
-    this.slowLog = new SlowLog(settings);
+    this.slowLog = new CommandLog(() => settings.slowlogMaxLen);
+    this.large = new LargeCommands(config, world.clock);
     this.delays = new Delays(settings);
     this.monitors = new Monitors(settings, () => world.clock.wall());
     this.#configure(settings);
@@ -128,7 +131,8 @@ export class Observer implements Stopwatch, LocalObserver {
     const mayBeSlow =
       command.kind === 'read' &&
       ((observation & MEASURE) !== 0 || command.arity < 0 || !this.#of(command).isFast);
-    if (mayBeSlow || (observation & TRACK) !== 0) pending.observed = encodeArgs(args);
+    if (mayBeSlow || this.large.needsArguments || (observation & TRACK) !== 0)
+      pending.observed = encodeArgs(args);
   }
 
   enter(from: object | null, index: number, isReplay: boolean): void {
@@ -199,7 +203,7 @@ export class Observer implements Stopwatch, LocalObserver {
     if (took < slowFrom || command.flags.includes('skip_slowlog')) return false;
     this.#microseconds = took;
     if (scriptArgs !== null || steps > 0) {
-      const what = scriptArgs === null ? steps - 1 : shortened(withoutSecrets(scriptArgs));
+      const what = scriptArgs === null ? steps - 1 : excerptOf(scriptArgs);
       const count = this.#slowInside.push({ microseconds: took, what });
       if (count >= 2 * MAX_SLOW_INSIDE) this.#slowInside.splice(0, MAX_SLOW_INSIDE);
     }
@@ -298,7 +302,7 @@ export class Observer implements Stopwatch, LocalObserver {
     if (took < this.#slowFrom) return;
     this.slowLog.add({
       time: Math.floor(this.#world.clock.wall() / 1000),
-      microseconds,
+      amount: microseconds,
       words,
       address: session === null ? '?:0' : addressOf(session),
       clientName: session?.name ?? '',

@@ -54,13 +54,30 @@ export function shortened(
   mostWords: number = MOST_WORDS,
   mostBytes: number = MOST_BYTES,
 ): string[] {
-  const tooMany = words.length - mostWords;
-  const kept = (tooMany > 0 ? words.slice(0, mostWords - 1) : words).map((word) => {
-    const more = word.length - mostBytes;
-    return more > 0 ? `${word.slice(0, mostBytes)}... (${more} more bytes)` : word;
+  return firstWords(words.length, mostWords, (i) => {
+    const word = words[i] as string;
+    return withRest(word.slice(0, mostBytes), word.length);
   });
-  if (tooMany > 0) kept.push(`... (${tooMany + 1} more arguments)`);
+}
+
+/** Shortened and without secrets. Of a large value it reads only what is kept. */
+export function excerptOf(args: Args): string[] {
+  if (MAY_HAVE_SECRETS.test(args.string(0))) return shortened(withoutSecrets(args));
+  return firstWords(args.count, MOST_WORDS, (i) => {
+    const end = Math.min(args.end(i), args.start(i) + MOST_BYTES);
+    return withRest(args.buffer.latin1Slice(args.start(i), end), args.size(i));
+  });
+}
+
+function firstWords(count: number, most: number, wordAt: (i: number) => string): string[] {
+  const length = count > most ? most - 1 : count;
+  const kept = Array.from({ length }, (_, i) => wordAt(i));
+  if (length < count) kept.push(`... (${count - length} more arguments)`);
   return kept;
+}
+
+function withRest(start: string, length: number): string {
+  return length > start.length ? `${start}... (${length - start.length} more bytes)` : start;
 }
 
 /** In double quotes, with escapes for what cannot be printed. */

@@ -14,6 +14,8 @@ export interface HostOf<Session, PendingReply> {
   runForced(pending: PendingReply): Reply;
   /** Replies were written that must be sent at the end of the turn. */
   dirty(session: Session): void;
+  /** A reply of this size has been written. */
+  replied(pending: PendingReply, bytes: number): void;
   countError(reply: Reply): void;
   /** Undoes a command that took an element for a client that can no longer get it. */
   putBack(pending: PendingReply, reply: Reply): void;

@@ -306,7 +306,11 @@ export class Session extends FlowState implements LocalSession {
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
-    if (!pending.silent && !isDropped) this.#write(reply, pending.protocol, kindOf(pending));
+    if (!pending.silent && !isDropped) {
+      const { length } = this.out;
+      this.#write(reply, pending.protocol, kindOf(pending));
+      this.host.replied(pending, this.out.length - length);
+    }
     // Nothing to send, but there is room to read on.
     else if (!this.isDirty) this.host.dirty(this);
   }
@@ -405,7 +409,7 @@ export class PendingReply implements Proposal {
    * no longer leads, or a blocking command.
    */
   sent: Buffer | null = null;
-  /** The same, if tracking or the slow log may need its arguments. */
+  /** The same, if tracking or a command log may need its arguments. */
   observed: Buffer | null = null;
   /** See observation.ts. */
   observation = 0;

@@ -42,6 +42,7 @@ const MERGES: ReadonlyMap<string, Merge> = new Map([
   ['config|resetstat', ok],
   ['config|rewrite', ok],
   ['slowlog|reset', ok],
+  ['commandlog|reset', ok],
 ]);
 
 interface CommandRequest {

@@ -14,7 +14,8 @@ const NO_LEADER = new ErrorReply(`${NO_DATA}: connect to another node (see INFO 
 
 /** The commands, besides those of the connection, that are about the process or its membership. */
 const SERVED: ReadonlySet<string> = new Set([
-  ...['command', 'config', 'info', 'latency', 'role', 'shutdown', 'slowlog', 'time'],
+  ...['command', 'config', 'info', 'latency', 'role', 'shutdown', 'time'],
+  ...['commandlog', 'slowlog'],
   ...['raft.cluster', 'raft.config', 'raft.info', 'raft.node', 'raft.nodeshutdown', 'raft.peer'],
 ]);
 

@@ -6,7 +6,7 @@ import { group } from './stream-group.ts';
 
 /** Commands and options that Redis 7.0 lacks, by family. They are compared with Redis 8. */
 function newer(...generators: readonly Generator[]): Generator[] {
-  return generators.map((generator) => ({ ...generator, only: 'newer' }));
+  return generators.map((generator) => ({ only: 'newer', ...generator }));
 }
 
 /** A value that conditions often ask for, and what DIGEST answers for it. */
@@ -42,6 +42,25 @@ function threshold(draw: Draw): string[] {
 
 export const newerStringCommands: readonly Generator[] = newer(
   { name: 'digest', make: (d) => ['DIGEST', d.key('string')] },
+  {
+    name: 'delifeq',
+    only: 'valkey',
+    make: (d) => ['DELIFEQ', d.key('string'), d.pick([COMMON, d.value(), d.integer()])],
+  },
+  {
+    name: 'increx',
+    weight: 3,
+    spoil: 'shape',
+    make: (d) => {
+      const isFloat = d.chance(0.4);
+      const number = (): string => (isFloat ? d.score() : d.integer());
+      return [
+        ...['INCREX', d.key('string'), ...d.maybe(0.8, isFloat ? 'BYFLOAT' : 'byint', number())],
+        ...d.some(0.35, ['LBOUND', number()], ['UBOUND', number()], ['SATURATE'], d.ttl(0.1)),
+        ...d.some(0.1, ['PERSIST'], ['ENX']),
+      ];
+    },
+  },
   {
     name: 'delex',
     spoil: 'shape',

@@ -34,6 +34,7 @@ function session(authenticated: boolean): Session {
     runForced: () => null,
     dirty: () => {},
     countError: () => {},
+    replied: () => {},
     putBack: () => {},
     unblock: () => {},
     complain: () => {},

@@ -52,6 +52,7 @@ class Host implements ConnectionHost {
   runForced = () => null;
   dirty = () => {};
   countError = () => {};
+  replied = () => {};
   endBlocked = () => {};
   later = () => {};
   putBack = () => {};

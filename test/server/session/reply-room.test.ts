@@ -15,6 +15,7 @@ function fixture(held: number): {
       return held;
     },
     countError: () => {},
+    replied: () => {},
   });
   room.counted(held);
   const client = { isNode: false, noEvict: false, maxUnread: 0, transport: { kind: 'socket' } };

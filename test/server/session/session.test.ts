@@ -32,6 +32,7 @@ class Host implements SessionHost {
   }
   dirty(): void {}
   countError(): void {}
+  replied(): void {}
   putBack(): void {}
   unblock(): void {}
   readonly pubsub = { forget: () => {}, tracking: { sendDeferred: (): void => {} } };

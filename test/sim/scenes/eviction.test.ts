@@ -147,3 +147,21 @@ function someCommand(random: Prng): Words {
       return ['SET', key, text];
   }
 }
+
+for (const policy of ['allkeys-lrm', 'volatile-lrm']) {
+  t.test(`${policy} evicts what was changed first, however often it is read`, async (t) => {
+    const stage = scene(3, ['--maxmemory-policy', policy, '--maxmemory-samples', '64']);
+    const { cluster, direct } = stage;
+    const keysFrom = (from: number): string[] => sets(from, 50).map(([, key = '']) => key);
+    for (const from of [0, 50]) {
+      pipeline(cluster, direct, ...sets(from, 50, 'EX', '1000'));
+      pass(cluster, 2000);
+    }
+    pipeline(cluster, direct, ['MGET', ...keysFrom(0)]);
+    configure(stage, 'maxmemory', String(EMPTY_BYTES + 12_000));
+    pass(cluster, 100);
+    t.ok(keyspaceOf(stage).evicted > 10);
+    t.same(pipeline(cluster, direct, ['EXISTS', ...keysFrom(50)]), [50]);
+    agree(t, stage);
+  });
+}

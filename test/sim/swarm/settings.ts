@@ -51,7 +51,13 @@ export const SETTINGS: readonly Setting[] = [
     chance: (draft) => (floods(draft) ? 0.3 : 0.05),
     draw: (random) => ({
       maxmemory: pick(random, ['600kb', '2mb', '8mb']),
-      'maxmemory-policy': pick(random, ['noeviction', 'noeviction', 'volatile-lru', 'allkeys-lru']),
+      'maxmemory-policy': pick(random, [
+        ...Array(4).fill('noeviction'),
+        'volatile-lru',
+        'volatile-lrm',
+        'allkeys-lru',
+        'allkeys-lrm',
+      ]),
     }),
   },
   {

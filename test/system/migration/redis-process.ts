@@ -7,7 +7,7 @@ import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 
-const VALKEY: string =
+export const VALKEY: string =
   process.env['VALKEY_SERVER'] ??
   fileURLToPath(new URL('../../../../.valkey/bin/valkey-server', import.meta.url));
 
@@ -35,7 +35,7 @@ export const PEERS: readonly Peer[] = [
   { name: 'Redis 8', skip: skipWithoutRedis8(), program: redis8, fieldTtls: 'redis' },
   {
     name: 'Valkey 9',
-    skip: existsSync(VALKEY) ? false : 'Valkey 9 is not installed: set VALKEY_SERVER',
+    skip: skipWithoutValkey(),
     program: () => VALKEY,
     fieldTtls: 'valkey',
   },
@@ -116,4 +116,8 @@ export class RedisProcess {
     if (isRunning && this.#process.kill('SIGKILL')) await once(this.#process, 'exit');
     rmSync(this.dir, { recursive: true, force: true });
   }
+}
+
+export function skipWithoutValkey(): string | false {
+  return existsSync(VALKEY) ? false : 'Valkey 9 is not installed: set VALKEY_SERVER';
 }

@@ -30,6 +30,8 @@ const COMMANDS: readonly Words[] = [
   'LASTSAVE',
   'MEMORY STATS',
   'SLOWLOG GET',
+  'COMMANDLOG GET 5 large-reply',
+  'MODULE LIST',
   'LATENCY LATEST',
   'FUNCTION LIST',
   'FUNCTION STATS',

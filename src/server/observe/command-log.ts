@@ -1,25 +1,25 @@
-import type { SlowCommand } from '../../commands/observer.ts';
+import type { LoggedCommand } from '../../commands/observer.ts';
 
 /** Entries that the leader has reported as slow, and that this node may not have applied yet. */
 const MAX_REPORTED = 10_000;
 
-interface Line extends SlowCommand {
+interface Line extends LoggedCommand {
   /** The log entry, if this node has applied it without knowing its client; otherwise 0. */
   readonly index: number;
 }
 
-/** The commands that took longest, as far as `slowlog-max-len` goes; newest first. */
-export class SlowLog {
-  readonly #settings: { readonly slowlogMaxLen: number };
+/** The latest commands that were slow or large; newest first. */
+export class CommandLog {
+  readonly #maxLength: () => number;
   #lines: Line[] = [];
   readonly #reported: number[] = [];
   #nextId = 0;
 
-  constructor(settings: { readonly slowlogMaxLen: number }) {
-    this.#settings = settings;
+  constructor(maxLength: () => number) {
+    this.#maxLength = maxLength;
   }
 
-  get commands(): readonly SlowCommand[] {
+  get commands(): readonly LoggedCommand[] {
     return this.#lines;
   }
 
@@ -27,8 +27,8 @@ export class SlowLog {
     while ((this.#reported[0] ?? line.index) < line.index) this.#reported.shift();
     if (this.#reported[0] === line.index) return;
     this.#lines.unshift({ ...line, id: this.#nextId++ });
-    const { slowlogMaxLen } = this.#settings;
-    if (this.#lines.length > slowlogMaxLen) this.#lines.length = slowlogMaxLen;
+    const maxLength = this.#maxLength();
+    if (this.#lines.length > maxLength) this.#lines.length = maxLength;
   }
 
   /** The leader reports on a proxied write. This node applies it too, and must log it only once. */
