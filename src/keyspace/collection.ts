@@ -1,6 +1,14 @@
 import type { Undoable } from './undo/undoable.ts';
 
-export type TypeName = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream' | 'ReJSON-RL';
+export type TypeName =
+  | 'string'
+  | 'hash'
+  | 'list'
+  | 'set'
+  | 'zset'
+  | 'stream'
+  | 'ReJSON-RL'
+  | 'MBbloom--';
 
 /** What all types with elements have in common. Each is a class in its own file. */
 export interface Collection extends Undoable<Collection> {

@@ -1,7 +1,7 @@
 import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
-import { namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
+import { hasFailed, namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
 import type { Args } from '../resp/args.ts';
@@ -130,7 +130,7 @@ export class Replay {
       } catch (error) {
         reply = refusalOf(error);
       }
-      if (!isError(reply)) return;
+      if (!hasFailed(reply)) return;
       // Redis before 7.0 logged a script also if it failed after a write.
       if (command.runsOthers !== true) this.#refuse(args, offset, reply);
       else this.#setup.warn(`${placeText(this.#place(offset))}: a script failed: ${shown(reply)}`);

@@ -8,7 +8,7 @@ import { arityError, type CommandTable, LevelError } from '../command-table.ts';
 import { beginEntry } from '../entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../errors.ts';
 import { runRecorded } from '../feed/recorder.ts';
-import { namesDeadline, withoutIdleLimit } from '../load/source-command.ts';
+import { hasFailed, namesDeadline, withoutIdleLimit } from '../load/source-command.ts';
 import type { LoadRequest } from '../scripting/function.ts';
 
 /** A command of a source's replication stream. `mark`: it only counts towards the offset. */
@@ -92,7 +92,7 @@ export function runSourceItems(
     } catch (error) {
       reply = refusalOf(error);
     }
-    if (isError(reply)) return `its command ${command.name} failed here (${reply.text})`;
+    if (hasFailed(reply)) return `its command ${command.name} failed here (${reply.text})`;
   }
   return selected;
 }

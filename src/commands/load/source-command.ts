@@ -1,4 +1,6 @@
 import { Args } from '../../resp/args.ts';
+import { type ErrorReply, isError } from '../../resp/reply.ts';
+import { FILTER_FULL } from '../bloom/common.ts';
 
 // Commands as Redis and Valkey write them to an append-only file or send them to a replica.
 
@@ -40,4 +42,9 @@ export function withoutIdleLimit(name: string, args: Args): Args {
     return Args.of(args.strings().toSpliced(i + 3, 2));
   }
   return args;
+}
+
+/** Whether the command has not done here what it did there. A source also passes on BF.ADD to a full filter. */
+export function hasFailed(reply: unknown): reply is ErrorReply {
+  return isError(reply) && reply !== FILTER_FULL;
 }

@@ -86,9 +86,9 @@ export class ModuleReader {
     return this.#item(ITEM_STRING).text();
   }
 
-  /** A string, as bytes that are valid until the next one is read. */
+  /** A string, as bytes that are valid until the value is loaded. */
   bytes(): Buffer {
-    return this.#item(ITEM_STRING).bytes();
+    return this.#item(ITEM_STRING).lastingBytes();
   }
 
   end(): void {

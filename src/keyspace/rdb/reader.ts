@@ -125,6 +125,12 @@ export class Reader {
     return this.#bytes.subarray(start, start + length);
   }
 
+  /** The same, but valid for as long as the bytes that are being read. */
+  lastingBytes(): Buffer {
+    const bytes = this.bytes();
+    return bytes.buffer === scratch.buffer ? Buffer.from(bytes) : bytes;
+  }
+
   /** A string in any format, as a value that owns its memory. */
   value(): StringValue {
     const first = this.#peek();

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { bloomType } from '../bloom/type.ts';
 import type { TypeName } from '../collection.ts';
 import { hashType } from '../hash/type.ts';
 import { jsonType } from '../json/type.ts';
@@ -23,6 +24,7 @@ export const TYPES: Readonly<Record<TypeName, AnyType>> = {
   zset: sortedSetType,
   stream: streamType,
   'ReJSON-RL': jsonType,
+  'MBbloom--': bloomType,
 };
 
 export function typeOf(value: Value): AnyType {
