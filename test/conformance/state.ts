@@ -74,6 +74,13 @@ function elementsOf(key: string, value: Value): Words[] {
         ['ZCARD', key],
         ['ZRANGE', key, '0', '-1', 'WITHSCORES'],
       ];
+    case 'ReJSON-RL':
+      return [['JSON.GET', key]];
+    case 'MBbloom--':
+      return [
+        ['BF.DEBUG', key],
+        ['BF.SCANDUMP', key, '1'],
+      ];
     case 'stream':
       return [
         ['XLEN', key],

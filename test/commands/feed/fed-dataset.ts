@@ -34,6 +34,11 @@ export class FedDataset {
 
   /** Returns what the entry has added to the feed, with words separated by blanks. */
   apply(command: string | readonly string[]): string[] {
+    return textsOf(this.effects(command));
+  }
+
+  /** The same as bytes. */
+  effects(command: string | readonly string[]): Buffer {
     const { keyspace, feed } = this;
     const words = typeof command === 'string' ? command.split(' ') : command;
     const bytes = encodeCommand(words);
@@ -57,7 +62,7 @@ export class FedDataset {
       parts.push(part);
       at += part.length;
     }
-    return textsOf(Buffer.concat(parts));
+    return Buffer.concat(parts);
   }
 }
 

@@ -16,6 +16,7 @@ import {
   removeGroup,
   unshard,
 } from './actions/sharding.ts';
+import { BLOOM } from './clients/bloom.ts';
 import { keyBrowser } from './clients/console.ts';
 import { pipelines, readers, sweep, transactions, watchers } from './clients/counters.ts';
 import { crossBank } from './clients/cross-group/bank.ts';
@@ -57,6 +58,7 @@ export const CLIENTS: readonly Feature[] = [
   ...[locks, queues, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
+  ...BLOOM,
 ];
 
 export const ACTIONS: readonly Feature[] = [
@@ -90,6 +92,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
     failingSnapshots,
   ],
   sharding: [
+    ...BLOOM,
     ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
     ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
   ],

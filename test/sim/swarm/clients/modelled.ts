@@ -2,6 +2,7 @@
  * Commands of all families on keys that one client owns. Each reply must be that of a private dataset
  * without log, network or slots, to which the same commands are applied once and in order.
  */
+
 import { asUnixMs } from '../../../../src/base/ids.ts';
 import type { Prng } from '../../../../src/base/prng.ts';
 import { ReplyWriter } from '../../../../src/resp/encoder.ts';
@@ -15,6 +16,7 @@ import { errorsIn } from '../checks/errors.ts';
 import { Connection, type Result, shown, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { spreadPrefix } from '../keys.ts';
+import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { hasStandalonePort, isAboveFirstLevel, keepsAllKeys, levelOf } from '../settings.ts';
 import {
@@ -85,15 +87,20 @@ function agrees(run: Run, asked: readonly Words[], got: Decoded, expected: Decod
   return ours.length === theirs.length && ours.every((one, i) => same(asked[i], one, theirs[i]));
 }
 
+/** Draws a command whose reply a model can predict. */
+type Draw = (random: Prng) => Words;
+
 class Owner {
   readonly #run: Run;
   readonly #random: Prng;
   readonly #tag: string;
   readonly #connection: Connection;
   #owned: Owned;
+  readonly #draw: Draw | undefined;
   #steps: Words[] = [];
 
-  constructor(run: Run, random: Prng, tag: string) {
+  constructor(run: Run, random: Prng, tag: string, draw?: Draw) {
+    this.#draw = draw;
     this.#run = run;
     this.#random = random;
     this.#tag = tag;
@@ -114,6 +121,7 @@ class Owner {
   }
 
   #next(): Words {
+    if (this.#draw !== undefined) return this.#draw(this.#random);
     while (this.#steps.length === 0) {
       const has = (name: string): boolean => isPlainCommand(name) && !NOT_MODELLED.test(name);
       const steps = randomSteps(this.#random, { steps: 200, comparable: true, newer: true, has });
@@ -230,3 +238,32 @@ export const crossModelled: Feature = {
     return repeat(run, random, 40, () => owner.round());
   },
 };
+
+/** The same two for a family of level 3 that has its own generator. Its keys are also renamed, copied and deleted. */
+export function modelledFamily(name: string, draw: Draw): Feature[] {
+  const mixed: Draw = (random) => {
+    if (!random.chance(0.12)) return draw(random);
+    const [key, other] = [draw(random)[1], draw(random)[1]];
+    return pick(random, [
+      ['DEL', key],
+      ['RENAME', key, other],
+      ['COPY', key, other, 'REPLACE'],
+    ]);
+  };
+  const runWith =
+    (tagOf: (random: Prng) => string): Feature['run'] =>
+    (run, random) => {
+      const owner = new Owner(run, random, tagOf(random), mixed);
+      return repeat(run, random, 40, () => owner.round());
+    };
+  return [
+    {
+      ...modelled,
+      name,
+      chance: 0.2,
+      fits: (draft) => keepsAllKeys(draft) && levelOf(draft) > 2,
+      run: runWith((random) => someTags(random)[0]),
+    },
+    { ...crossModelled, name: `cross-${name}`, chance: 0.1, run: runWith(() => ANY_TAG) },
+  ];
+}
