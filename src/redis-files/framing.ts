@@ -120,9 +120,7 @@ export function layoutOf(type: number, version: number): Layout | undefined {
 export function skipStreamEnd(window: Window, form: StreamForm): string[] {
   const changes: string[] = [];
   skipLengths(window, form >= 2 ? 8 : 3);
-  let released = 0;
-  for (let groups = readLength(window); groups > 0; groups--) released += skipGroup(window, form);
-  if (released > 0) changes.push('entries released by XNACK now belong to the consumer ""');
+  for (let groups = readLength(window); groups > 0; groups--) skipGroup(window, form);
   if (form < 4) return changes;
   skipLengths(window, 2);
   const producers = readLength(window);
@@ -138,8 +136,7 @@ export function skipStreamEnd(window: Window, form: StreamForm): string[] {
   return changes;
 }
 
-/** Returns the number of its entries that XNACK has released. */
-function skipGroup(window: Window, form: StreamForm): number {
+function skipGroup(window: Window, form: StreamForm): void {
   skipString(window);
   skipLengths(window, form >= 2 ? 3 : 2);
   for (let pending = readLength(window); pending > 0; pending--) {
@@ -153,7 +150,6 @@ function skipGroup(window: Window, form: StreamForm): number {
   }
   const released = form >= 5 ? readLength(window) : 0;
   window.take(released * ID_BYTES);
-  return released;
 }
 
 /** Reads the id of a module's type. */

@@ -23,7 +23,8 @@ t.test(
 
 t.test('DELIFEQ does what it does in Valkey', { skip: skipWithoutValkey() }, (t) =>
   compareWith(t, VALKEY, false, {
-    ofValkey: ['delifeq', 'set', 'append', 'del', 'rename', 'sadd'],
+    // Without SET: Valkey has another limit for the embstr encoding.
+    ofValkey: ['delifeq', 'incr', 'incrby', 'setrange', 'del', 'rename', 'sadd'],
     families: ['string', 'set'],
     commands: COMMANDS / 10,
   }),

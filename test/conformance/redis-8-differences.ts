@@ -2,13 +2,15 @@ import { sameReply } from './comparison.ts';
 import type { Decoded } from './decode.ts';
 import { isCall, isError, KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
 
-const NEWER_FIELD = /^(idmp-|pids-|iids-|nacked-count$)/;
+const NEWER_FIELD = /^(idmp-|pids-|iids-)/;
 
 /** XINFO's reply without the fields about features that balsa lacks. */
 function withoutNewerFields(reply: Decoded): Decoded {
   const { type, items } = reply;
   if (items === undefined) return reply;
-  const isNewer = (i: number): boolean => NEWER_FIELD.test(items[i]?.text ?? '');
+  const isNewer = (i: number): boolean =>
+    NEWER_FIELD.test(items[i]?.text ?? '') ||
+    (items[i]?.text === 'nacked-count' && items[i + 1]?.text === '0');
   const kept = items.filter((_, i) => !isNewer(i) && !isNewer(i - 1));
   return { type, items: kept.map(withoutNewerFields) };
 }
@@ -79,7 +81,7 @@ export const REDIS_8_DIFFERENCES: readonly KnownDifference[] = [
     example: [['NOPE']],
   },
   {
-    reason: 'XINFO STREAM has no fields about idempotent producers and XNACK, which balsa lacks.',
+    reason: 'XINFO STREAM has no fields about idempotent producers and no nacked-count of 0.',
     explains: (words, ours, theirs) =>
       isCall(words, 'XINFO', 'STREAM') && sameReply(words, ours, withoutNewerFields(theirs)),
     example: [

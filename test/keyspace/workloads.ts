@@ -64,6 +64,7 @@ const TEMPLATES: readonly (readonly string[])[] = [
     'XREADGROUP GROUP g @ STREAMS k 0',
     'XACK k g | 1-#',
     'XCLAIM k g @ 0 1-#',
+    'XNACK k g SILENT IDS 2 1-# 1-# FORCE',
     'XAUTOCLAIM k g @ # 0',
     'XGROUP DELCONSUMER k g c',
   ],

@@ -162,7 +162,7 @@ export class KeyComparison {
   }
 
   async #group(group: string): Finding {
-    // Here the consumer "" holds the entries that have no owner in Redis.
+    // In a replica or an export, the consumer "" holds the entries that XNACK has released.
     const [a, b] = (await this.#both('XINFO CONSUMERS', group)).map((reply) =>
       rowsOf(reply, ['name']).filter(([name]) => name !== ''),
     );

@@ -4,6 +4,12 @@ import type { Stream } from '../../keyspace/stream/stream.ts';
 import type { Call } from '../command.ts';
 import { idReply } from '../stream/replies.ts';
 
+/**
+ * Replicas may lack XNACK, so they get an XCLAIM for the consumer "" that ends in these words. Redis
+ * ignores the IDLE, and makes the entries as idle as they can be. balsa releases them.
+ */
+export const RELEASE_MARK: readonly string[] = ['IDLE', '0', 'TIME', '0'];
+
 interface OfGroup {
   hasMoved: boolean;
   readonly consumers: string[];
@@ -74,8 +80,9 @@ export class GroupChanges implements GroupListener {
     }
     if (acknowledged.length > 0) call.send(['XACK', this.#key, group.name, ...acknowledged]);
     for (const run of runs) {
-      const { consumer, time, count } = run.pending;
+      const { consumer, time, count, released } = run.pending;
       const options = ['TIME', String(time), 'RETRYCOUNT', String(count), 'FORCE', 'JUSTID'];
+      if (released !== undefined) options.push(...RELEASE_MARK);
       call.send(['XCLAIM', this.#key, group.name, consumer.name, '0', ...run.ids, ...options]);
     }
   }

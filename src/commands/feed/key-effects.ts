@@ -29,7 +29,7 @@ export function sendKey(out: EffectWriter, db: Database, key: string): void {
     sendHash(out, db.index, key, value);
     if (deadline !== undefined) out.command(db.index, ['PEXPIREAT', key, String(deadline)]);
   } else {
-    const payload = dumpValue(value, 'oldest', (length) => length <= MAX_EFFECT_BYTES);
+    const payload = dumpValue(value, 'portable', (length) => length <= MAX_EFFECT_BYTES);
     if (payload === undefined) out.isLost = true;
     else out.command(db.index, ['RESTORE', key, `${deadline ?? 0}`, payload, 'REPLACE', 'ABSTTL']);
   }

@@ -162,7 +162,12 @@ function runRestore(context: RunContext, request: RestoreRequest): Reply {
   if (isError(content)) return content;
   const value = unpack(context, content.restored);
   if (isError(value)) return value;
-  const built = buildValue(value, { hash: db.hash, now, limits: limitsOf(context.keyspace) });
+  const built = buildValue(value, {
+    hash: db.hash,
+    now,
+    limits: limitsOf(context.keyspace),
+    level: context.keyspace.level,
+  });
   if (built.kind === 'malformed') return BAD_DATA;
   const ttl: Ttl = { kind: options.absolute ? 'at' : 'in', milliseconds: content.ttl };
   const deadline =

@@ -76,7 +76,12 @@ export class PieceLoader {
     const { keyspace, now, budget } = context;
     this.#context = context;
     this.#table = table;
-    this.#building = { hash: keyspace.hash, now, limits: limitsOf(keyspace) };
+    this.#building = {
+      hash: keyspace.hash,
+      now,
+      limits: limitsOf(keyspace),
+      level: keyspace.level,
+    };
     this.#version = version;
     const allowance = new Allowance((more) => {
       budget.spendSteps(more);

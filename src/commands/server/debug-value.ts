@@ -47,7 +47,8 @@ export function checkRoundTrips(keyspace: Keyspace): string | null {
       // Values this large are never dumped, so nothing can go wrong.
       if (payload === undefined) return;
       const read = hasGoodFooter(payload) ? readDump(payload) : undefined;
-      const built = read && buildValue(read, { hash: db.hash, now: keyspace.clock });
+      const built =
+        read && buildValue(read, { hash: db.hash, now: keyspace.clock, level: keyspace.level });
       if (built?.kind === 'value' && digests.of(built.value) === digests.of(value)) return;
       problem = `the ${typeName(value)} at '${key}' in database ${db.index} is not restored as it was`;
     });

@@ -8,6 +8,7 @@ import { xackdel, xdelex } from './xdelex.ts';
 import { xgroup } from './xgroup.ts';
 import { xinfo } from './xinfo.ts';
 import { xlen } from './xlen.ts';
+import { xnack } from './xnack.ts';
 import { xpending } from './xpending.ts';
 import { xrange, xrevrange } from './xrange.ts';
 import { xread } from './xread.ts';
@@ -26,6 +27,7 @@ export const streamCommands: readonly Command[] = [
   xgroup,
   xinfo,
   xlen,
+  xnack,
   xpending,
   xrange,
   xread,

@@ -104,6 +104,8 @@ function groupReply(budget: Budget, { stream, group }: StreamAndGroup, count: nu
     ['entries-read', entriesRead === UNKNOWN_READ ? null : entriesRead],
     ['lag', stream.lag(group) ?? null],
     ['pel-count', pending.size],
+    // Clients for Redis 7 may reject a field that they do not know.
+    ...(group.releasedCount > 0 ? [['nacked-count', group.releasedCount] as const] : []),
     ['pending', shown],
     ['consumers', consumers.map((consumer) => consumerReply(budget, { group, consumer }, count))],
   ]);

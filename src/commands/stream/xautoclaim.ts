@@ -1,4 +1,4 @@
-import { countUp, type Pending } from '../../keyspace/stream/group.ts';
+import { countUp, isIdle, type Pending } from '../../keyspace/stream/group.ts';
 import { MIN_ID, type StreamId } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -134,7 +134,7 @@ function choose(
     const entry = stream.entries.find(id);
     if (entry === undefined) {
       gone.push(id);
-    } else if (now - pending.time >= minIdle) {
+    } else if (isIdle(pending, now, minIdle)) {
       alive.push({ id, pending, reply: justId ? idReply(id) : chargedEntry(budget, entry) });
     }
     return true;

@@ -1,9 +1,11 @@
-import { type Consumer, countUp, type Pending } from '../../keyspace/stream/group.ts';
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { type Consumer, countUp, isIdle, type Pending } from '../../keyspace/stream/group.ts';
 import { compareIds, MIN_ID, type StreamId, type Uint64 } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readInteger, readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { RELEASE_MARK } from '../feed/group-changes.ts';
 import { groups } from '../feed/stream-effects.ts';
 import { noKeyOrGroup, quoted } from './errors.ts';
 import { readId } from './ids.ts';
@@ -17,6 +19,7 @@ import {
   timeOf,
 } from './lookup.ts';
 import { entryReply, idReply, spendEntry } from './replies.ts';
+import { releaseEntries } from './xnack.ts';
 
 interface ClaimRequest {
   readonly key: string;
@@ -24,6 +27,8 @@ interface ClaimRequest {
   readonly consumer: string;
   /** An error is reported only if the group exists. */
   readonly claim: Claim | ErrorReply;
+  /** It stands for an XNACK in a replication stream. */
+  readonly releases: boolean;
 }
 
 interface Claim {
@@ -45,7 +50,10 @@ const FIRST_ID = 5;
 
 function parseClaim(args: Args): ClaimRequest {
   const claim = readClaim(args);
-  return { key: args.string(1), group: args.string(2), consumer: args.string(3), claim };
+  const markAt = args.count - RELEASE_MARK.length;
+  const releases =
+    args.size(3) === 0 && RELEASE_MARK.every((word, i) => args.string(markAt + i) === word);
+  return { key: args.string(1), group: args.string(2), consumer: args.string(3), claim, releases };
 }
 
 function readClaim(args: Args): Claim | ErrorReply {
@@ -108,6 +116,8 @@ function runClaim(context: RunContext, request: ClaimRequest): Reply {
   if (isError(found)) return found;
   if (found === undefined) return noKeyOrGroup(key, request.group);
   if (isError(claim)) return claim;
+  if (request.releases && claim.retryCount >= 0 && context.keyspace.level > SECOND_LEVEL)
+    return releaseEntries(context, key, found, { ...claim, count: claim.retryCount }).map(idReply);
   const { stream, group } = found;
   spendConsumer(context, group);
   for (const id of claim.ids) {
@@ -161,7 +171,7 @@ function claimEntry(claiming: Claiming, id: StreamId): Reply | undefined {
   }
   const pending = group.find(id);
   if (pending === undefined && !claim.force) return undefined;
-  if (pending !== undefined && now - pending.time < claim.minIdle) return undefined;
+  if (pending !== undefined && !isIdle(pending, now, claim.minIdle)) return undefined;
   group.put(id, { consumer, time, count: countAfter(pending, claim) });
   consumer.activeTime = now;
   return claim.justId ? idReply(id) : entryReply(entry);

@@ -1,4 +1,9 @@
-import type { Consumer, ConsumerGroup, Pending } from '../../keyspace/stream/group.ts';
+import {
+  type Consumer,
+  type ConsumerGroup,
+  isIdle,
+  type Pending,
+} from '../../keyspace/stream/group.ts';
 import { compareIds, idAfter, type StreamId } from '../../keyspace/stream/id.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError, NULL_ARRAY, type Reply } from '../../resp/reply.ts';
@@ -96,16 +101,17 @@ function listPending(context: RunContext, group: ConsumerGroup, range: PendingRa
   const add = (id: StreamId, pending: Pending): boolean => {
     budget.find(1);
     if (compareIds(id, end) > 0) return false;
-    const idle = now - pending.time;
-    if (minIdle !== 0 && idle < minIdle) return true;
+    const idle = pending.released === undefined ? Math.max(0, now - pending.time) : -1;
+    if (minIdle !== 0 && !isIdle(pending, now, minIdle)) return true;
     budget.spendBytes(PENDING_BYTES);
-    replies.push([idReply(id), pending.consumer.name, Math.max(0, idle), pending.count]);
+    replies.push([idReply(id), pending.consumer.name, idle, pending.count]);
     return replies.length < count;
   };
   const consumer: Consumer | undefined = name === undefined ? undefined : group.consumer(name);
   if (name !== undefined && consumer === undefined) return replies;
   const table = (consumer ?? group).pending;
-  const time = now - minIdle;
+  // Released entries have the time 0, and are idle enough for any limit.
+  const time = Math.max(0, now - minIdle);
   const maySkip = minIdle > 0 && table.size > FEW && compareIds(start, end) < 0;
   let from = start;
   if (maySkip && group.deliveries().countUpTo(time) <= FEW) {

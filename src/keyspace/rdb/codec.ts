@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { DataLimits } from '../limits.ts';
 import type { KeyHash } from '../tables/key-hash.ts';
 import type { Costs } from '../types/costs.ts';
@@ -31,8 +32,9 @@ export type Decoder<R> = (reader: Reader, version: number, isOfFile: boolean) =>
 /**
  * `oldest`: the oldest form of a type that Redis 7.0 has, unless the value needs a later one; newer
  * details may be lost (when stream consumers were active). `newest`: nothing is lost.
+ * `portable`: like `oldest`, but a stream never needs a later form.
  */
-export type RdbForm = 'oldest' | 'newest';
+export type RdbForm = 'portable' | 'oldest' | 'newest';
 
 /** Writes the rest of a value, a slice at each step. The value must not change meanwhile. */
 export type Slices = Generator<void, void>;
@@ -46,6 +48,8 @@ export interface BuildContext {
   readonly now: number;
   /** Absent: the defaults. */
   readonly limits?: DataLimits;
+  /** Absent: the newest. */
+  readonly level?: FeatureLevel;
 }
 
 /** `gone`: everything in it has expired. */

@@ -136,18 +136,16 @@ function readGroup(
     count -= consumer.pending.length;
     consumers.push(consumer);
   }
-  if (form >= 5) {
-    const released = readOwned(reader, pending);
-    count -= released.length;
-    if (released.length > 0) adoptReleased(consumers, released);
-  }
-  demand(count === 0, 'a pending entry without a consumer');
-  return { name, lastId, entriesRead, consumers };
+  const released = form >= 5 ? readOwned(reader, pending) : [];
+  demand(count === released.length, 'a pending entry without a consumer');
+  if (released.length === 0) return { name, lastId, entriesRead, consumers };
+  adoptReleased(consumers, released);
+  return { name, lastId, entriesRead, consumers, released };
 }
 
 /**
- * Entries released by XNACK are pending without an owner, which Redis shows as an empty name. Here
- * the consumer of that name holds them. Their delivery time is 0, so any claim gets them at once.
+ * Entries released by XNACK are pending without an owner, which Redis shows as an empty name. Below
+ * feature level 3 the consumer of that name holds them. Their delivery time is 0, so any claim gets them.
  */
 function adoptReleased(consumers: RdbConsumer[], released: readonly RdbPending[]): void {
   const at = consumers.findIndex(({ name }) => name === '');

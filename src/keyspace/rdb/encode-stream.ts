@@ -15,11 +15,16 @@ import { ListpackWriter } from './listpack-writer.ts';
 import { packId } from './packed-id.ts';
 import type { Writer } from './writer.ts';
 
-/** Writes a stream as Redis 7.0 does or, with `activity`, as 7.2 does, with consumers' active times. */
-export function encodeStream(stream: Stream, activity: boolean, writer: Writer): void {
+/** That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries. */
+type WrittenForm = 2 | 3 | 5;
+
+/** Redis's defaults for how long and how many ids XADD IDMP remembers; then no producers, and two counters. */
+const NO_PRODUCERS: readonly number[] = [100, 100, 0, 0, 0];
+
+export function encodeStream(stream: Stream, form: WrittenForm, writer: Writer): void {
   writer.length(stream.entries.nodeCount);
   stream.entries.forEachNode((saved) => encodeStreamNode(saved, writer));
-  encodeStreamEnd(stream, activity, writer);
+  encodeStreamEnd(stream, form, writer);
 }
 
 export function encodeStreamNode(saved: SavedNode, writer: Writer): void {
@@ -28,14 +33,15 @@ export function encodeStreamNode(saved: SavedNode, writer: Writer): void {
 }
 
 /** What follows the nodes. */
-export function encodeStreamEnd(stream: Stream, activity: boolean, writer: Writer): void {
+export function encodeStreamEnd(stream: Stream, form: WrittenForm, writer: Writer): void {
   writer.length(stream.size);
   writeId(stream.lastId, writer);
   writeId(stream.entries.first, writer);
   writeId(stream.maxDeletedId, writer);
   writer.length(stream.entriesAdded);
   writer.length(stream.groups.length);
-  for (const group of stream.groups) encodeGroup(group, activity, writer);
+  for (const group of stream.groups) encodeGroup(group, form, writer);
+  if (form === 5) for (const number of NO_PRODUCERS) writer.length(number);
 }
 
 function encodeNode(saved: SavedNode): Buffer {
@@ -104,28 +110,38 @@ function signed(difference: number | bigint): number | bigint {
   return typeof difference === 'number' ? difference : canonical(BigInt.asIntN(64, difference));
 }
 
-function encodeGroup(group: ConsumerGroup, activity: boolean, writer: Writer): void {
+function encodeGroup(group: ConsumerGroup, form: WrittenForm, writer: Writer): void {
   writer.text(group.name);
   writeId(group.lastId, writer);
   writer.length(group.entriesRead === UNKNOWN_READ ? MAX_UINT64 : group.entriesRead);
   writer.length(group.pending.size);
-  group.forEachPending((id, { time, count }) => {
+  group.forEachPending((id, { time, count, released }) => {
     writer.rawBytes(packId(id));
-    writer.int64(time);
+    writer.int64(form === 5 ? time : (released ?? time));
     writer.length(count);
     return true;
   });
-  writer.length(group.consumers.length);
-  for (const consumer of group.consumers) {
+  const released = group.releasedIds();
+  // In older forms the consumer "" stands in as their owner.
+  const adopted = form === 5 ? [] : released;
+  const needsStandIn = adopted.length > 0 && group.consumer('') === undefined;
+  const consumers = needsStandIn ? [group.nobody, ...group.consumers] : group.consumers;
+  writer.length(consumers.length);
+  for (const consumer of consumers) {
     writer.text(consumer.name);
     writer.int64(consumer.seenTime);
-    if (activity) writer.int64(consumer.activeTime);
-    writer.length(consumer.pending.size);
+    if (form >= 3) writer.int64(consumer.activeTime);
+    const more = consumer.name === '' && !needsStandIn ? adopted : [];
+    writer.length(consumer.pending.size + more.length);
     consumer.forEachPending((id) => {
       writer.rawBytes(packId(id));
       return true;
     });
+    for (const id of more) writer.rawBytes(packId(id));
   }
+  if (form !== 5) return;
+  writer.length(released.length);
+  for (const id of released) writer.rawBytes(packId(id));
 }
 
 function writeId(id: StreamId, writer: Writer): void {

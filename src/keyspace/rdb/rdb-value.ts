@@ -78,6 +78,8 @@ export interface RdbGroup {
   /** -1: unknown. */
   readonly entriesRead: Uint64;
   readonly consumers: readonly RdbConsumer[];
+  /** Entries released by XNACK, in order. The consumer "" has them too. */
+  readonly released?: readonly RdbPending[];
 }
 
 export interface RdbStream {

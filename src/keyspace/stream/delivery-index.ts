@@ -4,6 +4,8 @@ import { copyId, getUint64, ID_WORDS, idAt } from './id-list.ts';
 
 /** A key is the time of a delivery, then the id. */
 const TIME_WORDS = 2;
+/** Added to the high word of a time. Released entries have their order there instead, and so come first. */
+const DELIVERED: number = 2 ** 31;
 const KEY_WORDS: number = TIME_WORDS + ID_WORDS;
 /** Changes move the keys of one run, and a count adds up the runs. */
 const RUN_KEYS = 512;
@@ -22,9 +24,11 @@ export class DeliveryIndex {
   /** None is empty, unless it is the only one. */
   readonly #runs: Run[] = [{ words: new Uint32Array(FIRST_KEYS * KEY_WORDS), count: 0 }];
   readonly #timeAt: number;
+  readonly #isReleased: (words: Uint32Array, at: number) => boolean;
 
   /** `timeAt`: where the time is among the words of a pending entry, which begin with its id. */
-  constructor(timeAt: number) {
+  constructor(timeAt: number, isReleased: (words: Uint32Array, at: number) => boolean) {
+    this.#isReleased = isReleased;
     this.#timeAt = timeAt;
   }
 
@@ -81,10 +85,19 @@ export class DeliveryIndex {
     }
   }
 
+  /** The highest number of a released entry, of which there must be one. */
+  lastReleased(): number {
+    const runs = this.#runs;
+    const run = runs[leading(runs.length - 1, (i) => highWord(runs[i + 1] as Run, 0) < 0)] as Run;
+    const last = leading(run.count, (i) => highWord(run, i) < 0) - 1;
+    return Number(getUint64(run.words, last * KEY_WORDS));
+  }
+
   /** Sets the key from a pending entry, and returns the run where it belongs. */
   #seek(words: Uint32Array, at: number): number {
     const runs = this.#runs;
     for (let i = 0; i < TIME_WORDS; i++) key[i] = words[at + this.#timeAt + i] as number;
+    if (!this.#isReleased(words, at)) key[0] = (key[0] as number) + DELIVERED;
     copyId(words, at, key, TIME_WORDS);
     return leading(runs.length - 1, (i) => compareKey(runs[i + 1] as Run, 0) >= 0);
   }
@@ -109,8 +122,14 @@ function makeRoom(run: Run, keys: number): void {
   run.words = words;
 }
 
-function timeOf({ words }: Run, i: number): number {
-  return Number(getUint64(words, i * KEY_WORDS));
+/** Of the time; negative for a released entry. */
+function highWord({ words }: Run, i: number): number {
+  return (words[i * KEY_WORDS] as number) - DELIVERED;
+}
+
+function timeOf(run: Run, i: number): number {
+  const high = highWord(run, i);
+  return high < 0 ? 0 : high * 2 ** 32 + (run.words[i * KEY_WORDS + 1] as number);
 }
 
 function compareKey({ words }: Run, i: number): number {

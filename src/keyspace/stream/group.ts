@@ -11,6 +11,8 @@ const SLOT: number = ID_WORDS;
 const TIME: number = ID_WORDS + 1;
 const COUNT: number = ID_WORDS + 3;
 export const PENDING_WORDS = 5;
+/** The slot of a released entry, which has its place in the order of release instead of a time. */
+const NO_SLOT = 0xffffffff;
 
 /** Measured bytes besides names: of a group, a consumer, and a pending entry in both their tables. */
 const GROUP_BYTES = 1300;
@@ -32,6 +34,16 @@ export interface Pending {
   readonly consumer: Consumer;
   readonly time: number;
   readonly count: Uint64;
+  /**
+   * Set while XNACK has released it: entries with lower numbers are claimed first. Its consumer is then
+   * {@link ConsumerGroup.nobody}, and its time 0.
+   */
+  readonly released?: number;
+}
+
+/** Whether it may be claimed by id at `now`. */
+export function isIdle({ time, released }: Pending, now: number, minIdle: number): boolean {
+  return released !== undefined || now - time >= minIdle;
 }
 
 /** What a consumer has besides its pending entries. */
@@ -42,6 +54,8 @@ export interface ConsumerFacts {
   readonly seenTime: number;
   readonly activeTime: number;
 }
+
+const NOBODY: ConsumerFacts = { name: '', slot: NO_SLOT, seenTime: 0, activeTime: -1 };
 
 export class Consumer implements ConsumerFacts {
   readonly name: string;
@@ -137,6 +151,7 @@ export class ConsumerGroup {
   #deliveries: DeliveryIndex | undefined = undefined;
   /** Consumers by slot. Free slots are reused. */
   readonly #slots: (Consumer | undefined)[] = [];
+  #nobody: Consumer | undefined = undefined;
 
   constructor(
     name: string,
@@ -194,6 +209,32 @@ export class ConsumerGroup {
     return this.#pending;
   }
 
+  /** Holds the released entries. It is not among the consumers. */
+  get nobody(): Consumer {
+    this.#nobody ??= new Consumer(this, NOBODY);
+    return this.#nobody;
+  }
+
+  get releasedCount(): number {
+    return this.#nobody?.pending.size ?? 0;
+  }
+
+  /** Makes an entry pending without an owner, to be claimed after those released before. */
+  release(id: StreamId, count: Uint64, released: number = this.#lastReleased() + 1): void {
+    this.put(id, { consumer: this.nobody, time: 0, count, released });
+  }
+
+  #lastReleased(): number {
+    return this.releasedCount === 0 ? 0 : this.deliveries().lastReleased();
+  }
+
+  /** In the order of their release. */
+  releasedIds(): StreamId[] {
+    return this.releasedCount === 0
+      ? []
+      : [...this.deliveries().idsUpTo(0)].slice(0, this.releasedCount);
+  }
+
   consumer(name: string): Consumer | undefined {
     return this.#consumers[indexOfName(this.#consumers, name)];
   }
@@ -231,7 +272,7 @@ export class ConsumerGroup {
     let isOwned = true;
     this.#pending.walk((words, at) => {
       const { ms, seq } = idAt(words, at);
-      const owner = this.#slots[words[at + SLOT] as number];
+      const owner = isReleased(words, at) ? this.nobody : this.#slots[words[at + SLOT] as number];
       owner?.pending.add(ms, seq);
       isOwned = owner !== undefined;
       return isOwned;
@@ -281,9 +322,9 @@ export class ConsumerGroup {
   }
 
   /** The pending entries by the time of their last delivery. */
-  deliveries(): Pick<DeliveryIndex, 'countUpTo' | 'idsUpTo'> {
+  deliveries(): Pick<DeliveryIndex, 'countUpTo' | 'idsUpTo' | 'lastReleased'> {
     if (this.#deliveries !== undefined) return this.#deliveries;
-    const index = new DeliveryIndex(TIME);
+    const index = new DeliveryIndex(TIME, isReleased);
     this.#pending.walk((words, at) => {
       index.add(words, at);
       return true;
@@ -314,6 +355,8 @@ export class ConsumerGroup {
     for (const consumer of this.#consumers) {
       copy.#insertConsumer(new Consumer(copy, consumer, consumer.pending.copy()));
     }
+    if (this.#nobody !== undefined)
+      copy.#nobody = new Consumer(copy, NOBODY, this.#nobody.pending.copy());
     return copy;
   }
 
@@ -342,6 +385,7 @@ export class ConsumerGroup {
       feedInteger(sink, count);
       return true;
     });
+    for (const id of this.releasedIds()) feedId(sink, id);
   }
 
   #insertConsumer(consumer: Consumer): void {
@@ -358,14 +402,18 @@ export class ConsumerGroup {
   }
 
   #owner(words: Uint32Array, at: number): Consumer {
-    // Every pending entry belongs to a consumer, and is removed with it.
+    if (isReleased(words, at)) return this.nobody;
+    // Every other pending entry belongs to a consumer, and is removed with it.
     return this.#slots[words[at + SLOT] as number] as Consumer;
   }
 
   #read(words: Uint32Array, at: number): Pending {
     const consumer = this.#owner(words, at);
     const time = Number(getUint64(words, at + TIME));
-    return { consumer, time, count: getUint64(words, at + COUNT) };
+    const count = getUint64(words, at + COUNT);
+    return isReleased(words, at)
+      ? { consumer, time: 0, count, released: time }
+      : { consumer, time, count };
   }
 }
 
@@ -373,8 +421,12 @@ function consumerMemory({ name }: Consumer): number {
   return CONSUMER_BYTES + name.length;
 }
 
-function write({ words, at }: Place, { consumer, time, count }: Pending): void {
+function isReleased(words: Uint32Array, at: number): boolean {
+  return words[at + SLOT] === NO_SLOT;
+}
+
+function write({ words, at }: Place, { consumer, time, count, released }: Pending): void {
   words[at + SLOT] = consumer.slot;
-  setUint64(words, at + TIME, time);
+  setUint64(words, at + TIME, released ?? time);
   setUint64(words, at + COUNT, count);
 }

@@ -12,6 +12,7 @@ import {
   RDB_VERSION_7_0,
   RDB_VERSION_7_2,
   RDB_VERSION_7_4,
+  RDB_VERSION_8_8,
   RDB_VERSION_VALKEY_9,
 } from '../rdb/rdb-type.ts';
 import type { RdbStream } from '../rdb/rdb-value.ts';
@@ -40,16 +41,21 @@ export const streamRdb: RdbCodec<Stream, RdbStream> = {
       }
     }
   },
-  build: (decoded) => ({ kind: 'value', value: buildStream(decoded) }),
-  extend(value, part) {
+  build: (decoded, { level }) => ({ kind: 'value', value: buildStream(decoded, level) }),
+  extend(value, part, { level }) {
     if (!follows(value, part)) return false;
-    extendStream(value, part);
+    extendStream(value, part, level);
     return true;
   },
   dump(value, writer, form) {
-    writer.byte(form === 'oldest' ? RDB_STREAM_2 : RDB_STREAM_3);
-    encodeStream(value, form === 'newest', writer);
-    return form === 'oldest' ? RDB_VERSION_7_0 : RDB_VERSION_7_2;
+    if (form !== 'portable' && value.groups.some(({ releasedCount }) => releasedCount > 0)) {
+      writer.byte(RDB_STREAM_5);
+      encodeStream(value, 5, writer);
+      return RDB_VERSION_8_8;
+    }
+    writer.byte(form === 'newest' ? RDB_STREAM_3 : RDB_STREAM_2);
+    encodeStream(value, form === 'newest' ? 3 : 2, writer);
+    return form === 'newest' ? RDB_VERSION_7_2 : RDB_VERSION_7_0;
   },
   recordType: (_value, version) => (version === RDB_VERSION_7_0 ? RDB_STREAM_2 : RDB_STREAM_3),
   record,
@@ -85,5 +91,5 @@ function* record(value: Stream, writer: Writer, type: number): Slices {
     encodeStreamNode(nodes.at(i).save(), writer);
     if (writer.size >= SLICE_BYTES) yield;
   }
-  encodeStreamEnd(value, type === RDB_STREAM_3, writer);
+  encodeStreamEnd(value, type === RDB_STREAM_3 ? 3 : 2, writer);
 }

@@ -119,6 +119,8 @@ export class StreamGroupsUndo implements GroupUndo {
       const copy = this.#copyOf(group);
       if (pending === undefined) {
         copy.acknowledge(id);
+      } else if (pending.released !== undefined) {
+        copy.release(id, pending.count, pending.released);
       } else {
         const consumer =
           copy.consumer(pending.consumer.name) ?? fail('a consumer is restored before its entries');

@@ -116,7 +116,7 @@ export function applyPatch(
   // Other types lose their key while the target has none of their elements.
   if (mode === CONTINUES && old === undefined && type.mayBeEmpty) return false;
   const patcher = patchType === PLAIN_STRING ? patchPlainString : type.transfer.patch;
-  const target = { hash: db.hash, now: context.now, limits: context.limits };
+  const target = { hash: db.hash, now: context.now, limits: context.limits, level: context.level };
   try {
     store(db, key, patcher(old, new ByteReader(patch, 2), target), old);
     return true;

@@ -1,3 +1,4 @@
+import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { DataLimits } from '../limits.ts';
 import { Malformed } from '../snapshot/byte-reader.ts';
 import type { ByteWriter } from '../snapshot/byte-writer.ts';
@@ -86,6 +87,7 @@ export interface Target {
   readonly hash: KeyHash;
   readonly now: number;
   readonly limits: DataLimits;
+  readonly level: FeatureLevel;
 }
 
 export function demand(isSound: boolean, problem: string): asserts isSound {

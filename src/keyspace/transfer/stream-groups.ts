@@ -21,6 +21,7 @@ const PUT_CONSUMER = 8;
 const REMOVE_CONSUMER = 9;
 const PUT_PENDING = 10;
 const REMOVE_PENDING = 11;
+export const PUT_RELEASED = 12;
 
 /** Cost of an operation besides its names. */
 const GROUP_COST = 256;
@@ -198,11 +199,16 @@ class GroupProgress {
     return fits;
   }
 
-  #putPending(id: StreamId, { consumer, time, count }: Pending, patch: PatchWriter): boolean {
-    if (!patch.begin(PUT_PENDING, PENDING_COST + consumer.name.length)) return false;
+  #putPending(
+    id: StreamId,
+    { consumer, time, count, released }: Pending,
+    patch: PatchWriter,
+  ): boolean {
+    const operation = released === undefined ? PUT_PENDING : PUT_RELEASED;
+    if (!patch.begin(operation, PENDING_COST + consumer.name.length)) return false;
     encodeId(id, patch.into);
-    patch.into.text(consumer.name);
-    encodeUint64(patch.time(time), patch.into);
+    if (released === undefined) patch.into.text(consumer.name);
+    encodeUint64(released ?? patch.time(time), patch.into);
     encodeUint64(count, patch.into);
     this.#sentPending++;
     return true;
@@ -254,6 +260,10 @@ export function patchGroup(group: ConsumerGroup, operation: number, from: ByteRe
     const id = decodeId(from);
     const consumer = consumerOf(group, from.text());
     group.put(id, { consumer, time: Number(decodeUint64(from)), count: decodeUint64(from) });
+  } else if (operation === PUT_RELEASED) {
+    const id = decodeId(from);
+    const released = Number(decodeUint64(from));
+    group.release(id, decodeUint64(from), released);
   } else if (operation === REMOVE_PENDING) {
     group.acknowledge(decodeId(from));
   } else if (operation === PUT_CONSUMER) {

@@ -1,10 +1,11 @@
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { ByteReader } from '../snapshot/byte-reader.ts';
 import type { ConsumerGroup } from '../stream/group.ts';
 import { formatId } from '../stream/id.ts';
 import { decodeFacts, encodeFacts } from '../stream/snapshot-records.ts';
 import { Stream } from '../stream/stream.ts';
 import type { Value } from '../value.ts';
-import { demand, type PatchWriter, type Sender } from './patch.ts';
+import { demand, type PatchWriter, type Sender, type Target } from './patch.ts';
 import {
   ADD_NODE,
   addNode,
@@ -16,7 +17,14 @@ import {
   REMOVE_NODE,
   removeNode,
 } from './stream-entries.ts';
-import { GroupsSender, PUT_GROUP, patchGroup, putGroup, REMOVE_GROUP } from './stream-groups.ts';
+import {
+  GroupsSender,
+  PUT_GROUP,
+  PUT_RELEASED,
+  patchGroup,
+  putGroup,
+  REMOVE_GROUP,
+} from './stream-groups.ts';
 
 /** The operation for the stream's own ids and counter. This number is in logs forever. */
 const FACTS = 1;
@@ -62,7 +70,7 @@ export class StreamSender implements Sender {
   }
 }
 
-export function patchStream(old: Value | undefined, from: ByteReader): Value {
+export function patchStream(old: Value | undefined, from: ByteReader, { level }: Target): Value {
   const stream = old ?? new Stream();
   demand(stream instanceof Stream, 'the key has no stream');
   let group: ConsumerGroup | undefined;
@@ -93,6 +101,7 @@ export function patchStream(old: Value | undefined, from: ByteReader): Value {
         break;
       default:
         demand(group !== undefined, 'an operation outside a group');
+        demand(operation !== PUT_RELEASED || level > SECOND_LEVEL, 'an unknown operation');
         patchGroup(group, operation, from);
     }
   }

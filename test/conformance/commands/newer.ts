@@ -155,6 +155,14 @@ export const newerStreamCommands: readonly Generator[] = newer(
     make: (d) => ['XDELEX', d.key('stream'), ...references(d), 'IDS', ...counted(d, ids(d))],
   },
   {
+    name: 'xnack',
+    weight: 4,
+    make: (d) => [
+      ...['XNACK', d.key('stream'), group(d), d.pick(['SILENT', 'fail', 'FATAL'])],
+      ...['IDS', ...counted(d, ids(d)), ...d.some(0.4, ['FORCE'], ['RETRYCOUNT', d.count()])],
+    ],
+  },
+  {
     name: 'xackdel',
     weight: 2,
     make: (d) => [

@@ -47,6 +47,7 @@ const BUSY: readonly (readonly string[])[] = [
       'XREADGROUP GROUP g~ c~ COUNT 1~ STREAMS k >',
       'XREADGROUP GROUP g c~ COUNT 1~ STREAMS k 0',
     ],
+    'XNACK k g FAIL IDS 2 1-# 1-# FORCE',
     ...['XACK k g | 1-#', 'XCLAIM k g c# 0 1-# RETRYCOUNT # TIME #', 'XCLAIM k g~ c~ 0 1-# FORCE'],
     ...[
       'XAUTOCLAIM k g c~ 0 1-# COUNT 1~',

@@ -18,6 +18,12 @@ const COMMANDS = Number(process.env['COMMANDS'] ?? 600);
 const ELECTIONS = Number(process.env['ELECTIONS'] ?? 1);
 const EQUAL = /^\d+ keys? compared, no difference/;
 const FIELD_TTLS = /^(hp?expire(at)?|hsetex|hgetex)$/;
+/** XNACK is not drawn, because Redis drops a released entry that was deleted from its stream. */
+const RELEASE = [
+  'XADD jobs 1 f v',
+  'XGROUP CREATE jobs g 0',
+  'XNACK jobs g FATAL IDS 1 1 FORCE',
+].map((line) => line.split(' '));
 const WAIT_MS = 60_000;
 
 async function field(redis: RedisProcess, name: string): Promise<string | undefined> {
@@ -117,10 +123,11 @@ t.test('random commands and elections', { skip }, async (t) => {
       replicas.delete(REDIS_7);
       await old.stop();
     }
-    const has = (name: string): boolean => !replicas.has(REDIS_7) || !FIELD_TTLS.test(name);
+    const has = (name: string): boolean =>
+      name !== 'xnack' && (!replicas.has(REDIS_7) || !FIELD_TTLS.test(name));
     const commands = randomSequence(new Prng(SEED, i), { has });
     const brief = Array.from({ length: 10 }, (_, n) => ['SET', `brief${n}`, 'v', 'PX', `${n + 1}`]);
-    await write(await cluster.leader(), [['FLUSHALL'], ...brief, ...commands]);
+    await write(await cluster.leader(), [['FLUSHALL'], ...brief, ...RELEASE, ...commands]);
     sent += commands.length;
     if (elections < ELECTIONS && sent >= (COMMANDS * (elections + 1)) / (ELECTIONS + 1)) {
       await elect(cluster, [...replicas.values()], elections++ % 2 === 1);
