@@ -69,7 +69,17 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
 const SERVER_LAYERS: readonly string[] = [
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
-  ...['access', 'pubsub', 'policy', 'scripts', 'proxy', 'groups', 'replication', 'dispatch'],
+  ...[
+    'access',
+    'pubsub',
+    'policy',
+    'scripts',
+    'proxy',
+    'groups',
+    'search',
+    'replication',
+    'dispatch',
+  ],
   ...['status', 'local', 'standalone', 'sentinel', 'witness', 'http'],
 ];
 

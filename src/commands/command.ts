@@ -184,6 +184,20 @@ export interface Rights {
     command: Command,
     args: Args,
   ): { readonly reason: 'command' | 'key' | 'channel'; readonly object: string } | null;
+  opensPrefixes(use: PrefixUse): boolean;
+}
+
+/** A command on a search index, which may read, or also write, any key with one of its prefixes. */
+export interface PrefixUse {
+  readonly command: string;
+  readonly index: string;
+  readonly prefixes: readonly string[];
+  readonly writes?: boolean;
+}
+
+/** Whether some permissions can only be checked while the command runs. */
+export function checksRights({ runsOthers, usesIndex }: DataCommand): boolean {
+  return runsOthers === true || usesIndex !== undefined;
 }
 
 /** Everything `run` may depend on, so that it does the same on every node, forever. */
@@ -337,6 +351,8 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
   readonly deniesOom?: (request: Request) => boolean;
   /** It runs other commands, which are refused one by one when memory is short. */
   readonly runsOthers?: boolean;
+  /** It names a search index, whose prefixes `run` checks against `rights`. `contents` are in all groups. */
+  readonly usesIndex?: 'definition' | 'contents';
   /** An internal command that changes users: the name of the client's command that it stands for. */
   readonly changesUsersFor?: string;
   /** Pure over the keyspace: no parsing, no encoding. */
@@ -422,6 +438,7 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   blocking: undefined,
   deniesOom: undefined,
   runsOthers: undefined,
+  usesIndex: undefined,
   changesUsersFor: undefined,
   isScan: undefined,
   isPaired: undefined,

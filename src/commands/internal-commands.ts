@@ -19,6 +19,8 @@ import { setSettings } from './policy/settings.ts';
 import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
+import { dropCheck } from './search/definition-commands.ts';
+import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
 import { placementCommands } from './slots/placement-entry.ts';
 import { servedSlots } from './slots/served.ts';
@@ -51,6 +53,8 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     ...placementCommands,
     servedSlots,
     slotScan,
+    indexPart,
+    dropCheck,
     mergeDefinitions,
     ...externalEntries,
     ...migrateSteps,

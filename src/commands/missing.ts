@@ -29,6 +29,9 @@ export const MISSING: readonly Missing[] = [
   },
 ];
 
+const NO_SUCH_SEARCH =
+  'Not supported: of the search commands, balsa has FT.CREATE, SEARCH, INFO, DROPINDEX, _LIST and those for aliases.';
+
 const REASONS: ReadonlyMap<string, string> = new Map([
   ...MISSING.flatMap(({ names, reason }) => names.map((name) => [name, reason] as const)),
   ['sentinel', 'Not on this port: `raft.sentinel-port` opens one for clients that ask Sentinels.'],
@@ -36,5 +39,6 @@ const REASONS: ReadonlyMap<string, string> = new Map([
 
 /** For somebody who types what a guide to Redis says: what to do instead. Null: nothing is known. */
 export function missingReason(name: string): string | null {
+  if (/^ft\./i.test(name)) return NO_SUCH_SEARCH;
   return REASONS.get(name.toLowerCase())?.replaceAll('`', '') ?? null;
 }

@@ -49,6 +49,10 @@ export class CrossGroupState {
     this.#unversioned = null;
   }
 
+  get knownFrom(): LogIndex {
+    return this.#knownFrom;
+  }
+
   /** Any key may have come or gone with this entry. */
   slotsChanged(index: LogIndex): void {
     this.#knownFrom = index;

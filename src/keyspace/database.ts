@@ -347,6 +347,7 @@ export class Database extends ReadableDatabase {
   #remove(id: number, how: KeyChange = 'deleted'): void {
     const { interests, changes, observer } = this.state;
     observer?.changed(this.index, this.entries.key(id), how);
+    this.onChange?.(this.entries.key(id));
     this.#meet(id);
     this.#pages.beforeKey(this.size - 1);
     this.#keyJournal?.beforeDrop(this.entries.key(id), this.#lost(id), this.#bytes(id));
@@ -410,6 +411,7 @@ export class Database extends ReadableDatabase {
     const state = this.state;
     if (!state.interests.isEmpty) state.interests.note(this.index, key);
     state.observer?.changed(this.index, key, how);
+    this.onChange?.(key);
     this.entries.setVersion(id, state.index);
     this.used(id, state.clock);
     state.dirty += changes;

@@ -55,6 +55,11 @@ export class Expiry {
     return this.#keys.of(id) <= time || this.#fields.of(id) <= time;
   }
 
+  /** The entries for which {@link isDue} holds. One may come twice. */
+  dueBy(time: number): number[] {
+    return this.#keys.idsUntil(time).concat(this.#fields.idsUntil(time));
+  }
+
   /** Whether some fields of the value are gone but not deleted yet. */
   isPartlyGone(id: number): boolean {
     return this.hasFields(id) && this.#fields.of(id) <= this.#state.clock;

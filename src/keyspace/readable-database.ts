@@ -28,6 +28,8 @@ export abstract class ReadableDatabase {
   readonly hash: KeyHash;
   /** What happened to all keys under its number at once. */
   history: History = new History();
+  /** For search indexes. Unlike an observer it also hears of rollbacks and loans, but not of a flush. */
+  onChange: ((key: string) => void) | null = null;
   protected readonly state: SharedState;
   protected table: KeyTable<Value>;
   protected entries: KeyEntries;
@@ -231,6 +233,21 @@ export abstract class ReadableDatabase {
   /** The key with that deadline, of which there must be one. */
   nextToExpire(): string {
     return this.entries.key(this.expiry.first().id);
+  }
+
+  /** Keys and fields with a deadline up to this count as gone. */
+  get goneBy(): number {
+    return this.state.goneBy;
+  }
+
+  /** The keys that expire by `time`, or have a field that does. */
+  keysDueBy(time: number): string[] {
+    return this.expiry.dueBy(time).map((id) => this.entries.key(id));
+  }
+
+  /** The key with this id, which is below {@link size}, even if it is hidden or expired. */
+  keyAt(id: number): string {
+    return this.entries.key(id);
   }
 
   /** A random key, all equally likely; undefined if there is none. */

@@ -1,7 +1,12 @@
 import { asUnixMs } from '../base/ids.ts';
 import { refusalOf } from '../commands/budget.ts';
 import { arityError } from '../commands/command-table.ts';
-import { hasFailed, namesDeadline, withoutIdleLimit } from '../commands/load/source-command.ts';
+import {
+  hasFailed,
+  isAboutIndexes,
+  namesDeadline,
+  withoutIdleLimit,
+} from '../commands/load/source-command.ts';
 import type { Renames } from '../commands/policy/renames.ts';
 import { demand } from '../keyspace/rdb/malformed.ts';
 import type { Args } from '../resp/args.ts';
@@ -110,6 +115,12 @@ export class Replay {
   #run(given: Args, offset: number): void {
     const scratch = this.#scratch;
     const command = scratch.table.resolve(given);
+    if ((isError(command) || command.group === 'search') && isAboutIndexes(given)) {
+      this.#setup.warn(
+        `${placeText(this.#place(offset))}: ${quoted(given.string(0))} is left out. Create search indexes after the import`,
+      );
+      return;
+    }
     if (isError(command)) {
       this.#refuse(given, offset, null);
       return;

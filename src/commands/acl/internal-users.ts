@@ -5,6 +5,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readStrings } from '../args.ts';
 import { type CommandLookup, type DataCommand, dataCommand } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
+import { runRecorded } from '../feed/recorder.ts';
 import { getKeys } from '../key-positions.ts';
 import { StepContext } from '../step.ts';
 import { SYNTAX } from './selector.ts';
@@ -238,7 +239,13 @@ export function runAs(
 ): Reply {
   const user = findUser(context.keyspace, name, table);
   if (user === undefined) return GONE;
-  context.rights = { userName: name, check: (called, args) => user.check(called, args) };
+  context.rights = {
+    userName: name,
+    check: (called, args) => user.check(called, args),
+    opensPrefixes: (use) => user.opensPrefixes(use),
+  };
+  if (command.usesIndex !== undefined && command.kind === 'write')
+    return runRecorded(context, command, request, null);
   return command.run(context, request);
 }
 

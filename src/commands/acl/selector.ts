@@ -2,7 +2,7 @@ import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { Args } from '../../resp/args.ts';
 import { Budget, DEFAULT_ENTRY_BYTES, Overspent } from '../budget.ts';
 import { aclCategories } from '../categories.ts';
-import type { Command, CommandLookup, KeySpec } from '../command.ts';
+import type { Command, CommandLookup, KeySpec, PrefixUse } from '../command.ts';
 import { isAbove } from '../command-table.ts';
 import { Glob } from '../glob.ts';
 import { keyUses } from '../key-positions.ts';
@@ -239,6 +239,22 @@ export class Selector {
   /** Whether any command might read this key. */
   readsKey(key: string): boolean {
     return this.#hasAllKeys || this.#opens(key, { effects: ['access'] });
+  }
+
+  /** A pattern that matches a prefix and ends in a plain `*` matches all keys with that prefix. */
+  opensPrefixes({ command, index, prefixes, writes = false }: PrefixUse): boolean {
+    if (
+      !this.#commands.has(command) &&
+      !this.#firstArguments.has(`${command}|${index.toLowerCase()}`)
+    )
+      return false;
+    const open = this.#keys.filter(
+      (one) => one.reads && (one.writes || !writes) && /^[^[\\]*\*$/.test(one.text),
+    );
+    return (
+      this.#hasAllKeys ||
+      prefixes.every((prefix) => open.some(({ text }) => text === '*' || matches(text, prefix)))
+    );
   }
 
   opensChannel(name: string, isPattern: boolean): boolean {

@@ -1,5 +1,5 @@
 import type { Args } from '../../resp/args.ts';
-import type { Command, CommandLookup } from '../command.ts';
+import type { Command, CommandLookup, PrefixUse } from '../command.ts';
 import { type Denial, Selector, SPACE, SYNTAX } from './selector.ts';
 
 const BAD_HASH =
@@ -149,6 +149,10 @@ export class User {
   /** Whether it may hear what is sent there. */
   opensChannel(name: string, isPattern: boolean): boolean {
     return (this.#all ?? this.#selectors).some((one) => one.opensChannel(name, isPattern));
+  }
+
+  opensPrefixes(use: PrefixUse): boolean {
+    return (this.#all ?? this.#selectors).some((one) => one.opensPrefixes(use));
   }
 
   readsKey(key: string): boolean {

@@ -12,6 +12,7 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import type { CommandTable } from '../command-table.ts';
 import { OOM } from '../errors.ts';
 import { READ_ONLY } from '../follow/state.ts';
+import { type IndexPart, indexPart, lastChangeOf } from '../search/group-parts.ts';
 import { failedCheck } from '../transactions/exec.ts';
 import {
   answer,
@@ -61,7 +62,7 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   const { head, steps } = part;
   const slots = slotsOfPart(keyspace, part);
   const claim = claimOf(head, slots);
-  const status = isServed(keyspace, part, slots) ? admission(keyspace, part, claim) : 'moved';
+  const status = isServed(keyspace, part, slots) ? admission(context, part, claim) : 'moved';
   if (status !== 'ok') return answer(status);
   if (keyspace.isReadOnly && isOfWrite(part)) return refusedWith(READ_ONLY);
   if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
@@ -108,10 +109,11 @@ function isServed({ slots: view }: Keyspace, { head }: PartRequest, slots: numbe
 }
 
 function admission(
-  keyspace: Keyspace,
+  context: RunContext,
   part: PartRequest,
   claim: Claim,
 ): 'ok' | 'busy' | 'fenced' | 'changed' {
+  const { keyspace } = context;
   const { ledger } = keyspace.crossGroup;
   const { call, id, since } = part.head;
   if (call === 'prepare') return ledger.mayLock(id, claim) ? 'ok' : 'busy';
@@ -123,7 +125,13 @@ function admission(
   const hasChanged = part.keys.some(
     ({ db, key }) => db < keyspace.count && keyspace.database(db).lastChange(key) > since,
   );
-  return hasChanged || !isKnown ? 'changed' : 'ok';
+  const findsOthers = part.steps.some(
+    ({ command, request }) =>
+      command.name === indexPart.name &&
+      !isError(request) &&
+      lastChangeOf(context, request as IndexPart) > since,
+  );
+  return hasChanged || findsOthers || !isKnown ? 'changed' : 'ok';
 }
 
 /** A shared part runs now. Any other is kept for the commit. */

@@ -40,6 +40,11 @@ export class KeyScope implements Scope {
     }
   }
 
+  /** Whether another group is the home of this part. */
+  get isPrepared(): boolean {
+    return this.#head.call === 'prepare';
+  }
+
   get hasLoans(): boolean {
     return this.#loans.size > 0;
   }

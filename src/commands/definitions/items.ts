@@ -6,6 +6,7 @@ import { storedText } from '../acl/stored-users.ts';
 import { SETTING } from '../policy/settings.ts';
 import { FUNCTION, LIBRARY, type Library, type StoredFunction } from '../scripting/libraries.ts';
 import { hashOf, LOADED } from '../scripting/programs.ts';
+import { isSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
 import {
   FLUSH_DELETIONS,
   FLUSH_LIBRARIES,
@@ -30,7 +31,7 @@ export interface Definition {
 
 /** The items that exist here, with or without a stamp. */
 export function presentItems(keyspace: Keyspace): string[] {
-  return [USER, LINE_HISTORY, LIBRARY, LOADED, SETTING].flatMap((prefix) =>
+  return [USER, LINE_HISTORY, LIBRARY, LOADED, SETTING, SEARCH_ITEM].flatMap((prefix) =>
     namesWith(keyspace, prefix),
   );
 }
@@ -64,6 +65,7 @@ function isLibrary(name: string, value: string): boolean {
 function isWellFormed({ item, stamp, value }: Definition): boolean {
   if (!isStamp(stamp)) return false;
   if (item.startsWith(USER) || item.startsWith(LINE_HISTORY)) return true;
+  if (item.startsWith(SEARCH_ITEM)) return isDeletion(stamp) || isSearchItem(item, value);
   if (item.startsWith(SETTING)) return !isDeletion(stamp);
   if (item.startsWith(LIBRARY))
     return isDeletion(stamp) || isLibrary(item.slice(LIBRARY.length), value);
@@ -85,5 +87,5 @@ export function wordsOfDefinitions(definitions: readonly Definition[]): string[]
 
 /** Whether all members of a group at this level know the item. */
 export function existsAt(level: FeatureLevel, item: string): boolean {
-  return level > SECOND_LEVEL || !item.startsWith(SETTING);
+  return level > SECOND_LEVEL || !(item.startsWith(SETTING) || item.startsWith(SEARCH_ITEM));
 }

@@ -21,6 +21,7 @@ import {
   type Library,
 } from '../scripting/libraries.ts';
 import { forgetScripts, LOADED, loadScript } from '../scripting/programs.ts';
+import { putSearchItem, SEARCH_ITEM } from '../search/catalog.ts';
 import {
   type Definition,
   FLUSHES,
@@ -103,6 +104,7 @@ function take(keyspace: Keyspace, { item, stamp, value }: Definition): void {
   else if (item.startsWith(LOADED)) loadScript(keyspace, item.slice(LOADED.length), value);
   else if (item.startsWith(SETTING)) putSetting(keyspace, item, value);
   else if (item.startsWith(LIBRARY)) putLibrary(keyspace, item.slice(LIBRARY.length), text);
+  else if (item.startsWith(SEARCH_ITEM)) putSearchItem(keyspace, item, text);
   else putUserItem(keyspace, item, text);
 }
 

@@ -4,6 +4,7 @@ import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import { verbatim } from '../feed/key-effects.ts';
+import { dropAllIndexes } from '../search/catalog.ts';
 
 /** A database is emptied by creating another. */
 const STEPS_OF_A_DATABASE = 20_000;
@@ -29,6 +30,7 @@ function runFlushdb(context: RunContext, how: FlushRequest): Reply {
   if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(STEPS_OF_A_DATABASE);
   const keys = context.db.flush();
+  if (context.db.index === 0) dropAllIndexes(context.keyspace);
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }
@@ -37,6 +39,7 @@ function runFlushall(context: RunContext, how: FlushRequest): Reply {
   if (meetsLocks(context)) return SLOT_LOCKED;
   context.budget.spendSteps(context.keyspace.count * STEPS_OF_A_DATABASE);
   const keys = context.keyspace.clear();
+  dropAllIndexes(context.keyspace);
   if (how === 'async') context.stopwatch?.freesLazily?.(keys);
   return OK;
 }

@@ -53,6 +53,14 @@ export class DeadlineHeap {
     return this.#countUntil(0, time);
   }
 
+  /** Those entries, in no order. */
+  idsUntil(time: number, at = 0, found: number[] = []): number[] {
+    if (at >= this.#size || (this.#deadlines[at] as number) > time) return found;
+    found.push(this.idAt(at));
+    this.idsUntil(time, 2 * at + 1, found);
+    return this.idsUntil(time, 2 * at + 2, found);
+  }
+
   #countUntil(at: number, time: number): number {
     if (at >= this.#size || (this.#deadlines[at] as number) > time) return 0;
     return 1 + this.#countUntil(2 * at + 1, time) + this.#countUntil(2 * at + 2, time);

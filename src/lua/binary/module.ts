@@ -91,12 +91,12 @@ export class WasmModule {
   }
 
   /** A module without functions, which exports one page as `memory`. */
-  static empty(): WasmModule {
+  static empty(maxPages = 1): WasmModule {
     const sections: [id: number, items: Buffer[]][] = [
       [TYPES, []],
       [IMPORTS, []],
       [FUNCTIONS, []],
-      [MEMORIES, [join([1, 1, 1])]],
+      [MEMORIES, [join([1, 1], unsigned(maxPages))]],
       [EXPORTS, [join(sized(Buffer.from('memory')), [MEMORY_EXPORT, 0])]],
       [CODE, []],
     ];

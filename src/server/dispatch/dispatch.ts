@@ -1,6 +1,11 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { UnixMs } from '../../base/ids.ts';
-import type { CommandFlag, DataCommand, LocalCommand } from '../../commands/command.ts';
+import {
+  type CommandFlag,
+  checksRights,
+  type DataCommand,
+  type LocalCommand,
+} from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
@@ -19,6 +24,8 @@ import type { ProxyClient } from '../proxy/client.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
+import { drive } from '../search/driver.ts';
+import { Indexer, lacksIndex } from '../search/indexer.ts';
 import { Explicit, Internal } from '../session/internal.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
@@ -49,6 +56,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
     WritesHost['access'] & { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
+  later(work: () => void): void;
   /** The client does not speak the protocol: closes the connection. */
   notClient(session: Session): void;
 }
@@ -66,11 +74,13 @@ export class Dispatcher {
   readonly #admission: ScriptAdmission;
   readonly #writes: Writes;
   readonly #tasks: TaskMaker;
+  readonly #indexer: Indexer;
   readonly pause: Pause;
 
   constructor(host: DispatchHost) {
     this.#host = host;
     this.#tasks = new TaskMaker(host);
+    this.#indexer = new Indexer(host);
     this.#router = new Router(host);
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
@@ -108,7 +118,7 @@ export class Dispatcher {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
       this.#local(session, command, args);
-    } else {
+    } else if (command.usesIndex === undefined || !drive(this.#host, session, command, args)) {
       this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
   }
@@ -309,6 +319,12 @@ export class Dispatcher {
   #here(session: Session, task: Task): void {
     const request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     const replica = this.#replica;
+    const { command, sent } = task;
+    if (command.kind !== 'local' && checksRights(command)) {
+      const verdict = this.#indexer.admit(replica, session, { command, request }, sent);
+      if (isError(verdict)) this.#answer(session, task, verdict);
+      if (verdict !== undefined) return;
+    }
     if (
       this.#host.groups.locks.concerns(replica, task.command) &&
       this.#isLockedOut(session, task, request)
@@ -358,6 +374,7 @@ export class Dispatcher {
     const args = decodeCommand(body);
     pending.request = access.refuseLate(pending, args) ?? this.#tasks.parse(command, args);
     if (isError(pending.request)) return pending.request;
+    if (command.kind !== 'local' && lacksIndex(this.#replica, command, args)) return undefined;
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
@@ -422,7 +439,7 @@ export class Dispatcher {
     const { reads, access, statistics } = this.#host;
     assert(command.kind !== 'local', 'a stale read is a dataset command');
     const request = this.#tasks.parse(command, args);
-    const isRestricted = command.runsOthers === true && access.rights(session) !== null;
+    const isRestricted = checksRights(command) && access.rights(session) !== null;
     const { slots } = this.#replica.keyspace;
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;

@@ -1,6 +1,7 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { indexesOf } from '../../commands/search/contents/indexes.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { Evictor } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
@@ -62,7 +63,10 @@ export class NodeFacts implements GateFacts {
       statistics: server.statistics,
       now: () => server.now(),
       unappliedBytes: () => server.node.replica?.unappliedBytes ?? 0,
-      cellBytes: () => server.node.replica?.keyspace.cellBytes ?? 0,
+      cellBytes: () => {
+        const keyspace = server.node.replica?.keyspace;
+        return keyspace === undefined ? 0 : keyspace.cellBytes + indexesOf(keyspace).bytes;
+      },
       applied: () => server.node.replica?.applied ?? 0,
       deadBytes: () => (this.#canSave ? (server.node.replica?.keyspace.changes.deadBytes ?? 0) : 0),
       save: () => {

@@ -66,6 +66,8 @@ export function findSlot(table: CommandTable, slots: SlotView, read: PendingRepl
 /** Whether only a group that serves every slot can answer the read. {@link findSlot} comes first. */
 export function needsAllSlots({ slot, predatesSlots, session, command }: PendingReply): boolean {
   if (predatesSlots || slot === SEVERAL_SLOTS) return true;
+  if (command.kind === 'read' && command.usesIndex === 'contents')
+    return isStandaloneClient(session);
   return slot === NO_SLOT && isStandaloneClient(session) && policyOf(command) !== null;
 }
 

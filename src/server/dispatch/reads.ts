@@ -283,6 +283,8 @@ export class Reads {
       return SLOT_LOCKED;
     const refusal = pending.isFollowerRead ? this.#recheck(pending, command) : null;
     if (refusal !== null) return refusal;
+    if (command.usesIndex !== undefined)
+      pending.isRestricted = this.#host.access.restricts(pending);
     return this.#runner.run(command, pending, pending);
   }
 

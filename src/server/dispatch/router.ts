@@ -11,6 +11,7 @@ import { JOINING, LOADING, NO_CLUSTER, NO_LEADER, NOT_RUN_HERE, TRANSFERRING } f
 import type { Groups } from '../groups/groups.ts';
 import type { Node } from '../node/node.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
+import { lacksIndex } from '../search/indexer.ts';
 import type { Session } from '../session/session.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
 import type { GateFacts } from './gates.ts';
@@ -135,6 +136,7 @@ export class Router {
     const { reads, facts } = this.#host;
     if (!session.readOnly || internal !== null || waits) return false;
     if (command.kind === 'local' || publishes(command)) return false;
+    if (lacksIndex(replica, command, task.args)) return false;
     const isBehind = replica.applied < session.lastWrite;
     const runsNow = session.pending === 0 && !isBehind;
     if (command.kind === 'write' && !(runsNow && mayTryOnFollower(replica.keyspace, command))) {
@@ -154,7 +156,7 @@ export class Router {
     if (command.runsOthers === true || command.isOfNode === true) return false;
     if (!command.flags.includes('readonly') || replica.keyspace.level === FIRST_LEVEL) return false;
     if (replica.snapshots.isLoading || replica.readIndexes.isStalled) return false;
-    return !reads.needsTime(command, args, session.db);
+    return !reads.needsTime(command, args, session.db) && !lacksIndex(replica, command, args);
   }
 
   /**

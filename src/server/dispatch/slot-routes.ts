@@ -125,7 +125,7 @@ export function needsAllGroups(
   if (!session.isStandalone || command.kind === 'local' || isPlain(command)) return false;
   // A new member is at level 1 until it applies the log, and cannot tell its leader the client's port.
   const isNew = !store.hasCaughtUp && node.level === FIRST_LEVEL;
-  if (policyOf(command) === null) return isNew;
+  if (policyOf(command) === null && command.usesIndex !== 'contents') return isNew;
   return isNew || store.isAwaited || store.view?.servesAll === false;
 }
 

@@ -63,7 +63,8 @@ export class Writes {
       pending.command = entry.command;
       pending.request = entry.request;
       args = entry.args;
-    }
+    } else if (command.kind !== 'local' && command.usesIndex !== undefined)
+      this.#restrict(replica, pending, { command, args, request });
     if (pending.slot !== NO_SLOT) {
       pending.header ??= new EntryHeader();
       pending.header.slot = pending.slot;

@@ -51,6 +51,7 @@ export class Groups implements LocalGroups {
   readonly admin: GroupAdmin;
   readonly discovery: Discovery;
   readonly proxy: GroupProxy;
+  readonly sessions: GroupSessions;
   readonly crossGroup: Coordinator;
   readonly locks: LockQueue;
   readonly changes: ChangeWatch;
@@ -103,6 +104,7 @@ export class Groups implements LocalGroups {
     this.admin = new GroupAdmin(host, { ...parts, moves, discovery });
     this.proxy = new GroupProxy(host, store, calls);
     const sessions = new GroupSessions(host, this.proxy);
+    this.sessions = sessions;
     this.proxy.policy.allGroups = (forward, done) =>
       runInAllGroups({ host, store, sessions, timeout: calls.timeout }, forward, done);
     this.crossGroup = new Coordinator(host, this, sessions);

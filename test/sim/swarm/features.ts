@@ -25,6 +25,7 @@ import { crossDeadlines } from './clients/cross-group/deadlines.ts';
 import { crossMessages } from './clients/cross-group/messages.ts';
 import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
+import { crossSearch } from './clients/cross-group/search.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
 import { crossFamilies, families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
@@ -49,7 +50,7 @@ import type { Feature } from './feature.ts';
 export { SETTINGS } from './settings.ts';
 
 const CROSS_GROUP: readonly Feature[] = [
-  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues],
+  ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
   ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
 ];
 

@@ -119,6 +119,7 @@ export class Coordinator implements Cluster, Coordinating {
   /** `slot`, or {@link SEVERAL_SLOTS} if the command is for the coordinator although it names only one. */
   slotFor(session: Session, command: DataCommand, args: Args, slot: number): number {
     if (isPlain(command) || slot === SEVERAL_SLOTS || !this.serves(session)) return slot;
+    if (command.usesIndex === 'contents') return SEVERAL_SLOTS;
     const keyspace = this.#host.node.replica?.keyspace;
     if (keyspace === undefined || session.transport.kind === 'own') return slot;
     return this.#reach.exceeds(keyspace, command, args, slot) ? SEVERAL_SLOTS : slot;

@@ -87,8 +87,11 @@ export class Plan {
   get isRead(): boolean {
     const { operations } = this.#work;
     if (this.lends || operations.some(writes)) return false;
-    // Versions tell only of keys that are known in advance.
-    return this.parts.size === 1 || !(this.#all.length > 0 || operations.some(isOpen));
+    // Only keys that are known in advance, and indexes, tell when they have changed.
+    return (
+      this.parts.size === 1 ||
+      !operations.some((one) => isOpen(one) || (isAboutAll(one) && !searches(one)))
+    );
   }
 
   /** The replies of the operations, from those of each group's steps. */
@@ -218,7 +221,12 @@ export function holdersOf({ state }: SlotView): string[] {
   return [...new Set(state.ranges.map(({ group }) => group))].sort();
 }
 
+export function searches({ command }: Operation): boolean {
+  return command.usesIndex === 'contents';
+}
+
 function isAboutAll({ command, args, db, isForAll }: Operation): boolean {
+  if (command.usesIndex === 'contents') return true;
   return isForAll === true || command.name === 'swapdb' || patternOf(command, args, db) !== null;
 }
 

@@ -39,6 +39,7 @@ export class Reach {
   #exceeds(keyspace: Keyspace, command: DataCommand, args: Args, slot: number): boolean {
     const { name } = command;
     if (command.emptiesDatabases === true || name === 'swapdb') return true;
+    if (command.usesIndex === 'contents') return true;
     if (!name.startsWith('eval')) return hasUndeclaredKeys(command, args);
     if (args.size(1) > MAX_SOURCE_CHARS) return true;
     const script = args.string(1);

@@ -2,8 +2,9 @@
 
 import type { KeyName } from '../../../commands/cross-group/format.ts';
 import { getKeys } from '../../../commands/key-positions.ts';
+import { indexPart, mergeParts } from '../../../commands/search/group-parts.ts';
 import { isError, MapReply, NULL_ARRAY, type Reply } from '../../../resp/reply.ts';
-import { listIn } from '../calls/own-commands.ts';
+import { listIn, textIn } from '../calls/own-commands.ts';
 import { type Part, policyOf } from '../keyspace/merging.ts';
 import { type Operation, type Word, wordsOf } from './work.ts';
 
@@ -91,6 +92,13 @@ export function splitByGroup(
   random: number,
 ): Split {
   const each = (words: readonly Word[]): Piece[] => groups.map((group) => ({ group, words }));
+  if (command.usesIndex === 'contents') {
+    const words = args.strings();
+    return {
+      pieces: each([indexPart.name, ...words]),
+      merge: (replies) => mergeParts(words, replies.map(textIn)),
+    };
+  }
   const policy = policyOf(command);
   if (policy === 'scan') {
     // A group's cursor would mean nothing to the next SCAN, so this page is the last.

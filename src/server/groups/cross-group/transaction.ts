@@ -7,7 +7,7 @@ import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
 import { textIn } from '../calls/own-commands.ts';
-import { holdersOf, type Needs, Plan } from './plan.ts';
+import { holdersOf, type Needs, Plan, searches } from './plan.ts';
 import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } from './work.ts';
 
 /** Rounds of a read without locks, before it takes them. */
@@ -35,9 +35,6 @@ const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all a
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
 const UNAPPLIED = new ErrorReply(
   'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
-);
-const SWAPS_LOANS = new ErrorReply(
-  'ERR SWAPDB cannot share a transaction with a command that needs values of several groups. Send it alone',
 );
 
 export interface Cluster {
@@ -107,6 +104,8 @@ export class Transaction {
       const result = yield* this.#read(plan, plan.parts.size > 1);
       if (result !== null) return result;
     }
+    if (plan.isRead && work.operations.some(searches))
+      return (yield* this.#checkHome(plan)) ?? (yield* this.#readLocked(plan));
     return (yield* this.#checkHome(plan)) ?? (yield* this.#commit(work, plan, complete));
   }
 
@@ -142,22 +141,44 @@ export class Transaction {
     return { kind: 'done', replies: plan.replies(replies) };
   }
 
-  /** A script that finds another key keeps its locks, so that it finds the same one in its next run. */
-  *#commit(work: Work, first: Plan, complete?: Completion): Steps<Result> {
-    const { home } = first;
+  /**
+   * Keeps writers off while it reads. The steps stay out of the log, where every member would have to
+   * search, and build its index first. The reads check for changes as ever, so a lost lock does no harm.
+   */
+  *#readLocked(plan: Plan): Steps<Result> {
+    const attempt = this.#attempt(plan.home);
+    const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
+    const locks = [...plan.parts].map(
+      ([group, part]) => [group, { ...part, steps: [], timeout }] as const,
+    );
+    const failure = yield* attempt.prepare(new Map(locks));
+    let result = failure === null ? null : yield* this.failed(plan, failure);
+    for (let round = 0; round < OPTIMISTIC_ROUNDS; round++)
+      result ??= yield* this.#read(plan, true);
+    return yield* aborted(attempt, result ?? AGAIN);
+  }
+
+  #attempt(home: string): Attempt<GroupPart, GroupAnswer> {
     const { isOrdered } = this;
-    const setup = {
+    return new Attempt({
       id: this.#cluster.newId(),
       home,
       since: this.#cluster.applied(home),
       isOrdered,
-    };
-    const attempt = new Attempt<GroupPart, GroupAnswer>(setup);
+    });
+  }
+
+  /** A script that finds another key keeps its locks, so that it finds the same one in its next run. */
+  *#commit(work: Work, first: Plan, complete?: Completion): Steps<Result> {
+    const { home } = first;
+    const attempt = this.#attempt(home);
     const { view } = this.#cluster;
     const locked = new Map<string, string>();
     for (let plan = first; ; ) {
-      const swaps = plan.lends && work.operations.some(({ command }) => command.name === 'swapdb');
-      if (swaps) return yield* aborted(attempt, { kind: 'failed', error: SWAPS_LOANS });
+      const unfit =
+        plan.lends && work.operations.find((one) => one.command.name === 'swapdb' || searches(one));
+      if (unfit)
+        return yield* aborted(attempt, { kind: 'failed', error: notWithLoans(unfit.command.name) });
       let failure = yield* attempt.prepare(this.#newLocks(plan, locked));
       if (failure === null) {
         const part = this.#homePart(plan, attempt.prepared, complete);
@@ -330,6 +351,12 @@ function* committed(
     byGroup.set(group, replies);
   }
   return { kind: 'done', replies: plan.replies(byGroup) };
+}
+
+function notWithLoans(name: string): ErrorReply {
+  return new ErrorReply(
+    `ERR ${name.toUpperCase()} cannot share a transaction with a command that needs values of several groups. Send it alone`,
+  );
 }
 
 function tooManyReruns(runs: number): ErrorReply {

@@ -1,0 +1,59 @@
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { RunContext } from '../command.ts';
+import { SLOT_LOCKED } from '../cross-group/scope.ts';
+import { catalogVersion } from './catalog.ts';
+import { indexesOf } from './contents/indexes.ts';
+import type { SearchIndex } from './contents/search-index.ts';
+import { refuse } from './errors.ts';
+import type { Schema } from './schema.ts';
+
+const BUILD_STEPS_PER_KEY = 5000;
+
+/** A client's command on an index, which it calls by this name or alias. */
+export interface IndexUse {
+  readonly command: string;
+  readonly index: string;
+  /** It deletes the documents. */
+  readonly writes?: boolean;
+}
+
+/** A user of an index must have permission for every key that could ever be in it. */
+export function requireRights({ rights }: RunContext, use: IndexUse, { prefixes }: Schema): void {
+  if (rights?.opensPrefixes({ ...use, prefixes }) === false)
+    refuse('NOPERM No permissions to access all keys with the prefixes of the index');
+}
+
+/** Undefined: there is no such index. */
+export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
+  const index = indexesOf(context.keyspace).find(use.index);
+  if (index !== undefined) requireRights(context, use, index.schema);
+  return index;
+}
+
+/**
+ * The same, brought up to date. That is free, because nodes differ in what is left to do. But a script that
+ * may have just made all nodes start over pays for a build, or it could repeat that without end.
+ */
+export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
+  const { keyspace, budget } = context;
+  const index = permittedIndex(context, use);
+  if (index === undefined) return undefined;
+  const isNew = Math.max(catalogVersion(keyspace), index.db.history.swappedAt) === keyspace.index;
+  if (isNew && index.db.journal !== undefined)
+    budget.spendSteps(index.db.size * BUILD_STEPS_PER_KEY);
+  index.catchUp();
+  return index;
+}
+
+/** A command that no coordinator has divided among the groups must not answer for only one. */
+export function requireAllKeys({ slots, crossGroup }: Keyspace, command: string): void {
+  if (slots?.servesAll === false)
+    refuse(
+      `CROSSSLOT ${command} concerns all groups, and here it reaches only one. Send it outside scripts and MULTI`,
+    );
+  if (
+    crossGroup.scope === null &&
+    crossGroup.ledger.conflict({ slots: 'all', isShared: false }) !== undefined
+  )
+    refuse(SLOT_LOCKED.text);
+}

@@ -1,0 +1,196 @@
+import { fail } from '../../../base/assert.ts';
+import { HashValue } from '../../../keyspace/hash/value.ts';
+import type { Database, Keyspace } from '../../../keyspace/keyspace.ts';
+import { isSamePlacement, type Placement } from '../../../slots/placement.ts';
+import { type Field, readSchema, type Schema } from '../schema.ts';
+import { Column, type Meter, NONE } from '../tables/column.ts';
+import { Dictionary } from '../tables/dictionary.ts';
+import { Postings } from '../tables/postings.ts';
+import { type Document, documentOf, extractAll, isComplete } from './extract.ts';
+import { FieldIndex } from './fields.ts';
+
+/** With more changed keys waiting, the index is built anew. */
+const MAX_CHANGED_KEYS = 250_000;
+/** Tables do not shrink. So a large index that has lost nearly all documents is built anew too. */
+const FEW_DOCUMENTS = 100;
+const MANY_DOCUMENTS = 10_000;
+/** Added to the state of a document with a value that does not fit its field. No query finds it. */
+const FAILED = 0x8000;
+
+/**
+ * The contents of one index on this node. They are derived from database 0, and never stored. A write only
+ * notes its key, and {@link step} does the work. Ids differ between nodes, so no reply or charge
+ * depends on them.
+ */
+export class SearchIndex implements Meter {
+  bytes = 0;
+  readonly definition: string;
+  readonly schema: Schema;
+  readonly db: Database;
+  /** The id of a key is that of its document. */
+  readonly keys: Dictionary = new Dictionary(this);
+  readonly #keyspace: Keyspace;
+  readonly #fields: Map<Field, FieldIndex> = new Map();
+  /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
+  readonly #states: Column = new Column(this);
+  /** The number of documents by state. */
+  readonly #counts: Map<number, number> = new Map();
+  /** When a document or one of its fields expires. That may be long before an entry deletes it. */
+  readonly #deadlines: Postings = new Postings(this);
+  /** Keys to look at again, each with the entry that changed it. */
+  readonly #changed: Map<string, number> = new Map();
+  readonly #queue: string[] = [];
+  /** The build goes down the key table, where a deletion moves only the last key. So it misses none. */
+  #unvisited: number;
+  /** A flush replaces them. */
+  readonly #pages: object;
+  readonly #placement: Placement | undefined;
+  #latestClock = 0;
+  #hasOverflowed = false;
+  /** No document was indexed after this entry. */
+  changedAt: number;
+  /** Up to this entry, documents may have had values that the index has never seen. */
+  unseenUpTo: number;
+
+  constructor(keyspace: Keyspace, definition: string) {
+    this.#keyspace = keyspace;
+    this.definition = definition;
+    this.schema = readSchema(JSON.parse(definition));
+    this.db = keyspace.database(0);
+    this.#pages = this.db.pages;
+    this.#placement = keyspace.slots?.state.placement;
+    this.#unvisited = this.db.size;
+    this.changedAt = keyspace.index;
+    this.unseenUpTo = keyspace.index;
+    for (const field of this.schema.fields.values())
+      this.#fields.set(field, new FieldIndex(this, field));
+  }
+
+  /** Whether it must be replaced by a new one. */
+  get isObsolete(): boolean {
+    if (this.#hasOverflowed || this.#keyspace.database(0).pages !== this.#pages) return true;
+    if (this.keys.size < FEW_DOCUMENTS && this.keys.lastId > MANY_DOCUMENTS) return true;
+    return !isSamePlacement(this.#placement, this.#keyspace.slots?.state.placement);
+  }
+
+  field(field: Field): FieldIndex {
+    return this.#fields.get(field) ?? fail('an index has the fields of its schema');
+  }
+
+  /** Called in the middle of a write. */
+  noteChange(key: string): void {
+    if (this.#hasOverflowed || !this.#covers(key)) return;
+    const { index } = this.#keyspace;
+    const earlier = this.#changed.get(key);
+    if (earlier === undefined) {
+      this.#changed.set(key, index);
+      this.#hasOverflowed = this.#queue.push(key) > MAX_CHANGED_KEYS;
+    } else if (earlier !== index) this.unseenUpTo = index;
+  }
+
+  /** The number of steps until it is up to date for a search at `time`. */
+  backlogAt(time: number): number {
+    const due = [this.#deadlines.span({ min: 0, max: time })];
+    return this.#unvisited + this.#queue.length + this.#deadlines.count(due);
+  }
+
+  /** Looks at one key. False: nothing is left to do. */
+  step(): boolean {
+    const key = this.#nextKey();
+    if (key !== undefined && this.#covers(key)) this.#update(key);
+    return key !== undefined;
+  }
+
+  /** Takes all steps that are left. */
+  catchUp(): void {
+    // The commit of a transaction across groups runs at an earlier time, when less had expired.
+    if (this.db.goneBy < this.#latestClock)
+      for (const key of this.db.keysDueBy(this.#latestClock))
+        if (this.#covers(key)) this.#update(key);
+    while (this.step());
+  }
+
+  /** Whether queries may find the document: it is intact, and in a slot that this group serves. */
+  readonly isVisible = (document: number): boolean => {
+    const state = this.#states.get(document);
+    return state !== 0 && state < FAILED && this.#keyspace.slots?.serves(state - 1) !== false;
+  };
+
+  /** In the slots that this group serves. */
+  count(): { documents: number; failures: number } {
+    const { slots } = this.#keyspace;
+    const counts = { documents: 0, failures: 0 };
+    this.#counts.forEach((count, state) => {
+      if (slots?.serves((state % FAILED) - 1) === false) return;
+      if (state < FAILED) counts.documents += count;
+      else counts.failures += count;
+    });
+    return counts;
+  }
+
+  document(key: string): Document {
+    return documentOf(this.schema, this.db.peek(key)) ?? fail('an indexed key exists');
+  }
+
+  #covers(key: string): boolean {
+    for (const prefix of this.schema.prefixes) if (key.startsWith(prefix)) return true;
+    return false;
+  }
+
+  get #nextDue(): number {
+    const document = this.#deadlines.lowest;
+    return this.#deadlines.firstOf(document) <= this.db.goneBy ? document : NONE;
+  }
+
+  #nextKey(): string | undefined {
+    if (this.#unvisited > 0) this.unseenUpTo = this.#keyspace.index;
+    const changed = this.#queue.pop();
+    if (changed !== undefined) {
+      this.#changed.delete(changed);
+      if (this.db.nextDeadline() <= this.db.goneBy) this.unseenUpTo = this.#keyspace.index;
+      return changed;
+    }
+    if (this.#nextDue !== NONE) return this.keys.text(this.#nextDue);
+    this.#unvisited = Math.min(this.#unvisited, this.db.size);
+    return this.#unvisited > 0 ? this.db.keyAt(--this.#unvisited) : undefined;
+  }
+
+  #update(key: string): void {
+    const { db, schema } = this;
+    this.#latestClock = Math.max(this.#latestClock, db.goneBy);
+    const document = documentOf(schema, db.peek(key));
+    const id = document === undefined ? this.keys.find(key) : this.keys.intern(key);
+    if (id === NONE) return;
+    this.changedAt = this.#keyspace.index;
+    const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
+    const values = isReadable ? extractAll(schema, document) : null;
+    let i = 0;
+    for (const field of this.#fields.values()) field.set(id, values?.[i++] ?? {}, this.changedAt);
+    this.#deadlines.set(id, document === undefined ? [] : deadlineOf(db, key, document));
+    if (document === undefined) {
+      this.#setState(id, 0);
+      this.keys.remove(id);
+    } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
+  }
+
+  #setState(document: number, state: number): void {
+    const old = this.#states.get(document);
+    if (old === state) return;
+    this.#states.set(document, state);
+    if (old !== 0) this.#counts.set(old, (this.#counts.get(old) ?? 0) - 1);
+    if (state !== 0) this.#counts.set(state, (this.#counts.get(state) ?? 0) + 1);
+  }
+}
+
+/** The next time at which the document changes without a write, if any. */
+function deadlineOf(db: Database, key: string, document: Document): number[] {
+  let next = db.deadline(key) ?? Number.POSITIVE_INFINITY;
+  if (document instanceof HashValue) {
+    if (document.nextDeadline() > db.goneBy) next = Math.min(next, document.nextDeadline());
+    else
+      document.forEach((_field, _value, deadline) => {
+        next = Math.min(next, deadline ?? next);
+      });
+  }
+  return next === Number.POSITIVE_INFINITY ? [] : [next];
+}

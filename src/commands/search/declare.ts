@@ -1,0 +1,23 @@
+import type { Reply } from '../../resp/reply.ts';
+import { readStrings } from '../args.ts';
+import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { replying } from './errors.ts';
+
+/** Both functions may throw a `SearchError`. */
+interface Declaration<Request> extends Omit<DataCommand, 'group' | 'parse' | 'run' | 'blocking'> {
+  /** Gets the arguments after the name. */
+  read(words: readonly string[]): Request;
+  run(context: RunContext, request: Request): Reply;
+}
+
+/** Replicas get no definitions: most Redis servers could not run them. */
+export function searchCommand<Request>({ read, run, ...facts }: Declaration<Request>): DataCommand {
+  return dataCommand<Request>({
+    effect: null,
+    ...facts,
+    group: 'search',
+    level: 3,
+    parse: (args) => replying(() => read(readStrings(args, 1))),
+    run: (context, request) => replying(() => run(context, request)),
+  });
+}

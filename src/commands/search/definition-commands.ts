@@ -1,0 +1,210 @@
+import { OK, type Reply, SetReply } from '../../resp/reply.ts';
+import { storedText } from '../acl/stored-users.ts';
+import type { DataCommand, RunContext } from '../command.ts';
+import { results } from '../feed/key-effects.ts';
+import {
+  currentIndex,
+  type IndexUse,
+  permittedIndex,
+  requireAllKeys,
+  requireRights,
+} from './access.ts';
+import { ALIAS, changeItem, INDEX, namesOf, resolveIndex } from './catalog.ts';
+import { searchCommand } from './declare.ts';
+import { INDEX_EXISTS, refuse, UNKNOWN_INDEX } from './errors.ts';
+import { readSchema, type Schema } from './schema.ts';
+import { unknownArgument, Words } from './words.ts';
+
+/** Of indexes, and of aliases. Every write is compared with the prefixes of each index. */
+const MAX_NAMES = 1024;
+const MAX_NAME_BYTES = 512;
+/** The list of all names is rewritten. */
+const CHANGE_STEPS = 500_000;
+
+function define(
+  { keyspace, budget }: RunContext,
+  kind: typeof INDEX | typeof ALIAS,
+  name: string,
+  text: string,
+): Reply {
+  budget.spendSteps(CHANGE_STEPS);
+  if (name.length > MAX_NAME_BYTES)
+    refuse(`ERR the name of an index or alias is limited to ${MAX_NAME_BYTES} bytes`);
+  if (namesOf(keyspace, kind).filter((other) => other !== name).length >= MAX_NAMES)
+    refuse(
+      `ERR there are already ${MAX_NAMES} ${kind === INDEX ? 'indexes' : 'aliases'}. Drop one first`,
+    );
+  changeItem(keyspace, kind + name, text);
+  return OK;
+}
+
+/** The name of an index that the user may use. */
+function permittedName(context: RunContext, use: IndexUse): string {
+  permittedIndex(context, use);
+  return resolveIndex(context.keyspace, use.index) ?? refuse(UNKNOWN_INDEX);
+}
+
+export const ftCreate: DataCommand = searchCommand<{
+  index: string;
+  schema: Schema;
+  definition: string;
+}>({
+  name: 'ft.create',
+  kind: 'write',
+  arity: -5,
+  flags: ['write', 'denyoom'],
+  usesIndex: 'definition',
+  since: '8.0.0',
+  summary: 'Creates an index on hashes or JSON documents.',
+  complexity: 'O(1), then O(N log N) in the background for N keys',
+  syntax:
+    'index [ON <HASH | JSON>] [PREFIX count prefix [prefix ...]] SCHEMA field [AS name] type [option ...]',
+  read: ([index = '', ...words]) => ({
+    index,
+    schema: readSchema(words),
+    definition: JSON.stringify(words),
+  }),
+  run(context, { index, schema, definition }) {
+    if (context.db.index !== 0) refuse('Cannot create index on db != 0');
+    requireRights(context, { command: 'ft.create', index }, schema);
+    if (resolveIndex(context.keyspace, index) !== undefined) refuse(INDEX_EXISTS);
+    return define(context, INDEX, index, definition);
+  },
+});
+
+function readDrop(given: readonly string[]): IndexUse {
+  const words = new Words(given);
+  const use = {
+    command: 'ft.dropindex',
+    index: words.next('the index'),
+    writes: words.option('DD') !== undefined,
+  };
+  // redis-py sends an empty word in place of DD.
+  words.option('');
+  return words.left > 0 ? unknownArgument(words.next('DD')) : use;
+}
+
+/** In a script or transaction. Elsewhere the client's node deletes them in batches. */
+function deleteDocuments(context: RunContext, use: IndexUse): void {
+  requireAllKeys(context.keyspace, 'FT.DROPINDEX DD');
+  const { keys, db, isVisible } = currentIndex(context, use) ?? refuse(UNKNOWN_INDEX);
+  if (db !== context.db) refuse('ERR the documents of an index are in database 0. Select it first');
+  context.budget.put(keys.size);
+  for (const document of keys.firstWhere(keys.size, isVisible)) db.delete(keys.text(document));
+}
+
+export const ftDropIndex: DataCommand = searchCommand<IndexUse>({
+  name: 'ft.dropindex',
+  kind: 'write',
+  arity: -2,
+  flags: ['write'],
+  usesIndex: 'definition',
+  categories: ['dangerous'],
+  effect: results,
+  event: 'del',
+  since: '8.0.0',
+  summary: 'Deletes an index with its aliases, and with DD its documents.',
+  complexity: 'O(1), or O(N) with DD for N documents',
+  syntax: 'index [DD]',
+  read: readDrop,
+  run(context, use) {
+    const { keyspace, budget } = context;
+    const name = permittedName(context, use);
+    const aliases = namesOf(keyspace, ALIAS).filter(
+      (alias) => storedText(keyspace, ALIAS + alias) === name,
+    );
+    budget.spendSteps((1 + aliases.length) * CHANGE_STEPS);
+    if (use.writes === true) deleteDocuments(context, use);
+    for (const alias of aliases) changeItem(keyspace, ALIAS + alias, undefined);
+    changeItem(keyspace, INDEX + name, undefined);
+    return OK;
+  },
+});
+
+/** The first step of FT.DROPINDEX DD in batches. */
+export const dropCheck: DataCommand = searchCommand<IndexUse>({
+  name: 'raft.index-drop-check',
+  kind: 'read',
+  arity: -2,
+  flags: ['readonly'],
+  usesIndex: 'definition',
+  since: '0.3.0',
+  summary: "Returns an index's name and prefixes, if the user may drop it.",
+  complexity: 'O(1)',
+  syntax: 'index [DD]',
+  read: readDrop,
+  run: (context, use) => [
+    permittedName(context, use),
+    ...(permittedIndex(context, use)?.schema.prefixes ?? []),
+  ],
+});
+
+function aliasCommand(command: string, summary: string, replaces: boolean): DataCommand {
+  return searchCommand({
+    name: command,
+    kind: 'write',
+    arity: 3,
+    flags: ['write', 'denyoom'],
+    usesIndex: 'definition',
+    since: '8.0.0',
+    summary,
+    complexity: 'O(1)',
+    syntax: 'alias index',
+    read: (words) => words,
+    run(context, [alias = '', index = '']) {
+      if (permittedName(context, { command, index }) !== index)
+        refuse(`${UNKNOWN_INDEX} (or name is an alias itself)`);
+      if (resolveIndex(context.keyspace, alias) === alias)
+        refuse('Alias conflicts with an existing index name');
+      const exists = permittedIndex(context, { command, index: alias }) !== undefined;
+      return exists && !replaces
+        ? refuse('Alias already exists')
+        : define(context, ALIAS, alias, index);
+    },
+  });
+}
+
+export const ftAliasAdd: DataCommand = aliasCommand(
+  'ft.aliasadd',
+  'Gives an index another name.',
+  false,
+);
+export const ftAliasUpdate: DataCommand = aliasCommand(
+  'ft.aliasupdate',
+  'Adds an alias, or moves it to this index.',
+  true,
+);
+
+export const ftAliasDel: DataCommand = searchCommand({
+  name: 'ft.aliasdel',
+  kind: 'write',
+  arity: 2,
+  flags: ['write'],
+  usesIndex: 'definition',
+  since: '8.0.0',
+  summary: 'Deletes an alias.',
+  complexity: 'O(1)',
+  syntax: 'alias',
+  read: ([alias = '']) => alias,
+  run(context, alias) {
+    if (!context.keyspace.programs.has(ALIAS + alias)) refuse('Alias does not exist');
+    permittedIndex(context, { command: 'ft.aliasdel', index: alias });
+    context.budget.spendSteps(CHANGE_STEPS);
+    changeItem(context.keyspace, ALIAS + alias, undefined);
+    return OK;
+  },
+});
+
+export const ftList: DataCommand = searchCommand({
+  name: 'ft._list',
+  kind: 'read',
+  arity: 1,
+  flags: ['readonly'],
+  categories: ['admin'],
+  since: '8.0.0',
+  summary: 'Returns the names of all indexes.',
+  complexity: 'O(N) for N indexes',
+  syntax: '',
+  read: () => undefined,
+  run: ({ keyspace }) => new SetReply(namesOf(keyspace, INDEX)),
+});

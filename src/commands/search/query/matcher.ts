@@ -1,0 +1,225 @@
+import { fail, unreachable } from '../../../base/assert.ts';
+import type { Budget } from '../../budget.ts';
+import { positionOf, scoresOf } from '../../geo/geohash.ts';
+import { cellsAround, Gauge, type Shape } from '../../geo/shape.ts';
+import type { Terms } from '../contents/fields.ts';
+import type { SearchIndex } from '../contents/search-index.ts';
+import { NONE } from '../tables/column.ts';
+import { concatenated, distinct, membership, retain, without } from '../tables/id-sets.ts';
+import type { Postings, Range } from '../tables/postings.ts';
+import type { Filter, Origin, TermPattern } from './syntax.ts';
+
+/** A term's postings take two binary searches to find. Testing so many documents takes as long. */
+const TESTS_PER_TERM = 32;
+const VECTOR_BYTES_PER_STEP = 8;
+
+/** A filter, ready to run in either of two ways. All sets of documents ascend. */
+interface Plan {
+  /** About the work of {@link list}, in documents. It depends on the contents alone, not on their ids. */
+  readonly cost: number;
+  /** Finds the matches through the index. */
+  list(): Int32Array;
+  /** Finds the matches among these, which it may overwrite. */
+  narrow(documents: Int32Array): Int32Array;
+}
+
+/** Finds the documents that match a filter. An intersection lists its cheapest part, and narrows that. */
+export class Matcher {
+  readonly #index: SearchIndex;
+  readonly #budget: Budget;
+
+  constructor(index: SearchIndex, budget: Budget) {
+    this.#index = index;
+    this.#budget = budget;
+  }
+
+  matches(filter: Filter): Int32Array {
+    return retain(this.#plan(filter).list(), this.#index.isVisible);
+  }
+
+  /** For each document, the distance of its nearest vector; NaN if it has none. */
+  distances({ field, vector }: Origin, documents: Int32Array): Float64Array {
+    const { postings, vectors } = this.#index.field(field);
+    const rows = vectors ?? fail('a VECTOR field has rows');
+    const distances = new Float64Array(documents.length).fill(Number.NaN);
+    let i = 0;
+    const measure = (row: number): boolean => {
+      const distance = rows.distance(row);
+      if (!((distances[i] as number) <= distance)) distances[i] = distance;
+      return false;
+    };
+    rows.setQuery(vector);
+    postings.tested = 0;
+    for (; i < documents.length; i++) postings.some(documents[i] as number, measure);
+    this.#budget.look(documents.length);
+    this.#budget.spendSteps((postings.tested * rows.rowBytes) / VECTOR_BYTES_PER_STEP);
+    return distances;
+  }
+
+  #plan(filter: Filter): Plan {
+    const index = this.#index;
+    this.#budget.put(1);
+    switch (filter.kind) {
+      case 'all':
+        return this.#scan((documents) => documents);
+      case 'and':
+        return intersection(filter.parts.map((part) => this.#plan(part)));
+      case 'or':
+        return this.#union(filter.parts.map((part) => this.#plan(part)));
+      case 'not': {
+        const part = this.#plan(filter.part);
+        return this.#scan((documents) => this.#except(documents, part));
+      }
+      case 'keys':
+        return this.#keys(filter.keys);
+      case 'missing':
+        return this.#range(index.field(filter.field).missing ?? fail('it has INDEXMISSING'), {
+          min: 0,
+          max: 0,
+        });
+      case 'terms':
+        return this.#terms(
+          index.field(filter.field).terms ?? fail('it has terms'),
+          filter.patterns,
+        );
+      case 'range':
+        return this.#range(index.field(filter.field).postings, filter.range);
+      case 'circle':
+        return this.#circle(index.field(filter.field).postings, filter.shape);
+      case 'near':
+        return this.#scan((documents) => {
+          const distances = this.distances(filter.origin, documents);
+          let i = 0;
+          return retain(documents, () => (distances[i++] as number) <= filter.radius);
+        });
+      default:
+        return unreachable(filter);
+    }
+  }
+
+  /** For a filter that must look at every document. */
+  #scan(narrow: Plan['narrow']): Plan {
+    const { keys } = this.#index;
+    return { cost: keys.size + 1, list: () => narrow(this.#distinct(keys.withPrefix(''))), narrow };
+  }
+
+  #distinct(documents: Int32Array): Int32Array {
+    this.#budget.look(documents.length);
+    return distinct(documents, this.#index.keys.lastId);
+  }
+
+  #except(documents: Int32Array, part: Plan): Int32Array {
+    this.#budget.answer(documents.length, documents.BYTES_PER_ELEMENT);
+    return without(
+      documents,
+      part.cost < documents.length ? part.list() : part.narrow(documents.slice()),
+    );
+  }
+
+  #union(parts: readonly Plan[]): Plan {
+    const cost = parts.reduce((sum, part) => sum + part.cost, 0);
+    const narrow: Plan['narrow'] = (documents) =>
+      without(
+        documents,
+        parts.reduce<Int32Array>((rest, part) => this.#except(rest, part), documents.slice()),
+      );
+    if (cost > this.#index.keys.size) return this.#scan(narrow);
+    return {
+      cost,
+      list: () => this.#distinct(concatenated(parts.map((part) => part.list()))),
+      narrow,
+    };
+  }
+
+  #keys(keys: readonly string[]): Plan {
+    this.#budget.put(keys.length);
+    const found = new Set(keys.map((key) => this.#index.keys.find(key)));
+    found.delete(NONE);
+    return {
+      cost: found.size,
+      list: () => Int32Array.from(found).sort(),
+      narrow: (documents) => retain(documents, (document) => found.has(document)),
+    };
+  }
+
+  #having(postings: Postings, documents: Int32Array, test: (value: number) => boolean): Int32Array {
+    postings.tested = 0;
+    const kept = retain(documents, (document) => postings.some(document, test));
+    this.#budget.look(Math.max(documents.length, postings.tested));
+    return kept;
+  }
+
+  #range(postings: Postings, range: Range): Plan {
+    const { min, max, minOpen, maxOpen } = range;
+    const spans = [postings.span(range)];
+    const test = (value: number): boolean =>
+      (minOpen ? value > min : value >= min) && (maxOpen ? value < max : value <= max);
+    return {
+      cost: postings.count(spans),
+      list: () => this.#distinct(postings.documentsIn(spans)),
+      narrow: (documents) => this.#having(postings, documents, test),
+    };
+  }
+
+  #circle(postings: Postings, shape: Shape): Plan {
+    const spans = cellsAround(shape).map((cell) =>
+      postings.span({ ...scoresOf(cell), maxOpen: true }),
+    );
+    const gauge = new Gauge(shape);
+    const narrow: Plan['narrow'] = (documents) =>
+      this.#having(postings, documents, (score) => gauge.holds(positionOf(score)));
+    return {
+      cost: postings.count(spans),
+      list: () => narrow(this.#distinct(postings.documentsIn(spans))),
+      narrow,
+    };
+  }
+
+  #terms(terms: Terms, patterns: readonly TermPattern[]): Plan {
+    const { postings, dictionary } = terms;
+    const ids = distinct(
+      concatenated(patterns.map((one) => this.#expand(terms, one))),
+      dictionary.lastId,
+    );
+    const narrow: Plan['narrow'] = (documents) =>
+      this.#having(postings, documents, membership(ids, dictionary.lastId));
+    if ((ids.length - 1) * TESTS_PER_TERM > postings.size) return this.#scan(narrow);
+    const list = (): Int32Array => {
+      this.#budget.look(ids.length * TESTS_PER_TERM);
+      return this.#distinct(
+        postings.documentsIn(Array.from(ids, (id) => postings.span({ min: id, max: id }))),
+      );
+    };
+    return { cost: ids.reduce((sum, id) => sum + terms.uses(id), 0), list, narrow };
+  }
+
+  /** The ids of the terms that fit. */
+  #expand({ dictionary }: Terms, { text, anyStart, anyEnd }: TermPattern): Int32Array {
+    this.#budget.put(1);
+    if (!anyStart && !anyEnd) {
+      const id = dictionary.find(text);
+      return id === NONE ? new Int32Array(0) : Int32Array.of(id);
+    }
+    const ids = dictionary.withPrefix(anyStart ? '' : text);
+    this.#budget.answer(ids.length);
+    if (!anyStart) return ids;
+    return retain(ids, (id) => {
+      const term = dictionary.text(id);
+      this.#budget.find(1, term.length);
+      return anyEnd ? term.includes(text) : term.endsWith(text);
+    });
+  }
+}
+
+function intersection(parts: readonly Plan[]): Plan {
+  const [first = fail('an intersection has parts'), ...rest] = parts.toSorted(
+    (a, b) => a.cost - b.cost,
+  );
+  const narrowByRest: Plan['narrow'] = (documents) =>
+    rest.reduce((left, part) => part.narrow(left), documents);
+  return {
+    cost: first.cost,
+    list: () => narrowByRest(first.list()),
+    narrow: (documents) => narrowByRest(first.narrow(documents)),
+  };
+}

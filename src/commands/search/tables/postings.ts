@@ -1,0 +1,125 @@
+import { Column, IdPool, type Meter, NONE } from './column.ts';
+import { SortedIds, type Span } from './sorted-ids.ts';
+
+export interface Range {
+  readonly min: number;
+  readonly max: number;
+  readonly minOpen?: boolean;
+  readonly maxOpen?: boolean;
+}
+
+/**
+ * Pairs of a document and a value, found by either. A value is a number, a geohash, a deadline, or the
+ * id of a term or vector.
+ */
+export class Postings {
+  readonly #ids: IdPool;
+  readonly #values: Column;
+  readonly #documents: Column;
+  /** The postings of a document are a linked list. */
+  readonly #heads: Column;
+  readonly #next: Column;
+  /** By value, then by id. */
+  readonly #order: SortedIds;
+
+  constructor(meter: Meter) {
+    this.#ids = new IdPool(meter);
+    this.#values = new Column(meter, Float64Array);
+    this.#documents = new Column(meter);
+    this.#heads = new Column(meter);
+    this.#next = new Column(meter);
+    this.#order = new SortedIds(meter);
+  }
+
+  get size(): number {
+    return this.#order.size;
+  }
+
+  has(document: number): boolean {
+    return this.#heads.get(document) !== NONE;
+  }
+
+  /** The document's first value, or 0. */
+  firstOf(document: number): number {
+    return this.#values.get(this.#heads.get(document));
+  }
+
+  valuesOf(document: number): number[] {
+    const values: number[] = [];
+    for (let id = this.#heads.get(document); id !== NONE; id = this.#next.get(id))
+      values.push(this.#values.get(id));
+    return values;
+  }
+
+  /** Replaces the values of a document. */
+  set(document: number, values: readonly number[]): void {
+    let previous = NONE;
+    let id = this.#heads.get(document);
+    let kept = 0;
+    for (; id !== NONE && this.#values.get(id) === values[kept]; kept++) {
+      previous = id;
+      id = this.#next.get(id);
+    }
+    for (; id !== NONE; id = this.#next.get(id)) {
+      this.#order.remove(this.#seek(this.#values.get(id), id), id);
+      this.#ids.giveBack(id);
+    }
+    for (let i = values.length - 1; i >= kept; i--)
+      id = this.#add(document, values[i] as number, id);
+    if (previous === NONE) this.#heads.set(document, id);
+    else this.#next.set(previous, id);
+  }
+
+  span({ min, max, minOpen, maxOpen }: Range): Span {
+    const beyond = this.#ids.last + 1;
+    return {
+      start: this.#seek(min, minOpen === true ? beyond : NONE),
+      end: this.#seek(max, maxOpen === true ? NONE : beyond),
+    };
+  }
+
+  count(spans: readonly Span[]): number {
+    return spans.reduce((sum, span) => sum + this.#order.count(span), 0);
+  }
+
+  /** A document comes once for each of its values in the spans. */
+  documentsIn(spans: readonly Span[]): Int32Array {
+    const found = new Int32Array(this.count(spans));
+    spans.reduce((at, span) => this.#order.copy(span, found, at), 0);
+    for (let i = 0; i < found.length; i++) found[i] = this.#documents.get(found[i] as number);
+    return found;
+  }
+
+  /** The document with the lowest value, or {@link NONE}. */
+  get lowest(): number {
+    return this.#documents.get(this.#order.at(0));
+  }
+
+  /** Values that {@link some} has tested. */
+  tested = 0;
+
+  some(document: number, test: (value: number) => boolean): boolean {
+    for (let id = this.#heads.get(document); id !== NONE; id = this.#next.get(id)) {
+      this.tested++;
+      if (test(this.#values.get(id))) return true;
+    }
+    return false;
+  }
+
+  #add(document: number, value: number, next: number): number {
+    const id = this.#ids.take();
+    // Without -0, which would equal an old 0 on one node and be new on another.
+    this.#values.set(id, value + 0);
+    this.#documents.set(id, document);
+    this.#next.set(id, next);
+    this.#order.insert(this.#seek(value, id), id);
+    return id;
+  }
+
+  #seek(value: number, id: number): number {
+    return this.#order.seek((other) => {
+      const otherValue = this.#values.get(other);
+      return otherValue < value || (otherValue === value && other < id);
+    });
+  }
+}

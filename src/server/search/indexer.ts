@@ -1,0 +1,175 @@
+import type { DataCommand } from '../../commands/command.ts';
+import { programOf } from '../../commands/scripting/calls.ts';
+import { hasIndexes } from '../../commands/search/catalog.ts';
+import { indexesOf } from '../../commands/search/contents/indexes.ts';
+import type { SearchIndex } from '../../commands/search/contents/search-index.ts';
+import type { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Args } from '../../resp/args.ts';
+import { ErrorReply, isError } from '../../resp/reply.ts';
+import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
+import type { Shared } from '../node/shared.ts';
+import type { Session } from '../session/session.ts';
+
+/** Indexing holds a turn for about this long, and for no more keys. */
+const SLICE_MICROSECONDS = 2000;
+const SLICE_KEYS = 2000;
+/** A search works off a backlog of so many keys itself. */
+const SMALL_BACKLOG = 200;
+
+interface Call {
+  readonly command: DataCommand;
+  readonly request: unknown;
+}
+
+/** What the requests of commands on the contents of an index have in common. */
+interface IndexRequest {
+  readonly index: string;
+  readonly timeout?: number;
+}
+
+/** Keeps this node's indexes up to date in slices, and holds searches until theirs is built. */
+export class Indexer {
+  readonly #host: Pick<Shared, 'world' | 'events' | 'settings'>;
+  /** A connection has one held command. */
+  readonly #held: Map<Session, { readonly deadline: number; readonly calls: readonly Call[] }> =
+    new Map();
+  /** The revision of the system keyspace at which it had no index. */
+  #idleAt = -1;
+  /** The last entry that this leader has appended to change a definition. */
+  #definedAt = 0;
+
+  constructor(host: Pick<Shared, 'world' | 'events' | 'settings'>) {
+    this.#host = host;
+    host.events.turnEnded.add((replica) => {
+      if (replica.keyspace.programs.revision !== this.#idleAt) this.#work(replica);
+      if (this.#held.size > 0) this.#release(replica);
+    });
+    host.events.memberTick.add((replica) => this.#release(replica));
+    host.events.sessionClosed.add((session) => this.#held.delete(session));
+    host.events.loaded.add(() => {
+      this.#idleAt = -1;
+    });
+    host.events.leadershipChanged.add(() => {
+      this.#definedAt = 0;
+    });
+  }
+
+  /** On the leader. Undefined: the command may run. `held`: it is dispatched again later. */
+  admit(
+    replica: Replica,
+    session: Session,
+    call: Call,
+    sent: Args,
+  ): ErrorReply | 'held' | undefined {
+    if (isError(call.request)) return undefined;
+    const calls = stepsOf(call);
+    const earlier = this.#held.get(session);
+    this.#held.delete(session);
+    if (!this.#mustWait(replica, calls)) {
+      if (calls.some(defines)) this.#definedAt = replica.raft.last + 1;
+      return undefined;
+    }
+    const now = this.#host.world.clock.monotonic();
+    const deadline =
+      earlier?.deadline ?? now + calls.reduce(shorterWait, lockWaitTime(this.#host.settings));
+    if (now >= deadline)
+      return new ErrorReply(
+        `LOADING the index is being built, with ${backlogFor(replica, calls)} keys to go. Try again later`,
+      );
+    this.#held.set(session, { deadline, calls });
+    if (session.remote === null) session.transport.hold(sent);
+    else session.remote.park(sent);
+    return 'held';
+  }
+
+  #mustWait(replica: Replica, calls: readonly Call[]): boolean {
+    // A refused command has made no entry.
+    this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
+    if (replica.applied < this.#definedAt)
+      return calls.some((call) => maySearch(replica.keyspace, call));
+    return (
+      replica.keyspace.programs.revision !== this.#idleAt &&
+      backlogFor(replica, calls) > SMALL_BACKLOG
+    );
+  }
+
+  #release(replica: Replica): void {
+    const now = this.#host.world.clock.monotonic();
+    for (const [session, held] of [...this.#held]) {
+      if (replica.servesReads && now < held.deadline && this.#mustWait(replica, held.calls))
+        continue;
+      if (session.remote === null) session.transport.release();
+      else session.remote.unpark();
+      if (this.#held.get(session) === held) this.#held.delete(session);
+    }
+  }
+
+  #work({ keyspace, snapshots, turns }: Replica): void {
+    if (snapshots.isLoading || !hasIndexes(keyspace)) {
+      indexesOf(keyspace).clear();
+      this.#idleAt = keyspace.programs.revision;
+      return;
+    }
+    const { clock } = this.#host.world;
+    const end = clock.microseconds() + SLICE_MICROSECONDS;
+    let busy = indexesOf(keyspace).all();
+    for (let keys = 0; busy.length > 0 && keys < SLICE_KEYS && clock.microseconds() < end; keys++)
+      busy = busy.filter((index) => index.step());
+    if (busy.length > 0) turns.request();
+  }
+}
+
+function defines({ command }: Call): boolean {
+  return command.usesIndex === 'definition' && command.kind === 'write';
+}
+
+function maySearch(keyspace: Keyspace, call: Call): boolean {
+  if (isError(call.request)) return false;
+  return (
+    call.command.usesIndex === 'contents' ||
+    /['"]ft\.\w+['"]/i.test(programOf(keyspace, call)?.source ?? '')
+  );
+}
+
+function shorterWait(ms: number, { command, request }: Call): number {
+  return command.usesIndex === 'contents'
+    ? Math.min(ms, (request as IndexRequest).timeout || ms)
+    : ms;
+}
+
+/** The most keys that an index of these commands has yet to look at. A script may use any index. */
+function backlogFor({ keyspace, clock }: Replica, calls: readonly Call[]): number {
+  const indexes = indexesOf(keyspace);
+  const backlog = (index: SearchIndex | undefined): number => index?.backlogAt(clock.read()) ?? 0;
+  let most = 0;
+  for (const call of calls) {
+    if (call.command.runsOthers === true) {
+      const largest = Math.max(0, ...indexes.all().map(backlog));
+      if (largest > Math.max(most, SMALL_BACKLOG) && maySearch(keyspace, call)) most = largest;
+    } else if (maySearch(keyspace, call))
+      most = Math.max(most, backlog(indexes.find((call.request as IndexRequest).index)));
+  }
+  return most;
+}
+
+/** Whether a follower leaves a read to its leader, because it would have to build an index first. */
+export function lacksIndex(
+  { keyspace, snapshots }: Replica,
+  command: DataCommand,
+  args: Args,
+): boolean {
+  if (command.usesIndex !== 'contents' && command.runsOthers !== true) return false;
+  if (snapshots.isLoading) return command.usesIndex === 'contents';
+  const isBehind = (index: SearchIndex | undefined): boolean =>
+    index === undefined || index.backlogAt(keyspace.clock) > SMALL_BACKLOG;
+  if (command.usesIndex === 'contents') return isBehind(indexesOf(keyspace).find(args.string(1)));
+  if (!indexesOf(keyspace).all().some(isBehind)) return false;
+  const request = command.parse(args);
+  return stepsOf({ command, request }).some((call) => maySearch(keyspace, call));
+}
+
+/** The commands of a transaction, or of a group's part of one. Any other stands for itself. */
+function stepsOf(call: Call): readonly Call[] {
+  return (call.request as { steps?: readonly Call[] }).steps ?? [call];
+}

@@ -1,0 +1,23 @@
+import t from 'tap';
+import { Prng } from '../../../../src/base/prng.ts';
+import { plainSegment, vectorSegment } from '../../../../src/commands/search/tables/kernels.ts';
+import { SEED } from '../../../support/seed.ts';
+
+t.test('the kernels in WebAssembly and in JavaScript give the same bits', async (t) => {
+  const random = new Prng(3, SEED);
+  const numbers = Array.from(
+    { length: 20_000 },
+    () => (random.float() - 0.5) * 10 ** random.below(6),
+  );
+  for (const bits of [32, 64] as const) {
+    for (const sums of ['squares', 'products'] as const) {
+      const [fast, plain] = [vectorSegment, plainSegment].map((make) => {
+        const segment = make({ bits, sums });
+        segment.grow(2);
+        segment.numbers.set(numbers);
+        return Array.from({ length: 25 }, (_, row) => segment.sum(row * 3072, 3072));
+      });
+      t.same(fast, plain);
+    }
+  }
+});
