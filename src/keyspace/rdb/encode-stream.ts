@@ -18,7 +18,7 @@ import type { Writer } from './writer.ts';
 /** That of Redis 7.0, of 7.2, which has consumers' active times, or of 8.8, which has released entries. */
 type WrittenForm = 2 | 3 | 5;
 
-/** Redis's defaults for how long and how many ids XADD IDMP remembers; then no producers, and two counters. */
+/** Redis's defaults for how long and how many ids XADD IDMP remembers; no producers; two counters. */
 const NO_PRODUCERS: readonly number[] = [100, 100, 0, 0, 0];
 
 export function encodeStream(stream: Stream, form: WrittenForm, writer: Writer): void {

@@ -23,6 +23,10 @@ export function isPlainCommand(name: string): boolean {
   return table.get(name) !== undefined && !/^(eval|multi|exec|discard|(un)?watch)$/.test(name);
 }
 
+export function existsAt(level: number, name: string): boolean {
+  return (table.get(name)?.level ?? 1) <= level;
+}
+
 /** Where a command that may block has its timeout; -1: it never blocks. */
 export function timeoutAt(words: Words): number {
   if (/^b[lz]mpop$/i.test(words[0])) return 1;

@@ -21,6 +21,7 @@ import type { Run } from '../run.ts';
 import { hasStandalonePort, isAboveFirstLevel, keepsAllKeys, levelOf } from '../settings.ts';
 import {
   ANY_TAG,
+  existsAt,
   inTransaction,
   isPlainCommand,
   OF_INVALID_COMMANDS,
@@ -123,7 +124,10 @@ class Owner {
   #next(): Words {
     if (this.#draw !== undefined) return this.#draw(this.#random);
     while (this.#steps.length === 0) {
-      const has = (name: string): boolean => isPlainCommand(name) && !NOT_MODELLED.test(name);
+      const has = (name: string): boolean =>
+        isPlainCommand(name) &&
+        existsAt(levelOf(this.#run.scenario), name) &&
+        !NOT_MODELLED.test(name);
       const steps = randomSteps(this.#random, { steps: 200, comparable: true, newer: true, has });
       const fixed = steps.filter(isPredictable);
       this.#steps = unwrapped(fixed.flatMap(({ commands }) => commands)).reverse();
