@@ -1,12 +1,12 @@
 import { JsonError } from '../../keyspace/json/error.ts';
-import { type JsonPath, LEGACY_ROOT, parsePath } from '../../keyspace/json/path.ts';
+import { isStatic, type JsonPath, LEGACY_ROOT, parsePath } from '../../keyspace/json/path.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { wrongArity } from '../errors.ts';
-import { verbatim } from '../feed/key-effects.ts';
 import { Draft } from './draft.ts';
+import { documentEffect } from './effect.ts';
 
 /** The values that a command is about. */
 export interface Target {
@@ -35,6 +35,8 @@ interface Write<Request> extends Definition<Request> {
   /** Whether it is refused when memory is short. */
   readonly grows: boolean;
   readonly event?: string;
+  /** False: even with a static path, Valkey or an older Redis lacks the request or runs it differently. */
+  readonly isPortable?: (request: Request) => boolean;
   run(draft: Draft, request: Request): Reply;
 }
 
@@ -63,13 +65,25 @@ export function jsonRead<Request>({ maxArity, ...read }: Read<Request>): DataCom
   });
 }
 
-export function jsonWrite<Request>({ maxArity, grows, ...write }: Write<Request>): DataCommand {
+export function jsonWrite<Request extends Target | readonly Target[]>({
+  maxArity,
+  grows,
+  isPortable,
+  ...write
+}: Write<Request>): DataCommand {
   return dataCommand<Request>({
     ...JSON_FACTS,
     kind: 'write',
     flags: grows ? ['write', 'denyoom'] : ['write'],
     keys: [{ first: 1, last: 1, step: 1, access: 'RW', effects: ['access', 'update'] }],
-    effect: verbatim,
+    effect: (call) => {
+      const request = call.request as Request;
+      const targets: readonly Target[] = 'path' in request ? [request] : request;
+      documentEffect(
+        call,
+        targets.every(({ path }) => isStatic(path)) && isPortable?.(request) !== false,
+      );
+    },
     ...write,
     parse: (args) => parse(write, args, maxArity),
     run(context, request) {

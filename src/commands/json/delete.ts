@@ -53,6 +53,7 @@ export const clear: DataCommand = jsonWrite<Target>({
   arity: -2,
   maxArity: 3,
   grows: false,
+  isPortable: () => false,
   syntax: 'key [path]',
   summary: 'Empties the arrays and objects at a path, and sets its numbers to 0.',
   parse: readTarget,

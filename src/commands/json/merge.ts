@@ -96,6 +96,7 @@ export const merge: DataCommand = jsonWrite<Assignment>({
   name: 'json.merge',
   arity: 4,
   grows: true,
+  isPortable: () => false,
   syntax: 'key path value',
   summary: 'Applies a JSON merge patch to the values at a path.',
   parse: readAssignment,

@@ -48,6 +48,7 @@ function numberCommand(name: string, summary: string, arithmetic: Arithmetic): D
     name,
     arity: 4,
     grows: false,
+    isPortable: () => false,
     syntax: 'key path value',
     summary,
     parse: parseOperand,

@@ -102,6 +102,7 @@ export const set: DataCommand = jsonWrite<SetRequest>({
   grows: true,
   syntax: 'key path value [NX | XX] [FPHA type]',
   summary: 'Sets a document, replaces the values at a path, or adds a member to an object.',
+  isPortable: ({ floats }) => floats === undefined,
   parse: parseSet,
   run(draft, request) {
     let value = draft.parse(request.value);
@@ -115,6 +116,8 @@ export const mset: DataCommand = jsonWrite<readonly Assignment[]>({
   arity: -4,
   grows: true,
   keys: [{ first: 1, last: -1, step: 3, access: 'RW', effects: ['access', 'update'] }],
+  isPortable: (assignments) =>
+    new Set(assignments.map(({ key }) => key)).size === assignments.length,
   syntax: 'key path value [key path value ...]',
   summary: 'Sets values in several documents: all of them, or none.',
   parse(args) {
