@@ -21,6 +21,11 @@ interface InsertRequest extends Target {
   readonly values: readonly string[];
 }
 
+interface Range {
+  readonly start: number;
+  readonly stop: number;
+}
+
 function runInsert(draft: Draft, request: InsertRequest): Reply {
   draft.budget.put(request.values.length);
   const values = request.values.map((value) => draft.parse(value));
@@ -88,10 +93,11 @@ export const arrpop: DataCommand = jsonWrite({
     }),
 });
 
-export const arrtrim: DataCommand = jsonWrite({
+export const arrtrim: DataCommand = jsonWrite<Target & Range>({
   name: 'json.arrtrim',
   arity: 5,
   grows: false,
+  isPortable: ({ start, stop }) => start >= 0 && stop >= 0,
   syntax: 'key path start stop',
   summary: 'Keeps only a range of the elements of the arrays at a path.',
   parse: (args) => ({ ...readTarget(args), start: readIndex(args, 3), stop: readIndex(args, 4) }),
@@ -112,18 +118,24 @@ export const arrtrim: DataCommand = jsonWrite({
     }),
 });
 
+const INTEGER = /^-?\d{1,20}$/;
+
 /** `stop` is exclusive, and 0 means the end. */
 function indexOf(
   reader: JsonReader,
   array: JsonNode,
   text: string,
-  { start, stop }: { readonly start: number; readonly stop: number },
+  { start, stop }: Range,
 ): number {
   const length = reader.count(array);
   const end = stop === 0 ? length : clampIndex(stop, length);
   let i = clampIndex(start, length);
   for (let node = reader.element(array, i); node !== undefined && i < end; i++) {
-    if (areEqual(reader.text(node), text, reader.meter)) return i;
+    const element = reader.text(node);
+    // Unlike a filter, this tells 3 from 3.0.
+    const isSameType =
+      reader.kind(node) !== 'number' || INTEGER.test(element) === INTEGER.test(text);
+    if (isSameType && areEqual(element, text, reader.meter)) return i;
     node = reader.after(node, 1);
   }
   return -1;

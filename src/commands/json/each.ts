@@ -23,7 +23,10 @@ export function readEach(
   );
 }
 
-/** `change` adds its edits to the list. A legacy path changes all its matches, and gets the last result. */
+/**
+ * `change` adds its edits to the list. A legacy path changes all its matches, and gets the first result; for
+ * numbers and strings, the last.
+ */
 export function changeEach<Result>(
   draft: Draft,
   { key, path }: Target,
@@ -32,12 +35,12 @@ export function changeEach<Result>(
 ): Result | (Result | null)[] {
   const matches = new Matches(existing(draft.find(key)), path, draft.budget);
   const { reader, distinct } = matches;
-  const last = distinct.findLastIndex((node) => reader.kind(node) === kind);
-  if (path.isLegacy && last === -1) matches.first(kind);
+  const fits = (node: JsonNode): boolean => reader.kind(node) === kind;
+  if (path.isLegacy && !distinct.some(fits)) matches.first(kind);
   const edits: Edit[] = [];
-  const results = distinct.map((node) =>
-    reader.kind(node) === kind ? change(reader, node, edits) : null,
-  );
+  const results = distinct.map((node) => (fits(node) ? change(reader, node, edits) : null));
   draft.edit(key, matches.document, edits);
-  return path.isLegacy ? (results[last] as Result) : results;
+  if (!path.isLegacy) return results;
+  const found = results.filter((result) => result !== null);
+  return (found.at(kind === 'number' || kind === 'string' ? -1 : 0) ?? null) as Result;
 }
