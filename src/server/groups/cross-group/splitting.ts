@@ -26,6 +26,7 @@ const sum = (replies: readonly Reply[]): Reply =>
 /** Arguments for each key, and what the replies become. Null: one element for each key. */
 const BY_KEY: ReadonlyMap<string, readonly [number, Split['merge'] | null]> = new Map([
   ['mget', [1, null]],
+  ['json.mget', [1, null]],
   ['raft.version', [1, null]],
   ['mset', [2, first]],
   ['del', [1, sum]],
@@ -57,6 +58,8 @@ export function splitByKey(operation: Operation, placeOf: (key: KeyName) => stri
   const pieceOf = places.map((group) => groups.indexOf(group));
   for (const [i, piece] of pieceOf.entries())
     pieces[piece]?.words.push(...wordsOf(args, 1 + i * width, 1 + (i + 1) * width));
+  // What follows the keys, such as the path of JSON.MGET, is for all of them.
+  for (const { words } of pieces) words.push(...wordsOf(args, 1 + keys.length * width));
   const inOrder = (replies: readonly Reply[]): Reply => {
     const elements = replies.map((reply) => listIn(reply).values());
     return pieceOf.map((piece) => elements[piece]?.next().value ?? null);
