@@ -30,7 +30,8 @@ BENCH ?= resp commands keyspace-memory sim cluster proxy families memory dataset
 # All programs in bench/ but two; the others named here are modules and the chart.
 OTHER_BENCH = $(filter-out budget disk chart peers pipeline,$(basename $(notdir $(wildcard bench/*.ts))))
 SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 GROUPS='1 2'
-FUZZ := resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
+FUZZ := $(addprefix keyspace/json/,parse select regex) commands/json/large \
+  resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
   commands/search/query/search
 SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,runs/queue failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
@@ -53,7 +54,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
-.PHONY: damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -146,6 +147,9 @@ fuzz: build  ## malformed and random input, some of it against redis-server (SEE
 conformance: build  ## random commands here and in redis-server (SEED= COMMANDS=1000000 FAMILIES='set geo')
 	@SEED=$(or $(SEED),$(DRAWN)) COMMANDS=$(or $(COMMANDS),1000000) FAULTS=$(or $(FAULTS),10) \
 	  $(SUITE) -t 0 dist/test/conformance/conformance.test.js
+
+conformance-json: build  ## random JSON commands here and in valkey-json (MODULE=libjson.so SEED= COMMANDS=200000)
+	@SEED=$(or $(SEED),$(DRAWN)) node dist/test/conformance/json/main.js
 
 # Builds the commit FROM, and prints where.
 previous:

@@ -37,18 +37,18 @@ export class RedisServer {
   }
 
   /** `program`: another than the one on the PATH, such as `redis8()`. */
-  static async start(program: string = 'redis-server'): Promise<RedisServer> {
+  static async start(program: string = 'redis-server', extra: string[] = []): Promise<RedisServer> {
     const folder = mkdtempSync(join(tmpdir(), 'balsa-redis-'));
     const deadline = Date.now() + START_MS;
     let port = await freePort();
-    let server = startOn(program, port, folder);
+    let server = startOn(program, port, folder, extra);
     for (;;) {
       // If another process took the port first, ours has exited, and the answer is not from it.
       const socket = await tryConnect(port);
       if (server.exitCode !== null) {
         socket?.destroy();
         port = await freePort();
-        server = startOn(program, port, folder);
+        server = startOn(program, port, folder, extra);
       } else if (socket !== undefined) {
         return new RedisServer(server, folder, port, socket);
       }
@@ -110,9 +110,9 @@ export class RedisServer {
   }
 }
 
-function startOn(program: string, port: number, folder: string): ChildProcess {
+function startOn(program: string, port: number, folder: string, extra: string[]): ChildProcess {
   const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
-  return spawn(program, options, { stdio: 'ignore' });
+  return spawn(program, [...options, ...extra], { stdio: 'ignore' });
 }
 
 /** Parses one RESP2 reply; undefined if it is incomplete. */

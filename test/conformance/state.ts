@@ -54,6 +54,8 @@ function elementsOf(key: string, value: Value): Words[] {
   switch (typeName(value)) {
     case 'string':
       return [['GET', key]];
+    case 'ReJSON-RL':
+      return [['JSON.GET', key]];
     case 'hash':
       return [
         ['HLEN', key],
