@@ -27,6 +27,7 @@ import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
 import { crossSearch } from './clients/cross-group/search.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
+import { DOCUMENTS } from './clients/documents.ts';
 import { crossFamilies, families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
 import { local } from './clients/local.ts';
@@ -60,6 +61,7 @@ export const CLIENTS: readonly Feature[] = [
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
   ...BLOOM,
+  ...DOCUMENTS,
 ];
 
 export const ACTIONS: readonly Feature[] = [
@@ -94,6 +96,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   ],
   sharding: [
     ...BLOOM,
+    ...DOCUMENTS,
     ...[transactions, readers, sweep, locks, families, modelled, standaloneKeys, standaloneCache],
     ...[move, addGroup, balance, cancel, unshard, crash, pause, lag, reset, partition, lostGroup],
   ],
