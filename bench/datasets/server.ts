@@ -6,9 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, SERVER, temporaryFolder } from '../../test/support/real-cluster.ts';
 import { redis8 } from '../../test/support/redis-8.ts';
 import { RespClient, replyText } from '../../test/support/resp-client.ts';
+import { VALKEY } from '../../test/system/migration/redis-process.ts';
 import { cpuSeconds } from '../peers.ts';
 
-export type ServerName = 'redis' | 'balsa';
+export type ServerName = 'redis' | 'valkey' | 'balsa';
 
 const PROBE: string = new URL('./pause-probe.js', import.meta.url).href;
 /** A server that has written less than this in a second has finished its work in the background. */
@@ -120,8 +121,17 @@ export class Server {
     words.push(...this.#options);
     const probe = isWatched ? { NODE_OPTIONS: `--import=${PROBE}` } : {};
     const [program, ...args] =
-      this.name === 'redis'
-        ? [redis8(), ...words, '--save', '', '--appendonly', 'yes', '--appendfsync', 'always']
+      this.name !== 'balsa'
+        ? [
+            this.name === 'redis' ? redis8() : VALKEY,
+            ...words,
+            '--save',
+            '',
+            '--appendonly',
+            'yes',
+            '--appendfsync',
+            'always',
+          ]
         : [process.env['BALSA_SERVER'] ?? SERVER, ...words];
     this.#process = spawn(program as string, args, {
       stdio: 'ignore',
@@ -131,7 +141,7 @@ export class Server {
 
   async #kill(): Promise<void> {
     // Its child would go on rewriting.
-    if (this.name === 'redis' && this.#isRunning) {
+    if (this.name !== 'balsa' && this.#isRunning) {
       await this.#until(['INFO', 'persistence'], /aof_rewrite_in_progress:0/);
     }
     if (this.#isRunning && this.#process?.kill('SIGKILL')) await once(this.#process, 'exit');
