@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { ElementView, KeyType } from '../src/status/api-data-types.ts';
 import { type Action, Field } from './actions.tsx';
 import { post } from './api.ts';
-import { preview, ValueField } from './value-text.tsx';
+import { indented, preview, ValueField } from './value-text.tsx';
 
 /** What a type's elements, and their two parts, are called. */
 export const TYPES: Readonly<Record<KeyType, { element: string; name: string; value: string }>> = {
@@ -13,7 +13,27 @@ export const TYPES: Readonly<Record<KeyType, { element: string; name: string; va
   set: { element: 'member', name: 'Member', value: '' },
   zset: { element: 'member', name: 'Member', value: 'Score' },
   stream: { element: 'entry', name: 'ID', value: 'Fields' },
+  'ReJSON-RL': { element: '', name: '', value: 'Document' },
+  'MBbloom--': { element: 'item', name: 'Property', value: 'Value' },
 };
+
+const SHORT_NAMES: Readonly<Record<string, string>> = { 'ReJSON-RL': 'json', 'MBbloom--': 'bloom' };
+
+export function TypeBadge({ type }: { readonly type: KeyType }): VNode {
+  const name = SHORT_NAMES[type] ?? type;
+  return <span class={`type ${name}`}>{name}</span>;
+}
+
+export function typeOptions(): VNode[] {
+  return Object.keys(TYPES).map((type) => (
+    <option key={type} value={type}>
+      {SHORT_NAMES[type] ?? type}
+    </option>
+  ));
+}
+
+/** Whether a value is shown as one text, and not as a table. */
+export const isText = (type: KeyType): boolean => type === 'string' || type === 'ReJSON-RL';
 
 export interface KeyRef {
   readonly db: string;
@@ -27,6 +47,8 @@ const sends =
     post(`keys/${route}`, { ...known, ...fields }).then(() => outcome);
 
 function NewElement({ type }: { readonly type: KeyType }): VNode {
+  if (type === 'ReJSON-RL') return <ValueField label="Document" />;
+  if (type === 'MBbloom--') return <Field label="Item" name="name" />;
   if (type === 'stream')
     return <Field label="Fields" name="value" hint='field value other "two words"' />;
   return (
@@ -46,9 +68,7 @@ function NewKey(): VNode {
       <label>
         Type
         <select name="type" onChange={(event) => setType(event.currentTarget.value as KeyType)}>
-          {Object.keys(TYPES).map((name) => (
-            <option key={name}>{name}</option>
-          ))}
+          {typeOptions()}
         </select>
       </label>
       <NewElement type={type} />
@@ -111,15 +131,17 @@ export function updateElement(ref: KeyRef, { name, value }: ElementView): Action
   const { type, key } = ref;
   const old = type === 'set' ? name : value;
   return {
-    title:
-      type === 'string' ? `Edit ${preview(key)}` : `Edit ${TYPES[type].element} ${preview(name)}`,
+    title: isText(type) ? `Edit ${preview(key)}` : `Edit ${TYPES[type].element} ${preview(name)}`,
     effect: 'The TTL is kept. Nothing is saved if the value has changed meanwhile.',
     button: 'Save',
     fields:
       type === 'zset' ? (
         <Field label="Score" name="value" initial={old} />
       ) : (
-        <ValueField label={TYPES[type].value || 'Member'} initial={old} />
+        <ValueField
+          label={TYPES[type].value || 'Member'}
+          initial={type === 'ReJSON-RL' ? indented(old) : old}
+        />
       ),
     run: sends('update', { ...ref, name, old }, 'Saved.'),
   };

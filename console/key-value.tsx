@@ -8,12 +8,14 @@ import {
   addElement,
   deleteKey,
   expireKey,
+  isText,
   removeElement,
   TYPES,
+  TypeBadge,
   updateElement,
 } from './key-actions.tsx';
 import { type Column, Pager, Table } from './table.tsx';
-import { plainText, preview, ValueText } from './value-text.tsx';
+import { indented, plainText, preview, ValueText } from './value-text.tsx';
 
 /** What a cursor means, for the types in which one can go to a position. */
 const POSITIONS: Readonly<Record<string, string>> = {
@@ -85,7 +87,8 @@ export function KeyValue({ db, name, loaded, close }: KeyValueProps): VNode {
         {outcome}
       </p>
       {page?.type === 'string' && <StringPage page={page} />}
-      {page !== null && page.type !== 'string' && (
+      {page?.type === 'ReJSON-RL' && <DocumentPage page={page} />}
+      {page !== null && !isText(page.type) && (
         <Elements key={cursors.length} db={db} page={page} ask={setAction} />
       )}
       {page !== null && <Pages page={page} cursors={cursors} go={go} />}
@@ -125,10 +128,13 @@ function Summary({ db, page, ask }: PageProps): VNode {
   return (
     <div class="summary">
       <p class="muted">
-        <span class={`type ${type}`}>{type}</span> {facts.filter(Boolean).join(' · ')}
+        <TypeBadge type={type} /> {facts.filter(Boolean).join(' · ')}
       </p>
       {first && isWholeString(page) && button('Edit', updateElement(ref, first))}
-      {type !== 'string' && button('Add', addElement(ref))}
+      {type === 'ReJSON-RL' &&
+        first?.valueOmitted === 0 &&
+        button('Edit', updateElement(ref, first))}
+      {!isText(type) && button('Add', addElement(ref))}
       {button('Set TTL', expireKey(ref, ttl ?? -1))}
       {button('Delete', deleteKey(ref))}
     </div>
@@ -149,6 +155,23 @@ function StringPage({ page }: { readonly page: ValuePage }): VNode {
         {plain ?? value}
       </pre>
       {notes.length > 0 && <p class="empty">{notes.join(' ')}</p>}
+    </Fragment>
+  );
+}
+
+function DocumentPage({ page }: { readonly page: ValuePage }): VNode {
+  const { value = '', valueOmitted = 0 } = page.items[0] ?? {};
+  const plain = plainText(indented(value));
+  return (
+    <Fragment>
+      <pre class="scroll">{plain ?? value}</pre>
+      {plain === null && <p class="empty">Shown with escapes.</p>}
+      {valueOmitted > 0 && (
+        <p class="empty">
+          {bytes(valueOmitted)} more. Too long to edit here; use JSON.GET and JSON.SET with a path
+          at the prompt.
+        </p>
+      )}
     </Fragment>
   );
 }
@@ -189,7 +212,7 @@ function Elements({ db, page: { key, type, items }, ask }: PageProps): VNode {
       kind: 'number',
       cell: ({ ttl }) => timeLeft(ttl ?? null),
     },
-    { title: 'Actions', kind: 'actions', cell: actions },
+    { title: type === 'MBbloom--' ? '' : 'Actions', kind: 'actions', cell: actions },
   ];
   return (
     <div class="scroll">

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { KeyView } from '../src/status/api-data-types.ts';
 import { Confirm, fieldsOf } from './actions.tsx';
 import { bytes, count, NO_VALUE, percent, plural, timeLeft } from './format.ts';
-import { createKey, TYPES } from './key-actions.tsx';
+import { createKey, TypeBadge, typeOptions } from './key-actions.tsx';
 import { type Filter, type KeyScan, PAGE_KEYS, useKeyScan } from './key-scan.ts';
 import { KeyValue } from './key-value.tsx';
 import { type Column, Pager, Table } from './table.tsx';
@@ -47,9 +47,7 @@ export function Keys(): VNode {
           Type
           <select name="type" onChange={submit}>
             <option value="">all</option>
-            {Object.keys(TYPES).map((type) => (
-              <option key={type}>{type}</option>
-            ))}
+            {typeOptions()}
           </select>
         </label>
         <label>
@@ -99,7 +97,7 @@ function columnsOf({ chosen, choose }: ResultsProps): Column<KeyView>[] {
     { title: 'Key', kind: 'wide', cell: name },
     {
       title: 'Type',
-      cell: ({ type }) => (type ? <span class={`type ${type}`}>{type}</span> : NO_VALUE),
+      cell: ({ type }) => (type ? <TypeBadge type={type} /> : NO_VALUE),
     },
     {
       title: 'Length',

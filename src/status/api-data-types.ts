@@ -3,7 +3,15 @@
  * `\\`, `\n`, `\r`, `\t` and `\xNN`, from which their bytes can be restored.
  */
 
-export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream';
+export type KeyType =
+  | 'string'
+  | 'hash'
+  | 'list'
+  | 'set'
+  | 'zset'
+  | 'stream'
+  | 'ReJSON-RL'
+  | 'MBbloom--';
 
 /** Null: not looked up, because the user may not, or the page is very long. */
 export interface KeyView {
@@ -15,7 +23,7 @@ export interface KeyView {
   readonly ttl: number | null;
   /** As in MEMORY USAGE. */
   readonly bytes: number | null;
-  /** Bytes of a string, or elements of a collection. */
+  /** Bytes of a string, elements of a collection, or items of a Bloom filter. A document has none. */
   readonly length: number | null;
 }
 
@@ -32,7 +40,10 @@ export interface KeyPage {
 }
 
 export interface ElementView {
-  /** A hash's field, a list's index, a set's or sorted set's member, a stream's id, or a string's offset. */
+  /**
+   * A hash's field, a list's index, a set's or sorted set's member, a stream's id, a string's offset,
+   * a document's path, or a field of BF.INFO.
+   */
   readonly name: string;
   /** Of a sorted set the score, of a set nothing, and of a stream the fields and values in quotes. */
   readonly value: string;

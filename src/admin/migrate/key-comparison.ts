@@ -1,3 +1,9 @@
+import type { TypeName } from '../../keyspace/collection.ts';
+import { JsonError } from '../../keyspace/json/error.ts';
+import { UNMETERED } from '../../keyspace/json/meter.ts';
+import { parseJson } from '../../keyspace/json/parse.ts';
+import { areEqual } from '../../keyspace/json/values.ts';
+import { HIGHEST_LIMITS } from '../../keyspace/limits.ts';
 import { mergeRegisters } from '../../keyspace/string/hyperloglog.ts';
 import {
   looksLikeHyperloglog,
@@ -42,13 +48,20 @@ export class KeyComparison {
     return value ?? deadline;
   }
 
+  static readonly #BY_TYPE: Readonly<Record<TypeName, (key: KeyComparison) => Finding>> = {
+    string: (key) => key.#string(),
+    list: (key) => key.#ranges('LRANGE', 'element'),
+    zset: (key) => key.#ranges('ZRANGE', 'member or score'),
+    set: (key) => key.#set(),
+    hash: (key) => key.#hash(),
+    stream: (key) => key.#stream(),
+    'ReJSON-RL': (key) => key.#document(),
+    'MBbloom--': (key) => key.#filter(),
+  };
+
   #value(type: string): Finding {
-    if (type === 'string') return this.#string();
-    if (type === 'list') return this.#ranges('LRANGE', 'element');
-    if (type === 'zset') return this.#ranges('ZRANGE', 'member or score');
-    if (type === 'set') return this.#set();
-    if (type === 'hash') return this.#hash();
-    if (type === 'stream') return this.#stream();
+    if (Object.hasOwn(KeyComparison.#BY_TYPE, type))
+      return KeyComparison.#BY_TYPE[type as TypeName](this);
     return Promise.resolve(`values of the type ${type} cannot be compared`);
   }
 
@@ -142,6 +155,35 @@ export class KeyComparison {
     });
   }
 
+  /** Hundreds of keys are compared at once. Large values that have no small pages take turns. */
+  #unpaged(sizes: readonly Reply[], compare: () => Finding): Finding {
+    return sizes.some((size) => Number(size) > STRING_PAGE) ? this.#a.inTurn(compare) : compare();
+  }
+
+  async #document(): Finding {
+    return this.#unpaged(await this.#both('JSON.DEBUG MEMORY'), async () => {
+      const [a, b] = await this.#both('JSON.GET');
+      return a === b || isSameDocument(textOf(a), textOf(b)) ? null : 'the documents differ';
+    });
+  }
+
+  /** Not by its header, which has a logarithm whose last bit depends on the server's C library. */
+  async #filter(): Finding {
+    const [infos, parts] = await Promise.all([this.#both('BF.INFO'), this.#both('BF.DEBUG')]);
+    const field = (name: string): Reply[] => infos.map((info) => fieldsOf(info).get(name) ?? null);
+    const [expansion, other] = field('Expansion rate');
+    if (expansion !== other || !isEqual(...parts))
+      return 'the filters have other settings or numbers of items';
+    return this.#unpaged(field('Size'), async () => {
+      for (let at = 1; at > 0; ) {
+        const [a, b] = await this.#both('BF.SCANDUMP', `${at}`);
+        if (!isEqual(a, b)) return 'the bits of the filters differ';
+        at = Number(listOf(a)[0]);
+      }
+      return null;
+    });
+  }
+
   /** Not compared: counts and times of deliveries, which Redis's own replicas do not keep equal. */
   async #stream(): Finding {
     const entry = await this.#byId((from) => this.#both('XRANGE', from, '+', 'COUNT', `${PAGE}`));
@@ -196,6 +238,18 @@ function rowsOf(reply: Reply, names: readonly string[]): string[][] {
 function isEqual(a: unknown, b: unknown): boolean {
   if (!Array.isArray(a) || !Array.isArray(b)) return a === b;
   return a.length === b.length && a.every((item, i) => isEqual(item, b[i]));
+}
+
+/** Servers spell the same numbers and strings differently. */
+function isSameDocument(a: string, b: string): boolean {
+  const canonical = (text: string): string =>
+    parseJson(text, HIGHEST_LIMITS.jsonMaxPathLimit, UNMETERED).text;
+  try {
+    return areEqual(canonical(a), canonical(b));
+  } catch (error) {
+    if (error instanceof JsonError) return false;
+    throw error;
+  }
 }
 
 /** Equal HyperLogLogs can differ in their cached count, and in being sparse or dense. */

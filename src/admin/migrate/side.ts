@@ -21,6 +21,7 @@ export class Side {
   /** False: it does not have the selected database, which counts as empty. */
   #hasDatabase = true;
   #selected = 0;
+  #lastTurn: Promise<unknown> = Promise.resolve();
 
   private constructor(name: string, routing: Routing) {
     this.name = name;
@@ -82,8 +83,17 @@ export class Side {
     const connection = this.#holder(key);
     if (connection === undefined) throw new AdminError(`${this.name} serves no slots`);
     const reply = await connection.callSoon(words);
-    const hasChanged = isError(reply) && /^(WRONGTYPE|NOGROUP|ERR no such key)/.test(reply.text);
+    const hasChanged =
+      isError(reply) &&
+      /^(WRONGTYPE|NOGROUP|NONEXISTENT|ERR no such key|ERR not found)/.test(reply.text);
     return hasChanged ? null : connection.believe(reply);
+  }
+
+  /** Runs `work` once all that was given earlier is done. After a failure, the rest fail with it. */
+  inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const turn = this.#lastTurn.then(work);
+    this.#lastTurn = turn;
+    return turn;
   }
 
   /** The code of its function libraries, by name. */

@@ -55,6 +55,39 @@ t.test('every type is read in pages', async (t) => {
   t.match(web.post('keys/read', { key: 'list', cursor: '-1' }), /^400 /);
 });
 
+t.test(
+  'a document is found, read and replaced, unless it has changed or is cut short',
+  async (t) => {
+    const { atFollower: web } = plainScene();
+    const one = { key: 'doc', type: 'ReJSON-RL' };
+    const old = '{"n":9007199254740993}';
+    const read = () => web.call<ValuePage>('keys/read', { key: 'doc' }).items[0];
+    t.match(web.post('keys/create', { ...one, value: '{', ttl: 1000 }), /^409 /);
+    t.equal(web.post('keys/create', { ...one, value: old, ttl: 1000 }), DONE);
+    t.has(web.call<KeyPage>('keys/scan', { type: one.type }).items, [{ ...one, length: null }]);
+    t.equal(web.post('keys/update', { ...one, old, value: '[ "ä" ]' }), DONE);
+    t.match(web.post('keys/update', { ...one, old, value: '1' }), /^409 .*no longer/);
+    t.match(web.post('keys/add', { ...one, value: '1' }), /^400 /);
+    t.equal(read().value, '["ä"]');
+    t.match(web.run('TTL doc'), /\d{3}$/);
+    web.run(`EVAL "redis.call('json.set','doc','$',cjson.encode(string.rep('x',65536)))" 0`);
+    t.equal(read().valueOmitted, 2);
+    t.match(web.post('keys/update', { ...one, old: read().value, value: '1' }), /^409 /);
+  },
+);
+
+t.test('a Bloom filter is found, described, and takes items', async (t) => {
+  const { atFollower: web } = plainScene();
+  const one = { key: 'seen', type: 'MBbloom--' };
+  t.equal(web.post('keys/create', { ...one, name: 'a' }), DONE);
+  t.equal(web.post('keys/add', { ...one, name: 'b' }), DONE);
+  t.match(web.post('keys/add', { ...one, name: 'a' }), /^409 .*probably/);
+  t.has(web.call<KeyPage>('keys/scan', { type: one.type }).items, [{ ...one, length: 2 }]);
+  t.has(web.call<ValuePage>('keys/read', { key: 'seen' }).items, [
+    { name: 'Capacity', value: '100' },
+  ]);
+});
+
 t.test('an edit keeps bytes and TTLs, and never saves over what was not seen', async (t) => {
   const { cluster, direct, atFollower: web } = plainScene();
   for (const type of ['string', 'hash', 'list', 'set', 'zset', 'stream']) {

@@ -69,6 +69,33 @@ t.test('the console shows and edits data', NEEDS_BROWSER, async (t) => {
     },
   );
 
+  await t.test('a document is shown indented, and an edit keeps its large integers', async (t) => {
+    const text = '{"id":9007199254740993,"tags":["a\\",]",{}],"n":1}';
+    await click('New key');
+    await page.getByLabel('Name').fill('doc');
+    await page.locator('dialog select').selectOption('json');
+    await page.getByLabel('Document').fill(text);
+    await confirm('Create');
+    await see(page, 'json', '"id": 9007199254740993');
+    await click('Edit');
+    const field = page.getByLabel('Document');
+    await field.fill((await field.inputValue()).replace('"n": 1', '"n": 2'));
+    await confirm('Save');
+    t.equal(await leader.call('JSON.GET', 'doc'), text.replace(':1}', ':2}'));
+    await leader.call('DEL', 'doc');
+  });
+
+  await t.test('a Bloom filter is created with its first item', async (t) => {
+    await click('New key');
+    await page.getByLabel('Name').fill('seen');
+    await page.locator('dialog select').selectOption('bloom');
+    await page.getByLabel('Item').fill('a');
+    await confirm('Create');
+    await see(page, 'bloom', 'Expansion rate');
+    t.equal(await leader.call('BF.EXISTS', 'seen', 'a'), 1);
+    await leader.call('DEL', 'seen');
+  });
+
   await t.test('the biggest key is paged, and loses an element', async (t) => {
     await page.getByLabel('Show').selectOption('Biggest keys');
     await see(page, 'biggest', '2 biggest keys');

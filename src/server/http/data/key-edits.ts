@@ -13,6 +13,7 @@ const CHANGED = 'Nothing was changed: the value is no longer the one that you sa
 const EXISTS = 'Nothing was changed: a key with that name exists';
 const GONE = 'Nothing was changed: it no longer exists';
 const DUPLICATE = 'Nothing was changed: the key already has that field or member';
+const PROBABLY_THERE = 'Nothing was changed: the filter probably has that item';
 
 /** A read, the reply that it must have, and the error if it has another. */
 type Condition = readonly [read: Words, expected: string, error: string];
@@ -47,6 +48,10 @@ function insertion(request: DataRequest, key: string, type: KeyType): Words {
       return ['sadd', key, request.bytes('name')];
     case 'zset':
       return ['zadd', key, 'nx', request.bytes('value'), request.bytes('name')];
+    case 'ReJSON-RL':
+      return ['json.set', key, '$', request.bytes('value'), 'nx'];
+    case 'MBbloom--':
+      return ['bf.add', key, request.bytes('name')];
     case 'stream': {
       const words = wordsOf(request.text('value')) ?? [];
       if (words.length > 0 && words.length % 2 === 0) return ['xadd', key, '*', ...words];
@@ -74,19 +79,24 @@ function create(request: DataRequest, key: string): Edit {
 /** A key that has expired meanwhile must not come back without its TTL. */
 function add(request: DataRequest, key: string): Edit {
   const type = request.choice('type', KEY_TYPES);
+  if (type === 'ReJSON-RL') throw new RequestError(400, 'A document is updated as a whole');
   return {
     condition: [['type', key], type, GONE],
     writes: [insertion(request, key, type)],
-    ifNoEffect: DUPLICATE,
+    ifNoEffect: type === 'MBbloom--' ? PROBABLY_THERE : DUPLICATE,
   };
 }
 
 /** `old` must be the whole present value, so neither a truncated nor an outdated one is ever saved. */
 function update(request: DataRequest, key: string): Edit {
-  const type = request.choice('type', ['string', 'hash', 'list', 'set', 'zset']);
+  const type = request.choice('type', ['string', 'hash', 'list', 'set', 'zset', 'ReJSON-RL']);
   const [old, value] = [request.bytes('old'), request.bytes('value')];
   if (type === 'string')
     return { writes: [['set', key, value, 'ifeq', old, 'keepttl']], ifNoEffect: CHANGED };
+  if (type === 'ReJSON-RL') {
+    const writes = [['json.set', key, '$', value, 'xx']];
+    return { condition: [['json.get', key], old, CHANGED], writes, ifNoEffect: CHANGED };
+  }
   if (type === 'set') {
     // In the other order a set of one would be deleted, and lose its TTL.
     const writes = [['sadd', key, value], ...(value === old ? [] : [['srem', key, old]])];

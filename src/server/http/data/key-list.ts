@@ -1,17 +1,20 @@
+import type { TypeName } from '../../../keyspace/collection.ts';
 import type { KeyPage, KeyType, KeyView } from '../../../status/api-data-types.ts';
 import { type DataRequest, type Dialogue, NIL, numberIn, RequestError } from './dialogue.ts';
 import { escaped, patternOf } from './escapes.ts';
 import { type Excerpt, excerpt } from './excerpts.ts';
 
-const LENGTH_COMMANDS: Readonly<Record<KeyType, string>> = {
+const LENGTH_COMMANDS: Readonly<Record<TypeName, string | null>> = {
   string: 'strlen',
   hash: 'hlen',
   list: 'llen',
   set: 'scard',
   zset: 'zcard',
   stream: 'xlen',
+  'ReJSON-RL': null,
+  'MBbloom--': 'bf.card',
 };
-export const KEY_TYPES: readonly KeyType[] = Object.keys(LENGTH_COMMANDS) as KeyType[];
+export const KEY_TYPES: readonly KeyType[] = Object.keys(LENGTH_COMMANDS) as TypeName[];
 
 const PAGE_KEYS = 100;
 const BIGGEST_KEYS = 50;
@@ -118,8 +121,9 @@ export function* describe(request: DataRequest, names: readonly Excerpt[]): Dial
   const figures = yield* request.optional(
     keys.flatMap((key, i) => {
       const type = types[i];
+      const length = type && LENGTH_COMMANDS[type];
       if (key === null) return [null, null, null];
-      return [['pttl', key], ['memory', 'usage', key], type ? [LENGTH_COMMANDS[type], key] : null];
+      return [['pttl', key], ['memory', 'usage', key], length ? [length, key] : null];
     }),
   );
   return names.flatMap(({ text, omitted }, i) => {

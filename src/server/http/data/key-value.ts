@@ -124,6 +124,19 @@ const READERS: Readonly<Record<KeyType, Reader>> = {
     const hasMore = found.items.length + found.omitted > items.length;
     return { items, cursor: hasMore ? `(${items.at(-1)?.name}` : null };
   },
+  *'ReJSON-RL'(request, { key }) {
+    return {
+      items: [element(excerpt('bulk', '$'), yield* request.one('json.get', key))],
+      cursor: null,
+    };
+  },
+  *'MBbloom--'(request, { key }) {
+    const pairs = pairsIn(yield* request.one('bf.info', key));
+    const items = pairs.map(([name, value]) =>
+      element(name, value.kind === 'nil' ? excerpt('bulk', 'none') : value),
+    );
+    return { items, cursor: null };
+  },
 };
 
 /** One page of a key's value. */
