@@ -1,10 +1,11 @@
 import { MAX_GONE_AT_ONCE } from '../../keyspace/database.ts';
+import { typeOf } from '../../keyspace/types/registry.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readInt32 } from '../args.ts';
-import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { type Call, type DataCommand, dataCommand, type RunContext } from '../command.ts';
 import { DATABASE_OUT_OF_RANGE, SAME_OBJECT, SYNTAX_ERROR } from '../errors.ts';
-import { verbatim } from '../feed/key-effects.ts';
+import { results, verbatim } from '../feed/key-effects.ts';
 import { NO_SWAPDB } from '../slots/errors.ts';
 import { swapRefusal } from '../slots/placement.ts';
 import { copyKey, moveKey, spendCopy } from './move-key.ts';
@@ -48,6 +49,13 @@ function runCopy(context: RunContext, request: CopyRequest): Reply {
   copyKey({ db, key: request.from }, { db: target, key: request.to });
   target.tell(request.to, 'copy_to');
   return 1;
+}
+
+/** Redis cannot copy the values of all modules, and its replica would pass over the error. */
+function copyEffect(call: Call): void {
+  const value = call.db.peek((call.request as CopyRequest).from);
+  if (value === undefined || typeOf(value).rdb.module === undefined) verbatim(call);
+  else results(call);
 }
 
 interface MoveRequest {
@@ -124,7 +132,7 @@ export const copy: DataCommand = dataCommand<CopyRequest>({
   complexity: 'O(N) for a value of N elements, O(1) for a string',
   syntax: 'source destination [DB destination-db] [REPLACE]',
   event: null,
-  effect: verbatim,
+  effect: copyEffect,
   parse: parseCopy,
   run: runCopy,
 });

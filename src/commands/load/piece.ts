@@ -169,7 +169,10 @@ export class PieceLoader {
       reader = new Reader(joined.view(), 0, joined.length, reader.allowance);
     }
     const decoded = decodeModule(reader);
-    typeOfDecoded(decoded)?.rdb.spendBuilding(budget, decoded);
+    // A large value ends its piece. It may take more memory than one command may: its type limits its
+    // size, and the sender has checked that the dataset fits.
+    if (this.#reader.remaining === 0) budget.spendSteps(decoded.bytes);
+    else typeOfDecoded(decoded)?.rdb.spendBuilding(budget, decoded);
     return this.#build(decoded);
   }
 

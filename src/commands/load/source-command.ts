@@ -49,7 +49,7 @@ export function withoutIdleLimit(name: string, args: Args): Args {
   return args;
 }
 
-/** Whether the command has not done here what it did there. A source also passes on BF.ADD to a full filter. */
+/** Whether it has not done here what it did there. A source also passes on BF.ADD to a full filter. */
 export function hasFailed(reply: unknown): reply is ErrorReply {
   return isError(reply) && reply !== FILTER_FULL;
 }

@@ -56,8 +56,8 @@ export function total(
 }
 
 /**
- * Each sub-filter of a scaling filter has half the error rate of the one before, so that their sum stays below the
- * chosen one. Undefined: that is too small to be halved.
+ * Each sub-filter of a scaling filter has half the error rate of the one before, so that their sum
+ * stays below the chosen one. Undefined: that is too small to be halved.
  */
 export function newLayout({
   capacity,

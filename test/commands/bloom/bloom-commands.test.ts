@@ -6,6 +6,7 @@ import { BooleanReply } from '../../../src/resp/reply.ts';
 import { payload } from '../../keyspace/rdb/old-forms.ts';
 import { aof, imported } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
+import { FedDataset } from '../feed/fed-dataset.ts';
 import { Harness } from '../harness.ts';
 
 const bytes = (hex: string): string => Buffer.from(hex, 'hex').latin1Slice();
@@ -91,6 +92,18 @@ t.test('a full filter ends the replies with an error, which does not stop an imp
     [[1, 1, 0, full], full, [null]],
   );
   t.equal(imported(aof(insert.split(' '), ['BF.ADD', 'n', 'e'])).data.call('BF.CARD', 'n'), 2);
+});
+
+t.test('a replica needs neither the same defaults nor COPY for filters', async (t) => {
+  const data = new FedDataset();
+  const names = (line: string): string[] => data.apply(line).map((effect) => effect.split(' ')[0]);
+  t.same(names('BF.ADD k a'), ['MULTI', 'BF.LOADCHUNK', 'BF.ADD', 'EXEC']);
+  t.same(['BF.ADD k a', 'BF.ADD k b', 'BF.RESERVE r 0.1 5', 'COPY k c'].map(names), [
+    [],
+    ['BF.ADD'],
+    ['BF.LOADCHUNK'],
+    ['RESTORE'],
+  ]);
 });
 
 const REFUSALS: Readonly<Record<string, string>> = {

@@ -1,4 +1,6 @@
 import t from 'tap';
+import { PieceLoader } from '../../../src/commands/load/piece.ts';
+import { encodeRecord } from '../../../src/keyspace/rdb/encode-record.ts';
 import { ITEM_END, moduleId } from '../../../src/keyspace/rdb/module.ts';
 import { Writer } from '../../../src/keyspace/rdb/writer.ts';
 import { Dataset, FAR, imported } from '../../redis-files/fixture.ts';
@@ -22,6 +24,19 @@ t.test('large values of modules are imported in parts, with their deadlines', as
   );
   file.write('x"}', file.indexOf('x"]'));
   t.throws(() => imported(file), { name: 'FileProblem', message: /key "document".*bad JSON/ });
+});
+
+t.test('only the last value of a piece may exceed the memory of an entry', async (t) => {
+  const { scratch } = new Dataset([['JSON.SET', 'k', '$', `"${'x'.repeat(MB)}"`]]);
+  const writer = new Writer();
+  const loadOneMore = (): unknown => {
+    const record = { key: 'copy', value: scratch.db.peek('k'), deadline: undefined };
+    Array.from(encodeRecord(record, 10, writer));
+    scratch.budget.begin(MB / 2);
+    return new PieceLoader(scratch, scratch.table, { version: 10, bytes: writer.written() }).load();
+  };
+  t.equal(loadOneMore(), null);
+  t.throws(loadOneMore, { name: 'Overspent' });
 });
 
 t.test('a file is refused for a cluster below the level of a type', async (t) => {

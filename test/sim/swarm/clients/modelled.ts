@@ -243,7 +243,7 @@ export const crossModelled: Feature = {
   },
 };
 
-/** The same two for a family of level 3 that has its own generator. Its keys are also renamed, copied and deleted. */
+/** The same two for a family of level 3 with its own generator. It adds RENAME, COPY and DEL. */
 export function modelledFamily(name: string, draw: Draw): Feature[] {
   const mixed: Draw = (random) => {
     if (!random.chance(0.12)) return draw(random);
