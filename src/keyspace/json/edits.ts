@@ -46,7 +46,8 @@ export function removals(
 }
 
 /** The edits in the order of the text, without those inside what another one replaces. */
-export function outermost(edits: readonly Edit[]): Edit[] {
+export function outermost(edits: readonly Edit[]): readonly Edit[] {
+  if (edits.length < 2) return edits;
   let reached = 0;
   return edits
     .toSorted((a, b) => a.start - b.start)

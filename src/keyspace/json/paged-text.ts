@@ -83,8 +83,10 @@ export class PagedText {
       if (last < lastPage) last++;
       else first--;
     }
-    const added = cut(
-      this.slice(this.#start(first), start) + text + this.slice(end, this.#end(last)),
+    const added = pagesOf(
+      this.slice(this.#start(first), start),
+      text,
+      this.slice(end, this.#end(last)),
     );
     const removed = last - first + 1;
     this.listener?.beforeReplace(first, removed, added);
@@ -140,6 +142,13 @@ export class PagedText {
   #end(i: number): number {
     return this.#start(i) + this.#page(i).length;
   }
+}
+
+function pagesOf(before: string, text: string, after: string): string[] {
+  const joined = [before, text, after].join('');
+  // Joining two or more texts makes a flat one.
+  const isFlat = before !== '' && after !== '';
+  return isFlat && joined.length <= MAX_PAGE_CHARS ? [joined] : cut(joined);
 }
 
 /** Cuts before a member if one is near, because a page that ends inside a name cannot be skipped. */

@@ -23,12 +23,14 @@ export interface Parsed {
 const CHAR_STEPS = 12;
 const SCRATCH_BYTES: number = 64 * 1024;
 /** Up to this many names are compared with each other; more are sorted by their hashes. */
-const FEW_NAMES = 48;
+const FEW_NAMES = 128;
 /** Charges per member of an object that is sorted, or put into a map. */
 const MEMBER_STEPS = 300;
 const MAPPED_MEMBER_BYTES = 128;
 const OPEN_MEMBER_BYTES = 16;
 
+/** A bit for each name's hash. Only a name whose bit is taken can be a repetition. */
+const seen: Int32Array = new Int32Array(16);
 let scratch: Buffer | undefined;
 
 /** Checks a JSON text, and makes it compact. Throws {@link JsonError}. */
@@ -117,7 +119,14 @@ class Parser {
   #repeatsName(first: number): boolean {
     if (this.#top - first > FEW_NAMES) return this.#repeatsAmongMany(first);
     const hashes = this.#hashes;
-    for (let i = first + 1; i < this.#top; i++) {
+    if (this.#top - first < 2) return false;
+    seen.fill(0);
+    for (let i = first; i < this.#top; i++) {
+      const bit = (hashes[i] as number) >>> 16;
+      const word = (bit >>> 5) % seen.length;
+      const bits = seen[word] as number;
+      seen[word] = bits | (1 << bit);
+      if (seen[word] !== bits) continue;
       for (let j = first; j < i; j++) if (hashes[i] === hashes[j]) return true;
     }
     return false;

@@ -64,10 +64,26 @@ const DOLLAR: JsonPath = { text: '$', isLegacy: false, steps: [] };
 /** What a command takes if it is given no path. */
 export const LEGACY_ROOT: JsonPath = { text: '.', isLegacy: true, steps: [] };
 
+/** Programs use the same few paths again and again. */
+const recent: Map<string, JsonPath> = new Map();
+const MAX_RECENT_PATHS = 512;
+const MAX_RECENT_CHARS = 128;
+
 /** Reads a JSONPath or a legacy path. Throws {@link JsonError}. */
 export function parsePath(text: string): JsonPath {
   if (text === '$') return DOLLAR;
   if (text === '.') return LEGACY_ROOT;
+  if (text.length > MAX_RECENT_CHARS) return readPath(text);
+  let path = recent.get(text);
+  if (path === undefined) {
+    path = readPath(text);
+    if (recent.size === MAX_RECENT_PATHS) recent.clear();
+    recent.set(text, path);
+  }
+  return path;
+}
+
+function readPath(text: string): JsonPath {
   if (text.length > MAX_PATH_BYTES) {
     throw new JsonError(`LIMIT the path has ${text.length} bytes; the limit is ${MAX_PATH_BYTES}`);
   }

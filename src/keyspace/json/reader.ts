@@ -98,7 +98,7 @@ export class JsonReader {
     let from = object.start + 1;
     let isThere = true;
     while (isThere && !this.#has(name, from)) {
-      scan.reset();
+      scan.reset(name);
       from = this.#text.seek(scan, from, 1, hash) + 1;
       isThere = this.isComma(from - 1);
     }

@@ -17,6 +17,18 @@ const AFTER_BACKSLASH = 2;
 /** More commas than any document has. */
 export const ALL_COMMAS: number = 2 ** 30 - 1;
 
+/** Up to the next bracket, or to a string that the page cuts. Several times as fast as a loop over chars. */
+const BETWEEN_BRACKETS = /[^"[\]{}]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^"[\]{}]*)*/y;
+const PLAIN_CHARS = /[^"\\]*/y;
+/** For fewer chars than this, a loop is faster. */
+const SHORT_CHARS = 12;
+
+function skip(pattern: RegExp, page: string, at: number): number {
+  pattern.lastIndex = at;
+  pattern.test(page);
+  return pattern.lastIndex;
+}
+
 /** Moves forward through the items of one container of compact JSON, which may span many pages. */
 export class Scan {
   state: number = OUTSIDE;
@@ -24,10 +36,14 @@ export class Scan {
   depth = 0;
   /** The container's own commas that were met. */
   commas = 0;
-  /** How many more chars the strings passed have than the bytes that they stand for. */
+  /** How many more chars the container's own strings have than the bytes that they stand for. */
   escapes = 0;
 
-  reset(): void {
+  /** Unless empty, only the commas count that this name may follow. */
+  #name = '';
+
+  reset(name = ''): void {
+    this.#name = name;
     this.state = OUTSIDE;
     this.depth = 0;
     this.commas = 0;
@@ -41,10 +57,13 @@ export class Scan {
   run(page: string, from: number, lastComma: number): number {
     let at = this.state === OUTSIDE ? from : this.#string(page, from);
     while (at < page.length) {
+      if (this.depth > 0) at = skip(BETWEEN_BRACKETS, page, at);
+      if (at === page.length) break;
       const char = page.charCodeAt(at++);
       if (char === QUOTE) at = this.#string(page, at);
       else if (char === COMMA) {
-        if (this.depth === 0 && ++this.commas === lastComma) return at - 1;
+        if (this.depth === 0 && this.#mayBeName(page, at) && ++this.commas === lastComma)
+          return at - 1;
       } else if (char === OPEN_ARRAY || char === OPEN_OBJECT) this.depth++;
       else if (char === CLOSE_ARRAY || char === CLOSE_OBJECT) {
         if (this.depth === 0) return at - 1;
@@ -52,6 +71,16 @@ export class Scan {
       }
     }
     return -1;
+  }
+
+  /** Compares the name's last char, in which similar names differ most often. */
+  #mayBeName(page: string, at: number): boolean {
+    const last = this.#name.length - 2;
+    return (
+      last < 0 ||
+      at + last >= page.length ||
+      page.charCodeAt(at + last) === this.#name.charCodeAt(last)
+    );
   }
 
   /** Returns the offset after the closing quote, or the page's end. */
@@ -65,7 +94,8 @@ export class Scan {
       } else if (char === QUOTE) {
         this.state = OUTSIDE;
         return at + 1;
-      } else isEscaped = char === BACKSLASH;
+      } else if (char === BACKSLASH) isEscaped = true;
+      else if (at - from > SHORT_CHARS) at = skip(PLAIN_CHARS, page, at) - 1;
     }
     this.state = isEscaped ? AFTER_BACKSLASH : IN_STRING;
     return page.length;

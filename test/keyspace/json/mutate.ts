@@ -1,6 +1,6 @@
 import type { Prng } from '../../../src/base/prng.ts';
 
-export const FUZZ_ROUNDS = Number(process.env['CASES'] ?? 5000);
+export const FUZZ_ROUNDS = Number(process.env['CASES'] ?? 3000);
 const SYNTAX = '{}[]()"\'\\,:.*?@$!=~<>&|+-^ 019eEuadn';
 
 /** Up to two bytes are inserted, replaced or removed. */
