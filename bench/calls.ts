@@ -10,7 +10,7 @@ import {
   syncedBalsa,
   syncedRedis,
 } from './compare/sides.ts';
-import { type CallLoad, callLoads, send } from './loads/calls.ts';
+import { bloomLoads, type CallLoad, callLoads, send } from './loads/calls.ts';
 import { median } from './peers.ts';
 
 /**
@@ -19,6 +19,8 @@ import { median } from './peers.ts';
  * first round, in which V8 compiles, is shown apart. SCALE=10, ROUNDS=3, ONLY=part of a name.
  */
 const BAR = 4;
+/** The path of RedisBloom. With it, Bloom filters are measured too. */
+const { BLOOM_MODULE } = process.env;
 const ROUNDS: number = countFrom('ROUNDS', 3);
 
 interface Measured {
@@ -69,10 +71,13 @@ function print(name: string, cells: readonly string[]): void {
 }
 
 async function main(): Promise<void> {
-  const sides = [await syncedRedis(), await syncedBalsa(1)];
+  const sides = [
+    await syncedRedis(BLOOM_MODULE ? ['--loadmodule', BLOOM_MODULE] : []),
+    await syncedBalsa(1),
+  ];
   try {
     print(`medians of ${ROUNDS} rounds`, ['redis µs', 'balsa µs', 'first round', 'ratio', 'bar']);
-    for (const load of callLoads(SCALE)) {
+    for (const load of [...callLoads(SCALE), ...(BLOOM_MODULE ? bloomLoads(SCALE) : [])]) {
       if (load.name.includes(process.env['ONLY'] ?? '')) recordRatios([await compare(load, sides)]);
     }
   } finally {

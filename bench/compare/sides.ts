@@ -95,11 +95,11 @@ export function startProgram(
 }
 
 /** Redis 8 with `appendfsync always`. */
-export async function syncedRedis(): Promise<Side> {
+export async function syncedRedis(more: readonly string[] = []): Promise<Side> {
   const port = await freePort();
   const dir = temporaryFolder('redis');
   const options = `--port ${port} --bind 127.0.0.1 --appendonly yes --appendfsync always`;
-  const words = [...options.split(' '), '--save', '', '--dir', dir];
+  const words = [...options.split(' '), '--save', '', '--dir', dir, ...more];
   const { pid, stop } = startProgram(redis8(), words, dir);
   const client = await eventually('Redis to listen', () =>
     RespClient.connect(port).catch(() => undefined),

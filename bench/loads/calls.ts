@@ -116,3 +116,28 @@ export function callLoads(scale: number): readonly CallLoad[] {
     zremrangebyrank(100_000 * scale),
   ];
 }
+
+/** Every added item is new, and every item that is looked up is there. */
+function bloom(command: string, items: number, capacity: number): CallLoad {
+  const requests = items === 1 ? 50_000 : 2000;
+  const words = (name: string, i: number): string[][] => [
+    [name, 'seen', ...list(items, (k) => `visitor:${i * items + k}`)],
+  ];
+  return {
+    name: `${command} of ${items}, capacity ${capacity}`,
+    requests,
+    async refill(client) {
+      await client.ok('DEL', 'seen');
+      await client.ok('BF.RESERVE', 'seen', '0.01', `${capacity}`);
+      if (command.endsWith('EXISTS')) await send(client, requests, (i) => words('BF.MADD', i));
+    },
+    request: (i) => words(command, i),
+  };
+}
+
+export function bloomLoads(scale: number): readonly CallLoad[] {
+  return ['ADD', 'EXISTS'].flatMap((verb) => [
+    bloom(`BF.${verb}`, 1, 1e6 * scale),
+    bloom(`BF.M${verb}`, 100, 1e6 * scale),
+  ]);
+}
