@@ -5,6 +5,7 @@ import { isSamePlacement, type Placement } from '../../../slots/placement.ts';
 import { type Field, readSchema, type Schema } from '../schema.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
 import { Dictionary } from '../tables/dictionary.ts';
+import { retain } from '../tables/id-sets.ts';
 import { Postings } from '../tables/postings.ts';
 import { type Document, documentOf, extractAll, isComplete } from './extract.ts';
 import { FieldIndex } from './fields.ts';
@@ -115,6 +116,18 @@ export class SearchIndex implements Meter {
     const state = this.#states.get(document);
     return state !== 0 && state < FAILED && this.#keyspace.slots?.serves(state - 1) !== false;
   };
+
+  /** Ascending, with those that are not visible. */
+  allDocuments(): Int32Array {
+    return this.#states.usedIds(this.keys.size);
+  }
+
+  /** Removes the others in place. */
+  keepVisible(documents: Int32Array): Int32Array {
+    const areAllVisible =
+      documents.length > this.#counts.size && this.count().documents === this.keys.size;
+    return areAllVisible ? documents : retain(documents, this.isVisible);
+  }
 
   /** In the slots that this group serves. */
   count(): { documents: number; failures: number } {

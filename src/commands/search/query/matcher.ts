@@ -5,15 +5,18 @@ import { cellsAround, Gauge, type Shape } from '../../geo/shape.ts';
 import type { Terms } from '../contents/fields.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import { NONE } from '../tables/column.ts';
-import { concatenated, distinct, membership, retain, without } from '../tables/id-sets.ts';
+import { concatenated, distinct, membership, retain, within, without } from '../tables/id-sets.ts';
 import type { Postings, Range } from '../tables/postings.ts';
+import type { Span } from '../tables/sorted-ids.ts';
 import type { Filter, Origin, TermPattern } from './syntax.ts';
 
 /** A term's postings take two binary searches to find. Testing so many documents takes as long. */
 const TESTS_PER_TERM = 32;
+/** Listing so many postings takes as long as testing one document. */
+const POSTINGS_PER_TEST = 4;
 const VECTOR_BYTES_PER_STEP = 8;
 
-/** A filter, ready to run in either of two ways. All sets of documents ascend. */
+/** A filter, ready to run in either of two ways. Sets of documents have no order, and no duplicates. */
 interface Plan {
   /** About the work of {@link list}, in documents. It depends on the contents alone, not on their ids. */
   readonly cost: number;
@@ -34,7 +37,7 @@ export class Matcher {
   }
 
   matches(filter: Filter): Int32Array {
-    return retain(this.#plan(filter).list(), this.#index.isVisible);
+    return this.#index.keepVisible(this.#plan(filter).list());
   }
 
   /** For each document, the distance of its nearest vector; NaN if it has none. */
@@ -99,8 +102,33 @@ export class Matcher {
 
   /** For a filter that must look at every document. */
   #scan(narrow: Plan['narrow']): Plan {
-    const { keys } = this.#index;
-    return { cost: keys.size + 1, list: () => narrow(this.#distinct(keys.withPrefix(''))), narrow };
+    const { size } = this.#index.keys;
+    const list = (): Int32Array => {
+      this.#budget.look(size);
+      return narrow(this.#index.allDocuments());
+    };
+    return { cost: size + 1, list, narrow };
+  }
+
+  /** For a filter whose matches are `count` postings, which `spans` finds and whose values pass `test`. */
+  #lookUp(
+    postings: Postings,
+    count: number,
+    spans: () => readonly Span[],
+    test: (value: number) => boolean,
+  ): Plan {
+    const narrow: Plan['narrow'] = (documents) => {
+      if (count >= documents.length * POSTINGS_PER_TEST)
+        return this.#having(postings, documents, test);
+      this.#budget.look(count + documents.length);
+      return within(documents, postings.documentsIn(spans()), this.#index.keys.lastId);
+    };
+    const list = (): Int32Array => {
+      this.#budget.look(count);
+      const documents = postings.documentsIn(spans());
+      return postings.mayRepeat ? distinct(documents, this.#index.keys.lastId) : documents;
+    };
+    return { cost: count, list, narrow };
   }
 
   #distinct(documents: Int32Array): Int32Array {
@@ -113,6 +141,7 @@ export class Matcher {
     return without(
       documents,
       part.cost < documents.length ? part.list() : part.narrow(documents.slice()),
+      this.#index.keys.lastId,
     );
   }
 
@@ -122,6 +151,7 @@ export class Matcher {
       without(
         documents,
         parts.reduce<Int32Array>((rest, part) => this.#except(rest, part), documents.slice()),
+        this.#index.keys.lastId,
       );
     if (cost > this.#index.keys.size) return this.#scan(narrow);
     return {
@@ -137,7 +167,7 @@ export class Matcher {
     found.delete(NONE);
     return {
       cost: found.size,
-      list: () => Int32Array.from(found).sort(),
+      list: () => Int32Array.from(found),
       narrow: (documents) => retain(documents, (document) => found.has(document)),
     };
   }
@@ -154,11 +184,7 @@ export class Matcher {
     const spans = [postings.span(range)];
     const test = (value: number): boolean =>
       (minOpen ? value > min : value >= min) && (maxOpen ? value < max : value <= max);
-    return {
-      cost: postings.count(spans),
-      list: () => this.#distinct(postings.documentsIn(spans)),
-      narrow: (documents) => this.#having(postings, documents, test),
-    };
+    return this.#lookUp(postings, postings.count(spans), () => spans, test);
   }
 
   #circle(postings: Postings, shape: Shape): Plan {
@@ -181,16 +207,19 @@ export class Matcher {
       concatenated(patterns.map((one) => this.#expand(terms, one))),
       dictionary.lastId,
     );
-    const narrow: Plan['narrow'] = (documents) =>
-      this.#having(postings, documents, membership(ids, dictionary.lastId));
-    if ((ids.length - 1) * TESTS_PER_TERM > postings.size) return this.#scan(narrow);
-    const list = (): Int32Array => {
+    const test = membership(ids, dictionary.lastId);
+    if ((ids.length - 1) * TESTS_PER_TERM > postings.size)
+      return this.#scan((documents) => this.#having(postings, documents, test));
+    const spans = (): Span[] => {
       this.#budget.look(ids.length * TESTS_PER_TERM);
-      return this.#distinct(
-        postings.documentsIn(Array.from(ids, (id) => postings.span({ min: id, max: id }))),
-      );
+      return Array.from(ids, (id) => postings.span({ min: id, max: id }));
     };
-    return { cost: ids.reduce((sum, id) => sum + terms.uses(id), 0), list, narrow };
+    return this.#lookUp(
+      postings,
+      ids.reduce((sum, id) => sum + terms.uses(id), 0),
+      spans,
+      test,
+    );
   }
 
   /** The ids of the terms that fit. */

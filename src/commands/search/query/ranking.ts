@@ -1,10 +1,15 @@
 /** Picks the first few of many documents without sorting them all. Among equals, the lower key wins. */
 
-import type { Terms } from '../contents/fields.ts';
+import type { FieldIndex, Terms } from '../contents/fields.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import { NONE } from '../tables/column.ts';
-import { retain } from '../tables/id-sets.ts';
+import { distinct, membership, retain } from '../tables/id-sets.ts';
+import type { Postings } from '../tables/postings.ts';
+import type { Span } from '../tables/sorted-ids.ts';
 
+/** Each look at the front of an order goes this much deeper than the last. */
+const DEEPER = 16;
+const MAX_FRONT_TERMS = 2048;
 /** A prime that divides no length, so stepping by it visits every place of an array once. */
 const STRIDE = 2_654_435_761;
 
@@ -47,10 +52,65 @@ function nthLowest(scores: Float64Array, n: number): number {
   return kept.sort()[n - 1] as number;
 }
 
+/**
+ * Drops matches that cannot be among the first `count` by a field. If there are many, enough of them are
+ * usually found at the front of the field's own order, and the values of the others need not be read.
+ */
+export function contenders(
+  { keys }: SearchIndex,
+  field: FieldIndex,
+  matches: Int32Array,
+  { count, fromEnd }: Front,
+): Int32Array {
+  let depth = Math.ceil((2 * count * keys.size) / matches.length);
+  let isMatch: ((document: number) => boolean) | undefined;
+  for (; depth * DEEPER < matches.length; depth *= DEEPER) {
+    const front = { count: depth, fromEnd };
+    const found =
+      field.sortTexts === null
+        ? frontByNumber(field.postings, front)
+        : frontByText(field.sortTexts, front);
+    isMatch ??= matches.length === keys.size ? () => true : membership(matches, keys.lastId);
+    const matching = retain(distinct(found, keys.lastId), isMatch);
+    if (matching.length >= count) return matching;
+  }
+  return matches;
+}
+
+/** One end of an order: about so many documents, and all that tie with them. */
+interface Front {
+  readonly count: number;
+  readonly fromEnd: boolean;
+}
+
+function frontByNumber(postings: Postings, { count, fromEnd }: Front): Int32Array {
+  const ends = [0, Math.max(0, Math.min(count, postings.size) - 1)].map((rank) =>
+    postings.nth(rank, fromEnd),
+  );
+  const [min, max] = [Math.min(...ends), Math.max(...ends)];
+  // Of several values, the first counts.
+  return retain(postings.documentsIn([postings.span({ min, max })]), (document) => {
+    const value = postings.firstOf(document);
+    return value >= min && value <= max;
+  });
+}
+
+function frontByText(terms: Terms, { count, fromEnd }: Front): Int32Array {
+  const spans: Span[] = [];
+  for (
+    let found = 0;
+    found < count && spans.length < Math.min(terms.dictionary.size, MAX_FRONT_TERMS);
+  ) {
+    const term = terms.dictionary.nth(spans.length, fromEnd);
+    spans.push(terms.postings.span({ min: term, max: term }));
+    found += terms.uses(term);
+  }
+  return terms.postings.documentsIn(spans);
+}
+
 /** For each document a number that sorts like its text; NaN if it has none. */
 export function textRanks({ dictionary, postings }: Terms, documents: Int32Array): Float64Array {
-  const terms = new Int32Array(documents.length);
-  for (let i = 0; i < terms.length; i++) terms[i] = postings.firstOf(documents[i] as number);
+  const terms = new Int32Array(postings.firstOfEach(documents));
   const rankOf = dictionary.ranks(retain(terms.slice(), (term) => term !== NONE));
   const ranks = new Float64Array(terms.length);
   for (let i = 0; i < terms.length; i++)

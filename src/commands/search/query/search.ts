@@ -12,7 +12,7 @@ import { type Field, readPath, type Source } from '../schema.ts';
 import { retain } from '../tables/id-sets.ts';
 import { Matcher } from './matcher.ts';
 import { parseQuery } from './parser.ts';
-import { lowest, textRanks } from './ranking.ts';
+import { contenders, lowest, textRanks } from './ranking.ts';
 import type { Query } from './syntax.ts';
 
 /** Memory of a hit, and of its place in both forms of the reply. */
@@ -132,10 +132,16 @@ export class Search {
     const { offset, limit, isDescending } = this.#request;
     if (limit === 0) return [];
     if (this.#sortBy === null) return this.#index.keys.firstOf(matches, offset + limit);
-    const scores = this.#scores(this.#sortBy, matches);
+    const by = this.#sortBy;
+    const isOrdered = by !== 'distance' && (hasNumbers(by) || by.flags.has('SORTABLE'));
+    const front = { count: offset + limit, fromEnd: isDescending };
+    const few = isOrdered
+      ? contenders(this.#index, this.#index.field(by), matches, front)
+      : matches;
+    const scores = this.#scores(by, few);
     if (scores === null) return Array.from(matches);
     if (isDescending) for (let i = 0; i < scores.length; i++) scores[i] = -(scores[i] as number);
-    return lowest(this.#index, matches, scores, offset + limit);
+    return lowest(this.#index, few, scores, offset + limit);
   }
 
   /** Null: the values are only in the documents. */
@@ -146,12 +152,7 @@ export class Search {
     const { postings, sortTexts } = this.#index.field(by);
     if (sortTexts !== null) return textRanks(sortTexts, documents);
     if (!hasNumbers(by)) return null;
-    const scores = new Float64Array(documents.length);
-    for (let i = 0; i < scores.length; i++) {
-      const document = documents[i] as number;
-      scores[i] = postings.has(document) ? postings.firstOf(document) : Number.NaN;
-    }
-    return scores;
+    return postings.firstOfEach(documents);
   }
 
   #hits(documents: readonly number[]): Hit[] {

@@ -35,6 +35,29 @@ export class Column {
     (this.#chunks[id >>> CHUNK_BITS] as Float64Array)[id & CHUNK_MASK] = value;
   }
 
+  /** Like {@link get} for many ids, at a fraction of the time. `into` may be `ids`. */
+  gather<Values extends Int32Array | Float64Array>(ids: Int32Array, into: Values): Values {
+    const chunks = this.#chunks;
+    const length = this.#length;
+    for (let i = 0; i < ids.length; i++) {
+      const id = ids[i] as number;
+      into[i] =
+        id < length ? ((chunks[id >>> CHUNK_BITS] as Values)[id & CHUNK_MASK] as number) : 0;
+    }
+    return into;
+  }
+
+  /** The ids that hold anything but 0, of which there are `count`, ascending. */
+  usedIds(count: number): Int32Array {
+    const ids = new Int32Array(count);
+    for (let number = 0, filled = 0; filled < count; number++) {
+      const chunk = this.#chunks[number] as Int32Array;
+      for (let i = 0; i < chunk.length; i++)
+        if (chunk[i] !== 0) ids[filled++] = (number << CHUNK_BITS) | i;
+    }
+    return ids;
+  }
+
   #grow(): void {
     const added = Math.min(this.#length, CHUNK_LENGTH);
     const chunk = new this.#type(Math.min(2 * added, CHUNK_LENGTH));

@@ -98,6 +98,11 @@ export class Dictionary implements CellOwners {
     return ids;
   }
 
+  /** See {@link SortedIds.nth}. */
+  nth(rank: number, fromEnd: boolean): number {
+    return this.#order.nth(rank, fromEnd);
+  }
+
   /** The first `limit` ids that pass the test, in order. */
   firstWhere(limit: number, isWanted: (id: number) => boolean): number[] {
     return this.#order.first(limit, isWanted);

@@ -19,7 +19,10 @@ export function distinct(ids: Int32Array, lastId: number): Int32Array {
   let count = 0;
   if (isDense(ids.length, lastId)) {
     const marks = marksOf(ids, lastId);
-    for (let id = 0; id <= lastId; id++) if (marks[id] === 1) ids[count++] = id;
+    for (let id = 0; id <= lastId && count < ids.length; id++) {
+      ids[count] = id;
+      count += marks[id] as number;
+    }
   } else {
     for (const id of ids.sort()) if (count === 0 || id !== ids[count - 1]) ids[count++] = id;
   }
@@ -36,13 +39,28 @@ export function retain(ids: Int32Array, isKept: (id: number) => boolean): Int32A
   return ids.subarray(0, count);
 }
 
-/** Removes `others` in place. Both ascend. */
-export function without(ids: Int32Array, others: Int32Array): Int32Array {
+/** Removes `others` in place. */
+export function without(ids: Int32Array, others: Int32Array, lastId: number): Int32Array {
+  if (isDense(ids.length + others.length, lastId))
+    return keepMarked(ids, marksOf(others, lastId), 0);
+  const isOther = membership(others, lastId);
+  return retain(ids, (id) => !isOther(id));
+}
+
+/** Keeps those that are among `others`, in place. */
+export function within(ids: Int32Array, others: Int32Array, lastId: number): Int32Array {
+  if (isDense(ids.length + others.length, lastId))
+    return keepMarked(ids, marksOf(others, lastId), 1);
+  return retain(ids, membership(others, lastId));
+}
+
+/** Without a branch, which the processor could not predict. */
+function keepMarked(ids: Int32Array, marks: Uint8Array, wanted: 0 | 1): Int32Array {
   let count = 0;
-  for (let i = 0, other = 0; i < ids.length; i++) {
+  for (let i = 0; i < ids.length; i++) {
     const id = ids[i] as number;
-    while (other < others.length && (others[other] as number) < id) other++;
-    if (other === others.length || others[other] !== id) ids[count++] = id;
+    ids[count] = id;
+    count += (marks[id] as number) ^ wanted ^ 1;
   }
   return ids.subarray(0, count);
 }

@@ -21,10 +21,13 @@ export class Postings {
   readonly #next: Column;
   /** By value, then by id. */
   readonly #order: SortedIds;
+  /** False: no document has several values. It may differ between nodes. */
+  mayRepeat = false;
 
   constructor(meter: Meter) {
     this.#ids = new IdPool(meter);
     this.#values = new Column(meter, Float64Array);
+    this.#values.set(NONE, Number.NaN);
     this.#documents = new Column(meter);
     this.#heads = new Column(meter);
     this.#next = new Column(meter);
@@ -39,7 +42,7 @@ export class Postings {
     return this.#heads.get(document) !== NONE;
   }
 
-  /** The document's first value, or 0. */
+  /** The document's first value, or NaN. */
   firstOf(document: number): number {
     return this.#values.get(this.#heads.get(document));
   }
@@ -53,6 +56,7 @@ export class Postings {
 
   /** Replaces the values of a document. */
   set(document: number, values: readonly number[]): void {
+    this.mayRepeat ||= values.length > 1;
     let previous = NONE;
     let id = this.#heads.get(document);
     let kept = 0;
@@ -86,8 +90,18 @@ export class Postings {
   documentsIn(spans: readonly Span[]): Int32Array {
     const found = new Int32Array(this.count(spans));
     spans.reduce((at, span) => this.#order.copy(span, found, at), 0);
-    for (let i = 0; i < found.length; i++) found[i] = this.#documents.get(found[i] as number);
-    return found;
+    return this.#documents.gather(found, found);
+  }
+
+  /** The first value of each document; NaN if it has none. */
+  firstOfEach(documents: Int32Array): Float64Array {
+    const heads = this.#heads.gather(documents, new Int32Array(documents.length));
+    return this.#values.gather(heads, new Float64Array(heads.length));
+  }
+
+  /** The value that has `rank` others before it, or after it; NaN if there are too few. */
+  nth(rank: number, fromEnd: boolean): number {
+    return this.#values.get(this.#order.nth(rank, fromEnd));
   }
 
   /** The document with the lowest value, or {@link NONE}. */

@@ -93,9 +93,22 @@ export class SortedIds {
     for (let position = start; position < end; position = (position | BLOCK_MASK) + 1) {
       const { ids, count } = this.#block(position >>> BLOCK_BITS);
       const stop = Math.min(count, end - (position & ~BLOCK_MASK));
-      for (let i = position & BLOCK_MASK; i < stop; i++) into[filled++] = ids[i] as number;
+      const piece = ids.subarray(position & BLOCK_MASK, stop);
+      into.set(piece, filled);
+      filled += piece.length;
     }
     return filled;
+  }
+
+  /** The id that has `rank` others before it, or after it; {@link NONE} if there are too few. */
+  nth(rank: number, fromEnd: boolean): number {
+    let left = rank;
+    for (let i = 0; i < this.#blocks.length; i++) {
+      const { ids, count } = this.#block(fromEnd ? this.#blocks.length - 1 - i : i);
+      if (left < count) return ids[fromEnd ? count - 1 - left : left] as number;
+      left -= count;
+    }
+    return NONE;
   }
 
   /** The first `limit` ids that pass the test. */
