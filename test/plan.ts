@@ -30,6 +30,7 @@ export const LONG: readonly string[] = [
   'sim/bootstrap/first-starts',
   'sim/bootstrap/peers',
   'sim/cross-group/busy',
+  'sim/search/search',
   'sim/data/consumers',
   'sim/data/limits',
   'sim/disks/',

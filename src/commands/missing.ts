@@ -30,7 +30,7 @@ export const MISSING: readonly Missing[] = [
 ];
 
 const NO_SUCH_SEARCH =
-  'Not supported: of the search commands, balsa has FT.CREATE, SEARCH, INFO, DROPINDEX, _LIST and those for aliases.';
+  'Not supported: balsa has FT.CREATE, SEARCH, INFO, DROPINDEX, _LIST, ALIASADD, ALIASUPDATE and ALIASDEL.';
 
 const REASONS: ReadonlyMap<string, string> = new Map([
   ...MISSING.flatMap(({ names, reason }) => names.map((name) => [name, reason] as const)),

@@ -57,6 +57,7 @@ function megabytes(bytes: number): Reply {
 /** node-redis 4 reads the fields by position, so those for parts that balsa lacks are there, but empty. */
 export function infoReply(name: string, schema: Schema, counts: Counts): Reply {
   const { documents, failures, terms, records, sortTexts, vectorBytes } = counts;
+  const sortableBytes = sortTexts * (RECORD_BYTES + TEXT_BYTES);
   const invertedBytes = records * RECORD_BYTES + terms * TEXT_BYTES;
   return namedValues({
     index_name: name,
@@ -76,7 +77,7 @@ export function infoReply(name: string, schema: Schema, counts: Counts): Reply {
     total_inverted_index_blocks: 0,
     offset_vectors_sz_mb: megabytes(0),
     doc_table_size_mb: megabytes(documents * DOCUMENT_BYTES),
-    sortable_values_size_mb: megabytes(sortTexts * (RECORD_BYTES + TEXT_BYTES)),
+    sortable_values_size_mb: megabytes(sortableBytes),
     key_table_size_mb: megabytes(documents * TEXT_BYTES),
     records_per_doc_avg: new DoubleReply(records / (documents || 1)),
     bytes_per_record_avg: new DoubleReply(invertedBytes / (records || 1)),
@@ -89,5 +90,8 @@ export function infoReply(name: string, schema: Schema, counts: Counts): Reply {
     gc_stats: namedValues({}),
     cursor_stats: namedValues({}),
     stopwords_list: [...schema.stopWords],
+    total_index_memory_sz_mb: megabytes(
+      invertedBytes + vectorBytes + sortableBytes + documents * (DOCUMENT_BYTES + TEXT_BYTES),
+    ),
   });
 }

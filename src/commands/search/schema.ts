@@ -14,7 +14,7 @@ const MAX_DEFINITION_BYTES: number = 256 * 1024;
 const FIELD_TYPES = ['TAG', 'NUMERIC', 'TEXT', 'GEO', 'VECTOR'] as const;
 const COMMON_FLAGS = ['SORTABLE', 'UNF', 'NOINDEX', 'INDEXMISSING'] as const;
 const FLAGS: Readonly<Record<FieldType, readonly FieldFlag[]>> = {
-  TAG: [...COMMON_FLAGS, 'INDEXEMPTY', 'CASESENSITIVE'],
+  TAG: ['CASESENSITIVE', ...COMMON_FLAGS, 'INDEXEMPTY'],
   TEXT: [...COMMON_FLAGS, 'INDEXEMPTY', 'NOSTEM'],
   NUMERIC: COMMON_FLAGS,
   GEO: COMMON_FLAGS,
@@ -115,10 +115,12 @@ function readField(words: Words, on: Schema['on']): Field {
     else if (type === 'TEXT' && words.option('WEIGHT')) readWeight(words, 'WEIGHT');
     else break;
   }
+  if (flags.has('SORTABLE') && (type === 'NUMERIC' || on === 'JSON')) flags.add('UNF');
   const refused = words.option('PHONETIC', 'WITHSUFFIXTRIE');
   if (refused !== undefined) unsupported(refused);
+  const ordered = new Set(FLAGS[type].filter((flag) => flags.has(flag)));
   const path = on === 'JSON' ? readPath(identifier) : null;
-  return { identifier, path, name, type, flags, separator, vector };
+  return { identifier, path, name, type, flags: ordered, separator, vector };
 }
 
 function readSeparator(words: Words): string {

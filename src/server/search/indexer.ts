@@ -17,6 +17,21 @@ const SLICE_KEYS = 2000;
 /** A search works off a backlog of so many keys itself. */
 const SMALL_BACKLOG = 200;
 
+const NO_ROOM = new ErrorReply(
+  'OOM the memory is too full to build the index. Delete keys, or drop the index',
+);
+
+interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings'> {
+  readonly facts: { readonly memory: { readonly isExhausted: boolean } };
+}
+
+interface Held {
+  readonly calls: readonly Call[];
+  readonly deadline: number;
+  /** The last entry before it that may define its index. Later ones could keep it waiting forever. */
+  readonly after: number;
+}
+
 interface Call {
   readonly command: DataCommand;
   readonly request: unknown;
@@ -30,16 +45,15 @@ interface IndexRequest {
 
 /** Keeps this node's indexes up to date in slices, and holds searches until theirs is built. */
 export class Indexer {
-  readonly #host: Pick<Shared, 'world' | 'events' | 'settings'>;
+  readonly #host: IndexerHost;
   /** A connection has one held command. */
-  readonly #held: Map<Session, { readonly deadline: number; readonly calls: readonly Call[] }> =
-    new Map();
+  readonly #held: Map<Session, Held> = new Map();
   /** The revision of the system keyspace at which it had no index. */
   #idleAt = -1;
   /** The last entry that this leader has appended to change a definition. */
   #definedAt = 0;
 
-  constructor(host: Pick<Shared, 'world' | 'events' | 'settings'>) {
+  constructor(host: IndexerHost) {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       if (replica.keyspace.programs.revision !== this.#idleAt) this.#work(replica);
@@ -66,28 +80,29 @@ export class Indexer {
     const calls = stepsOf(call);
     const earlier = this.#held.get(session);
     this.#held.delete(session);
-    if (!this.#mustWait(replica, calls)) {
+    // A refused command has made no entry.
+    this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
+    const after = Math.min(earlier?.after ?? this.#definedAt, this.#definedAt);
+    if (!this.#mustWait(replica, calls, after)) {
       if (calls.some(defines)) this.#definedAt = replica.raft.last + 1;
       return undefined;
     }
     const now = this.#host.world.clock.monotonic();
     const deadline =
       earlier?.deadline ?? now + calls.reduce(shorterWait, lockWaitTime(this.#host.settings));
+    if (now >= deadline && this.#host.facts.memory.isExhausted) return NO_ROOM;
     if (now >= deadline)
       return new ErrorReply(
         `LOADING the index is being built, with ${backlogFor(replica, calls)} keys to go. Try again later`,
       );
-    this.#held.set(session, { deadline, calls });
+    this.#held.set(session, { deadline, calls, after });
     if (session.remote === null) session.transport.hold(sent);
     else session.remote.park(sent);
     return 'held';
   }
 
-  #mustWait(replica: Replica, calls: readonly Call[]): boolean {
-    // A refused command has made no entry.
-    this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
-    if (replica.applied < this.#definedAt)
-      return calls.some((call) => maySearch(replica.keyspace, call));
+  #mustWait(replica: Replica, calls: readonly Call[], after: number): boolean {
+    if (replica.applied < after) return calls.some((call) => maySearch(replica.keyspace, call));
     return (
       replica.keyspace.programs.revision !== this.#idleAt &&
       backlogFor(replica, calls) > SMALL_BACKLOG
@@ -97,7 +112,11 @@ export class Indexer {
   #release(replica: Replica): void {
     const now = this.#host.world.clock.monotonic();
     for (const [session, held] of [...this.#held]) {
-      if (replica.servesReads && now < held.deadline && this.#mustWait(replica, held.calls))
+      if (
+        replica.servesReads &&
+        now < held.deadline &&
+        this.#mustWait(replica, held.calls, held.after)
+      )
         continue;
       if (session.remote === null) session.transport.release();
       else session.remote.unpark();
@@ -113,7 +132,11 @@ export class Indexer {
     }
     const { clock } = this.#host.world;
     const end = clock.microseconds() + SLICE_MICROSECONDS;
-    let busy = indexesOf(keyspace).all();
+    // Refusing writes does not stop a build, which could end the process again after every restart.
+    const { isExhausted } = this.#host.facts.memory;
+    let busy = indexesOf(keyspace)
+      .all()
+      .filter((index) => !(isExhausted && index.isBuilding));
     for (let keys = 0; busy.length > 0 && keys < SLICE_KEYS && clock.microseconds() < end; keys++)
       busy = busy.filter((index) => index.step());
     if (busy.length > 0) turns.request();

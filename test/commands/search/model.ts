@@ -110,9 +110,8 @@ function filter(random: Prng, origin, depth: number) {
 }
 
 function sorted(documents, by, direction = 1) {
-  const value = (d) => (typeof d[by] === 'string' ? d[by].toLowerCase() : d[by]);
   const having = documents.filter((d) => d[by] !== undefined);
-  having.sort((a, b) => direction * (Number(value(a) > value(b)) - Number(value(a) < value(b))));
+  having.sort((a, b) => direction * (Number(a[by] > b[by]) - Number(a[by] < b[by])));
   return [...having, ...documents.filter((d) => d[by] === undefined)];
 }
 

@@ -58,12 +58,37 @@ t.test('tags follow SEPARATOR, CASESENSITIVE and INDEXEMPTY', async (t) => {
 t.test('words skip stop words, and in dialect 1 share their field', async (t) => {
   const { keys } = indexed('SCHEMA x TEXT y TEXT', 'HSET a x the.user-1', 'HSET b x user y 1');
   t.equal(keys('@x:(the user 1)'), 'a');
+  t.equal(keys("(@x:'us* 1')"), 'a');
   t.same([keys('@x:user 1'), keys('@x:user 1', 'DIALECT', '2')], ['a', 'ab']);
   t.same(
     [keys('the'), keys('the user', 'NOSTOPWORDS'), keys('1', 'INFIELDS', '1', 'y')],
     ['', '', 'b'],
   );
 });
+
+t.test(
+  'SORTBY takes the first of several numbers, and folds the case of a SORTABLE hash field',
+  async (t) => {
+    const writes = Array.from({ length: 200 }, (_, i) => `JSON.SET ${i} $ [${i},${-i}]`);
+    t.equal(
+      indexed('ON JSON SCHEMA $ AS n NUMERIC', ...writes).keys(
+        '*',
+        'SORTBY',
+        'n',
+        'LIMIT',
+        '0',
+        '2',
+      ),
+      '01',
+    );
+    const { keys } = indexed(
+      'SCHEMA t TAG SORTABLE t AS u TAG SORTABLE UNF',
+      'HSET a t x',
+      'HSET b t Y',
+    );
+    t.same([keys('*', 'SORTBY', 't'), keys('*', 'SORTBY', 'u')], ['ab', 'ba']);
+  },
+);
 
 t.test('INKEYS, FILTER and GEOFILTER narrow the query', async (t) => {
   const { run } = indexed(

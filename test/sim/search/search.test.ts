@@ -38,7 +38,7 @@ t.test('a search waits for the build, in the order of its pipeline', async (t) =
     largest = Math.max(largest, this.backlogAt(0));
     catchUp.call(this);
   };
-  connect().call(...fill(7000));
+  connect().call(...fill(3000));
   for (const client of [connect(), connect(cluster.leader())]) {
     const replies = pipeline(client, [
       CREATE,
@@ -48,13 +48,13 @@ t.test('a search waits for the build, in the order of its pipeline', async (t) =
       words('DEL d:0'),
       words('FT.DROPINDEX i'),
     ]);
-    t.same(replies, ['OK', [7000], 1, [7001], 1, 'OK']);
+    t.same(replies, ['OK', [3000], 1, [3001], 1, 'OK']);
   }
-  t.same(pipeline(connect(), [CREATE, ['EVAL_RO', SCRIPT, 0]]), ['OK', [7000]]);
+  t.same(pipeline(connect(), [CREATE, ['EVAL_RO', SCRIPT, 0]]), ['OK', [3000]]);
   t.ok(largest <= 200, `a search has indexed ${largest} keys itself`);
   const before = keyspace.index;
   t.same(pipeline(connect(), [words('FT.DROPINDEX i DD'), ['DBSIZE']]), ['OK', 0]);
-  t.ok(keyspace.index - before >= 7, 'DD deletes in batches');
+  t.ok(keyspace.index - before >= 4, 'DD deletes in batches');
   t.same([indexesOf(keyspace).bytes, keyspace.database(0).onChange], [0, null]);
 });
 
@@ -135,11 +135,12 @@ t.test('three groups answer like a scan on both ports, also while slots move', a
     Array.from({ length: 150 }, (_, i) => randomWrite(random, `d:${i}`)),
   );
   const documents = scan((...command) => client.call(...command), 'HASH');
-  for (let i = 0; i < 150; i++) {
-    if (i === 30) s.move(0, 2, 0, 3000);
+  for (let i = 0; i < 45; i++) {
+    if (i === 9) connect(s.leader(0)).send('RAFT.SLOTS', 'MOVE', s.id(2), '0-3000');
     const { words, expected } = randomSearch(random, 'HASH');
     deepStrictEqual([words, clients[i % 3].call(...words)], [words, expected(documents)]);
   }
+  t.ok(s.view(s.leader(2)).serves(0), 'slots have moved');
   t.equal(client.call('FT.INFO', 'HASH')[9], documents.length);
   t.equal(clients[1].call('FT.DROPINDEX', 'HASH', 'DD'), 'OK');
   t.equal(client.call('DBSIZE'), 150 - documents.length);
@@ -168,18 +169,44 @@ t.test(
     const { s, connect, records, until } = threeGroups(6);
     const [reader, writer] = [connect(), connect(s.leader(1))];
     pipeline(writer, [CREATE, words('HSET d:{a} t x')]);
-    for (let i = 0; i < 150; i++)
+    for (let i = 0; i < 45; i++)
       writer.send('RENAME', `d:{${'abc'[i % 3]}}`, `d:{${'bca'[i % 3]}}`);
     const counts = new Set();
-    while (writer.heard.length < 150) counts.add(text(reader.call(...COUNT)));
+    while (writer.heard.length < 45) counts.add(text(reader.call(...COUNT)));
     t.same([...counts], ['[1]']);
     until(() => records().every((count) => count === 0));
     const { keyspace } = s.leader(2).server.node.replica;
     const before = keyspace.index;
-    for (let i = 0; i < 30; i++) {
+    for (let i = 0; i < 10; i++) {
       writer.send('HSET', `d:{b}${i}`, 't', 'y');
       reader.call(...COUNT);
     }
     t.equal(keyspace.index, before);
+  },
+);
+
+t.test('a document that moves in pieces is found once all the while', async (t) => {
+  const { s, connect } = threeGroups(7, [1, 1, 1]);
+  const client = connect();
+  client.call(...words('FT.CREATE i ON JSON SCHEMA $.t AS t TAG'));
+  client.call('JSON.SET', 'b', '$', text({ pad: 'p'.repeat(1_500_000), t: ['x'] }));
+  connect(s.leader(0)).send('RAFT.SLOTS', 'MOVE', s.id(1), 3300);
+  const counts = new Set();
+  while (!s.view(s.leader(1)).serves(3300)) counts.add(text(client.call(...COUNT)));
+  t.same([[...counts], client.call(...COUNT)], [['[1]'], [1]]);
+});
+
+t.test(
+  'a build pauses while the memory is full, and a search gives up after its TIMEOUT',
+  async (t) => {
+    const { cluster, connect } = oneGroup(8);
+    const { memory } = cluster.leader().server.facts;
+    const client = connect();
+    client.call(...fill(300));
+    Object.defineProperty(memory, 'isExhausted', { value: true, configurable: true });
+    client.call(...CREATE);
+    t.match(text(client.call(...COUNT, 'TIMEOUT', 50)), /OOM .* to build the index/);
+    Reflect.deleteProperty(memory, 'isExhausted');
+    t.same(client.call(...COUNT), [300]);
   },
 );

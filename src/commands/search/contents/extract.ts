@@ -102,7 +102,7 @@ export function extract(
   for (const text of texts) for (const term of termsIn(schema, field, text)) terms.add(term);
   if (!flags.has('INDEXEMPTY')) terms.delete('');
   const [first] = texts;
-  const keepsCase = flags.has('UNF') || flags.has('CASESENSITIVE');
+  const keepsCase = !flags.has('SORTABLE') || flags.has('UNF') || flags.has('CASESENSITIVE');
   return { terms: [...terms], sortText: keepsCase || first === undefined ? first : folded(first) };
 }
 

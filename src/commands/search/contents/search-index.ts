@@ -74,6 +74,10 @@ export class SearchIndex implements Meter {
     return !isSamePlacement(this.#placement, this.#keyspace.slots?.state.placement);
   }
 
+  get isBuilding(): boolean {
+    return this.#unvisited > 0;
+  }
+
   field(field: Field): FieldIndex {
     return this.#fields.get(field) ?? fail('an index has the fields of its schema');
   }
@@ -156,7 +160,7 @@ export class SearchIndex implements Meter {
   }
 
   #nextKey(): string | undefined {
-    if (this.#unvisited > 0) this.unseenUpTo = this.#keyspace.index;
+    if (this.isBuilding) this.unseenUpTo = this.#keyspace.index;
     const changed = this.#queue.pop();
     if (changed !== undefined) {
       this.#changed.delete(changed);

@@ -153,14 +153,18 @@ class Parser {
   }
 
   #quoted(scope: Scope): Parsed {
-    const isPhrase = this.#scanner.peek() === '"' || this.#request.dialect > 1;
-    const quoted = this.#scanner.quoted() ?? '';
-    const words = quoted === '' ? [''] : wordsIn(quoted);
-    if (isPhrase && words.length > 1) unsupported('full-text search for a phrase');
-    return joined(
-      'and',
-      words.map((text) => this.#term(scope, { text, anyStart: false, anyEnd: false })),
-    );
+    const scanner = this.#scanner;
+    // In dialect 1 single quotes mean nothing, but redis-om sends them.
+    if (this.#request.dialect === 1 && scanner.take("'")) {
+      const words = this.#operand(scope);
+      scanner.expect("'");
+      return words;
+    }
+    const quoted = scanner.quoted() ?? '';
+    const [text = '', second] = wordsIn(quoted);
+    if (second !== undefined || /(?<!\\)\*/.test(quoted))
+      unsupported('full-text search for a phrase');
+    return this.#term(scope, { text, anyStart: false, anyEnd: false });
   }
 
   #word(scope: Scope): Parsed {
