@@ -20,7 +20,6 @@ const RUNS: readonly (readonly [number, string])[] = [
   [0xaa, 'i32.trunc_f64_s i32.trunc_f64_u'],
   [0xb0, 'i64.trunc_f64_s i64.trunc_f64_u'],
   [0xb7, 'f64.convert_i32_s f64.convert_i32_u f64.convert_i64_s f64.convert_i64_u'],
-  [0xbb, 'f64.promote_f32'],
   [0xbd, 'i64.reinterpret_f64 f32.reinterpret_i32 f64.reinterpret_i64'],
   // Types, which follow `block`, `loop` and `if`.
   [0x40, 'void'],
@@ -41,8 +40,6 @@ const PREFIXED: ReadonlyMap<string, readonly number[]> = new Map([
   ['v128.or', [0xfd, 0x50]],
   ['i8x16.max_u', [0xfd, 0x79]],
   ['i32x4.shl', [0xfd, 0xab, 0x01]],
-  ['f32x4.extract_lane', [0xfd, 0x1f]],
-  ['f64x2.extract_lane', [0xfd, 0x21]],
   ['f32x4.add', [0xfd, 0xe4, 0x01]],
   ['f32x4.sub', [0xfd, 0xe5, 0x01]],
   ['f32x4.mul', [0xfd, 0xe6, 0x01]],

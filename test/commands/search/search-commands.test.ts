@@ -128,6 +128,16 @@ t.test('distances follow the metric and the type of the elements', async (t) => 
   }
 });
 
+t.test('a document with several vectors is as near as its nearest', async (t) => {
+  const { keys } = indexed(
+    'ON JSON SCHEMA $[*] AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2',
+    'JSON.SET a $ [[3]]',
+    'JSON.SET b $ [[9],[1],[8]]',
+    'JSON.SET c $ []',
+  );
+  t.equal(keys('*=>[KNN 5 @v $q]', 'PARAMS', '2', 'q', blob([0])), 'ba');
+});
+
 t.test('a value that does not fit keeps its document out, and FT.INFO counts it', async (t) => {
   const { run, keys } = indexed('SCHEMA n NUMERIC', 'HSET a n 1', 'HSET b n one');
   t.equal(keys('-@n:[5 6]'), 'a');

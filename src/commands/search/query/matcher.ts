@@ -44,18 +44,16 @@ export class Matcher {
   distances({ field, vector }: Origin, documents: Int32Array): Float64Array {
     const { postings, vectors } = this.#index.field(field);
     const rows = vectors ?? fail('a VECTOR field has rows');
-    const distances = new Float64Array(documents.length).fill(Number.NaN);
-    let i = 0;
-    const measure = (row: number): boolean => {
-      const distance = rows.distance(row);
-      if (!((distances[i] as number) <= distance)) distances[i] = distance;
-      return false;
-    };
-    rows.setQuery(vector);
-    postings.tested = 0;
-    for (; i < documents.length; i++) postings.some(documents[i] as number, measure);
     this.#budget.look(documents.length);
-    this.#budget.spendSteps((postings.tested * rows.rowBytes) / VECTOR_BYTES_PER_STEP);
+    const { ids, places } = postings.idsOfEach(documents);
+    this.#budget.spendSteps((ids.length * rows.rowBytes) / VECTOR_BYTES_PER_STEP);
+    const ofRows = rows.distances(vector, ids);
+    const distances = new Float64Array(documents.length).fill(Number.NaN);
+    for (let i = 0; i < ids.length; i++) {
+      const place = places[i] as number;
+      if (!((distances[place] as number) <= (ofRows[i] as number)))
+        distances[place] = ofRows[i] as number;
+    }
     return distances;
   }
 

@@ -9,7 +9,6 @@ import { excerpt, refuse, unsupported } from '../errors.ts';
 import type { SearchRequest } from '../request.ts';
 import type { Hit, LoadedHit, Pair, Results } from '../results.ts';
 import { type Field, readPath, type Source } from '../schema.ts';
-import { retain } from '../tables/id-sets.ts';
 import { Matcher } from './matcher.ts';
 import { parseQuery } from './parser.ts';
 import { contenders, lowest, textRanks } from './ranking.ts';
@@ -55,12 +54,9 @@ export class Search {
     if (distance === null || nearest === null)
       return { total: matches.length, nearest, hits: this.#hits(this.#first(matches)) };
     const { postings } = this.#index.field(distance.field);
-    const candidates = retain(matches, (document) => postings.has(document));
-    const chosen = lowest(
-      this.#index,
-      candidates,
-      this.#matcher.distances(distance, candidates),
-      nearest,
+    const distances = this.#matcher.distances(distance, matches);
+    const chosen = lowest(this.#index, matches, distances, nearest).filter((document) =>
+      postings.has(document),
     );
     return { total: chosen.length, nearest, hits: this.#hits(chosen) };
   }

@@ -1,8 +1,12 @@
 import { WasmModule } from '../../../lua/binary/module.ts';
 
-/** A kernel adds up four registers of 16 bytes at a time. Zeros pad a row to a multiple of that. */
-export const ROUND_BYTES = 64;
-const REGISTERS: readonly number[] = [0, 1, 2, 3];
+/** Of a vector register. Zeros pad a row to a multiple of it. */
+export const REGISTER_BYTES = 16;
+/** A kernel reads so many rows side by side, so that the processor waits for their memory together. */
+export const STREAMS = 8;
+/** A segment has a register of sums for each stream, their rows' offsets (i32), the query, and rows. */
+export const OFFSETS_AT: number = STREAMS * REGISTER_BYTES;
+export const QUERY_AT = 256;
 export const PAGE_BYTES = 65_536;
 export const MAX_SEGMENT_BYTES: number = 256 * 1024 ** 2;
 
@@ -12,34 +16,31 @@ export interface KernelKind {
   readonly sums: 'squares' | 'products';
 }
 
-/** Memory for rows of numbers, with the query in the first. */
 export interface Segment {
-  /** Replaced by {@link grow}. */
+  /** All of its memory. Replaced by {@link grow}. */
   numbers: Float32Array | Float64Array;
   grow(pages: number): void;
-  /** Compares the query with the row of so many `bytes` at byte `at`. */
-  sum(at: number, bytes: number): number;
+  /** Compares the query with each stream's row of so many `bytes`. Each lane gets a sum of its own. */
+  sum(bytes: number): void;
 }
 
-/** Locals 0 and 1 are `at` and `bytes`, 2 is the offset in the query, 3 to 6 are sums, and 7 is scratch. */
+/** Locals: `bytes`, an offset in the rows, a piece of the query, scratch, each stream's row and sums. */
 function kernelCode({ bits, sums }: KernelKind): string {
   const lanes = `f${bits}x${128 / bits}`;
-  const difference = sums === 'squares' ? `${lanes}.sub local.tee 7 local.get 7` : '';
-  const round = REGISTERS.map(
-    (i) => `local.get 0 v128.load ${16 * i} local.get 2 v128.load ${16 * i} ${difference}
-      ${lanes}.mul local.get ${3 + i} ${lanes}.add local.set ${3 + i}`,
+  const difference = sums === 'squares' ? `${lanes}.sub local.tee 3 local.get 3` : '';
+  const each = (code: (i: number, row: number, sum: number) => string): string =>
+    Array.from({ length: STREAMS }, (_, i) => code(i, 4 + 2 * i, 5 + 2 * i)).join(' ');
+  const round = each(
+    (_, row, sum) => `local.get ${row} local.get 1 i32.add v128.load 0 local.get 2 ${difference}
+      ${lanes}.mul local.get ${sum} ${lanes}.add local.set ${sum}`,
   );
-  const total = REGISTERS.slice(0, 128 / bits).map(
-    (lane) =>
-      `local.get 7 ${lanes}.extract_lane ${lane} ${bits === 32 ? 'f64.promote_f32' : ''} f64.add`,
-  );
-  return `loop void
-    ${round.join(' ')}
-    local.get 0 i32.const ${ROUND_BYTES} i32.add local.set 0
-    local.get 2 i32.const ${ROUND_BYTES} i32.add local.tee 2 local.get 1 i32.lt_u br_if 0
+  return `${each((i, row) => `i32.const 0 i32.load ${OFFSETS_AT + 4 * i} local.set ${row}`)}
+  loop void
+    local.get 1 v128.load ${QUERY_AT} local.set 2
+    ${round}
+    local.get 1 i32.const ${REGISTER_BYTES} i32.add local.tee 1 local.get 0 i32.lt_u br_if 0
   end
-  local.get 3 local.get 4 ${lanes}.add local.get 5 ${lanes}.add local.get 6 ${lanes}.add local.set 7
-  f64.const 0 ${total.join(' ')}`;
+  ${each((i, _, sum) => `i32.const 0 local.get ${sum} v128.store ${REGISTER_BYTES * i}`)}`;
 }
 
 const compiled: Map<string, WebAssembly.Module> = new Map();
@@ -49,7 +50,11 @@ function moduleFor(kind: KernelKind): WebAssembly.Module {
   const known = compiled.get(name);
   if (known !== undefined) return known;
   const source = WasmModule.empty(MAX_SEGMENT_BYTES / PAGE_BYTES);
-  const index = source.define('i32 i32 -> f64', kernelCode(kind), 'i32 v128 v128 v128 v128 v128');
+  const index = source.define(
+    'i32 ->',
+    kernelCode(kind),
+    `i32 v128 v128${' i32 v128'.repeat(STREAMS)}`,
+  );
   source.exports.set('sum', { kind: 0, index });
   const module = new WebAssembly.Module(source.encode());
   compiled.set(name, module);
@@ -78,8 +83,7 @@ export function vectorSegment(kind: KernelKind): Segment {
 export function plainSegment(kind: KernelKind): Segment {
   const width = kind.bits / 8;
   const round = kind.bits === 32 ? Math.fround : Number;
-  const sums = numbersIn(kind, new ArrayBuffer(ROUND_BYTES));
-  const lanes = sums.length / REGISTERS.length;
+  const lanes = REGISTER_BYTES / width;
   return {
     numbers: numbersIn(kind, new ArrayBuffer(PAGE_BYTES)),
     grow(pages) {
@@ -87,18 +91,17 @@ export function plainSegment(kind: KernelKind): Segment {
       this.numbers = numbersIn(kind, new ArrayBuffer(old.byteLength + pages * PAGE_BYTES));
       this.numbers.set(old);
     },
-    sum(at, bytes) {
-      sums.fill(0);
-      for (let i = 0; i < bytes / width; i++) {
-        const a = this.numbers[at / width + i] as number;
-        const b = this.numbers[i] as number;
-        const term = kind.sums === 'squares' ? round(a - b) * round(a - b) : a * b;
-        sums[i % sums.length] = (sums[i % sums.length] as number) + round(term);
+    sum(bytes) {
+      const numbers = this.numbers.fill(0, 0, STREAMS * lanes);
+      for (const [stream, at] of new Int32Array(numbers.buffer, OFFSETS_AT, STREAMS).entries()) {
+        for (let i = 0; i < bytes / width; i++) {
+          const a = numbers[at / width + i] as number;
+          const b = numbers[QUERY_AT / width + i] as number;
+          const term = kind.sums === 'squares' ? round(a - b) * round(a - b) : a * b;
+          const lane = stream * lanes + (i % lanes);
+          numbers[lane] = (numbers[lane] as number) + round(term);
+        }
       }
-      let total = 0;
-      for (let lane = 0; lane < lanes; lane++)
-        total += REGISTERS.reduce((sum, i) => round(sum + (sums[i * lanes + lane] as number)), 0);
-      return total;
     },
   };
 }

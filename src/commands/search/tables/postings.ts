@@ -99,6 +99,26 @@ export class Postings {
     return this.#values.gather(heads, new Float64Array(heads.length));
   }
 
+  /** Where values are ids: all of these documents, and for each the place of its document. */
+  idsOfEach(documents: Int32Array): { ids: Int32Array; places: Int32Array } {
+    const heads = this.#heads.gather(documents, new Int32Array(documents.length));
+    let most = heads.length;
+    if (this.mayRepeat)
+      for (const head of heads)
+        for (let id = this.#next.get(head); id !== NONE; id = this.#next.get(id)) most++;
+    const postings = new Int32Array(most);
+    const places = new Int32Array(most);
+    let count = 0;
+    for (let place = 0; place < heads.length; place++) {
+      for (let id = heads[place] as number; id !== NONE; id = this.#next.get(id)) {
+        postings[count] = id;
+        places[count++] = place;
+      }
+    }
+    const ids = postings.subarray(0, count);
+    return { ids: this.#values.gather(ids, ids), places };
+  }
+
   /** The value that has `rank` others before it, or after it; NaN if there are too few. */
   nth(rank: number, fromEnd: boolean): number {
     return this.#values.get(this.#order.nth(rank, fromEnd));

@@ -4,9 +4,12 @@ import {
   type KernelKind,
   MAX_SEGMENT_BYTES,
   newSegment,
+  OFFSETS_AT,
   PAGE_BYTES,
-  ROUND_BYTES,
+  QUERY_AT,
+  REGISTER_BYTES,
   type Segment,
+  STREAMS,
 } from './kernels.ts';
 
 /** A full segment grows by this part. */
@@ -28,8 +31,8 @@ export class VectorRows {
     this.#ids = new IdPool(meter);
     this.#kind = { bits, sums: metric === 'L2' ? 'squares' : 'products' };
     this.#isCosine = metric === 'COSINE';
-    this.rowBytes = Math.ceil((dimensions * bits) / 8 / ROUND_BYTES) * ROUND_BYTES;
-    this.#rowsPerSegment = Math.floor(MAX_SEGMENT_BYTES / this.rowBytes) - 1;
+    this.rowBytes = Math.ceil((dimensions * bits) / 8 / REGISTER_BYTES) * REGISTER_BYTES;
+    this.#rowsPerSegment = Math.floor((MAX_SEGMENT_BYTES - QUERY_AT) / this.rowBytes) - 1;
   }
 
   add(vector: readonly number[]): number {
@@ -56,14 +59,46 @@ export class VectorRows {
     this.#ids.giveBack(row);
   }
 
-  /** Sets what {@link distance} measures from. */
-  setQuery(vector: readonly number[]): void {
-    for (const segment of this.#segments) this.#write(segment, 0, vector);
+  distances(query: readonly number[], rows: Int32Array): Float64Array {
+    const distances = new Float64Array(rows.length);
+    const places = new Int32Array(rows.length);
+    for (const [number, segment] of this.#segments.entries()) {
+      const before = number * this.#rowsPerSegment;
+      let count = 0;
+      for (let i = 0; i < rows.length; i++) {
+        const row = (rows[i] as number) - before;
+        if (row > 0 && row <= this.#rowsPerSegment) places[count++] = i;
+      }
+      this.#write(segment, QUERY_AT, query);
+      this.#measure(segment, rows, places.subarray(0, count), distances);
+    }
+    return distances;
+  }
+
+  /** Each stream takes one stretch of `places`. Those that run out repeat the last. */
+  #measure(segment: Segment, rows: Int32Array, places: Int32Array, distances: Float64Array): void {
+    const { numbers } = segment;
+    const offsets = new Int32Array(numbers.buffer, OFFSETS_AT, STREAMS);
+    const current = new Int32Array(STREAMS);
+    const lanes = REGISTER_BYTES / numbers.BYTES_PER_ELEMENT;
+    const stretch = Math.ceil(places.length / STREAMS);
+    for (let i = 0; i < stretch; i++) {
+      for (let stream = 0; stream < STREAMS; stream++) {
+        const place = places[Math.min(stream * stretch + i, places.length - 1)] as number;
+        current[stream] = place;
+        offsets[stream] = this.#offsetOf(rows[place] as number);
+      }
+      segment.sum(this.rowBytes);
+      for (let stream = 0; stream < STREAMS; stream++) {
+        let sum = 0;
+        for (let lane = 0; lane < lanes; lane++) sum += numbers[stream * lanes + lane] as number;
+        distances[current[stream] as number] = this.#distanceFor(sum);
+      }
+    }
   }
 
   /** As in Redis: the squared Euclidean distance, or 1 minus the inner product or the cosine. */
-  distance(row: number): number {
-    const sum = this.#segmentOf(row).sum(this.#offsetOf(row), this.rowBytes);
+  #distanceFor(sum: number): number {
     if (Number.isNaN(sum)) return Number.POSITIVE_INFINITY;
     const rounded = this.#kind.bits === 32 ? Math.fround(sum) : sum;
     if (this.#kind.sums === 'squares') return rounded;
@@ -81,6 +116,6 @@ export class VectorRows {
   }
 
   #offsetOf(row: number): number {
-    return (((row - 1) % this.#rowsPerSegment) + 1) * this.rowBytes;
+    return QUERY_AT + (((row - 1) % this.#rowsPerSegment) + 1) * this.rowBytes;
   }
 }

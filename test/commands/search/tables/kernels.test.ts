@@ -1,6 +1,11 @@
 import t from 'tap';
 import { Prng } from '../../../../src/base/prng.ts';
-import { plainSegment, vectorSegment } from '../../../../src/commands/search/tables/kernels.ts';
+import {
+  OFFSETS_AT,
+  plainSegment,
+  STREAMS,
+  vectorSegment,
+} from '../../../../src/commands/search/tables/kernels.ts';
 import { SEED } from '../../../support/seed.ts';
 
 t.test('the kernels in WebAssembly and in JavaScript give the same bits', async (t) => {
@@ -15,7 +20,12 @@ t.test('the kernels in WebAssembly and in JavaScript give the same bits', async 
         const segment = make({ bits, sums });
         segment.grow(2);
         segment.numbers.set(numbers);
-        return Array.from({ length: 25 }, (_, row) => segment.sum(row * 3072, 3072));
+        const { buffer } = segment.numbers;
+        new Int32Array(buffer, OFFSETS_AT).set(
+          Array.from({ length: STREAMS }, (_, row) => 4096 + row * 3072),
+        );
+        segment.sum(3072);
+        return Buffer.from(buffer, 0, OFFSETS_AT).toString('hex');
       });
       t.same(fast, plain);
     }
