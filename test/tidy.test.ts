@@ -133,6 +133,7 @@ const ENTRY_POINTS: readonly string[] = [
   'test/engines/main.ts',
   'test/jepsen/main.ts',
   'test/sim/swarm/main.ts',
+  'test/conformance/json/main.ts',
   'test/jepsen/matrix.ts',
   'test/jepsen/planted/applied-twice.ts',
   'test/jepsen/planted/dead-client.ts',
