@@ -217,3 +217,16 @@ t.test('a hash that HSETEX creates with expired fields comes and goes', (t) => {
   );
   t.end();
 });
+
+t.test('a JSON write that changes something is told under its name', async (t) => {
+  const lines = ['SET k $ [1]', 'ARRAPPEND k $ 2', 'TOGGLE k $', 'FORGET k $[0]', 'DEL k'];
+  const told = ofBalsa(lines.map((line) => `JSON.${line}`.split(' '))).join('\n');
+  t.same(told.match(/(?<=__keyevent@0__:)\S+/g), [
+    'new',
+    'json.set',
+    'json.arrappend',
+    'json.del',
+    'json.del',
+    'del',
+  ]);
+});

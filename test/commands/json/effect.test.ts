@@ -1,0 +1,20 @@
+import t from 'tap';
+import { replayed } from '../feed/fed-dataset.ts';
+
+/** What replicas get for a command on this document. */
+function sent(document: string, command: string): string {
+  return replayed(`\n    JSON.SET k $ ${document} => \n    ${command} => `)
+    .split(' => ')
+    .at(-1) as string;
+}
+
+t.test('a command that all servers run alike is repeated', async (t) => {
+  t.equal(sent('[1]', 'JSON.ARRAPPEND k $ 2'), 'JSON.ARRAPPEND k $ 2');
+});
+
+t.test('any other sends its result, unless the document is large', async (t) => {
+  t.equal(sent('[1]', 'JSON.DEL k $[0]'), 'DEL k');
+  t.match(sent('[1]', 'JSON.MERGE k $[0] 2'), /^RESTORE k /);
+  t.match(sent('[1]', 'JSON.SET k $[?(@>0)] 2'), /^RESTORE k /);
+  t.equal(sent(`[${'1,'.repeat(5000)}1]`, 'JSON.MERGE k $[0] 2'), 'JSON.MERGE k $[0] 2');
+});
