@@ -31,9 +31,10 @@ class Merge {
     }
     const removed: JsonNode[] = [];
     const added: string[] = [];
+    const find = target.members(old, patch.count(change));
     patch.forEach(change, (member) => {
       patch.meter.spendBytes(MEMBER_BYTES);
-      const found = target.member(old, patch.name(member));
+      const found = find(patch.name(member));
       if (patch.kind(member) === 'null') {
         if (found !== undefined) removed.push(found);
       } else if (found === undefined) added.push(this.#member(member));

@@ -69,7 +69,7 @@ function numberCommand(name: string, summary: string, arithmetic: Arithmetic): D
 /** By squaring: the results of `Math.pow` differ between versions of Node, and nodes must agree. */
 function power(base: number, exponent: number): number {
   if (!Number.isSafeInteger(exponent))
-    throw new JsonError('ERR the exponent must be a whole number');
+    throw new JsonError('ERR the exponent must be a whole number of at most 53 bits');
   let result = 1;
   for (let rest = Math.abs(exponent), factor = base; rest > 0; rest = Math.floor(rest / 2)) {
     if (rest % 2 === 1) result *= factor;

@@ -20,6 +20,14 @@ const CHAR_STEPS = 5;
 /** A seek reads its first and last page, and skips the others at this many chars a step. */
 const SKIPPED_CHARS = 128;
 
+const FEW_LOOKUPS = 32;
+/** One lookup costs as much as putting about this many members into a map. */
+const MEMBERS_PER_LOOKUP = 20;
+const MAPPED_STEPS = 400;
+const MAPPED_BYTES = 128;
+/** A small map is garbage soon, so its memory is not charged. */
+const FREE_MEMBERS = 1024;
+
 const scan: Scan = new Scan();
 
 /** Finds values in compact JSON text, without building a tree. */
@@ -105,6 +113,20 @@ export class JsonReader {
     this.#charge(from - object.start);
     this.meter.spendSteps(name.length * CHAR_STEPS);
     return isThere ? { from, start: from + name.length + 1, depth: object.depth + 1 } : undefined;
+  }
+
+  /** {@link member} for this many lookups in one object. If they are many, reading it once costs less. */
+  members(object: JsonNode, lookups: number): (name: string) => JsonNode | undefined {
+    if (lookups < FEW_LOOKUPS || lookups * MEMBERS_PER_LOOKUP < this.count(object)) {
+      return (name) => this.member(object, name);
+    }
+    const byName = new Map<string, JsonNode>();
+    this.forEach(object, (member) => {
+      this.meter.spendSteps(MAPPED_STEPS);
+      if (byName.size > FREE_MEMBERS) this.meter.spendBytes(MAPPED_BYTES);
+      byName.set(this.name(member), member);
+    });
+    return (name) => byName.get(name);
   }
 
   /** Visits the elements or members in order. */

@@ -76,12 +76,14 @@ function areSame(left: JsonReader, a: JsonNode, right: JsonReader, b: JsonNode):
   const kind = left.kind(a);
   if (kind !== right.kind(b)) return false;
   if (kind !== 'array' && kind !== 'object') return areEqual(left.text(a), right.text(b));
-  if (left.count(a) !== right.count(b)) return false;
+  const count = left.count(a);
+  if (count !== right.count(b)) return false;
+  const find = kind === 'object' ? right.members(b, count) : undefined;
   let isEqual = true;
   let other: JsonNode | undefined;
   left.forEach(a, (child) => {
     if (!isEqual) return;
-    if (kind === 'object') other = right.member(b, left.name(child));
+    if (find !== undefined) other = find(left.name(child));
     else other = other === undefined ? right.element(b, 0) : right.after(other, 1);
     isEqual = other !== undefined && areSame(left, child, right, other);
   });

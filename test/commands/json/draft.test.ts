@@ -117,3 +117,13 @@ t.test(
     t.ok(errors > 0 && errors < FUZZ_ROUNDS / 2);
   },
 );
+
+t.test('a patch of many members reads its object once', async (t) => {
+  const objectOf = (value: number): string =>
+    `{${Array.from({ length: 5000 }, (_, i) => `"k${i}":${value}`)}}`;
+  const h = new Harness();
+  h.call('JSON.SET', 'k', '$', objectOf(1));
+  h.call('JSON.MERGE', 'k', '$', objectOf(22));
+  t.ok(h.budget.spentSteps < 5000 * 4000);
+  t.ok(h.call('JSON.GET', 'k') === objectOf(22));
+});
