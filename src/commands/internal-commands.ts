@@ -19,7 +19,7 @@ import { setSettings } from './policy/settings.ts';
 import { setPolicy } from './policy/stored.ts';
 import { withAnswers } from './scripting/answers.ts';
 import { setSubscribers } from './scripting/subscribers.ts';
-import { dropCheck } from './search/definition-commands.ts';
+import { dropBatch, dropCheck } from './search/definition-commands.ts';
 import { indexPart } from './search/group-parts.ts';
 import { debugPopulate } from './server/debug-populate.ts';
 import { placementCommands } from './slots/placement-entry.ts';
@@ -55,6 +55,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     slotScan,
     indexPart,
     dropCheck,
+    dropBatch,
     mergeDefinitions,
     ...externalEntries,
     ...migrateSteps,

@@ -12,6 +12,7 @@ const CHANGE_KEYS: ReadonlySet<string> = new Set([
   LOAD_STEP,
   'raft.unmove',
   'raft.evict',
+  'raft.index-drop-batch',
   IMPORT_KEYS,
 ]);
 

@@ -1,3 +1,4 @@
+import { typeName } from '../../keyspace/value.ts';
 import { OK, type Reply, SetReply } from '../../resp/reply.ts';
 import { storedText } from '../acl/stored-users.ts';
 import type { DataCommand, RunContext } from '../command.ts';
@@ -129,14 +130,39 @@ export const dropCheck: DataCommand = searchCommand<IndexUse>({
   flags: ['readonly'],
   usesIndex: 'definition',
   since: '0.3.0',
-  summary: "Returns an index's name and prefixes, if the user may drop it.",
+  summary: "Returns an index's name, type of keys and prefixes, if the user may drop it.",
   complexity: 'O(1)',
   syntax: 'index [DD]',
   read: readDrop,
-  run: (context, use) => [
-    permittedName(context, use),
-    ...(permittedIndex(context, use)?.schema.prefixes ?? []),
-  ],
+  run(context, use) {
+    const { on, prefixes } = permittedIndex(context, use)?.schema ?? refuse(UNKNOWN_INDEX);
+    return [permittedName(context, use), on === 'HASH' ? 'hash' : 'ReJSON-RL', ...prefixes];
+  },
+});
+
+/** One of its batches. A key that has got another type since it was found is no document any more. */
+export const dropBatch: DataCommand = searchCommand({
+  name: 'raft.index-drop-batch',
+  kind: 'write',
+  arity: -3,
+  flags: ['write'],
+  keys: [{ first: 1, last: -1, step: 2, access: 'RM', effects: ['delete'] }],
+  effect: results,
+  event: 'del',
+  since: '0.3.0',
+  summary: 'Deletes the keys that have these types.',
+  complexity: 'O(N) for N keys',
+  syntax: 'key type [key type ...]',
+  read: (words) => words,
+  run({ db }, words) {
+    let deleted = 0;
+    for (let i = 0; i < words.length; i += 2) {
+      const key = words[i] as string;
+      const value = db.peek(key);
+      if (value !== undefined && typeName(value) === words[i + 1] && db.delete(key)) deleted++;
+    }
+    return deleted;
+  },
 });
 
 function aliasCommand(command: string, summary: string, replaces: boolean): DataCommand {

@@ -10,7 +10,7 @@ interface BackpressureHost extends Shared {
 
 /**
  * Back-pressure: while more than `raft.max-uncommitted-size` bytes are proposed and not applied,
- * or eviction or snapshots cannot keep up, clients' writes wait, and so do the commands behind them.
+ * or eviction, snapshots or indexes cannot keep up, clients' writes wait, and so do the commands behind them.
  * Nothing is dropped, the clients' sockets fill up; clients that do not write notice nothing.
  */
 export class WriteBackpressure {
@@ -18,6 +18,8 @@ export class WriteBackpressure {
   /** In the order in which their writes arrived. */
   readonly #holders: Set<Holder> = new Set();
   #isFull = false;
+  /** Set while search indexes lag behind the applied writes. */
+  awaitsIndexes = false;
 
   constructor(server: BackpressureHost) {
     this.#server = server;
@@ -59,11 +61,12 @@ export class WriteBackpressure {
     }
   }
 
-  /** Whether the log is full, or more than this share of the allowed bytes is not applied. */
+  /** Whether indexes lag, the log is full, or more than this share of the allowed bytes is not applied. */
   #isAbove(share: number): boolean {
     const { node, settings } = this.#server;
     const { replica } = node;
     if (replica === null) return false;
+    if (this.awaitsIndexes) return true;
     const { bound } = replica.snapshots;
     const limit = Math.min(bound.limit, replica.space.shortage.limit);
     const most = Math.min(settings.raftMaxUncommittedSize, limit * UNAPPLIED);

@@ -1,5 +1,5 @@
 import type { DataCommand } from '../../commands/command.ts';
-import { dropCheck, ftDropIndex } from '../../commands/search/definition-commands.ts';
+import { dropBatch, dropCheck, ftDropIndex } from '../../commands/search/definition-commands.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, ProtocolReply, type Reply } from '../../resp/reply.ts';
 import { listIn, textIn } from '../groups/calls/own-commands.ts';
@@ -12,7 +12,7 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 
 /** Documents that one entry deletes. */
-const BATCH_KEYS = 1000;
+const BATCH_KEYS = 500;
 
 interface DriverHost {
   readonly groups: Pick<Groups, 'sessions' | 'store'>;
@@ -80,7 +80,7 @@ function* once(client: Identity, words: readonly string[]): Flow {
 function* dropInBatches(client: Identity, index: string): Flow {
   const checked = yield [client, [dropCheck.name, index, 'DD']];
   if (isError(checked)) return checked;
-  const [name = '', ...prefixes] = listIn(checked).map(textIn);
+  const [name = '', type = '', ...prefixes] = listIn(checked).map(textIn);
   const node: Identity = { ...client, isNode: true, protocol: 2 };
   let deleted = 0;
   const outcome = (reply: Reply): Reply =>
@@ -98,7 +98,8 @@ function* dropInBatches(client: Identity, index: string): Flow {
       .map(textIn)
       .filter((key) => prefixes.some((prefix) => key.startsWith(prefix)));
     count = keys.length;
-    const reply = count === 0 ? 0 : yield [node, ['del', ...keys]];
+    const reply =
+      count === 0 ? 0 : yield [node, [dropBatch.name, ...keys.flatMap((key) => [key, type])]];
     if (isError(reply)) return outcome(reply);
     deleted += Number(reply);
   }

@@ -11,10 +11,11 @@ import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Session } from '../session/session.ts';
 
-/** Indexing holds a turn for about this long, and for no more keys. */
-const SLICE_MICROSECONDS = 2000;
-const SLICE_KEYS = 2000;
-/** A search works off a backlog of so many keys itself. */
+/** A turn indexes changed keys for up to this long, and then builds. Each slice also has a limit in keys. */
+const CHANGES_MICROSECONDS = 10_000;
+const BUILD_MICROSECONDS = 2000;
+const SLICE_KEYS = 500;
+/** A search works off a backlog of so many keys itself. With more changed ones, writes wait. */
 const SMALL_BACKLOG = 200;
 
 const NO_ROOM = new ErrorReply(
@@ -22,6 +23,7 @@ const NO_ROOM = new ErrorReply(
 );
 
 interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings'> {
+  readonly backpressure: { awaitsIndexes: boolean };
   readonly facts: { readonly memory: { readonly isExhausted: boolean } };
 }
 
@@ -125,21 +127,37 @@ export class Indexer {
   }
 
   #work({ keyspace, snapshots, turns }: Replica): void {
+    const { backpressure, facts } = this.#host;
+    // Held writes go on in the next turn, so held searches come first.
+    if (backpressure.awaitsIndexes) turns.request();
+    backpressure.awaitsIndexes = false;
     if (snapshots.isLoading || !hasIndexes(keyspace)) {
       indexesOf(keyspace).clear();
       this.#idleAt = keyspace.programs.revision;
       return;
     }
-    const { clock } = this.#host.world;
-    const end = clock.microseconds() + SLICE_MICROSECONDS;
+    const all = indexesOf(keyspace).all();
+    this.#slice(all, CHANGES_MICROSECONDS, (index) => index.changedKeys > 0 && index.step());
     // Refusing writes does not stop a build, which could end the process again after every restart.
-    const { isExhausted } = this.#host.facts.memory;
-    let busy = indexesOf(keyspace)
-      .all()
-      .filter((index) => !(isExhausted && index.isBuilding));
+    const mayStep = (index: SearchIndex): boolean =>
+      index.changedKeys > 0 || !(index.isBuilding && facts.memory.isExhausted);
+    if (this.#slice(all, BUILD_MICROSECONDS, (index) => mayStep(index) && index.step()))
+      turns.request();
+    backpressure.awaitsIndexes = all.some((index) => index.changedKeys > SMALL_BACKLOG);
+  }
+
+  /** Takes turns among the indexes. Returns whether work is left. */
+  #slice(
+    indexes: SearchIndex[],
+    microseconds: number,
+    step: (index: SearchIndex) => boolean,
+  ): boolean {
+    const { clock } = this.#host.world;
+    const end = clock.microseconds() + microseconds;
+    let busy = indexes;
     for (let keys = 0; busy.length > 0 && keys < SLICE_KEYS && clock.microseconds() < end; keys++)
-      busy = busy.filter((index) => index.step());
-    if (busy.length > 0) turns.request();
+      busy = busy.filter(step);
+    return busy.length > 0;
   }
 }
 

@@ -164,6 +164,11 @@ t.test('aliases lead to an index, and go with it', async (t) => {
   t.same(run('FT._LIST'), []);
 });
 
+t.test('a batch of DD spares a key that is no document any more', async (t) => {
+  const { run } = indexed('SCHEMA t TAG', 'HSET a t x', 'SET b text');
+  t.same([run('raft.index-drop-batch a hash b hash c hash'), run('KEYS *')], [1, ['b']]);
+});
+
 t.test('errors have the texts that applications match, or name what is unsupported', async (t) => {
   const { run, keys } = indexed('SCHEMA w TEXT n NUMERIC');
   for (const [line, error] of [
@@ -181,6 +186,7 @@ t.test('errors have the texts that applications match, or name what is unsupport
   ])
     t.match(run(line).error, error);
   t.match(keys('"two words"'), /phrase is not supported/);
+  t.match(keys('aa '.repeat(10_000)), /limited to 8192 conditions/);
   t.match(keys('('.repeat(100_000)), /nested more than/);
   t.same(run('FT._LIST'), ['i']);
 });

@@ -210,3 +210,13 @@ t.test(
     t.same(client.call(...COUNT), [300]);
   },
 );
+
+t.test('writes wait while an index lags behind them, and then go on', async (t) => {
+  const { cluster, connect } = oneGroup(9);
+  const { backpressure } = cluster.leader().server;
+  const client = connect();
+  client.call(...CREATE);
+  client.send(...fill(1500));
+  cluster.until('writes wait', () => backpressure.isOn);
+  t.same(pipeline(connect(), [words('DEL d:1'), COUNT]), [1, [1499]]);
+});

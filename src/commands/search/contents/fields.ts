@@ -34,7 +34,7 @@ export class Terms {
   /** `terms` has no duplicates. */
   set(document: number, terms: readonly string[], entry: number): void {
     const old = this.postings.valuesOf(document);
-    const ids = terms.map((term) => this.dictionary.intern(term));
+    const ids = terms.map((term, i) => this.dictionary.intern(term, old[i]));
     this.postings.set(document, ids);
     for (const id of ids) this.#count(id, 1, entry);
     for (const id of old) this.#count(id, -1, entry);

@@ -74,6 +74,11 @@ export class SearchIndex implements Meter {
     return !isSamePlacement(this.#placement, this.#keyspace.slots?.state.placement);
   }
 
+  /** The part of the backlog that writes have caused. {@link step} takes it first. */
+  get changedKeys(): number {
+    return this.#queue.length;
+  }
+
   get isBuilding(): boolean {
     return this.#unvisited > 0;
   }

@@ -21,6 +21,8 @@ import type { Filter, Origin, Query, TermPattern } from './syntax.ts';
 
 /** Query builders put each further condition into another pair of parentheses. */
 const MAX_DEPTH = 512;
+/** A list of tags is one condition, however long. */
+const MAX_CONDITIONS = 8192;
 const STEPS_PER_CHAR = 100;
 /** They tune an approximate search. */
 const TUNING = /^(EF_RUNTIME|EPSILON|HYBRID_POLICY|BATCH_SIZE|SHARD_K_RATIO)$/;
@@ -49,6 +51,7 @@ class Parser {
   readonly #budget: Budget;
   readonly #scanner: Scanner;
   #depth = 0;
+  #conditions = 0;
   #distance: Query['distance'] = null;
 
   constructor(schema: Schema, request: SearchRequest, budget: Budget) {
@@ -92,10 +95,20 @@ class Parser {
     if (++this.#depth > MAX_DEPTH)
       refuse(`Syntax error: the query is nested more than ${MAX_DEPTH} deep`);
     this.#budget.look(this.#depth);
+    this.#count(1);
     const parsed = this.#primary(scope);
     if (this.#scanner.sees(/=>\s*\{/y)) unsupported('a full-text attribute (=>{...})');
     this.#depth--;
     return parsed;
+  }
+
+  #count(conditions: number): void {
+    this.#conditions += conditions;
+    this.#budget.put(conditions);
+    if (this.#conditions > MAX_CONDITIONS)
+      refuse(
+        `ERR a query is limited to ${MAX_CONDITIONS} conditions. List tags in one pair of braces`,
+      );
   }
 
   #primary(scope: Scope): Parsed {
@@ -184,7 +197,7 @@ class Parser {
     if (text === '') for (const field of scope) requireFlag(field, 'INDEXEMPTY');
     const isStopWord = !anyStart && !anyEnd && this.#schema.stopWords.has(text);
     if (isStopWord && !this.#request.keepsStopWords) return null;
-    this.#budget.put(scope.length);
+    this.#count(scope.length);
     return joined(
       'or',
       scope.map((field) => ({ kind: 'terms', field, patterns: [pattern] })),

@@ -60,8 +60,9 @@ export class Dictionary implements CellOwners {
     return this.#idAt(this.#seek(text), text);
   }
 
-  /** Like {@link find}, but adds a new text. */
-  intern(text: string): number {
+  /** Like {@link find}, but adds a new text. `guess`: an id in use that may be the one. */
+  intern(text: string, guess: number = NONE): number {
+    if (guess !== NONE && this.#compare(guess, text) === 0) return guess;
     const position = this.#seek(text);
     const known = this.#idAt(position, text);
     if (known !== NONE) return known;

@@ -31,6 +31,7 @@ const BY_KEY: ReadonlyMap<string, readonly [number, Split['merge'] | null]> = ne
   ['mset', [2, first]],
   ['del', [1, sum]],
   ['unlink', [1, sum]],
+  ['raft.index-drop-batch', [2, sum]],
   ['exists', [1, sum]],
   ['touch', [1, sum]],
 ]);
