@@ -1,5 +1,6 @@
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
 import { RespClient, replyText } from '../test/support/resp-client.ts';
+import { median } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import {
   costOf,
@@ -11,7 +12,6 @@ import {
   syncedRedis,
 } from './compare/sides.ts';
 import { bloomLoads, type CallLoad, callLoads, send } from './loads/calls.ts';
-import { median } from './peers.ts';
 
 /**
  * CPU time per request, of all threads, for FCALL, PFCOUNT of several keys, PUBLISH with patterns and

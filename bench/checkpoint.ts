@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster, type RealNode } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
+import { cpuSeconds, residentBytes } from './compare/peers.ts';
+import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { fill, keyOf, percentile, SteadyWrites } from './loads/steady.ts';
-import { cpuSeconds, residentBytes } from './peers.ts';
-import { batchOf, Pipeline } from './pipeline.ts';
 
 /**
  * The cost of checkpoints: KEYS keys of 16 bytes with 64-byte values; latency of RATE writes a

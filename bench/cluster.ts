@@ -4,9 +4,9 @@ import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { TestCertificates } from '../test/support/test-certificates.ts';
+import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
 import { recordRatios } from './compare/ratios.ts';
 import { canCount, systemCalls } from './compare/system-calls.ts';
-import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './peers.ts';
 
 /**
  * A three-node balsa cluster with fsync against one redis-server that fsyncs each write, measured

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RespClient } from '../test/support/resp-client.ts';
-import { cpuSeconds, type Peer, startBalsa, startRedis } from './peers.ts';
+import { cpuSeconds, type Peer, startBalsa, startRedis } from './compare/peers.ts';
 
 /**
  * CPU time of a server while many consumers of one group block in XREADGROUP: for all to start

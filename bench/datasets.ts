@@ -1,8 +1,8 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { recordRatios } from './compare/ratios.ts';
 import { Server, type ServerName } from './datasets/server.ts';
-import { batchOf, Pipeline } from './pipeline.ts';
 
 /**
  * Sessions, small hashes and a full cache in one node, beside Redis 8 with `appendfsync always`: memory,

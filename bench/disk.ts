@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster } from '../test/support/real-cluster.ts';
 import { redis8 } from '../test/support/redis-8.ts';
+import { cpuSeconds, type Peer, residentBytes, startRedis } from './compare/peers.ts';
+import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { DiskPeaks, directoryBytes, writeValues } from './loads/disk-use.ts';
 import { keyOf } from './loads/steady.ts';
-import { cpuSeconds, type Peer, residentBytes, startRedis } from './peers.ts';
-import { batchOf, Pipeline } from './pipeline.ts';
 
 /**
  * Disk use under writes at full speed, while a node joins, and after mass deletion; beside a Redis 8

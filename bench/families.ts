@@ -1,5 +1,7 @@
 import { Prng } from '../src/base/prng.ts';
 import { isError } from '../src/resp/reply.ts';
+import { cpuSeconds, type Peer, startBalsa, startRedis } from './compare/peers.ts';
+import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { hashes } from './loads/hashes.ts';
 import { keys } from './loads/keys.ts';
 import { lists } from './loads/lists.ts';
@@ -8,8 +10,6 @@ import { sets } from './loads/sets.ts';
 import { geo, sortedSets } from './loads/sorted-sets.ts';
 import { streams } from './loads/streams.ts';
 import { bitmaps, hyperloglogs, strings } from './loads/strings.ts';
-import { cpuSeconds, type Peer, startBalsa, startRedis } from './peers.ts';
-import { batchOf, Pipeline } from './pipeline.ts';
 
 /**
  * CPU time per command of one balsa node, without fsync, compared with redis-server, on collections

@@ -2,8 +2,9 @@
  * JSON documents in one balsa node, beside Valkey with valkey-json if MODULE is the path of that module.
  * Both sync every write. KEYS=n documents of 1 KB; then small edits of ever larger documents.
  */
+
+import { batchOf, Pipeline } from './compare/pipeline.ts';
 import { Server } from './datasets/server.ts';
-import { batchOf, Pipeline } from './pipeline.ts';
 
 const KEYS = Number(process.env['KEYS'] ?? 1_000_000);
 const MODULE = process.env['MODULE'];

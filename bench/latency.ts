@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
 import { RespClient } from '../test/support/resp-client.ts';
+import { requestsPerSecond } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import { countFrom, SCALE, syncedBalsa, syncedRedis } from './compare/sides.ts';
 import { fill, percentile, SteadyWrites } from './loads/steady.ts';
-import { requestsPerSecond } from './peers.ts';
 
 /**
  * Latency of SET at 50 clients and half of what the cluster can take, snapshots included; then that of

@@ -1,6 +1,6 @@
 import os from 'node:os';
 import { RealCluster } from '../test/support/real-cluster.ts';
-import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './peers.ts';
+import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
 
 /**
  * Clients of a follower beside clients of the leader, alternately on one three-node cluster with fsync:

@@ -12,7 +12,7 @@ import {
 import { RespClient } from '../test/support/resp-client.ts';
 import { RealGroups } from '../test/system/sharding/real-groups.ts';
 import { across } from './compare/cross-group.ts';
-import { cpuSeconds } from './peers.ts';
+import { cpuSeconds } from './compare/peers.ts';
 
 /**
  * Real processes, groups of three with fsync. PARTS='cpu scripts keys queue across', KEYS=1000000, ROUNDS=4.

@@ -7,7 +7,7 @@ import { freePort, SERVER, temporaryFolder } from '../../test/support/real-clust
 import { redis8 } from '../../test/support/redis-8.ts';
 import { RespClient, replyText } from '../../test/support/resp-client.ts';
 import { VALKEY } from '../../test/system/migration/redis-process.ts';
-import { cpuSeconds } from '../peers.ts';
+import { cpuSeconds } from '../compare/peers.ts';
 
 export type ServerName = 'redis' | 'valkey' | 'balsa';
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { logFiles, nodeFiles } from '../../raftlog/index.ts';
-import { batchOf, Pipeline } from '../pipeline.ts';
+import { batchOf, Pipeline } from '../compare/pipeline.ts';
 import { keyOf } from './steady.ts';
 
 const SAMPLE_MS = 20;

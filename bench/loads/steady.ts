@@ -1,5 +1,5 @@
 import net from 'node:net';
-import { batchOf, Pipeline } from '../pipeline.ts';
+import { batchOf, Pipeline } from '../compare/pipeline.ts';
 
 const BATCH = 1000;
 const VALUE = 'w'.repeat(64);

@@ -2,8 +2,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
-import { RespClient } from '../test/support/resp-client.ts';
+import { freePort, RealCluster, temporaryFolder } from '../../test/support/real-cluster.ts';
+import { RespClient } from '../../test/support/resp-client.ts';
 
 /** A measured server process, with one connection to it. */
 export interface Peer {
