@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { Client, Repository, Schema } from 'redis-om';
+import type { Program } from './program.ts';
+
+export function repository(dataStructure: 'JSON' | 'HASH'): Program {
+  return async (t, url) => {
+    const client = await new Client().open(url);
+    t.teardown(() => client.close());
+    const fields = {
+      email: { type: 'string' },
+      total: { type: 'number', sortable: true },
+      paid: { type: 'boolean' },
+      placed: { type: 'date', sortable: true },
+      labels: { type: 'string[]' },
+      place: { type: 'point' },
+    } as const;
+    const orders = new Repository(
+      new Schema(`order${dataStructure}`, fields, { dataStructure }),
+      client,
+    );
+    await orders.createIndex();
+    return async (n) => {
+      const email = `ann-${n}@example.com`;
+      const placed = new Date(n * 1000);
+      const place = { longitude: n / 100, latitude: 50 };
+      await orders.save(`${n}`, {
+        email,
+        total: n,
+        paid: false,
+        placed,
+        labels: ['new', 'gift wrap'],
+        place,
+      });
+      const unpaid = await orders.search().where('paid').false().return.all();
+      assert.deepEqual(
+        unpaid.map((order) => [order.email, order.placed]),
+        [[email, placed]],
+      );
+      await orders.save({ ...unpaid[0], paid: true });
+      await orders.save('draft', { email, labels: ['gift wrap'] });
+      await orders.remove('draft');
+      const found = await Promise.all([
+        orders.search().where('email').equals(email).and('paid').true().return.allIds(),
+        orders.search().where('placed').onOrAfter(placed).or('total').lt(0).return.allIds(),
+        orders.search().sortDescending('total').return.pageOfIds(0, 1),
+        orders
+          .search()
+          .where('place')
+          .inRadius((circle) => circle.origin(place).radius(100).meters)
+          .return.allIds(),
+      ]);
+      assert.deepEqual(found, Array(4).fill([`${n}`]));
+      assert.equal(await orders.search().where('labels').contains('gift wrap').return.count(), n);
+    };
+  };
+}
