@@ -1,13 +1,15 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
-import { catalogVersion } from './catalog.ts';
+import { INDEX, resolveIndex } from './catalog.ts';
 import { indexesOf } from './contents/indexes.ts';
 import type { SearchIndex } from './contents/search-index.ts';
 import { refuse } from './errors.ts';
 import type { Schema } from './schema.ts';
 
-const BUILD_STEPS_PER_KEY = 5000;
+const BUILD_STEPS_PER_KEY = 20_000;
+/** An entry that creates an index and uses it must build it without a break. */
+const MAX_KEYS_AT_ONCE = 2000;
 
 /** A client's command on an index, which it calls by this name or alias. */
 export interface IndexUse {
@@ -32,15 +34,21 @@ export function permittedIndex(context: RunContext, use: IndexUse): SearchIndex 
 
 /**
  * The same, brought up to date. That is free, because nodes differ in what is left to do. But a script that
- * may have just made all nodes start over pays for a build, or it could repeat that without end.
+ * has just made all nodes start over pays for a build, or it could repeat that without end.
  */
 export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | undefined {
   const { keyspace, budget } = context;
   const index = permittedIndex(context, use);
   if (index === undefined) return undefined;
-  const isNew = Math.max(catalogVersion(keyspace), index.db.history.swappedAt) === keyspace.index;
-  if (isNew && index.db.journal !== undefined)
-    budget.spendSteps(index.db.size * BUILD_STEPS_PER_KEY);
+  const { size, journal, history } = index.db;
+  const definedAt = keyspace.programs.version(INDEX + resolveIndex(keyspace, use.index));
+  if (journal !== undefined && Math.max(definedAt, history.swappedAt) === keyspace.index) {
+    if (size > MAX_KEYS_AT_ONCE)
+      refuse(
+        `ERR the index has yet to be built from ${size} keys. Use it after this script or transaction`,
+      );
+    budget.spendSteps(size * BUILD_STEPS_PER_KEY);
+  }
   index.catchUp();
   return index;
 }

@@ -164,6 +164,21 @@ t.test('aliases lead to an index, and go with it', async (t) => {
   t.same(run('FT._LIST'), []);
 });
 
+t.test('a large field stays right through edits beside it, inside it, and a failure', async (t) => {
+  const items = Array.from({ length: 100 }, (_, i) => ({ s: `s${i}`, pad: 'p'.repeat(700) }));
+  const { run, keys } = indexed('ON JSON SCHEMA $.items[*].s AS s TAG $.n AS n NUMERIC');
+  for (const [path, value, query, found] of [
+    ['$', { n: 0, items }, '@s:{s7}', 'a'],
+    ['$.n', 10, '@s:{s7} @n==10', 'a'],
+    ['$.items[7].s', 'x7', '@s:{x7} -@s:{s7}', 'a'],
+    ['$.n', 'none', '@s:{x7}', ''],
+    ['$.n', 1, '@s:{x7}', 'a'],
+  ]) {
+    run('JSON.SET a', path, JSON.stringify(value));
+    t.equal(keys(query), found);
+  }
+});
+
 t.test('a batch of DD spares a key that is no document any more', async (t) => {
   const { run } = indexed('SCHEMA t TAG', 'HSET a t x', 'SET b text');
   t.same([run('raft.index-drop-batch a hash b hash c hash'), run('KEYS *')], [1, ['b']]);

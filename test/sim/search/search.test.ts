@@ -51,6 +51,8 @@ t.test('a search waits for the build, in the order of its pipeline', async (t) =
     t.same(replies, ['OK', [3000], 1, [3001], 1, 'OK']);
   }
   t.same(pipeline(connect(), [CREATE, ['EVAL_RO', SCRIPT, 0]]), ['OK', [3000]]);
+  const created = exec(connect(), CREATE.with(1, 'j'), words('FT.INFO j'), words('FT.DROPINDEX j'));
+  t.match(text(created), /yet to be built/);
   t.ok(largest <= 200, `a search has indexed ${largest} keys itself`);
   const before = keyspace.index;
   t.same(pipeline(connect(), [words('FT.DROPINDEX i DD'), ['DBSIZE']]), ['OK', 0]);

@@ -19,6 +19,8 @@ const STEPS_PER_CHAR = 60;
 export type Document = HashValue | JsonDocument;
 
 export interface FieldValues {
+  /** The index has the values already. */
+  readonly isUnchanged?: boolean;
   readonly isMissing?: boolean;
   readonly terms?: readonly string[];
   readonly sortText?: string | undefined;
@@ -60,13 +62,17 @@ export function textsAt(
 }
 
 /** In the order of the schema. Null: a value does not fit its field, which keeps the whole document out. */
-export function extractAll(schema: Schema, document: Document): FieldValues[] | null {
+export function extractAll(
+  schema: Schema,
+  document: Document,
+  read: typeof extract = extract,
+): FieldValues[] | null {
   const budget = new Budget(DEFAULT_ENTRY_BYTES, undefined, MAX_STEPS_PER_DOCUMENT);
   const all: FieldValues[] = [];
   try {
     for (const field of schema.fields.values()) {
       const isUnused = field.flags.has('NOINDEX') && !field.flags.has('SORTABLE');
-      const values = isUnused ? {} : extract(schema, field, document, budget);
+      const values = isUnused ? {} : read(schema, field, document, budget);
       if (values === null) return null;
       all.push(values);
     }

@@ -12,6 +12,7 @@ export class Terms {
   readonly #uses: Column;
   readonly #changedAt: Column;
   #lastRemovedAt = 0;
+  #allChangedAt = 0;
 
   constructor(meter: Meter, postings: Postings) {
     this.dictionary = new Dictionary(meter);
@@ -28,7 +29,15 @@ export class Terms {
   /** No document that has or had the term was indexed after this entry. */
   changedAt(term: string): number {
     const id = this.dictionary.find(term);
-    return id === NONE ? this.#lastRemovedAt : this.#changedAt.get(id);
+    return Math.max(
+      this.#allChangedAt,
+      id === NONE ? this.#lastRemovedAt : this.#changedAt.get(id),
+    );
+  }
+
+  /** A document has changed, and has too many terms to note that for each. */
+  noteUnlistedChange(entry: number): void {
+    this.#allChangedAt = entry;
   }
 
   /** `terms` has no duplicates. */
@@ -71,6 +80,10 @@ export class FieldIndex {
 
   set(document: number, values: FieldValues, entry: number): void {
     const { postings, terms, vectors } = this;
+    if (values.isUnchanged === true) {
+      terms?.noteUnlistedChange(entry);
+      return;
+    }
     this.missing?.set(document, values.isMissing === true ? [0] : []);
     this.sortTexts?.set(document, values.sortText === undefined ? [] : [values.sortText], entry);
     if (terms !== null) terms.set(document, values.terms ?? [], entry);

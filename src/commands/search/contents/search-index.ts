@@ -7,8 +7,9 @@ import { Column, type Meter, NONE } from '../tables/column.ts';
 import { Dictionary } from '../tables/dictionary.ts';
 import { retain } from '../tables/id-sets.ts';
 import { Postings } from '../tables/postings.ts';
-import { type Document, documentOf, extractAll, isComplete } from './extract.ts';
+import { type Document, documentOf, isComplete } from './extract.ts';
 import { FieldIndex } from './fields.ts';
+import { LargeFields } from './large-fields.ts';
 
 /** With more changed keys waiting, the index is built anew. */
 const MAX_CHANGED_KEYS = 250_000;
@@ -32,6 +33,7 @@ export class SearchIndex implements Meter {
   readonly keys: Dictionary = new Dictionary(this);
   readonly #keyspace: Keyspace;
   readonly #fields: Map<Field, FieldIndex> = new Map();
+  readonly #largeFields: LargeFields = new LargeFields(this);
   /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
   readonly #states: Column = new Column(this);
   /** The number of documents by state. */
@@ -185,7 +187,7 @@ export class SearchIndex implements Meter {
     if (id === NONE) return;
     this.changedAt = this.#keyspace.index;
     const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
-    const values = isReadable ? extractAll(schema, document) : null;
+    const values = this.#largeFields.extract(schema, id, isReadable ? document : null);
     let i = 0;
     for (const field of this.#fields.values()) field.set(id, values?.[i++] ?? {}, this.changedAt);
     this.#deadlines.set(id, document === undefined ? [] : deadlineOf(db, key, document));
