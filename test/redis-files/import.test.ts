@@ -143,14 +143,14 @@ t.test(
   async (t) => {
     const bytes = aof(
       ['SET', 'a', '1'],
-      ['JSON.SET', 'doc', '$', '1'],
+      ['TS.ADD', 'doc', '1', '1'],
       ['LPUSH', 'a', 'x'],
       ['SHUTDOWN'],
     );
-    t.throws(() => imported(bytes), { message: /offset 27, key "doc": .* command "JSON.SET"/ });
+    t.throws(() => imported(bytes), { message: /offset 27, key "doc": .* command "TS.ADD"/ });
     const { data, warnings } = imported(bytes, { skipsUnsupported: true });
     t.equal(data.call('DBSIZE'), 1);
-    t.match(warnings, [/JSON.SET/, /WRONGTYPE/, /SHUTDOWN/]);
+    t.match(warnings, [/TS.ADD/, /WRONGTYPE/, /SHUTDOWN/]);
     t.throws(() => imported(aof(['SELECT', '16'])), { message: /uses database 16/ });
   },
 );
