@@ -107,7 +107,15 @@ function effect(call: Call): void {
   const isNew = !call.db.has((call.request as AddRequest).items.key);
   if (!call.run()) return;
   if (isNew) sendCreation(call);
-  call.repeat();
+  const { reply } = call;
+  if (!Array.isArray(reply) || reply.at(-1) !== FILTER_FULL) {
+    call.repeat();
+    return;
+  }
+  // A replica may stop at any error, so it gets only the items before the one that did not fit.
+  const { key, hashes } = (call.request as AddRequest).items;
+  const items = call.words().strings().slice(-hashes.count);
+  call.send(['BF.MADD', key, ...items.slice(0, reply.length - 1)]);
 }
 
 export const bfAdd: DataCommand = dataCommand<AddRequest>({

@@ -6,7 +6,7 @@ import { BooleanReply } from '../../../src/resp/reply.ts';
 import { payload } from '../../keyspace/rdb/old-forms.ts';
 import { aof, imported } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
-import { FedDataset } from '../feed/fed-dataset.ts';
+import { FedDataset, replayed } from '../feed/fed-dataset.ts';
 import { Harness } from '../harness.ts';
 
 const bytes = (hex: string): string => Buffer.from(hex, 'hex').latin1Slice();
@@ -172,4 +172,11 @@ t.test('a damaged header or payload is refused, or gives a filter that works', a
     strictEqual(say('RESTORE k 0', say('DUMP k') as string, 'REPLACE'), 'OK');
   }
   t.ok(taken > 100);
+});
+
+t.test('replicas get no item that a full filter has refused', async (t) => {
+  const script = `
+    BF.RESERVE b 0.01 2 NONSCALING =>
+    BF.INSERT b NOCREATE ITEMS 1 2 3 4 => `;
+  t.match(replayed(script), /=> BF.MADD b 1 2$/);
 });
