@@ -3,7 +3,13 @@ import { isStatic, type JsonPath, LEGACY_ROOT, parsePath } from '../../keyspace/
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
-import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
+import {
+  type DataCommand,
+  dataCommand,
+  type Effect,
+  type KeySpec,
+  type RunContext,
+} from '../command.ts';
 import { wrongArity } from '../errors.ts';
 import { Draft } from './draft.ts';
 import { documentEffect } from './effect.ts';
@@ -35,6 +41,7 @@ interface Write<Request> extends Definition<Request> {
   /** Whether it is refused when memory is short. */
   readonly grows: boolean;
   readonly event?: string;
+  readonly effect?: Effect;
   /** False: even with a static path, Valkey or an older Redis lacks the request or runs it differently. */
   readonly isPortable?: (request: Request) => boolean;
   run(draft: Draft, request: Request): Reply;

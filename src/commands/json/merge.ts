@@ -1,19 +1,33 @@
 import type { Edit } from '../../keyspace/json/document.ts';
 import { addition, removals, replacement } from '../../keyspace/json/edits.ts';
+import { isStatic } from '../../keyspace/json/path.ts';
 import { type JsonNode, JsonReader, ROOT } from '../../keyspace/json/reader.ts';
 import { OK, type Reply } from '../../resp/reply.ts';
-import type { DataCommand } from '../command.ts';
+import type { Call, DataCommand } from '../command.ts';
 import { jsonWrite } from './define.ts';
 import type { Draft } from './draft.ts';
+import { documentEffect } from './effect.ts';
 import { Matches } from './matches.ts';
 import { type Assignment, assignOrFail, readAssignment } from './set.ts';
 
 /** For each member of the patch, wherever it is applied. */
-const MEMBER_BYTES = 64;
+const MEMBER_BYTES = 256;
+
+/** A path without escapes, which servers read differently. */
+const PLAIN_PATH = /^[^\\~]{1,1024}$/;
+
+/** A path and its new value; null deletes it. */
+type Step = readonly [string, string | null];
+
+interface MergeRequest extends Assignment {
+  /** What `run` has done, for replicas. */
+  steps: readonly Step[];
+}
 
 /** Turns a merge patch (RFC 7396) into edits, which leave the rest of the document alone. */
 class Merge {
   readonly edits: Edit[] = [];
+  readonly steps: Step[] = [];
   readonly #target: JsonReader;
   readonly #patch: JsonReader;
 
@@ -22,11 +36,11 @@ class Merge {
     this.#patch = patch;
   }
 
-  into(old: JsonNode, change: JsonNode): void {
+  into(old: JsonNode, change: JsonNode, path: string): void {
     const target = this.#target;
     const patch = this.#patch;
     if (target.kind(old) !== 'object' || patch.kind(change) !== 'object') {
-      this.edits.push(replacement(target, old, this.#withoutNulls(change)));
+      this.edits.push(replacement(target, old, this.#newValue(path, change)));
       return;
     }
     const removed: JsonNode[] = [];
@@ -34,17 +48,28 @@ class Merge {
     const find = target.members(old, patch.count(change));
     patch.forEach(change, (member) => {
       patch.meter.spendBytes(MEMBER_BYTES);
-      const found = find(patch.name(member));
-      if (patch.kind(member) === 'null') {
-        if (found !== undefined) removed.push(found);
-      } else if (found === undefined) added.push(this.#member(member));
-      else this.into(found, member);
+      const name = patch.name(member);
+      const found = find(name);
+      const inner = `${path}[${name}]`;
+      if (patch.kind(member) !== 'null') {
+        if (found === undefined) added.push(`${name}:${this.#newValue(inner, member)}`);
+        else this.into(found, member, inner);
+      } else if (found !== undefined) {
+        removed.push(found);
+        this.steps.push([inner, null]);
+      }
     });
     for (const edit of removals(target, removed).edits) this.edits.push(edit);
     if (added.length === 0) return;
     this.edits.push(
       addition(target, old, this.#joined(added), removed.length === target.count(old)),
     );
+  }
+
+  #newValue(path: string, change: JsonNode): string {
+    const text = this.#withoutNulls(change);
+    this.steps.push([path, text]);
+    return text;
   }
 
   /** The result of merging into nothing. */
@@ -69,13 +94,14 @@ class Merge {
   }
 }
 
-function runMerge(draft: Draft, request: Assignment): Reply {
+function runMerge(draft: Draft, request: MergeRequest): Reply {
   const { key, path } = request;
   const value = draft.parse(request.value);
   const document = draft.find(key);
   const nodes = document === undefined ? [] : new Matches(document, path, draft.budget).distinct;
   if (document === undefined || nodes.length === 0) {
     assignOrFail(draft, request, value);
+    request.steps = [[path.text, value.text]];
     return OK;
   }
   const reader = document.reader(draft.budget);
@@ -86,20 +112,32 @@ function runMerge(draft: Draft, request: Assignment): Reply {
     draft.checkDepth(node.depth + value.depth);
     // A match that encloses others is merged with their results.
     if (reader.end(node) > following) draft.edit(key, document, patching.edits.splice(0));
-    patching.into(node, ROOT);
+    patching.into(node, ROOT, path.steps.length === 0 ? '$' : path.text);
     following = node.start;
   }
   draft.edit(key, document, patching.edits);
+  request.steps = patching.steps;
   return OK;
 }
 
-export const merge: DataCommand = jsonWrite<Assignment>({
+/** Valkey lacks JSON.MERGE. Deletions go last, because one that empties the root would delete the key. */
+function repeatInSteps(call: Call): void {
+  const { key, path, steps } = call.request as MergeRequest;
+  if (!isStatic(path) || !steps.every(([at]) => PLAIN_PATH.test(at))) {
+    call.repeat();
+    return;
+  }
+  for (const [at, text] of steps) if (text !== null) call.send(['JSON.SET', key, at, text]);
+  for (const [at, text] of steps) if (text === null) call.send(['JSON.DEL', key, at]);
+}
+
+export const merge: DataCommand = jsonWrite<MergeRequest>({
   name: 'json.merge',
   arity: 4,
   grows: true,
-  isPortable: () => false,
+  effect: (call) => documentEffect(call, false, () => repeatInSteps(call)),
   syntax: 'key path value',
   summary: 'Applies a JSON merge patch to the values at a path.',
-  parse: readAssignment,
+  parse: (args) => ({ ...readAssignment(args), steps: [] }),
   run: runMerge,
 });

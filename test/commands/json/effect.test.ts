@@ -16,5 +16,15 @@ t.test('any other sends its result, unless the document is large', async (t) => 
   t.equal(sent('[1]', 'JSON.DEL k $[0]'), 'DEL k');
   t.match(sent('[1]', 'JSON.MERGE k $[0] 2'), /^RESTORE k /);
   t.match(sent('[1]', 'JSON.SET k $[?(@>0)] 2'), /^RESTORE k /);
-  t.equal(sent(`[${'1,'.repeat(5000)}1]`, 'JSON.MERGE k $[0] 2'), 'JSON.MERGE k $[0] 2');
+  t.equal(sent(`[${'1,'.repeat(5000)}1]`, 'JSON.CLEAR k $[0]'), 'JSON.CLEAR k $[0]');
+});
+
+t.test('a merge into a large document is sent as commands that Valkey has', async (t) => {
+  t.match(
+    sent(
+      `{"a":1,"b":{"c":"${'x'.repeat(9000)}"}}`,
+      'JSON.MERGE k . {"a":null,"b":{"d":{"e":null}}}',
+    ),
+    /JSON.SET k \$\["b"\]\["d"\] \{\}\W+JSON.DEL k \$\["a"\]/,
+  );
 });
