@@ -54,8 +54,6 @@ function elementsOf(key: string, value: Value): Words[] {
   switch (typeName(value)) {
     case 'string':
       return [['GET', key]];
-    case 'ReJSON-RL':
-      return [['JSON.GET', key]];
     case 'hash':
       return [
         ['HLEN', key],
