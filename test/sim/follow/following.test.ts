@@ -157,12 +157,12 @@ t.test(
     source.write(['SET', 'n', '1']);
     caughtUp();
     const { offset } = source;
-    source.write(['MULTI'], ['INCR', 'n'], ['JSON.SET', 'doc', '$', '1'], ['EXEC']);
+    source.write(['MULTI'], ['INCR', 'n'], ['TS.ADD', 'doc', '1', '1'], ['EXEC']);
     pass(cluster, 3000);
     t.match(
       info(),
       new RegExp(
-        `halted[\\s\\S]*source_offset:${offset}\\r[\\s\\S]*cannot run "JSON.SET" on "doc"`,
+        `halted[\\s\\S]*source_offset:${offset}\\r[\\s\\S]*cannot run "TS.ADD" on "doc"`,
       ),
     );
     t.same(ask(['GET', 'n'], ['REPLICAOF', 'NO', 'ONE']), ['1', 'ERR']);
