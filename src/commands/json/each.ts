@@ -23,10 +23,7 @@ export function readEach(
   );
 }
 
-/**
- * `change` adds its edits to the list. A legacy path changes all its matches, and gets the first result; for
- * numbers and strings, the last.
- */
+/** `change` adds its edits to the list. A legacy path changes all its matches, and gets the last result. */
 export function changeEach<Result>(
   draft: Draft,
   { key, path }: Target,
@@ -36,11 +33,10 @@ export function changeEach<Result>(
   const matches = new Matches(existing(draft.find(key)), path, draft.budget);
   const { reader, distinct } = matches;
   const fits = (node: JsonNode): boolean => reader.kind(node) === kind;
-  if (path.isLegacy && !distinct.some(fits)) matches.first(kind);
+  const last = distinct.findLastIndex(fits);
+  if (path.isLegacy && last === -1) matches.first(kind);
   const edits: Edit[] = [];
   const results = distinct.map((node) => (fits(node) ? change(reader, node, edits) : null));
   draft.edit(key, matches.document, edits);
-  if (!path.isLegacy) return results;
-  const found = results.filter((result) => result !== null);
-  return (found.at(kind === 'number' || kind === 'string' ? -1 : 0) ?? null) as Result;
+  return path.isLegacy ? (results[last] as Result) : results;
 }

@@ -61,7 +61,7 @@ const CASES: readonly [string | null, string, unknown, (string | null)?][] = [
   ['[1,2]', 'ARRINSERT . -1 7', 3, '[1,7,2]'],
   ['[[1],[]]', 'ARRINSERT $.* 1 7', /out of bounds/],
   ['[[1,2],[]]', 'ARRPOP $.* 9', ['2', null], '[[1],[]]'],
-  ['[[],[1],[2]]', 'ARRPOP .*', '1', '[[],[],[]]'],
+  ['[[],[1],[2]]', 'ARRPOP .*', '2', '[[],[],[]]'],
   ['[0,1,2,3]', 'ARRTRIM $ -3 -2', [2], '[1,2]'],
   ['[0,1]', 'ARRTRIM . 2 9', 0, '[]'],
   ['[3.0,3]', 'ARRINDEX . 3', 1],

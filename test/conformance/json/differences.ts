@@ -115,6 +115,11 @@ const DIFFERENCES: Record<string, (it: ReturnType<typeof describe>) => boolean> 
     new Set(it.matches.map(({ start }) => start)).size < it.matches.length,
   'a path may descend any number of times': (it) =>
     /^LIMIT .* recursive descent/.test(errorOf(it.theirs)),
+  'a legacy write answers for its last match': (it) =>
+    it.isLegacy &&
+    it.matches.length > 1 &&
+    /ARR(APPEND|INSERT|POP|TRIM)|TOGGLE/.test(it.name) &&
+    isDeepStrictEqual(it.ours.documents, it.theirs.documents),
   'JSON.MSET is atomic': (it) =>
     it.name === 'MSET' && (it.words[1] === it.words[4] || errorOf(it.ours) !== ''),
   'a JSONPath on a missing key is an error': (it) =>
