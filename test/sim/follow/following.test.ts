@@ -161,9 +161,7 @@ t.test(
     pass(cluster, 3000);
     t.match(
       info(),
-      new RegExp(
-        `halted[\\s\\S]*source_offset:${offset}\\r[\\s\\S]*cannot run "TS.ADD" on "doc"`,
-      ),
+      new RegExp(`halted[\\s\\S]*source_offset:${offset}\\r[\\s\\S]*cannot run "TS.ADD" on "doc"`),
     );
     t.same(ask(['GET', 'n'], ['REPLICAOF', 'NO', 'ONE']), ['1', 'ERR']);
     t.same(ask(['REPLICAOF', 'NO', 'ONE', 'FORCE'], ['PING']), ['OK', 'PONG']);
