@@ -22,7 +22,7 @@ import { Server } from './server/server.ts';
 import { reportToOwner } from './server/status/owner-reports.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
-import { readLuaProgram } from './world/lua-scripts.ts';
+import { loadLuaFiles } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
@@ -203,7 +203,7 @@ function checkLogFile(file: string): void {
 /** Lua starts with the first script, which is too late to learn that its binary is the wrong one. */
 function checkLuaProgram(): void {
   try {
-    readLuaProgram();
+    loadLuaFiles();
   } catch (error) {
     writeText(STANDARD_ERROR, `Cannot start: ${error instanceof Error ? error.message : error}\n`);
     process.exit(1);

@@ -119,6 +119,7 @@ const WORLDLY: readonly string[] = [
 
 /** Started by name: by files in bin, by make, on demand, or as a process of its own. */
 const ENTRY_POINTS: readonly string[] = [
+  'src/lua/binary/patches.ts',
   ...MAINS,
   'src/admin/describe-entry.ts',
   'src/commands/docs.ts',

@@ -39,8 +39,8 @@ async function compile(project, outputs) {
 }
 
 /** The bundles go too, so that no program runs older sources. */
-function compileSources() {
-  return compile('tools/tsconfig.package.json', [
+async function compileSources() {
+  await compile('tools/tsconfig.package.json', [
     'src',
     'raftlog',
     'examples',
@@ -48,6 +48,7 @@ function compileSources() {
     'bundle',
     'cache',
   ]);
+  await run(process.execPath, 'tools/lua.js');
 }
 
 async function bundle() {

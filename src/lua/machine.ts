@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
 import { FIELD } from './binary/layout.ts';
+import { saveImage } from './binary/start-image.ts';
 import type { Functions, RegisteredFunction, Registration } from './functions.ts';
 import { GLOBALS, type LibraryMaker, type LuaLibrary, REGISTRY } from './library.ts';
 import { LUA_TABLE, type Lua, type LuaFunction } from './lua.ts';
@@ -55,8 +56,13 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
     return this.lua.memory.readUInt32LE(this.globalState + FIELD.totalBytes);
   }
 
-  /** Installs Lua's own libraries and these. The prelude returns the error handler. */
-  protected open(libraries: readonly (LuaLibrary | LibraryMaker)[], prelude: string): void {
+  /** The start image, if no program has run yet. */
+  image(): Uint8Array {
+    return saveImage(this.#x);
+  }
+
+  /** Installs Lua's own libraries and these. */
+  protected open(libraries: readonly (LuaLibrary | LibraryMaker)[]): void {
     const x = this.#x;
     const own = [
       x.luaopen_base,
@@ -72,8 +78,12 @@ export abstract class LuaMachine<Stack extends Lua = Lua> {
     for (const library of libraries) {
       this.#install(typeof library === 'function' ? library(x, this.lua) : library);
     }
+  }
+
+  /** Leaves the error handler on the stack. */
+  protected runPrelude(prelude: string): void {
     assert(this.load(prelude, '=prelude') === null, 'the prelude is valid');
-    x.lua_call(this.state, 0, 1);
+    this.#x.lua_call(this.state, 0, 1);
   }
 
   protected functionIndex(run: LuaFunction, name: string): number {

@@ -12,7 +12,6 @@ import {
   STRINGS,
   VALUE_BYTES,
 } from './binary/layout.ts';
-import { patchedProgram } from './binary/patches.ts';
 import { compareBytes, findByte } from './long-strings.ts';
 import { LUA_NONE, LUA_NUMBER, Lua } from './lua.ts';
 import { parseNumber, parseUnsigned } from './numerals.ts';
@@ -43,7 +42,7 @@ export class MeteredLua extends Lua {
   #nextReentry: number = FIRST_REENTRY;
 
   constructor(program: Uint8Array) {
-    const x = instantiate(patchedProgram(program), ({ memory }) => {
+    const x = instantiate(program, ({ memory }) => {
       new Int32Array(memory.buffer)[CELL.fuel >> 2] = PORTION;
     });
     super(x, PRICES);

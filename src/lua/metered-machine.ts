@@ -1,5 +1,6 @@
 import { type ErrorReply, isError, type Reply } from '../resp/reply.ts';
 import { FIELD } from './binary/layout.ts';
+import { loadImage } from './binary/start-image.ts';
 import { bitLibrary } from './bits.ts';
 import { type Functions, registrationLibrary } from './functions.ts';
 import { jsonModules } from './json-modules.ts';
@@ -48,10 +49,10 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
     this.running.host.work(steps);
   };
 
-  constructor(program: Uint8Array, sha1: Sha1) {
+  constructor(program: Uint8Array, sha1: Sha1, image?: Uint8Array) {
     const lua = new MeteredLua(program);
     super(lua.exports, lua);
-    const libraries = [
+    const libraries: LuaLibrary[] = [
       redisLibrary(this.running, sha1),
       registrationLibrary(this.registration, 'redis'),
       registrationLibrary(this.registration, 'server'),
@@ -64,9 +65,16 @@ export class MeteredMachine extends LuaMachine<MeteredLua> {
       this.#osLibrary(),
       sandboxLibrary(lua),
     ];
-    this.open(libraries, PRELUDE);
-    lua.exports.lua_gc(this.state, COLLECT_ALL, 0);
-    this.#postponeCollection();
+    if (image === undefined) {
+      this.open(libraries);
+      this.runPrelude(PRELUDE);
+      lua.exports.lua_gc(this.state, COLLECT_ALL, 0);
+      this.#postponeCollection();
+    } else {
+      for (const { functions } of libraries)
+        for (const [name, run] of Object.entries(functions)) this.functionIndex(run, name);
+      loadImage(lua.exports, image);
+    }
     this.#memory = new MarkedMemory(lua);
   }
 

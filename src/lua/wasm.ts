@@ -132,15 +132,25 @@ function tableIndexOf(
   type: readonly number[],
   run: (a: number, b: number, c: number) => unknown,
 ): number {
+  const { exports } = new WebAssembly.Instance(adapterFor(type), { m: { f: run } });
+  const index = lua.__indirect_function_table.grow(1);
+  lua.__indirect_function_table.set(index, exports['f']);
+  return index;
+}
+
+/** One for each type, because V8 compiles the call into JavaScript once for each module. */
+const adapters: Map<readonly number[], WebAssembly.Module> = new Map();
+
+function adapterFor(type: readonly number[]): WebAssembly.Module {
+  const known = adapters.get(type);
+  if (known !== undefined) return known;
   const bytes = [0, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
   bytes.push(1, type.length + 1, 1, ...type);
   bytes.push(2, 7, 1, 1, 0x6d, 1, 0x66, 0, 0);
   bytes.push(7, 5, 1, 1, 0x66, 0, 0);
   const module = new WebAssembly.Module(new Uint8Array(bytes));
-  const { exports } = new WebAssembly.Instance(module, { m: { f: run } });
-  const index = lua.__indirect_function_table.grow(1);
-  lua.__indirect_function_table.set(index, exports['f']);
-  return index;
+  adapters.set(type, module);
+  return module;
 }
 
 export function functionIndex(lua: LuaExports, run: (state: number) => number): number {

@@ -5,12 +5,12 @@ import { CARD_BITS, CARD_MARKS, HEAP_END } from '../../src/lua/binary/layout.ts'
 import { MeteredMachine } from '../../src/lua/metered-machine.ts';
 import { NO_HOST, type ScriptHost } from '../../src/lua/redis-library.ts';
 import { Scripts } from '../../src/lua/scripts.ts';
-import { readLuaProgram } from '../../src/world/lua-scripts.ts';
+import { readLuaFile } from '../../src/world/lua-scripts.ts';
 import { casesOf } from '../conformance/script-library-calls.ts';
 import { CASES } from '../conformance/script-library-cases.ts';
 import { SEED } from '../support/seed.ts';
 
-const machine = new MeteredMachine(readLuaProgram(), sha1);
+const machine = new MeteredMachine(readLuaFile('metered.wasm'), sha1);
 const scripts = new Scripts(machine);
 const { lua } = machine;
 

@@ -3,7 +3,7 @@ import { sha1 } from '../../src/base/sha1.ts';
 import { MeteredMachine } from '../../src/lua/metered-machine.ts';
 import { NO_HOST } from '../../src/lua/redis-library.ts';
 import { Scripts } from '../../src/lua/scripts.ts';
-import { readLuaProgram } from '../../src/world/lua-scripts.ts';
+import { readLuaFile } from '../../src/world/lua-scripts.ts';
 import { casesOf } from '../conformance/script-library-calls.ts';
 import { CASES } from '../conformance/script-library-cases.ts';
 import { luaReply, runLua } from './run-lua.ts';
@@ -11,7 +11,7 @@ import { luaReply, runLua } from './run-lua.ts';
 const LARGE_HEAP = "local t = {} for i = 1, 5e4 do t['k' .. i] = {} end return tostring({})";
 
 t.test('replies and steps depend neither on the cache nor on what is left in memory', async (t) => {
-  const machine = new MeteredMachine(readLuaProgram(), sha1);
+  const machine = new MeteredMachine(readLuaFile('metered.wasm'), sha1);
   const scripts = new Scripts(machine);
   const run = (source: string, isFunction: boolean, litter: number): unknown => {
     machine.lua.writes(4_100_000, 900_000);

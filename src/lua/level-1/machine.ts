@@ -1,4 +1,5 @@
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
+import { loadImage } from '../binary/start-image.ts';
 import { bitLibrary } from '../bits.ts';
 import { type Functions, registrationLibrary } from '../functions.ts';
 import { Lua, type LuaFunction, LuaRaise } from '../lua.ts';
@@ -44,7 +45,7 @@ export class Level1Machine extends LuaMachine {
   readonly #memory: LuaMemory<null>;
   readonly #strings: StringTable;
 
-  constructor(program: Uint8Array) {
+  constructor(program: Uint8Array, image?: Uint8Array) {
     const x = instantiate(program);
     super(x, new Lua(x, LEVEL_1_PRICES));
     this.#x = x;
@@ -63,7 +64,10 @@ export class Level1Machine extends LuaMachine {
       boundedTables,
       boundedGlobals,
     ];
-    this.open(libraries, PRELUDE);
+    // Also with an image, because the wrappers look up the functions that they replace.
+    this.open(libraries);
+    if (image === undefined) this.runPrelude(PRELUDE);
+    else loadImage(x, image);
     this.#memory = new LuaMemory(x);
     this.#strings = new StringTable(x, this.state);
   }
