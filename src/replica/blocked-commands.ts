@@ -30,6 +30,7 @@ export class BlockedCommands {
    */
   end(id: LogIndex, how: UnblockHow): boolean {
     const { raft, store, waiters, proposals, appender, appended, keyspace } = this.#setup;
+    proposals.noteIfGone(id);
     if (raft.role !== 'leader' || !raft.acceptsProposals) return false;
     if (store.log.full !== null) return false;
     if (waiters.get(id) === undefined && !proposals.isOnItsWay(id)) return false;

@@ -49,6 +49,8 @@ export class Proposals {
   #bytes = 0;
   /** Blocked commands by the index of their entry, in that order. */
   readonly #parked: Map<LogIndex, Proposal> = new Map();
+  /** Those of them whose clients have gone. */
+  readonly #gone: Set<LogIndex> = new Set();
   readonly #inDoubt: (proposals: readonly Proposal[]) => void;
 
   constructor(inDoubt: (proposals: readonly Proposal[]) => void) {
@@ -127,6 +129,7 @@ export class Proposals {
   /** The command of a proposal has blocked. */
   park(proposal: Proposal): void {
     this.#parked.set(proposal.index, proposal);
+    this.noteIfGone(proposal.index);
     proposal.hasWaited = true;
     // It may wait for days, and must not keep a whole chunk of the log alive.
     if (proposal.record !== null) proposal.record = NO_RECORD;
@@ -145,12 +148,20 @@ export class Proposals {
     proposal.applied(reply);
   }
 
+  /** Must be called when a blocked client goes: {@link gone} does not search the thousands that may wait. */
+  noteIfGone(id: LogIndex): void {
+    if (this.#parked.get(id)?.isGone === true) this.#gone.add(id);
+  }
+
   /** Entries of commands that are blocked, or may yet block, although their clients are gone. */
   gone(): LogIndex[] {
     const ids: LogIndex[] = [];
     for (const item of this.#items.toArray())
       if (item.isPatient && item.isGone) ids.push(item.index);
-    for (const [id, proposal] of this.#parked) if (proposal.isGone) ids.push(id);
+    for (const id of this.#gone) {
+      if (this.#parked.has(id)) ids.push(id);
+      else this.#gone.delete(id);
+    }
     return ids;
   }
 

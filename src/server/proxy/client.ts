@@ -89,6 +89,8 @@ export class ProxyClient {
   readonly #unanswered: Map<number, Relay> = new Map();
   readonly #waiting: WaitingLanes = new WaitingLanes();
   #isClosed = false;
+  /** Unanswered commands that were sent before this time are blocking ones, which never expire. */
+  #onlyBlockedBefore: number = Number.NEGATIVE_INFINITY;
   /** What the leader had applied when it sent its last reply. */
   leaderApplied = 0;
   readonly stats: ProxyStats = {
@@ -441,10 +443,14 @@ export class ProxyClient {
 
   /** Gives up commands that a connected leader has left unanswered since before `limit`. */
   #expireUnanswered(limit: number): void {
+    if (limit < this.#onlyBlockedBefore) return;
+    this.#onlyBlockedBefore = this.#host.now();
     const { way, term, isOpen } = this.#link;
     for (const relay of this.#unanswered.values()) {
+      if (relay.pending.isPatient) continue;
+      this.#onlyBlockedBefore = Math.min(this.#onlyBlockedBefore, relay.since);
       if (relay.since > limit) return;
-      if (way === null || relay.way !== way || relay.pending.isPatient) continue;
+      if (way === null || relay.way !== way) continue;
       const isElection = !isOpen || relay.term !== term;
       if (isElection && !this.#holdHasEnded(relay.since)) continue;
       this.#settle(relay);

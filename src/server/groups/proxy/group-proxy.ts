@@ -374,9 +374,14 @@ export class GroupProxy {
   }
 
   #expireUnanswered(link: GroupLink, limit: number): void {
+    if (limit < link.onlyBlockedBefore && limit < link.readyAt) return;
+    link.onlyBlockedBefore = this.#host.now();
     for (const forward of link.unanswered.values()) {
       const { pending, lane, since } = forward;
-      if (since > limit) return;
+      if (since > limit) {
+        link.onlyBlockedBefore = since;
+        return;
+      }
       if (pending.isPatient) {
         // It stays: it may have taken an element, which must be put back.
         if (link.readyAt <= limit && !pending.session.gone) pending.session.transport.close();

@@ -116,7 +116,7 @@ export class InboundLinks {
     link.flush();
   }
 
-  #tick({ settings }: Replica): void {
+  #tick({ settings, applied }: Replica): void {
     const now = this.#host.now();
     for (const [node, inbound] of this.#links) {
       const { link, heardAt } = inbound;
@@ -127,7 +127,8 @@ export class InboundLinks {
       } else if (now - heardAt > SILENT_ELECTIONS * settings.raftElectionTimeout) link.close();
       else if (!inbound.isAllowed()) link.close();
       else if (!this.#opening.has(inbound)) {
-        inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
+        // That asks each of the link's clients, of which thousands may be idle.
+        if (inbound.settled < applied) inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
         link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
         link.flush();
       }
