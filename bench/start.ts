@@ -11,7 +11,6 @@ import {
   OWN_STANDALONE_PORT,
   RealCluster,
   RealNode,
-  ROOT,
   temporaryFolder,
 } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';

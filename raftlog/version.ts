@@ -1,2 +1,2 @@
 /** Version of this package. Must match package.json, which a test checks. */
-export const VERSION = '0.2.0';
+export const VERSION = '0.3.0';

@@ -1,18 +1,13 @@
 import { rmSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import type { HttpOrder } from './world/http/bridge.ts';
 import { LogOutput } from './world/log-output.ts';
-import {
-  availableMemory,
-  heapMegabytes,
-  SEMI_SPACE_MEGABYTES,
-  uncollectedMegabytes,
-} from './world/memory-limits.ts';
+import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES } from './world/memory-limits.ts';
 import { isDaemon, isOwned, reportToParent, startDaemon } from './world/service/daemon.ts';
+import { setHeapFlags } from './world/service/heap-flags.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
@@ -56,12 +51,6 @@ class MainThread {
       memory,
       pulse: this.#pulse.count,
     };
-    // For heaps made from now on; `resourceLimits` has no word for it. But with any flag changed, a thread
-    // compiles all of Node's own modules again, and `start()` cannot spare that time.
-    if (!start.isOwned) {
-      setFlagsFromString(`--initial-old-space-size=${uncollectedMegabytes(memory)}`);
-      setFlagsFromString(`--max-semi-space-size=${SEMI_SPACE_MEGABYTES}`);
-    }
     this.#server = this.#spawn(start);
     this.#folderLock = import('./world/folder-lock.ts');
     process.on('SIGTERM', (signal) => this.#signalled(signal));
@@ -87,6 +76,8 @@ class MainThread {
   }
 
   #spawn(start: ServerStart & ServiceStart): Worker {
+    // They make the thread's start slower, and `start()` cannot spare that time.
+    if (!start.isOwned) setHeapFlags(start.memory);
     const server = new Worker(new URL('./server-thread.js', import.meta.url), {
       workerData: start,
       // Node's own heap options take precedence.

@@ -1,29 +1,55 @@
 /**
  * Runs the bundle of `server-thread.ts`, which the build makes a script and not a module, because only
- * then can V8's compiled code be kept. Tests start many servers, so those of `start()` do that.
+ * then can V8's compiled code be kept.
  */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
-import { CodeCache } from './world/service/code-cache.ts';
+import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
+import { resetHeapFlags } from './world/service/heap-flags.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
-/** What tools/bundle.js wraps the bundle in. */
-type Program = (require: NodeJS.Require, load: (id: string) => unknown, url: string) => unknown;
+/** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
+const SAVE_DELAY = 2000;
 
+/** What tools/bundle.js wraps the bundle in. */
+type Program = (
+  require: NodeJS.Require,
+  load: (id: string) => unknown,
+  url: string,
+) => Promise<{ readonly hooks: { ready: () => void } }>;
+
+if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
 const source = readFileSync(filename, 'latin1');
-const cache = (workerData as ServiceStart).isOwned
-  ? new CodeCache(fileURLToPath(new URL('../cache', url)), source)
-  : null;
-const cachedData = cache?.read();
-const script = new Script(source, { filename, ...(cachedData && { cachedData }) });
-if (cache !== null && script.cachedDataRejected !== false) {
-  // At the end, when the functions that a server needs are compiled and no client waits.
-  process.once('exit', (code) => code === 0 && cache.write(script.createCachedData()));
+const cache = new CodeCache({
+  folders: [fileURLToPath(new URL('../cache', url)), ...userCacheFolders(process.env)],
+  source,
+  sourceOwner: statSync(filename).uid,
+  hasOptions: process.execArgv.length > 0 || Boolean(process.env['NODE_OPTIONS']),
+});
+const script = compile();
+
+function compile(): Script {
+  const cachedData = cache.read();
+  return new Script(source, { filename, ...(cachedData && { cachedData }) });
 }
+
+function save(): void {
+  process.off('exit', save);
+  cache.write(() => script.createCachedData());
+}
+
+function saveSoon(): void {
+  process.once('exit', save);
+  setTimeout(save, SAVE_DELAY).unref();
+}
+
+const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
-void (script.runInThisContext() as Program)(createRequire(url), (id) => import(id), url.href);
+void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
+  if (script.cachedDataRejected !== false) hooks.ready = saveSoon;
+});

@@ -31,6 +31,9 @@ import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import type { World } from './world/world.ts';
 
+/** Set by `server-loader.ts`. */
+export const hooks: { ready: () => void } = { ready: () => {} };
+
 /**
  * Does what the command line asks for. `process.exit` ends this thread at once, and the process
  * after it; output here must not go through `process.stdout`, which would need the main thread.
@@ -117,6 +120,7 @@ async function serve(
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
   server.events.ready.add(() => tell({ kind: 'ready' }));
+  server.events.ready.add(() => hooks.ready());
   server.start((error) => {
     exitOn(error, logger);
     const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);

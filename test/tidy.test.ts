@@ -68,6 +68,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
 
 /** The folders and files of `src/server`: each imports only those before it. Unlisted files come last. */
 const SERVER_LAYERS: readonly string[] = [
+  'schemas',
   ...['errors.ts', 'session', 'observe', 'statistics.ts', 'node', 'eviction', 'memory-guard.ts'],
   ...[
     'access',
@@ -103,7 +104,6 @@ const PURE = ['base', 'raft', 'resp', 'slots', 'status', 'keyspace', 'lua', 'com
 /** Files that wrap a deterministic library function, and what each may use to load it. */
 const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
   'src/admin/options.ts': ['node:util'],
-  'src/base/json-schema.ts': ['ajv', 'node:module'],
   'src/base/sha1.ts': ['node:crypto'],
   'src/base/xxh3.ts': ['hash-wasm', 'node:module', 'await'],
 };
@@ -127,6 +127,8 @@ const ENTRY_POINTS: readonly string[] = [
   'src/keepalive.ts',
   'src/library/declarations.ts',
   'src/library/start.ts',
+  'src/server/schemas/schemas.ts',
+  'src/server/schemas/validators.d.ts',
   'src/world/http/bridge.ts',
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',

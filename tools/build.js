@@ -48,11 +48,11 @@ async function compileSources() {
     'bundle',
     'cache',
   ]);
-  await run(process.execPath, 'tools/lua.js');
+  await Promise.all(['lua', 'schemas'].map((tool) => run(process.execPath, `tools/${tool}.js`)));
 }
 
 async function bundle() {
-  const small = ['main', 'server-loader', 'keepalive', 'library/start', 'library/balancer'];
+  const small = ['main', 'server-loader', 'library/start', 'library/balancer'];
   await Promise.all([
     run(process.execPath, 'tools/bundle.js', 'server-thread'),
     run(process.execPath, 'tools/bundle.js', ...small, 'admin/main'),

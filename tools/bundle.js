@@ -8,13 +8,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rollup } from 'rollup';
 
+/** What the main thread loads on demand. Each keeps its depth below dist/, from which it finds files. */
+const ON_DEMAND = ['keepalive', 'world/folder-lock', 'world/http/real-http'];
+
 /**
- * The files of an entry point, if it is not one module of its own name. What `start()` waits for is
- * CommonJS, because Node's loader of modules takes a tenth of a start.
+ * The files of an entry point, if it is not one module of its own name. What a server's start waits for
+ * is CommonJS, because Node's loader of modules takes a tenth of a start.
  */
 const OUTPUTS = {
-  main: [{ name: 'main.js', plugins: [commonJsThread()] }, commonJs('main', commonJsThread())],
-  'server-thread': [{ name: 'server-script.js', plugins: [asScript()] }],
+  ...Object.fromEntries(ON_DEMAND.map((name) => [name, [commonJs(name)]])),
+  main: [commonJs('main', commonJsThread())],
+  'server-thread': [
+    { name: 'server-script.js', inlineDynamicImports: true, plugins: [asScript()] },
+  ],
   'server-loader': [commonJs('server-thread')],
   'library/start': [{ name: 'library/start.js' }, commonJs('library/start')],
   'library/balancer': [commonJs('library/balancer')],
@@ -24,11 +30,12 @@ const compiledSources = {
   name: 'compiled-sources',
   // Imports name exact files. The default resolver lists a directory for each of them.
   resolveId: (id, importer) => path.resolve(path.dirname(importer ?? '.'), id),
-  // What is loaded on demand stays out of the bundle. It comes from dist/src, or has its own bundle.
   resolveDynamicImport(id, importer) {
     if (typeof id !== 'string' || !id.startsWith('.')) return false;
-    const folder = id === './keepalive.js' ? 'dist/bundle' : path.dirname(importer);
-    return { id: path.resolve(folder, id), external: true };
+    const file = path.resolve(path.dirname(importer), id);
+    const name = path.relative('dist/src', file).replace(/\.js$/, '');
+    if (!ON_DEMAND.includes(name)) return file;
+    return { id: path.resolve(`dist/bundle/${name}.cjs`), external: true };
   },
   load: (file) => ({
     code: toAscii(readFileSync(file, 'utf8')),
@@ -55,7 +62,9 @@ function asScript() {
     resolveImportMeta: (property) => (property === 'url' ? '$url' : null),
     renderDynamicImport: () => ({ left: '$load(', right: ')' }),
     renderChunk(code) {
-      const body = code.replace(/^import (.*) from ('.*');$/gm, required);
+      const body = code
+        .replace(/^import (.*) from ('.*');$/gm, required)
+        .replace(/^export \{/m, 'return {');
       const hash = createHash('sha1').update(body).digest('hex');
       const head = "(async function ($require, $load, $url) { 'use strict'; ";
       return { code: `${head}${body}\n}) // ${hash}`, map: null };
@@ -69,7 +78,12 @@ function commonJs(name, ...plugins) {
     name: 'url-of-commonjs',
     resolveImportMeta: () => "require('node:url').pathToFileURL(__filename).href",
   };
-  return { name: `${name}.cjs`, format: 'cjs', plugins: [url, ...plugins] };
+  return {
+    name: `${name}.cjs`,
+    format: 'cjs',
+    dynamicImportInCjs: false,
+    plugins: [url, ...plugins],
+  };
 }
 
 /** Points the main thread to the bundle of src/server-loader.ts. */
@@ -90,11 +104,15 @@ async function writeDeclarations() {
   for (const type of ['ts', 'cts']) writeFileSync(`dist/bundle/library/start.d.${type}`, text);
 }
 
-for (const program of process.argv.slice(2)) {
+const programs = process.argv.slice(2);
+if (programs.includes('main')) programs.push(...ON_DEMAND);
+
+for (const program of programs) {
   const bundle = await rollup({
     input: `./dist/src/${program}.js`,
     external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
-    treeshake: false,
+    // These use a little of modules that import the whole server.
+    treeshake: ON_DEMAND.includes(program) && { moduleSideEffects: false },
     cache: false,
     // The compiler's helpers look at a module's `this`.
     context: 'globalThis',

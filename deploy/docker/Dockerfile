@@ -1,8 +1,10 @@
-# In the root of the repository: docker build -f deploy/docker/Dockerfile -t balsa:0.2.0 .
+# In the root of the repository: docker build -f deploy/docker/Dockerfile -t balsa:0.3.0 .
 FROM node:24-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm pack --loglevel warn && npm install --global --prefix /opt/balsa ./balsa-*.tgz
+# A server that stops leaves its compiled code in the package, where no container could write it.
+RUN node -e "require('/opt/balsa/lib/node_modules/balsa').start({ nodes: 3 }).then((cluster) => cluster.stop())"
 
 FROM node:24-slim
 # A new volume gets the mode of /data, so that any --user can write to it.

@@ -1,6 +1,5 @@
 import { unreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/ids.ts';
-import { lazyValidator } from '../../base/json-schema.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
@@ -17,6 +16,7 @@ import { ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.
 import { isSameProof } from '../../world/proof.ts';
 import type { Socket } from '../../world/world.ts';
 import { JOINING, NO_CLUSTER, NOAUTH } from '../errors.ts';
+import { validators } from '../schemas/validators.js';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
@@ -36,28 +36,6 @@ const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own')
 
 type ReceivedHello = PeerHello & { readonly nonce: string };
 
-const validator = lazyValidator<ReceivedHello>({
-  type: 'object',
-  // A later release may add fields.
-  additionalProperties: true,
-  required: ['version', 'clusterId', 'from', 'to', 'host', 'port', 'purpose', 'nonce'],
-  properties: {
-    version: { const: 2 },
-    clusterId: { type: 'string', minLength: 32, maxLength: 32 },
-    from: { type: 'integer', minimum: 1, maximum: 2147483647 },
-    to: { type: 'integer', minimum: 1, maximum: 2147483647 },
-    host: { type: 'string', minLength: 1, maxLength: 255 },
-    port: { type: 'integer', minimum: 1, maximum: 65535 },
-    purpose: { enum: ['consensus', 'proxy', 'snapshot', 'life', 'status'] },
-    nonce: { type: 'string', minLength: 16, maxLength: 64 },
-    tlsPort: { type: 'integer', minimum: 1, maximum: 65535 },
-    sentinelPort: { type: 'integer', minimum: 1, maximum: 65535 },
-    isSecure: { const: true },
-    isWitness: { const: true },
-    isForHosted: { const: true },
-  },
-});
-
 /** Another node's greeting, validated; or what is wrong with it. */
 function readHello(text: string): ReceivedHello | ErrorReply {
   let value: unknown;
@@ -66,8 +44,8 @@ function readHello(text: string): ReceivedHello | ErrorReply {
   } catch {
     return new ErrorReply('ERR hello is not JSON');
   }
-  const validate = validator();
-  if (validate(value)) return value;
+  const validate = validators.hello;
+  if (validate<ReceivedHello>(value)) return value;
   const problem = validate.errors?.[0];
   return new ErrorReply(`ERR hello${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
 }

@@ -1,8 +1,8 @@
-import { type Metric, Registry } from 'prom-client';
+import type { Metric } from 'prom-client';
 import type { MetricFamily } from './http.ts';
 import type { PackedMetrics } from './metrics-packer.ts';
 
-export const METRICS_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
+export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** The text of `/metrics`. prom-client writes each layout once, and later scrapes fill in their values. */
 export class MetricsText {
@@ -28,6 +28,8 @@ function special(value: number): string {
 }
 
 async function piecesOf(layout: readonly MetricFamily[]): Promise<string[]> {
+  // Loading it takes a fifth of a start, and many nodes are never scraped.
+  const { Registry } = await import('prom-client');
   const registry = new Registry();
   for (const family of layout) {
     const blank = { ...family, values: family.values.map((row) => ({ ...row, value: 0 })) };

@@ -1,53 +1,123 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  fchmodSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  type Stats,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 
 const DIGEST_BYTES = 20;
 /** The build ends a script with a hash of its text, which lies within so many characters. */
 const TAIL = 200;
+const WRITABLE_BY_OTHERS = 0o022;
+const ROOT_USER = 0;
+
+interface CodeCacheSetup {
+  /** Code is written to the first that allows it. */
+  readonly folders: readonly string[];
+  readonly source: string;
+  /** This user could change the program in any case. */
+  readonly sourceOwner: number;
+  /** Node.js got options. V8 may reject the usual code then, so such processes write a file of their own. */
+  readonly hasOptions: boolean;
+}
+
+/** Where this user may keep code, if the package is read-only. */
+export function userCacheFolders(env: NodeJS.ProcessEnv): string[] {
+  const { CACHE_DIRECTORY: ofSystemd, XDG_CACHE_HOME: caches, HOME: home } = env;
+  return [ofSystemd?.split(':')[0], caches && `${caches}/balsa`, home && `${home}/.cache/balsa`]
+    .filter((folder): folder is string => path.isAbsolute(folder ?? ''))
+    .slice(0, 1);
+}
 
 /**
  * V8's compiled code of one script, in a file for each version of Node.js. V8 notices neither damage nor
- * another source of the same length, so the file ends with a digest of both. The folder must be as
- * trusted as the script. If it cannot be written, every start compiles the script.
+ * another source of the same length, so the file ends with a digest of both. Whoever can write the file
+ * can run code as the server, so its owner and mode are checked. No failure here is an error: the script
+ * is then compiled.
  */
 export class CodeCache {
-  readonly #file: string;
-  readonly #sourceTail: string;
+  readonly #setup: CodeCacheSetup;
+  readonly #usualName: string = `${process.version}-${process.platform}-${process.arch}`;
+  readonly #name: string;
 
-  constructor(folder: string, source: string) {
-    this.#file = path.join(folder, `${process.version}-${process.platform}-${process.arch}`);
-    this.#sourceTail = source.slice(-TAIL);
+  constructor(setup: CodeCacheSetup) {
+    this.#setup = setup;
+    this.#name = setup.hasOptions ? `${this.#usualName}-options` : this.#usualName;
   }
 
   read(): Buffer | undefined {
+    for (const name of new Set([this.#name, this.#usualName])) {
+      for (const folder of this.#setup.folders) {
+        const code = attempt(() => this.#readFrom(folder, name));
+        if (code !== undefined) return code;
+      }
+    }
+    return undefined;
+  }
+
+  /** Returns whether a file was written; `make` is called only if one can be. Others may write at once. */
+  write(make: () => Buffer): boolean {
+    return this.#setup.folders.some((folder) => attempt(() => this.#writeTo(folder, make)));
+  }
+
+  #readFrom(folder: string, name: string): Buffer | undefined {
+    if (!this.#isTrusted(statSync(folder))) return undefined;
+    const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
+    const file = openSync(path.join(folder, name), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
     try {
-      const bytes = readFileSync(this.#file);
+      if (!this.#isTrusted(fstatSync(file))) return undefined;
+      const bytes = readFileSync(file);
       const code = bytes.subarray(0, -DIGEST_BYTES);
       return this.#digest(code).equals(bytes.subarray(-DIGEST_BYTES)) ? code : undefined;
-    } catch {
-      return undefined;
+    } finally {
+      closeSync(file);
     }
   }
 
-  /** Returns whether the file was written. Other processes may do the same at once. */
-  write(code: Buffer): boolean {
-    const temporary = `${this.#file}.${process.pid}`;
+  /** Readable by all, whatever the umask: one user installs and others run, and code holds no data. */
+  #writeTo(folder: string, make: () => Buffer): boolean {
+    if (mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) chmodSync(folder, 0o755);
+    if (!this.#isTrusted(statSync(folder))) return false;
+    const temporary = path.join(folder, `${this.#name}.${process.pid}`);
+    rmSync(temporary, { force: true });
+    const file = openSync(temporary, 'wx', 0o600);
     try {
-      mkdirSync(path.dirname(this.#file), { recursive: true });
-      try {
-        writeFileSync(temporary, Buffer.concat([code, this.#digest(code)]));
-        renameSync(temporary, this.#file);
-      } finally {
-        rmSync(temporary, { force: true });
-      }
+      const code = make();
+      writeFileSync(file, Buffer.concat([code, this.#digest(code)]));
+      fchmodSync(file, 0o644);
+      renameSync(temporary, path.join(folder, this.#name));
       return true;
-    } catch {
-      return false;
+    } finally {
+      closeSync(file);
+      rmSync(temporary, { force: true });
     }
+  }
+
+  #isTrusted({ uid, mode }: Stats): boolean {
+    const owners = [ROOT_USER, process.geteuid?.(), this.#setup.sourceOwner];
+    return owners.includes(uid) && (mode & WRITABLE_BY_OTHERS) === 0;
   }
 
   #digest(code: Buffer): Buffer {
-    return createHash('sha1').update(this.#sourceTail).update(code).digest();
+    return createHash('sha1').update(this.#setup.source.slice(-TAIL)).update(code).digest();
+  }
+}
+
+function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
   }
 }

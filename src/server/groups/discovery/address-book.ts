@@ -5,14 +5,14 @@ import { isError } from '../../../resp/reply.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../../slots/state.ts';
 import type { Shared } from '../../node/shared.ts';
+import { MAX_OWN_ADDRESSES, MAX_SERVERS } from '../../schemas/schemas.ts';
+import { validators } from '../../schemas/validators.js';
 import { readText, writeText } from '../groups-file.ts';
-import { ADDRESS, GROUP, list, NODE, object, reader } from '../messages.ts';
+import { reader } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { MAX_SERVERS } from './greeting.ts';
 
 /** Milliseconds between two attempts to write the file. */
 const RETRY_INTERVAL = 10_000;
-const MAX_OWN_ADDRESSES = 4;
 
 interface Saved {
   /** Of the log beside the file. A node that was restored in the same `dir` must not call these servers. */
@@ -22,15 +22,7 @@ interface Saved {
   readonly own: readonly HostPort[];
 }
 
-const readSaved = reader<Saved>(
-  'it',
-  object({
-    clusterId: GROUP,
-    group: GROUP,
-    servers: list(NODE, MAX_SERVERS),
-    own: list(object(ADDRESS), MAX_OWN_ADDRESSES),
-  }),
-);
+const readSaved = reader<Saved>('it', validators.addressBook);
 
 /**
  * The names and addresses of a sharded cluster's servers. They are in the slot map, but a restarted node

@@ -8,6 +8,7 @@ import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
 import { NO_CLUSTER } from '../../errors.ts';
 import { searchMembers } from '../../node/bootstrap/peer-search.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
+import { MAX_SERVERS } from '../../schemas/schemas.ts';
 import { fanOut } from '../calls/fan-out.ts';
 import { textIn } from '../calls/own-commands.ts';
 import type { Gossip } from '../gossip.ts';
@@ -15,7 +16,7 @@ import type { Done, GroupsHost } from '../host.ts';
 import { NODES_ONLY } from '../requests.ts';
 import type { SlotStore } from '../slot-store.ts';
 import { AddressBook } from './address-book.ts';
-import { type Greeting, MAX_SERVERS, readGreeting } from './greeting.ts';
+import { type Greeting, readGreeting } from './greeting.ts';
 import { MEMORY, type Sightings } from './sightings.ts';
 
 /** In ms: before the first round of a search, and at most between two. */

@@ -1,9 +1,7 @@
 import type { HostPort } from '../../../commands/local.ts';
 import type { ErrorReply } from '../../../resp/reply.ts';
-import { ADDRESS, COUNT, GROUP, list, object, reader } from '../messages.ts';
-
-/** Bounds every list of servers that discovery keeps or sends. */
-export const MAX_SERVERS = 1024;
+import { validators } from '../../schemas/validators.js';
+import { reader } from '../messages.ts';
 
 /** What a server says about itself in RAFT.NODE GREET, and in the reply. */
 export interface Greeting extends HostPort {
@@ -22,19 +20,7 @@ export interface Greeting extends HostPort {
   readonly knowsCaller?: boolean;
 }
 
-const FLAG = { type: 'boolean' };
-
 export const readGreeting: (text: string) => Greeting | ErrorReply = reader<Greeting>(
   'the greeting',
-  object(
-    {
-      ...ADDRESS,
-      name: { type: 'string', minLength: 40, maxLength: 40 },
-      runId: { type: 'string', maxLength: 64 },
-      members: list(object({ clusterId: GROUP, id: COUNT }), MAX_SERVERS),
-      contacts: list(object(ADDRESS), MAX_SERVERS),
-      canLink: FLAG,
-    },
-    { isRequested: FLAG, knowsCaller: FLAG },
-  ),
+  validators.greeting,
 );

@@ -1,7 +1,8 @@
 import { addressText } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { GroupNode } from '../../../slots/state.ts';
-import { type Greeting, MAX_SERVERS } from './greeting.ts';
+import { MAX_SERVERS } from '../../schemas/schemas.ts';
+import type { Greeting } from './greeting.ts';
 
 /** Milliseconds for which an address is remembered. A server that still searches calls more often. */
 export const MEMORY = 30_000;

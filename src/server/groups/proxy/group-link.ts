@@ -76,7 +76,7 @@ export class GroupLink {
   readonly #incarnation: number;
   /** Sent over this connection or an earlier one, by sequence number. */
   readonly unanswered: Map<number, Forward> = new Map();
-  /** Those that were sent before this time are blocking commands, which do not expire while the link works. */
+  /** Those sent before this time are blocking commands, which do not expire while the link works. */
   onlyBlockedBefore: number = Number.NEGATIVE_INFINITY;
   /** What the group had applied when it was last heard. */
   applied = 0;

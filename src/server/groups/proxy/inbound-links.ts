@@ -128,7 +128,8 @@ export class InboundLinks {
       else if (!inbound.isAllowed()) link.close();
       else if (!this.#opening.has(inbound)) {
         // That asks each of the link's clients, of which thousands may be idle.
-        if (inbound.settled < applied) inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
+        if (inbound.settled < applied)
+          inbound.settled = maxIndex(inbound.settled, link.answeredUpTo);
         link.writer.head(FRAME_SETTLED, [inbound.settled], 0);
         link.flush();
       }

@@ -1,8 +1,8 @@
 import { addressText } from '../../../base/address.ts';
-import { lazyValidator } from '../../../base/json-schema.ts';
 import { type ConnectionSetup, request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
+import { validators } from '../../schemas/validators.js';
 
 /** A node's reply to RAFT.NODE PROBE, as JSON. */
 export type Report = EmptyReport | MemberReport;
@@ -51,49 +51,14 @@ export type Answer = { readonly address: HostPort } & (
   | { readonly state: 'unknown'; readonly why: string }
 );
 
-const STRING = { type: 'string' };
-const COUNT = { type: 'integer', minimum: 0 };
-const ID = { type: 'integer', minimum: 1, maximum: 2147483647 };
-const NODE = { id: ID, host: STRING, port: { type: 'integer', minimum: 1, maximum: 65535 } };
-
-function objectOf(required: object, optional: object = {}): object {
-  const properties = { ...required, ...optional };
-  return { type: 'object', required: Object.keys(required), properties };
-}
-
-const INVITATION = objectOf({
-  secret: STRING,
-  level: ID,
-  records: STRING,
-  commit: COUNT,
-  isOpen: { type: 'boolean' },
-});
-const MEMBERS = { type: 'array', items: objectOf(NODE) };
-const REPORT = {
-  anyOf: [
-    objectOf(
-      { state: { const: 'empty' }, ...NODE, peers: STRING, level: ID, objection: STRING },
-      { isWitness: { const: true }, redisData: STRING },
-    ),
-    objectOf(
-      { state: { const: 'member' }, id: ID, clusterId: STRING, members: MEMBERS, index: COUNT },
-      { invitation: INVITATION },
-    ),
-  ],
-};
-
-/** Compiled on first use: only empty nodes need it. */
-const validator = lazyValidator<Report>(REPORT);
-
 function readReport(reply: Reply): Report | string {
   if (isError(reply)) {
     const isLogin = /^(NOAUTH|WRONGPASS|NOPERM)/.test(reply.text);
     return isLogin ? `${reply.text} Set the same raft.cluster-password on all nodes` : reply.text;
   }
-  const validate = validator();
   try {
     const value: unknown = JSON.parse(String(reply));
-    return validate(value) ? value : 'unexpected reply';
+    return validators.report<Report>(value) ? value : 'unexpected reply';
   } catch {
     return 'unexpected reply';
   }
