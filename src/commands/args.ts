@@ -1,7 +1,7 @@
-import { parseInteger } from '../keyspace/integer-text.ts';
 import { RawString } from '../keyspace/string/raw-string.ts';
 import { LARGE_STRING_BYTES, type StringValue, stringOf } from '../keyspace/string/value.ts';
 import type { Args } from '../resp/args.ts';
+import { parseInteger } from '../resp/numbers.ts';
 import { ErrorReply, isError } from '../resp/reply.ts';
 import type { RunContext } from './command.ts';
 import { invalidExpire, NOT_AN_INTEGER } from './errors.ts';
@@ -26,13 +26,9 @@ export function readStrings(args: Args, first: number, step = 1): string[] {
   return strings;
 }
 
-/** Length of the longest 64-bit integer in decimal. Longer arguments are not made into strings. */
-const MAX_INTEGER_BYTES = 20;
-
 /** Argument `i` as an exact 64-bit integer; a bigint beyond 2^53. */
 export function readInteger(args: Args, i: number): number | bigint | ErrorReply {
-  if (args.size(i) > MAX_INTEGER_BYTES) return NOT_AN_INTEGER;
-  return parseInteger(args.string(i)) ?? NOT_AN_INTEGER;
+  return parseInteger(args.buffer, args.start(i), args.end(i)) ?? NOT_AN_INTEGER;
 }
 
 /**

@@ -122,13 +122,13 @@ export class Budget {
   beginCommand(held: number): void {
     if (held < this.#leastHeld) this.#leastHeld = held;
     this.#granted = Math.min(this.#limit, this.#totalLimit - this.#kept - (held - this.#leastHeld));
-    this.#bytes = this.#granted - this.#withheld;
+    this.#bytes = this.#granted - this.#withheld();
     if (this.#bytes < 0) this.#over();
   }
 
   /** Bytes spent since {@link beginCommand}. */
   get commandBytes(): number {
-    return this.#granted - this.#withheld - this.#bytes;
+    return this.#granted - this.#withheld() - this.#bytes;
   }
 
   /** Memory outside the dataset that outlives its command. The next command has that much less. */
@@ -137,7 +137,7 @@ export class Budget {
   }
 
   /** Bytes that become available once the entry is noted. */
-  get #withheld(): number {
+  #withheld(): number {
     return this.#isNoted ? 0 : this.#limit - this.#limit / NOTED_PART;
   }
 

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import { textAt } from '../base/text-at.ts';
+import { putBytes } from './put.ts';
 
 /** V8 keeps a typed array of up to 64 bytes in its heap, where it is much cheaper to make. */
 const FIRST_BOUNDS = 16;
@@ -7,6 +8,7 @@ const FIRST_BOUNDS = 16;
 const MAX_IDLE_BOUNDS = 16_384;
 /** A view keeps all its memory alive, so it is shared only if it spans this much of it. */
 const SHARED_PART = 7 / 8;
+const NO_BYTES: Buffer = Buffer.alloc(0);
 
 /**
  * The arguments of one command, as views on the buffer they arrived in. Index 0 is the command
@@ -14,7 +16,7 @@ const SHARED_PART = 7 / 8;
  * {@link Args.string} or {@link Args.bytes}.
  */
 export class Args {
-  buffer: Buffer = Buffer.alloc(0);
+  buffer: Buffer = NO_BYTES;
   /** Number of arguments, including the name. */
   count = 0;
   /** Argument `i` starts at `bounds[2 * i]` and ends at `bounds[2 * i + 1]`. */
@@ -126,7 +128,7 @@ export class Args {
     into.buffer = this.buffer;
     into.count = count;
     into.reserve(count);
-    into.bounds.set(this.bounds.subarray(2 * from, 2 * (from + count)));
+    for (let i = 0; i < 2 * count; i++) into.bounds[i] = this.bounds[2 * from + i] as number;
     into.rawStart = -1;
     into.rawEnd = -1;
   }
@@ -141,10 +143,12 @@ export class Args {
       copy.lasts(this.#headroom);
       this.#headroom = 0;
     } else {
-      copy.buffer = Buffer.from(this.buffer.subarray(from, to));
+      copy.buffer = Buffer.allocUnsafe(to - from);
+      putBytes(copy.buffer, 0, this.buffer, from, to);
     }
     copy.count = this.count;
-    copy.bounds = this.bounds.slice(0, 2 * this.count).map((bound) => bound - from);
+    copy.reserve(this.count);
+    for (let i = 0; i < 2 * this.count; i++) copy.bounds[i] = (this.bounds[i] as number) - from;
     if (this.rawStart >= 0) {
       copy.rawStart = 0;
       copy.rawEnd = to - from;

@@ -1,28 +1,36 @@
 import { putText } from '../base/bytes.ts';
-import type { Args } from './args.ts';
-import { CR, digitsOf, LF, putHeader } from './put.ts';
+import { Args } from './args.ts';
+import { CR, digitsOf, LF, putBytes, putHeader } from './put.ts';
 
 const STAR = 42;
 const DOLLAR = 36;
-/** Up to this many bytes, a loop is faster than making a view. */
-const LOOP_BYTES = 96;
 
 /** Number of bytes that {@link writeCommand} writes. */
 export function commandBytes(args: Args, from: number): number {
-  let bytes = 1 + digitsOf(args.count - from) + 2;
-  for (let i = from; i < args.count; i++) {
-    const size = args.size(i);
-    bytes += 1 + digitsOf(size) + 2 + size + 2;
-  }
+  return 1 + digitsOf(args.count - from) + 2 + argumentBytes(args, from);
+}
+
+function argumentBytes(args: Args, from: number): number {
+  let bytes = 0;
+  for (let i = from; i < args.count; i++) bytes += bulkBytes(args.size(i));
   return bytes;
+}
+
+function bulkBytes(size: number): number {
+  return 1 + digitsOf(size) + 2 + size + 2;
 }
 
 /** Writes the arguments from `from` on as `*n CRLF $len CRLF …` at `at`. Returns the end. */
 export function writeCommand(args: Args, from: number, target: Buffer, at: number): number {
-  let end = putHeader(target, at, STAR, args.count - from);
+  return writeArguments(args, from, target, putHeader(target, at, STAR, args.count - from));
+}
+
+function writeArguments(args: Args, from: number, target: Buffer, at: number): number {
+  let end = at;
   for (let i = from; i < args.count; i++) {
     end = putHeader(target, end, DOLLAR, args.size(i));
-    end += args.buffer.copy(target, end, args.start(i), args.end(i));
+    putBytes(target, end, args.buffer, args.start(i), args.end(i));
+    end += args.size(i);
     target[end] = CR;
     target[end + 1] = LF;
     end += 2;
@@ -40,18 +48,28 @@ export function encodeArgs(args: Args): Buffer {
 
 function copyOf(from: Buffer, start: number, end: number): Buffer {
   const copy = Buffer.allocUnsafe(end - start);
-  if (end - start > LOOP_BYTES) from.copy(copy, 0, start, end);
-  else for (let at = start; at < end; at++) copy[at - start] = from[at] as number;
+  putBytes(copy, 0, from, start, end);
   return copy;
 }
 
-/** A command as clients send it. Strings are latin1; pass any other text as bytes. */
-export function encodeCommand(words: readonly (string | Uint8Array)[]): Buffer {
-  let bytes = 1 + digitsOf(words.length) + 2;
-  for (const word of words) bytes += 1 + digitsOf(word.length) + 2 + word.length + 2;
-  const encoded = Buffer.allocUnsafe(bytes);
-  let at = putHeader(encoded, 0, STAR, words.length);
+/**
+ * A command as clients send it. Strings are latin1; pass any other text as bytes. An `Args` stands for
+ * all its arguments.
+ */
+export function encodeCommand(words: readonly (string | Uint8Array | Args)[]): Buffer {
+  let count = 0;
+  let bytes = 0;
   for (const word of words) {
+    count += word instanceof Args ? word.count : 1;
+    bytes += word instanceof Args ? argumentBytes(word, 0) : bulkBytes(word.length);
+  }
+  const encoded = Buffer.allocUnsafe(1 + digitsOf(count) + 2 + bytes);
+  let at = putHeader(encoded, 0, STAR, count);
+  for (const word of words) {
+    if (word instanceof Args) {
+      at = writeArguments(word, 0, encoded, at);
+      continue;
+    }
     at = putHeader(encoded, at, DOLLAR, word.length);
     if (typeof word === 'string') putText(encoded, at, word);
     else encoded.set(word, at);

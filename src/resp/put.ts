@@ -1,6 +1,20 @@
 export const CR = 13;
 export const LF = 10;
 const ZERO = 48;
+/** Up to this many bytes, a loop is faster than making a view. */
+const LOOP_BYTES = 96;
+
+/** Copies bytes `start` to `end` of `from` to `at`. The caller has made room. */
+export function putBytes(
+  buffer: Buffer,
+  at: number,
+  from: Buffer,
+  start: number,
+  end: number,
+): void {
+  if (end - start > LOOP_BYTES) from.copy(buffer, at, start, end);
+  else for (let i = 0; i < end - start; i++) buffer[at + i] = from[start + i] as number;
+}
 
 /** Writes `type value CRLF` for 0 ≤ `value` < 2^31 and returns its end. The caller has made room. */
 export function putHeader(buffer: Buffer, at: number, type: number, value: number): number {

@@ -56,3 +56,13 @@ t.test('the room before a command is given out once, also among copies', async (
     [null, null, true, null],
   );
 });
+
+t.test('parts and copies are encoded as their arguments', async (t) => {
+  const words = [...'abcdefghijk', '', 'x'.repeat(500)];
+  const part = new Args();
+  Args.of(['skipped', ...words, 'too']).part(1, words.length, part);
+  t.same(
+    encodeCommand(['1', part, '2', part.copy()]),
+    encodeCommand(['1', ...words, '2', ...words]),
+  );
+});

@@ -3,6 +3,7 @@ import { EXEC_READ, EXEC_WRITE } from '../../commands/transactions/exec.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
+import { parseInteger } from '../../resp/numbers.ts';
 
 export function isExec(name: string): boolean {
   return name === EXEC_WRITE || name === EXEC_READ;
@@ -26,13 +27,24 @@ export function execWords(args: Args): Args | null {
 export function clientCommands(given: Args): readonly Args[] {
   const args = execWords(unwrapped(given));
   if (args === null) return [unwrapped(given)];
-  const steps: Args[] = [];
+  return stepStarts(args).map((at) => stepAt(args, at));
+}
+
+/** Where the steps begin among the arguments of `raft.exec`. */
+export function stepStarts(args: Args): number[] {
+  const starts: number[] = [];
   // Three arguments for each watched key; then for each step its database, length and arguments.
-  for (let at = 2 + 3 * Number(args.string(1)); at < args.count; ) {
-    const step = new Args();
-    args.part(at + 2, Number(args.string(at + 1)), step);
-    steps.push(step);
-    at += 2 + step.count;
-  }
-  return steps;
+  for (let at = 2 + 3 * countAt(args, 1); at < args.count; at += 2 + countAt(args, at + 1))
+    starts.push(at);
+  return starts;
+}
+
+export function stepAt(args: Args, at: number): Args {
+  const step = new Args();
+  args.part(at + 2, countAt(args, at + 1), step);
+  return step;
+}
+
+function countAt(args: Args, i: number): number {
+  return Number(parseInteger(args.buffer, args.start(i), args.end(i)));
 }

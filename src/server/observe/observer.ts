@@ -14,7 +14,7 @@ import { type ClientEvent, MEASURE, MONITOR, NO_TOUCH, TRACK } from '../session/
 import { PendingReply, Session } from '../session/session.ts';
 import { addressOf } from './address.ts';
 import { auditText } from './audit.ts';
-import { clientCommands, decodeCommand, execWords } from './carried.ts';
+import { decodeCommand, execWords, stepAt, stepStarts } from './carried.ts';
 import { modesOf } from './client-modes.ts';
 import { CommandLog } from './command-log.ts';
 import { CommandTime } from './command-time.ts';
@@ -281,15 +281,19 @@ export class Observer implements Stopwatch, LocalObserver {
   /** A transaction has a line of its own only if it was slow and none of its commands was. */
   #explainArgs(args: Args, session: Session | null): void {
     const inside = this.#slowInside.splice(0);
-    const commands = inside.length > 0 ? clientCommands(args) : [];
-    for (const { what, microseconds } of inside) {
-      const words = typeof what === 'number' ? shortened(commands[what]?.strings() ?? []) : what;
-      this.#logSlow(words, microseconds, session);
-    }
     const transaction = execWords(args);
+    const starts = transaction !== null && inside.length > 0 ? stepStarts(transaction) : [];
+    const stepWords = (at: number | undefined): string[] =>
+      transaction === null || at === undefined ? [] : shortened(stepAt(transaction, at).strings());
+    for (const { what, microseconds } of inside)
+      this.#logSlow(
+        typeof what === 'number' ? stepWords(starts[what]) : what,
+        microseconds,
+        session,
+      );
     if (transaction !== null && inside.length > 0) return;
-    const words = transaction ? transactionOf(transaction.strings()) : withoutSecrets(args);
-    this.#logSlow(shortened(words), this.#microseconds, session);
+    const words = transaction ? transactionOf(transaction) : shortened(withoutSecrets(args));
+    this.#logSlow(words, this.#microseconds, session);
   }
 
   #logSlow(words: readonly string[], took: number, session: Session | null): void {

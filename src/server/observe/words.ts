@@ -1,5 +1,6 @@
 import { isSensitive } from '../../config/parameters.ts';
 import type { Args } from '../../resp/args.ts';
+import { stepAt, stepStarts } from './carried.ts';
 
 /** As many words of a command, and as many bytes of each, are kept in the slow log. */
 const MOST_WORDS = 32;
@@ -35,17 +36,18 @@ export function withoutSecrets(args: Args): string[] {
   return words;
 }
 
-/** The transaction that a node has written to the log as one command: each of its own is a word. */
-export function transactionOf(words: readonly string[]): string[] {
-  const commands = ['EXEC'];
-  // The number of watched keys, each with its database and version; then database, length and words.
-  let at = 2 + 3 * Number(words[1]);
-  while (at < words.length) {
-    const end = at + 2 + Number(words[at + 1]);
-    commands.push(words.slice(at + 2, end).join(' '));
-    at = end;
-  }
-  return commands;
+/** The excerpt of a transaction, from the arguments of `raft.exec`: each of its commands is a word. */
+export function transactionOf(args: Args): string[] {
+  const starts = stepStarts(args);
+  return firstWords(1 + starts.length, MOST_WORDS, (i) => {
+    const word =
+      i === 0
+        ? 'EXEC'
+        : stepAt(args, starts[i - 1] as number)
+            .strings()
+            .join(' ');
+    return withRest(word.slice(0, MOST_BYTES), word.length);
+  });
 }
 
 /** Says how much is missing. */

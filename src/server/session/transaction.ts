@@ -10,7 +10,9 @@ const MAX_TRANSACTION_BYTES: number = 256 * 1024 * 1024;
 const COMMAND_OVERHEAD = 512;
 
 /** These answer later or not at all, so they have no place in an array of replies. */
-const NOT_INSIDE: readonly CommandFlag[] = ['no_multi', 'module'];
+function keepsOutside(flag: CommandFlag): boolean {
+  return flag === 'no_multi' || flag === 'module';
+}
 
 export const NOT_IN_TRANSACTION: ErrorReply = new ErrorReply(
   'ERR Command not allowed inside a transaction',
@@ -52,7 +54,7 @@ export class Transaction {
       const { runQueued: run, ...facts } = command;
       return this.queue({ ...facts, run, standsAlone: false }, args);
     }
-    const isOutside = command.flags.some((flag) => NOT_INSIDE.includes(flag));
+    const isOutside = command.flags.some(keepsOutside);
     if (isOutside || command.standsAlone === true) return NOT_IN_TRANSACTION;
     const copy = args.copy();
     this.#bytes += copy.buffer.length + COMMAND_OVERHEAD;

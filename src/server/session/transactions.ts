@@ -1,5 +1,5 @@
 import { readStrings } from '../../commands/args.ts';
-import type { LocalCommand } from '../../commands/command.ts';
+import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { DEFERRED, type Deferred, type LocalTransactions } from '../../commands/local.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
@@ -81,6 +81,7 @@ export interface TransactionsSetup {
 /** MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
 export class Transactions implements LocalTransactions {
   readonly #setup: TransactionsSetup;
+  #execWrite: DataCommand | undefined = undefined;
 
   constructor(setup: TransactionsSetup) {
     this.#setup = setup;
@@ -143,10 +144,12 @@ export class Transactions implements LocalTransactions {
       return command.kind === 'read' && !publishes(command);
     });
     const { table, runHere } = this.#setup;
-    const command = table.internal(isRead ? EXEC_READ : EXEC_WRITE);
+    this.#execWrite ??= table.internal(EXEC_WRITE);
+    const command = isRead ? table.internal(EXEC_READ) : this.#execWrite;
+    words[0] = command.name;
     return new Internal({
       command,
-      args: wordsOf([command.name, ...words]),
+      args: wordsOf(words),
       request,
       // Without a receiver the reply passes unchanged, and the client may go on sending meanwhile.
       receiver: isPlain ? null : () => new ExecReceiver(session, places, runHere),
@@ -158,14 +161,14 @@ export class Transactions implements LocalTransactions {
 interface Plan {
   readonly places: readonly Place[];
   readonly request: ExecRequest;
-  /** The request as words, for the log and for other nodes. */
-  readonly words: readonly (string | Uint8Array)[];
+  /** The request as words, for the log and for other nodes. The first is left for the name. */
+  readonly words: (string | Args)[];
 }
 
 /** Splits a transaction's commands into those for the leader and those answered here. */
 function plan(session: Session, transaction: Transaction, databases: number): Plan {
   const watches = session.watches?.keys ?? [];
-  const words: (string | Uint8Array)[] = [String(watches.length)];
+  const words: (string | Args)[] = ['', String(watches.length)];
   for (const { db, key, version } of watches) words.push(String(db), String(version), key);
   const places: Place[] = [];
   const steps: Step[] = [];
@@ -184,10 +187,7 @@ function plan(session: Session, transaction: Transaction, databases: number): Pl
     }
     places.push('step');
     steps.push({ db, command, request, words: args.count, bytes: args.totalSize(), source: args });
-    words.push(String(db), String(args.count));
-    for (let i = 0; i < args.count; i++) {
-      words.push(args.buffer.subarray(args.start(i), args.end(i)));
-    }
+    words.push(String(db), String(args.count), args);
   }
   return { places, request: { watches, steps }, words };
 }
@@ -198,7 +198,7 @@ function selected(command: LocalCommand, args: Args, databases: number): number 
   return db === undefined || isError(db) ? undefined : db;
 }
 
-function wordsOf(words: readonly (string | Uint8Array)[]): Args {
+function wordsOf(words: readonly (string | Args)[]): Args {
   const bytes = encodeCommand(words);
   const args = new Args();
   parseCommand(bytes, 0, bytes.length, args);

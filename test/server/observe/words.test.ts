@@ -40,7 +40,7 @@ t.test('long commands are shortened as in Redis', async (t) => {
 t.test('a transaction has its commands as words', async (t) => {
   const watched = ['0', '7', 'key'];
   const words = ['raft.exec', '1', ...watched, '0', '3', 'SET', 'a', '1', '0', '2', 'GET', 'a'];
-  t.same(transactionOf(words), ['EXEC', 'SET a 1', 'GET a']);
+  t.same(transactionOf(Args.of(words)), ['EXEC', 'SET a 1', 'GET a']);
 });
 
 t.test('what cannot be printed is escaped', async (t) => {
