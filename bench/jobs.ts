@@ -19,6 +19,7 @@ import {
  * The first round, in which V8 compiles, does not count. SCALE=10, ROUNDS=3, CONCURRENCY=50, NODES=3.
  */
 const BAR = 0.4;
+const CPU_BAR = 2.3;
 const JOBS: number = 5000 * SCALE;
 const FIRST_JOBS: number = countFrom('FIRST_JOBS', 10_000);
 const ROUNDS: number = countFrom('ROUNDS', SCALE === 1 ? 3 : 1);
@@ -55,6 +56,7 @@ async function runJobs(side: Side, jobs: number): Promise<Cost> {
 
 async function compare(redis: Side, balsa: Side): Promise<void> {
   const ratios: number[] = [];
+  const multiples: number[] = [];
   console.log(`${JOBS} jobs, ${CONCURRENCY} at a time`);
   console.log(
     '   redis/s   balsa/s     ratio   CPU per job of redis, leader, follower, their clients (µs)',
@@ -65,6 +67,7 @@ async function compare(redis: Side, balsa: Side): Promise<void> {
     const ours = await runJobs(balsa, jobs);
     const ratio = theirs.seconds / ours.seconds;
     if (round > 0) ratios.push(ratio);
+    if (round > 0) multiples.push(ours.leader / theirs.leader);
     const rates = [theirs, ours].map(({ seconds }) => (jobs / seconds).toFixed(0));
     const cpu = [theirs.leader, ours.leader, ours.follower, theirs.client, ours.client];
     const cells = [...rates, ratio.toFixed(2), ...cpu.map((all) => (all / jobs).toFixed(0))];
@@ -74,6 +77,11 @@ async function compare(redis: Side, balsa: Side): Promise<void> {
   const group = "Rate, as a multiple of Redis's";
   const row: Ratio = { group, label: `BullMQ, ${JOBS} jobs`, ratio: median(ratios), bar: BAR };
   console.log(`median ${row.ratio.toFixed(2)}, bar ${BAR} ${meetsBar(row) ? 'ok' : 'BELOW'}`);
+  const multiple = median(multiples);
+  console.log(
+    `leader's CPU per job, as a multiple of Redis's: median ${multiple.toFixed(2)}, ` +
+      `bar ${CPU_BAR} ${multiple <= CPU_BAR ? 'ok' : 'ABOVE'}`,
+  );
   recordRatios([row]);
 }
 

@@ -287,7 +287,7 @@ class Unpacker {
     this.#lua.work(TEXT_STEPS + this.#lua.prices.copiedByte * length);
     const at = this.#at;
     this.#at += length;
-    this.#lua.push(this.#memory.latin1Slice(at, at + length));
+    this.#lua.pushCopy(at, length);
   }
 
   #open(missing: number, isList: boolean): void {

@@ -4,6 +4,7 @@ import {
   CARD_MARKS,
   CELL,
   FIELD,
+  FIRST_UNCACHED,
   FUEL_PER_STEP,
   HAS_CACHE_TAGS,
   HOOKS,
@@ -13,10 +14,10 @@ import {
   VALUE_BYTES,
 } from './binary/layout.ts';
 import { compareBytes, findByte } from './long-strings.ts';
-import { LUA_NONE, LUA_NUMBER, Lua } from './lua.ts';
+import { LUA_NONE, LUA_NUMBER, LUA_STRING, Lua } from './lua.ts';
 import { parseNumber, parseUnsigned } from './numerals.ts';
 import { PRICES } from './prices.ts';
-import { callbackIndex, instantiate, type LuaExports } from './wasm.ts';
+import { callbackIndex } from './wasm.ts';
 
 /** Fuel between two charges. */
 const PORTION: number = 100_000 * FUEL_PER_STEP;
@@ -25,6 +26,8 @@ const FIRST_REENTRY = 10_000_000;
 /** Lower indexes do not name a place on the stack. */
 const LOWEST_INDEX = -9999;
 const ACCESS_FUEL = 48;
+/** What the binary charges for `lua_tolstring` of a string at a positive index. */
+const TO_STRING_FUEL = 119;
 const TEXT_STEPS = 120;
 
 /** Lua has raised an error outside any protected call. Only a lack of memory does that. */
@@ -34,21 +37,14 @@ export class LuaPanic extends Error {
 
 /** The patched binary of Lua, and the count of the steps that it and its libraries take. */
 export class MeteredLua extends Lua {
-  readonly exports: LuaExports;
-  #words: Int32Array;
-  #doubles: Float64Array;
   #charge: (steps: number) => void = () => {};
   #steps = 0;
   #nextReentry: number = FIRST_REENTRY;
 
   constructor(program: Uint8Array) {
-    const x = instantiate(program, ({ memory }) => {
+    super(program, PRICES, ({ memory }) => {
       new Int32Array(memory.buffer)[CELL.fuel >> 2] = PORTION;
     });
-    super(x, PRICES);
-    this.exports = x;
-    this.#words = new Int32Array(x.memory.buffer);
-    this.#doubles = new Float64Array(x.memory.buffer);
     this.work = (steps) => this.#spend(steps);
     for (const { at, text } of Object.values(STRINGS)) this.memory.latin1Write(text, at);
     const hooks: Record<Hook, (a: number, b: number, c: number) => number> = {
@@ -64,16 +60,7 @@ export class MeteredLua extends Lua {
       compareBytes: (one, other, length) => compareBytes(this, one, other, length),
       parseNumber: (start, result) => (parseNumber(this, start, result) ? 1 : 0),
     };
-    for (const hook of HOOKS) callbackIndex(x, hooks[hook]);
-  }
-
-  /** All memory of Lua. Valid until Lua allocates again. */
-  get words(): Int32Array {
-    if (this.#words.length === 0) {
-      this.#words = new Int32Array(this.exports.memory.buffer);
-      this.#doubles = new Float64Array(this.exports.memory.buffer);
-    }
-    return this.#words;
+    for (const hook of HOOKS) callbackIndex(this.exports, hooks[hook]);
   }
 
   /** Counts from 0, for a function that may throw to end the script. */
@@ -157,13 +144,30 @@ export class MeteredLua extends Lua {
   override type(index: number): number {
     if (index < LOWEST_INDEX) return super.type(index);
     const slot = this.#slot(index);
-    return slot === 0 ? LUA_NONE : (this.#words[(slot + FIELD.type) >> 2] as number);
+    return slot === 0 ? LUA_NONE : (this.words[(slot + FIELD.type) >> 2] as number);
   }
 
   override number(index: number): number {
     const slot = index < LOWEST_INDEX ? 0 : this.#slot(index);
-    const isNumber = slot !== 0 && this.#words[(slot + FIELD.type) >> 2] === LUA_NUMBER;
-    return isNumber ? (this.#doubles[slot >> 3] as number) : super.number(index);
+    const isNumber = slot !== 0 && this.words[(slot + FIELD.type) >> 2] === LUA_NUMBER;
+    return isNumber ? (this.doubles[slot >> 3] as number) : super.number(index);
+  }
+
+  /** Leaves it to C if that would convert, refuel or pass the simulated cache. */
+  override textStart(index: number): number {
+    const { words, state } = this;
+    const slot = (words[(state + FIELD.base) >> 2] as number) + (index - 1) * VALUE_BYTES;
+    if (index > 0 && slot < (words[(state + FIELD.top) >> 2] as number)) {
+      const string = words[slot >> 2] as number;
+      const fuel = (words[CELL.fuel >> 2] as number) - TO_STRING_FUEL;
+      const isString = words[(slot + FIELD.type) >> 2] === LUA_STRING;
+      if (isString && fuel >= 0 && Math.max(state, string) <= FIRST_UNCACHED) {
+        words[CELL.fuel >> 2] = fuel;
+        this.setWord(this.lengthAt, words[(string + FIELD.length) >> 2] as number);
+        return string + FIELD.chars;
+      }
+    }
+    return super.textStart(index);
   }
 
   override text(index: number): string | null {
@@ -173,15 +177,23 @@ export class MeteredLua extends Lua {
   }
 
   override push(value: string | number | boolean | null): void {
-    if (typeof value !== 'number') {
-      if (typeof value === 'string') this.#spend(TEXT_STEPS);
-      super.push(value);
-      return;
-    }
+    if (typeof value === 'string') {
+      this.#spend(TEXT_STEPS);
+      this.pushText(value);
+    } else if (typeof value === 'number') this.#pushNumber(value);
+    else super.push(value);
+  }
+
+  override pushCopy(start: number, length: number): void {
+    this.#spend(TEXT_STEPS);
+    super.pushCopy(start, length);
+  }
+
+  #pushNumber(value: number): void {
     const top = this.#field(FIELD.top);
     this.writes(top, VALUE_BYTES);
-    this.#doubles[top >> 3] = value;
-    this.#words[(top + FIELD.type) >> 2] = LUA_NUMBER;
+    this.doubles[top >> 3] = value;
+    this.words[(top + FIELD.type) >> 2] = LUA_NUMBER;
     this.setWord(this.state + FIELD.top, top + VALUE_BYTES);
   }
 }

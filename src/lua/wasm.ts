@@ -65,9 +65,14 @@ const PAGE_BYTES = 65_536;
 
 /**
  * Starts the program. Lua's libraries for files and the operating system are never opened, so most
- * of what it imports is never called. `setUp` runs before any of its code.
+ * of what it imports is never called. `setUp` runs before any of its code, and `grown` when
+ * views of its memory have become empty.
  */
-export function instantiate(program: Uint8Array, setUp?: (lua: LuaExports) => void): LuaExports {
+export function instantiate(
+  program: Uint8Array,
+  grown: (memory: ArrayBuffer) => void,
+  setUp?: (lua: LuaExports) => void,
+): LuaExports {
   const module = new WebAssembly.Module(program);
   const known: Record<string, (...args: number[]) => unknown> = {
     invoke_vii: (index = 0, a = 0, b = 0) => {
@@ -92,6 +97,7 @@ export function instantiate(program: Uint8Array, setUp?: (lua: LuaExports) => vo
       // Growing is slow, and pages cost nothing until they are used.
       const ample = Math.min(2 * bytes, MAX_MEMORY_BYTES);
       memory.grow(Math.ceil((ample - memory.buffer.byteLength) / PAGE_BYTES));
+      grown(memory.buffer);
       return 1;
     },
     emscripten_memcpy_js: (to = 0, from = 0, bytes = 0) => {

@@ -75,6 +75,8 @@ const HEXADECIMAL = /^([+-]?)0x([0-9a-f]*)(?:\.([0-9a-f]*))?(?:p([+-]?\d+))?$/i;
  * `inf` and `infinity` in any case. Undefined for `nan`, blanks, overflow, and underflow to zero.
  */
 export function parseDouble(text: string): number | undefined {
+  const integer = text.length <= SAFE_DIGITS ? parseIntegerText(text) : undefined;
+  if (typeof integer === 'number') return integer;
   if (DECIMAL.test(text)) {
     const value = Number(text);
     if (value === 0) return /^[^eE]*[1-9]/.test(text) ? undefined : value;

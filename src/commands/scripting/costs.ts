@@ -10,7 +10,7 @@ import {
   SetReply,
 } from '../../resp/reply.ts';
 import { type Budget, Overspent } from '../budget.ts';
-import type { DataCommand } from '../command.ts';
+import type { Step } from '../step.ts';
 
 // What a command charges only has to stop one call that is far too large. A script is held to two
 // close limits: it may do what Redis does in a second, and must end within ten. So this file corrects
@@ -29,7 +29,7 @@ export function spendOnScript(budget: Budget, steps: number): void {
   budget.spendSteps(steps);
 }
 
-interface Correction {
+export interface Correction {
   /** Multiplies what the command has charged. */
   readonly factor: number;
   /** For each argument after the key and each element, if the value is a listpack that it searches. */
@@ -65,17 +65,19 @@ const CORRECTIONS: ReadonlyMap<string, Correction> = new Map(
   ),
 );
 
+export function correctionOf(name: string): Correction | undefined {
+  return CORRECTIONS.get(name);
+}
+
 /** Steps to add, or to refund, after a command has run and charged `charged`. */
 export function correctionFor(
-  command: DataCommand,
-  args: Args,
+  { factor, searchSteps }: Correction,
+  step: Step & { readonly source: Args },
   db: Database,
   charged: number,
 ): number {
-  const correction = CORRECTIONS.get(command.name);
-  if (correction === undefined) return 0;
-  const { factor, searchSteps } = correction;
-  const searched = searchSteps === 0 ? 0 : listpackSize(db, args.string(1)) * (args.count - 2);
+  const searched =
+    searchSteps === 0 ? 0 : listpackSize(db, keyOf(step.request, step.source)) * (step.words - 2);
   return Math.round(charged * (factor - 1)) + searched * searchSteps;
 }
 
@@ -87,10 +89,16 @@ export function inPlaceRefund(charged: number): number {
   return Math.min(Math.round(charged * IN_PLACE_SHARE), MAX_IN_PLACE_REFUND);
 }
 
+/** The first argument. Most requests have it as a string, which the key table has just looked up. */
+function keyOf(request: unknown, args: Args): string {
+  return (request as { readonly key?: string }).key ?? args.string(1);
+}
+
 function listpackSize(db: Database, key: string): number {
   const value = db.peek(key);
   if (value === undefined || isString(value)) return 0;
-  return value.encoding().startsWith('listpack') ? value.size : 0;
+  const encoding = value.encoding();
+  return encoding === 'listpack' || encoding === 'listpackex' ? value.size : 0;
 }
 
 const ELEMENT_STEPS = 120;

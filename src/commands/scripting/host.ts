@@ -16,18 +16,13 @@ import { OOM } from '../errors.ts';
 import { reachesLockedKey, TRY_AGAIN } from '../external/open-slots.ts';
 import type { Renames } from '../policy/renames.ts';
 import { NO_REPLICAS, scriptRenames, storedPolicy } from '../policy/stored.ts';
-import { publishes } from '../pubsub/publish.ts';
 import { NON_LOCAL_KEY } from '../slots/errors.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';
 import { reachesForeignKey } from '../slots/slot-of.ts';
 import { runStep, StepContext } from '../step.ts';
+import { type CallRules, rulesOf } from './call-rules.ts';
 import { correctionFor, inPlaceRefund, replySteps, spendOnScript } from './costs.ts';
-import {
-  isAllowedInScript,
-  LOCAL_HANDLERS,
-  NOT_ALLOWED,
-  type ScriptSession,
-} from './local-commands.ts';
+import { LOCAL_HANDLERS, NOT_ALLOWED, type ScriptSession } from './local-commands.ts';
 import { receiversOf } from './subscribers.ts';
 
 const UNKNOWN = new ErrorReply('ERR Unknown Redis command called from script');
@@ -129,13 +124,15 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const command = this.#resolve(args);
     if (isError(command)) return command;
     const { stopwatch } = this.context;
-    const refusal = this.#refusal(command, args);
+    const rules = rulesOf(command);
+    const refusal = this.#refusal(command, rules, args);
     if (refusal !== null) {
       stopwatch?.refuse?.(command, false);
       return refusal;
     }
     stopwatch?.scriptCalls?.(command, args, this.db);
-    if (command.kind !== 'local' && command.isOfNode !== true) return this.#data(command, args);
+    if (command.kind !== 'local' && command.isOfNode !== true)
+      return this.#data(command, rules, args);
     this.#chargeCall(args);
     const startedAt = stopwatch?.start(command, true) ?? 0;
     const reply = this.#local(command, args);
@@ -143,19 +140,21 @@ export class CommandHost implements ScriptHost, ScriptSession {
     return reply;
   }
 
-  #refusal(command: DataCommand | LocalCommand, args: Args): ErrorReply | null {
+  #refusal(command: DataCommand | LocalCommand, rules: CallRules, args: Args): ErrorReply | null {
     if (arityError(command, args) !== null) return WRONG_ARITY;
-    if (!isAllowedInScript(command)) return NOT_ALLOWED;
-    const denial = this.#denial(command, args);
+    if (!rules.isAllowed) return NOT_ALLOWED;
+    const denial = this.context.rights === undefined ? null : this.#denial(command, args);
     if (denial !== null) {
       this.context.stopwatch?.scriptDenied?.(command, args);
       return new ErrorReply(`ERR ACL failure in script: ${denial}`);
     }
     if (command.kind === 'local') return null;
-    const unreachable = this.#keyRefusal(command, args);
-    if (unreachable !== null) return unreachable;
-    if (reachesLockedKey(this.context.keyspace, this.db, command, args)) return TRY_AGAIN;
-    if (!hasEffect(command)) return null;
+    if (this.context.keyspace.slots !== null) {
+      const unreachable = this.#keyRefusal(command, args);
+      if (unreachable !== null) return unreachable;
+      if (reachesLockedKey(this.context.keyspace, this.db, command, args)) return TRY_AGAIN;
+    }
+    if (!rules.hasEffect) return null;
     if (this.#isReadOnly) return ONLY_READS;
     if (this.#mode === 'follower-read') throw new NeedsLeader();
     if (this.#lacksReplicas && command.flags.includes('write')) return NO_REPLICAS;
@@ -197,9 +196,9 @@ export class CommandHost implements ScriptHost, ScriptSession {
       : `No permissions to access a ${denial.reason}`;
   }
 
-  #data(command: DataCommand, args: Args): Reply {
+  #data(command: DataCommand, rules: CallRules, args: Args): Reply {
     const { context } = this;
-    if (this.#mode === 'dry-run' && hasEffect(command)) {
+    if (this.#mode === 'dry-run' && rules.hasEffect) {
       this.#chargeCall(args);
       return DRY_WRITE;
     }
@@ -222,11 +221,14 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const journaled = journal?.bytes;
     const { bytes } = context.keyspace;
     const reply = runStep(context, step);
-    budget.oweSteps(correctionFor(command, args, context.db, budget.spentSteps - before));
+    if (rules.correction !== undefined)
+      budget.oweSteps(
+        correctionFor(rules.correction, step, context.db, budget.spentSteps - before),
+      );
     if (context.keyspace.bytes === bytes)
       budget.oweSteps(-inPlaceRefund(budget.spentSteps - before));
     if (journal?.bytes !== journaled) budget.oweSteps(UNDO_STEPS);
-    return publishes(command) ? receiversOf(context, request as Message) : reply;
+    return rules.publishes ? receiversOf(context, request as Message) : reply;
   }
 
   #local(command: DataCommand | LocalCommand, args: Args): Reply {
@@ -270,10 +272,6 @@ export class CommandHost implements ScriptHost, ScriptSession {
     const secret = hash.of(`seed ${this.context.random().uint32()}`);
     return hash.of(`seed ${secret}`) >>> 0;
   }
-}
-
-function hasEffect(command: DataCommand): boolean {
-  return command.kind === 'write' || publishes(command);
 }
 
 function unforeseen({ name }: LocalCommand): ErrorReply {

@@ -32,6 +32,7 @@ const NODE_WORDS =
   'info|lastsave|lolwut|pfselftest|command|cluster|slowlog|commandlog|idletime|freq|stats|malloc-stats|doctor|purge|help';
 const QUOTED_NODE_WORD = new RegExp(String.raw`['"[](?:${NODE_WORDS})['"\]]`, 'i');
 const NODE_WORD = new RegExp(`^(?:${NODE_WORDS})$`, 'i');
+const LONGEST_NODE_WORD: number = Math.max(...NODE_WORDS.split('|').map((word) => word.length));
 /** Their replies depend on what the script did before, or they have an effect. */
 const NOT_IN_ADVANCE = /^(object\||(slow|command)log\|reset)/;
 
@@ -56,7 +57,7 @@ export function needsDryRun({ dryRun, isDynamic }: Needs, { keys, args }: Call):
 }
 
 function isNodeWord(word: string): boolean {
-  return NODE_WORD.test(word);
+  return word.length <= LONGEST_NODE_WORD && NODE_WORD.test(word);
 }
 
 /** The value of an argument in {@link Needs.questions}. */

@@ -16,7 +16,8 @@ export function readScoreRange(args: Args, min: number, max: number): ScoreRange
 
 function readScoreBound(text: string): { score: number; open: boolean } | undefined {
   const open = text.startsWith('(');
-  const score = readLoosely(open ? text.slice(1) : text);
+  const number = open ? text.slice(1) : text;
+  const score = parseDouble(number) ?? readLoosely(number);
   return score === undefined ? undefined : { score, open };
 }
 

@@ -6,6 +6,7 @@ import {
   packedNext,
   packedSeek,
   packedSplice,
+  scratchOf,
 } from '../tables/packed.ts';
 import type { End } from './segment.ts';
 import { LISTPACK_EMPTY_BYTES, listpackEntryBytes } from './size.ts';
@@ -41,6 +42,25 @@ export function packedKeep(packed: string, from: number, to: number): string {
   const end = packedSeek(packed, to);
   const kept = packedSplice(packed, end, packed.length, '');
   return packedSplice(kept, 0, packedSeek(kept, from), '');
+}
+
+/** Without the elements with these numbers, which must be in increasing order. */
+export function packedDrop(packed: string, numbers: readonly number[]): string {
+  const bytes = scratchOf(packed.length);
+  bytes.latin1Write(packed, 0);
+  let length = 0;
+  let from = 0;
+  let i = 0;
+  for (const number of numbers) {
+    let to = from;
+    for (; i < number; i++) to += 1 + (bytes[to] as number);
+    if (from > length) bytes.copyWithin(length, from, to);
+    length += to - from;
+    from = packedNext(packed, to);
+    i++;
+  }
+  bytes.copyWithin(length, from, packed.length);
+  return bytes.latin1Slice(0, length + packed.length - from);
 }
 
 /** Like `pack`, but fast for one element, which is what most pushes add. */

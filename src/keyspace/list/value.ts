@@ -7,6 +7,7 @@ import {
   fitsPacked,
   PACKED_LIST_BYTES,
   packedCount,
+  packedDrop,
   packedKeep,
   packedListpackBytes,
   packedPush,
@@ -173,9 +174,14 @@ export class ListValue implements Collection {
   /** Removes the first or last elements equal to `element`, at most `limit`. Returns how many. */
   removeMatches(element: string, limit: number, start: End): number {
     const body = this.#body;
-    const holder = typeof body === 'string' ? ListNode.ofPacked(body) : body;
-    const removed = holder.removeMatches(element, limit, start);
-    if (body !== holder && holder instanceof ListNode) this.#body = holder.packed ?? '';
+    if (typeof body === 'string') {
+      const found = this.positions({ element, start, skip: 0, limit, within: this.#size });
+      if (found.length > 0)
+        this.#body = packedDrop(body, start === 'head' ? found : found.reverse());
+      this.#size -= found.length;
+      return found.length;
+    }
+    const removed = body.removeMatches(element, limit, start);
     this.#size -= removed;
     if (removed > 0) this.#shrink();
     return removed;

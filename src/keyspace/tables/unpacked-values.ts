@@ -3,6 +3,10 @@ import type { SharedState } from '../state.ts';
 import type { KeyEntries } from './key-entries.ts';
 import { packedValue } from './packed-value.ts';
 
+/** So many keys may stay unpacked for so many log entries: a queue writes the same few in each. */
+const MAX_KEPT = 16;
+export const KEPT_ENTRIES = 8;
+
 /**
  * Commands change a collection in place, and journals know it by its identity. So one that a write meets
  * leaves its cell and is an object for the rest of the log entry. The first write of a later entry packs it
@@ -11,14 +15,17 @@ import { packedValue } from './packed-value.ts';
 export class UnpackedValues {
   readonly #state: SharedState;
   readonly #entries: KeyEntries;
-  /** Of the log entry `#index`. They may repeat, or belong to other keys by now. */
+  /** Up to the log entry `#index`. They may repeat, or belong to other keys by now. */
   #ids: number[] = [];
   #index: LogIndex;
+  /** The log entry that has last packed. */
+  #packedAt: LogIndex;
 
   constructor(state: SharedState, entries: KeyEntries) {
     this.#state = state;
     this.#entries = entries;
     this.#index = state.index;
+    this.#packedAt = state.index;
   }
 
   /** A write may change the object of entry `id`. */
@@ -48,12 +55,16 @@ export class UnpackedValues {
   }
 
   #note(id: number): void {
-    if (this.#ids.at(-1) !== id) this.#ids.push(id);
+    const ids = this.#ids;
+    for (let i = Math.max(0, ids.length - MAX_KEPT); i < ids.length; i++) if (ids[i] === id) return;
+    ids.push(id);
   }
 
   #settle(except: number): void {
     if (this.#index === this.#state.index) return;
     this.#index = this.#state.index;
+    if (this.#ids.length <= MAX_KEPT && this.#index - this.#packedAt < KEPT_ENTRIES) return;
+    this.#packedAt = this.#index;
     for (const id of this.#ids) if (id !== except) this.pack(id);
     this.#ids = [];
   }

@@ -15,8 +15,6 @@ import {
 } from './layout.ts';
 import type { WasmModule } from './module.ts';
 
-/** Lower addresses count as cached: C's stack, and the first 2 MB of the heap. */
-export const FIRST_UNCACHED: number = 6 * 1024 * 1024;
 const LINE_BITS = 8;
 const TAG_SHIFT: number = LINE_BITS + Math.log2(CACHE_TAGS.count);
 /** The larger the heap, the less of it the processor's outer caches hold. */

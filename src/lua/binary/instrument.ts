@@ -6,8 +6,8 @@
  * - it marks the memory that it writes.
  */
 import { assemble, opcode, unsigned } from './assembler.ts';
-import { defineCacheLookup, FIRST_UNCACHED, LOAD_BYTES, modelledLoads } from './cache-model.ts';
-import { C, CELL, getCell, spend } from './layout.ts';
+import { defineCacheLookup, LOAD_BYTES, modelledLoads } from './cache-model.ts';
+import { C, CELL, FIRST_UNCACHED, getCell, spend } from './layout.ts';
 import { Reader, type WasmFunction, type WasmModule } from './module.ts';
 import { BARRIER_LOCALS, isWrite, WriteBarrier } from './write-barrier.ts';
 

@@ -94,6 +94,9 @@ export const FIELD = {
   totalBytes: 68,
   /** `TValue`. */
   type: 8,
+  /** `TString`. */
+  length: 12,
+  chars: 16,
   /** Every collectable object. */
   marked: 5,
 } as const;
@@ -122,6 +125,8 @@ export const HAS_CACHE_TAGS: number = CACHE_TAGS.at + CACHE_TAGS.count;
 /** Also there: one byte for each card of 2^CARD_BITS bytes of memory, not 0 if it has been written. */
 export const CARD_MARKS = 131_072;
 export const CARD_BITS = 9;
+/** Lower addresses count as cached: C's stack, and the first 2 MB of the heap. */
+export const FIRST_UNCACHED: number = 6 * 1024 * 1024;
 /** Fuel is counted in simple instructions. So many take about a nanosecond. */
 export const FUEL_PER_STEP = 4;
 

@@ -8,7 +8,7 @@ import { LuaMemory } from '../memory.ts';
 import { messagePackLibrary } from '../message-pack.ts';
 import { readReply } from '../replies.ts';
 import { structLibrary } from '../struct.ts';
-import { hookIndex, instantiate, type LuaExports } from '../wasm.ts';
+import { hookIndex, type LuaExports } from '../wasm.ts';
 import { boundedGlobals, boundedStrings, boundedTables } from './bounds.ts';
 import { LEVEL_1_PRICES, level1Json, level1Random, level1Redis } from './libraries.ts';
 import { patternLibrary } from './patterns.ts';
@@ -46,8 +46,9 @@ export class Level1Machine extends LuaMachine {
   readonly #strings: StringTable;
 
   constructor(program: Uint8Array, image?: Uint8Array) {
-    const x = instantiate(program);
-    super(x, new Lua(x, LEVEL_1_PRICES));
+    const lua = new Lua(program, LEVEL_1_PRICES);
+    const x = lua.exports;
+    super(x, lua);
     this.#x = x;
     this.lua.work = (steps) => this.running.host.work(steps);
     this.#hook = hookIndex(x, (state) => this.#look(state));

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { HashValue } from '../../../src/keyspace/hash/value.ts';
 import { HIGHEST_LIMITS } from '../../../src/keyspace/limits.ts';
+import { KEPT_ENTRIES } from '../../../src/keyspace/tables/unpacked-values.ts';
 import { Store } from '../store.ts';
 
 /** Commands that make a small collection, and one that changes it. */
@@ -14,7 +15,7 @@ const SHAPES: readonly (readonly [make: string, change: string])[] = [
 
 /** A later entry that writes another collection packs all of those before. */
 function pack(store: Store): void {
-  store.advance();
+  for (let i = 0; i < KEPT_ENTRIES; i++) store.advance();
   store.run(['RPUSH', 'other', 'x']);
 }
 
@@ -43,6 +44,17 @@ for (const [make, change] of SHAPES) {
     t.same(describe(moves), describe(stays));
   });
 }
+
+t.test('the next entry leaves a few collections unpacked, but not many', async (t) => {
+  for (const count of [3, 30]) {
+    const store = new Store();
+    pack(store);
+    store.run(['EVAL', `for i = 1, ${count} do redis.call('SADD', ('k'):rep(i), 'a') end`, '0']);
+    store.advance();
+    store.run(['RPUSH', 'other', 'x']);
+    t.equal(isPacked(store), count === 30);
+  }
+});
 
 t.test('a collection is packed though its key has got another number', async (t) => {
   const store = new Store();
