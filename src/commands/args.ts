@@ -21,8 +21,9 @@ export function readPart(args: Args, i: number): string | Uint8Array {
 
 /** Every `step`-th argument from `first` on, as strings. */
 export function readStrings(args: Args, first: number, step = 1): string[] {
-  const strings: string[] = [];
-  for (let i = first; i < args.count; i += step) strings.push(args.string(i));
+  // An array that grows takes room for 17, and a transaction keeps thousands.
+  const strings = new Array<string>(Math.max(0, Math.ceil((args.count - first) / step)));
+  for (let i = 0; i < strings.length; i++) strings[i] = args.string(first + i * step);
   return strings;
 }
 

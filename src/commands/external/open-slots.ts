@@ -11,7 +11,7 @@ import type { CommandTable } from '../command-table.ts';
 import { getKeys } from '../key-positions.ts';
 import { unmove } from '../list/move.ts';
 import { WITH_ANSWERS } from '../scripting/answers.ts';
-import { EXEC_READ, EXEC_WRITE, type ExecRequest, refusedStep } from '../transactions/exec.ts';
+import { EXEC_READ, EXEC_WRITE, refusedStep } from '../transactions/exec.ts';
 
 /** In the programs, with a database and a key: the index of the entry that has locked it. */
 export const LOCK = 'locked:';
@@ -73,13 +73,12 @@ function keysOf(table: CommandTable, args: Args, db: number): KeyIn[] {
     getKeys(of, words).map((i) => words.string(i));
   if (command.name !== EXEC_WRITE && command.name !== EXEC_READ)
     return named(command, args).map((key) => [db, key]);
-  const byStep: string[][] = [];
-  const refusal = refusedStep(table, args, (step, words) => {
-    byStep.push(named(step, words));
+  const keys: KeyIn[] = [];
+  const refusal = refusedStep(table, args, (step, words, stepDb) => {
+    for (const key of named(step, words)) keys.push([stepDb, key]);
     return null;
   });
-  const steps = refusal === null ? (command.parse(args) as ExecRequest).steps : [];
-  return steps.flatMap((step, i) => (byStep[i] ?? []).map((key): KeyIn => [step.db, key]));
+  return refusal === null ? keys : [];
 }
 
 /** For the command of an entry: ASK if all of its keys have left, TRYAGAIN if only some can be used. */

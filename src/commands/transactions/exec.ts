@@ -89,7 +89,7 @@ export function runSteps(context: StepContext, steps: readonly Step[], isWrite: 
 /** Why a step may not run; null: it may. */
 type StepGate = (command: DataCommand, args: Args, db: number) => ErrorReply | null;
 
-/** The first refusal that a step of an encoded transaction meets; null: there is none. */
+/** The first refusal that a step of an encoded transaction meets; null: there is none. Parses no step. */
 export function refusedStep(table: CommandTable, args: Args, gate: StepGate): ErrorReply | null {
   const request = new ExecReader(table, args, { gate }).read();
   return isError(request) ? request : null;
@@ -127,12 +127,12 @@ export class ExecReader {
     while (this.#at < this.#args.count) {
       const step = this.#step();
       if (isError(step)) return step;
-      steps.push(step);
+      if (step !== null) steps.push(step);
     }
     return { watches, steps };
   }
 
-  #step(): Step | ErrorReply {
+  #step(): Step | ErrorReply | null {
     const db = this.#number();
     const count = this.#number();
     if (!(db >= 0 && count > 0 && this.#at + count <= this.#args.count)) return MALFORMED;
@@ -144,7 +144,8 @@ export class ExecReader {
       : this.#table.resolve(this.#part);
     if (isError(command)) return command;
     if (command.kind === 'local' || arityError(command, this.#part) !== null) return MALFORMED;
-    const request = this.#gate?.(command, this.#part, db) ?? command.parse(this.#part);
+    if (this.#gate !== undefined) return this.#gate(command, this.#part, db);
+    const request = command.parse(this.#part);
     const bytes = this.#part.totalSize();
     return isError(request) ? request : { db, command, request, words: count, bytes, source };
   }
