@@ -7,6 +7,7 @@ import { sha1 } from '../../../src/base/sha1.ts';
 import type { Words } from '../../conformance/generator.ts';
 import { eventually, type RealNode, temporaryFolder } from '../../support/real-cluster.ts';
 import { BLOCKED, CHANGES, DATA, lines, PROGRAM_CHANGES, PROGRAMS } from './dataset.ts';
+import { additionsFor } from './level-3.ts';
 import { ARCHIVES, open, Release, SETTLE_MS, send } from './release.ts';
 import { sensitiveEntries } from './sensitive-entries.ts';
 import { type Expected, readValues } from './values.ts';
@@ -44,23 +45,31 @@ async function write(node: RealNode): Promise<Expected> {
   await node.call('RAFT.CLUSTER', 'INIT');
   const hasPrograms = Array.isArray(await node.say('FUNCTION', 'LIST'));
   await send(node, hasPrograms ? [...DATA, ...PROGRAMS] : DATA);
+  const added = await additionsFor(node);
+  await send(node, added.data);
   for (const [i, words] of BLOCKED.entries()) {
     (await node.client()).call(...words).catch(() => {});
     const isBlocked = async () => (await node.info('clients'))['blocked_clients'] === `${i + 1}`;
     await eventually(`${words[0]} to block`, async () => (await isBlocked()) || undefined);
   }
-  const snapshot = await readValues(node, hasPrograms ? probes('snapshot') : []);
+  const snapshot = await readValues(
+    node,
+    hasPrograms ? [...probes('snapshot'), ...added.probes] : [],
+  );
   await node.call('RAFT.DEBUG', 'COMPACT');
   const backup = path.join(folder, 'backup.balsa');
   release.admin('backup', '--from', `127.0.0.1:${node.port}`, backup);
 
-  await send(node, CHANGES);
+  await send(node, [...CHANGES, ...added.changes]);
   if (hasPrograms) {
-    await send(node, sensitive, true);
+    await send(node, sensitiveEntries(added.recorded), true);
     await send(node, PROGRAM_CHANGES);
   }
   await sleep(SETTLE_MS);
-  const end = await readValues(node, hasPrograms ? probes('snapshot', 'log') : []);
+  const end = await readValues(
+    node,
+    hasPrograms ? [...probes('snapshot', 'log'), ...added.probes] : [],
+  );
   await node.stop('SIGKILL');
 
   const stored = release.verify('--dir', node.dir);

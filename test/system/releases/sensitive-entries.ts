@@ -109,25 +109,27 @@ const AS_A_USER: readonly Words[] = [
   ['RESET'],
 ];
 
+/** From level 2 on, `os.clock` counts the steps that a script and its commands were charged. */
 const RECORD_REPLY = `redis.call('SELECT', 9)
   local reply = cmsgpack.pack(redis.pcall(unpack(ARGV)))
+  local _, charge = pcall(function() return os.clock() end)
   if #reply > 120 then reply = redis.sha1hex(reply) end
   redis.call('SELECT', 0)
-  redis.call('RPUSH', 'replies', table.concat(ARGV, ' '):sub(1, 30) .. ' -> ' .. reply)`;
+  redis.call('RPUSH', 'replies', table.concat(ARGV, ' '):sub(1, 30) .. ' -> ' .. reply, charge)`;
 const LEAVES_DATABASE = /^(eval|multi|select|flushall|swapdb|move|copy)$/;
 
-/** Random commands of every family, with the replies that a script saw. No key stays: TTLs would age. */
-function randomReplies(): Words[] {
+/** Random commands of every family, with their replies and charges. No key stays: TTLs would age. */
+function randomReplies(more: readonly Words[]): Words[] {
   const options = { steps: 80, has: (name: string) => !LEAVES_DATABASE.test(name) };
   const commands = times(25, (i) => [...randomSequence(new Prng(1, i), options), ['FLUSHDB']]);
   return [
     ['SCRIPT', 'LOAD', RECORD_REPLY],
-    ...commands.flat().map((words) => ['EVALSHA', sha1(RECORD_REPLY), '0', ...words]),
+    ...[...commands.flat(), ...more].map((words) => ['EVALSHA', sha1(RECORD_REPLY), '0', ...words]),
   ];
 }
 
 /** Entries whose result depends on the feature level. Some fail: the replay must fail at the same point. */
-export function sensitiveEntries(): Words[] {
+export function sensitiveEntries(recorded: readonly Words[] = []): Words[] {
   return [
     ...CACHE_EVICTION,
     script(`redis.call('SET', 'pairs:before', 1)
@@ -137,6 +139,6 @@ export function sensitiveEntries(): Words[] {
     ...OVER_BUDGET,
     ...ENCODINGS,
     ...AS_A_USER,
-    ...randomReplies(),
+    ...randomReplies(recorded),
   ];
 }

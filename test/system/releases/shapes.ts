@@ -7,11 +7,13 @@ import { formatRanges } from '../../../src/slots/ranges.ts';
 import { heldBy } from '../../../src/slots/state.ts';
 import { everyType } from '../../redis-files/fixture.ts';
 import { eventually, type RealNode } from '../../support/real-cluster.ts';
+import { RespClient } from '../../support/resp-client.ts';
 import { REDIS_7 } from '../migration/redis-process.ts';
 import { CHANGES, DATA, PROGRAM_CHANGES, PROGRAMS } from './dataset.ts';
+import { additionsFor } from './level-3.ts';
 import { SETTLE_MS, send } from './release.ts';
 import { at, type Site, slotFacts } from './site.ts';
-import type { Values } from './values.ts';
+import { readValues, type Values } from './values.ts';
 
 export interface Shape {
   /** The options of each node. */
@@ -43,6 +45,18 @@ async function hasField(
   return until(`${name} to be ${value}`, async () => (await node.info(section))[name] === value);
 }
 
+/** A move shifts times by the measured difference of two clocks, so they cannot be compared afterwards. */
+async function deleteKeysWithTimes(node: RealNode): Promise<void> {
+  for (const [name, { type, deadline }] of Object.entries((await readValues(node, [])).keys)) {
+    const [db, key] = name.slice('db'.length).split(' ');
+    if (deadline !== -1 || type === 'stream' || key.startsWith('field-ttl:'))
+      await send(node, [
+        ['SELECT', db],
+        ['DEL', key],
+      ]);
+  }
+}
+
 /** Two groups of two with hosted witnesses. One is moving all its slots when `isFarEnough`. */
 function sharded(isFarEnough: (source: Facts, target: Facts) => boolean): Shape {
   return {
@@ -51,15 +65,17 @@ function sharded(isFarEnough: (source: Facts, target: Facts) => boolean): Shape 
     async write(site) {
       const { nodes, release } = site;
       release.admin('cluster', 'create', ...nodes.slice(0, 2).map(at), '--copies', '2');
-      await send(nodes[0], [...DATA, ...PROGRAMS]);
+      const added = await additionsFor(nodes[0]);
+      await send(nodes[0], [...DATA, ...added.data, ...PROGRAMS]);
       release.admin('cluster', 'balance', ...nodes.map(at));
       for (const node of nodes) await node.call('RAFT.DEBUG', 'COMPACT');
       // Those with keys of several slots fail.
-      await send(nodes[0], CHANGES, true);
+      await send(nodes[0], [...CHANGES, ...added.changes], true);
       await send(nodes[0], PROGRAM_CHANGES);
       await sleep(SETTLE_MS);
-      const values = await site.values(2);
       const [source, target] = await site.leaders(2);
+      await deleteKeysWithTimes(source);
+      const values = await site.values(2);
       const [from, to] = [(await slotFacts(source)).state, (await slotFacts(target)).state];
       await target.call('CONFIG', 'SET', 'raft.log-delay-apply', '300000');
       const slots = formatRanges(heldBy(from, from.self)).split(' ');
@@ -94,7 +110,7 @@ const witness: Shape = {
     await hasField(leader, 'raft', 'raft_num_voting_nodes', '3');
     await send(leader, PROGRAMS);
     await behind.stop('SIGKILL');
-    await send(leader, DATA);
+    await send(leader, [...DATA, ...(await additionsFor(leader)).data]);
     await until("the witness's snapshot", async () => /Installed the snapshot/.test(third.log));
     await send(leader, [...CHANGES, ...PROGRAM_CHANGES]);
     await sleep(SETTLE_MS);
@@ -155,9 +171,75 @@ const following: Shape = {
   },
 };
 
+const HTTP_PORT = 30_108;
+const STANDALONE_PORT = 30_109;
+
+async function standalone(command: string): Promise<unknown> {
+  const client = await RespClient.connect(STANDALONE_PORT);
+  return client.ok(...command.split(' ')).finally(() => client.close());
+}
+
+function locks(count: number): Promise<true> {
+  const url = `http://127.0.0.1:${HTTP_PORT}/metrics`;
+  const line = new RegExp(`^balsa_cross_group_locks\\S* ${count}$`, 'm');
+  return until(`${count} locks`, async () => line.test(await (await fetch(url)).text()));
+}
+
+/**
+ * Two groups with placement rules and a setting for all nodes. The first one's snapshot has the decision of
+ * a transaction, and the second one's its lock. The keys `a` and `b` are in different groups.
+ */
+const transaction: Shape = {
+  nodes: [
+    ['--cluster-enabled', 'yes'],
+    [
+      '--cluster-enabled',
+      'yes',
+      '--http-port',
+      `${HTTP_PORT}`,
+      '--raft.standalone-port',
+      `${STANDALONE_PORT}`,
+    ],
+  ],
+  groups: 2,
+  async write(site) {
+    const { nodes, release } = site;
+    const [home, other] = nodes;
+    release.admin('cluster', 'create', ...nodes.map(at), '--copies', '1');
+    release.admin('cluster', 'keep', at(home), '--prefix', 'kept:', '--db', '2');
+    await standalone('CONFIG SET slowlog-max-len 77');
+    await standalone('MSET a new b new kept:1 v kept:2 v');
+    await locks(0);
+    const values = await site.values(2);
+    await standalone('MSET a old b old');
+    await locks(0);
+    await sleep(SETTLE_MS);
+    await home.call('CONFIG', 'SET', 'raft.log-delay-apply', '1000000');
+    standalone('MSET a new b new').catch(() => {});
+    await locks(1);
+    await other.call('RAFT.DEBUG', 'COMPACT');
+    await locks(1);
+    other.pause();
+    await home.call('CONFIG', 'SET', 'raft.log-delay-apply', '0');
+    await sleep(3 * SETTLE_MS);
+    await home.call('RAFT.DEBUG', 'COMPACT');
+    return values;
+  },
+  async goOn(site) {
+    await locks(0);
+    assert.equal(String(await standalone('MGET a b kept:1 kept:2')), 'new,new,v,v');
+    assert.equal(await standalone('DEL a b'), 2);
+    for (const node of site.nodes) {
+      assert.match(String(await node.call('CONFIG', 'GET', 'slowlog-max-len')), /,77$/);
+      assert.match(String(await node.call('RAFT.SLOTS', 'RULE', 'LIST')), /kept:/);
+    }
+  },
+};
+
 export const SHAPES: Readonly<Record<string, Shape>> = {
   'slots-arriving': sharded((_, target) => target.state.arrivals.some(({ next }) => next > 0)),
   'slots-released': sharded((source) => source.state.departure !== null),
   witness,
   following,
+  transaction,
 };

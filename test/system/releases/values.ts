@@ -34,6 +34,18 @@ async function sorted(client: RespClient, ...words: Words): Promise<string[]> {
   return reply.map(String).sort();
 }
 
+/** JSON has none. */
+function withoutBigInts(reply: unknown): unknown {
+  return JSON.parse(
+    JSON.stringify(reply, (_, part) => (typeof part === 'bigint' ? `${part}` : part)),
+  );
+}
+
+async function filterChunks(client: RespClient, key: string, cursor = '0'): Promise<string[]> {
+  const [next, bytes] = (await ask(client, 'BF.SCANDUMP', key, cursor)) as [number, string];
+  return Number(next) === 0 ? [] : [bytes, ...(await filterChunks(client, key, `${next}`))];
+}
+
 async function content(client: RespClient, key: string, type: unknown): Promise<unknown> {
   switch (type) {
     case 'string':
@@ -45,7 +57,11 @@ async function content(client: RespClient, key: string, type: unknown): Promise<
     case 'zset':
       return ask(client, 'ZRANGE', key, '0', '-1', 'WITHSCORES');
     case 'stream':
-      return ask(client, 'XINFO', 'STREAM', key, 'FULL', 'COUNT', '0');
+      return withoutBigInts(await ask(client, 'XINFO', 'STREAM', key, 'FULL', 'COUNT', '0'));
+    case 'ReJSON-RL':
+      return ask(client, 'JSON.GET', key);
+    case 'MBbloom--':
+      return filterChunks(client, key);
     case 'hash': {
       const fields = await sorted(client, 'HKEYS', key);
       const read = async (field: string): Promise<[string, unknown]> => [
