@@ -29,7 +29,7 @@ FROM ?= 0fb2508
 BENCH ?= resp commands keyspace-memory sim cluster proxy families memory datasets disk latency calls jobs etcd
 # All programs in bench/ but two; the others named here are modules and the chart.
 OTHER_BENCH = $(filter-out budget disk chart,$(basename $(notdir $(wildcard bench/*.ts))))
-SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 GROUPS='1 2'
+SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5 MB=5 CONSUMERS=100 CONNECTIONS=200 GROUPS='1 2'
 FUZZ := $(addprefix keyspace/json/,parse select regex) commands/json/draft \
   resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
   commands/search/query/search
@@ -42,7 +42,7 @@ CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/
 DRAWN := $(shell date +%s)
 
 # What is given on the command line and not empty goes to the program, which knows what it means.
-JEPSEN_NAMES := TIME WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE LOG SYSTEM SERVERS REPORT PLANTED
+JEPSEN_NAMES := TIME RETRY WORKLOAD FAULTS SEED NODES GROUPS CLIENTS EVERY HOSTS PROXY STANDALONE LOG SYSTEM SERVERS REPORT PLANTED
 flags = $(foreach name,$(1),$(if $(filter command% environment%,$(origin $(name))),$(if $($(name)),--$(shell echo $(name) | tr A-Z_ a-z-)='$($(name))')))
 JEPSEN = node --enable-source-maps dist/test/jepsen/main.js $(call flags,$(JEPSEN_NAMES))
 
@@ -54,7 +54,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
-.PHONY: conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -174,8 +174,7 @@ jepsen: build  ## real nodes, real partitions, and a verdict (TIME=60 WORKLOAD= 
 
 jepsen-quick: build  ## the same with every workload, in three minutes (WORKLOAD=all)
 	@# On a slow machine a short run may prove nothing (status 3). A longer one must.
-	@run() { $(JEPSEN) --time $$1 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition; }; \
-	  run 10 || { [ $$? = 3 ] && run 30; }
+	@$(JEPSEN) --time 10 --retry 30 --workload $(or $(WORKLOAD),all) --faults kill,pause,partition
 
 jepsen-sharded: build  ## three pairs with witnesses, through moves, partitions, kills and lost disks (TIME=60 WORKLOAD=)
 	@$(JEPSEN) --groups 3 --nodes 6 --proxy all --log default --faults moves,partition,members-wipe
@@ -193,6 +192,9 @@ bench: build  ## measures against peers in the same run (BENCH='resp cluster che
 bench-check: build  ## the benchmarks that check promises, and every other one once at a small size
 	@$(MAKE) -s bench BENCH='budget disk'
 	@$(SMALL_BENCH) $(MAKE) -s bench BENCH='$(OTHER_BENCH)'
+
+check-release:  ## checks the version, and builds and tries the package and the image (TAG=v1.2.3 STEPS='versions package image')
+	@node tools/check-release.js '$(TAG)' $(STEPS)
 
 docs: programs  ## writes docs/configuration.md and docs/commands.md from the tables in src, and the chart's alerts
 	@cp deploy/prometheus/alerts.yml deploy/helm/balsa/

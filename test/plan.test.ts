@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import t from 'tap';
-import { ISOLATED, isListed, LINGERING, LONG, WAITING } from './plan.ts';
+import { EARLY, ISOLATED, isListed, LINGERING, LONG, WAITING } from './plan.ts';
 
 t.test('every entry names a test file or a directory', async (t) => {
-  const missing = [...LONG, ...WAITING, ...ISOLATED, ...LINGERING]
+  const missing = [...LONG, ...WAITING, ...ISOLATED, ...LINGERING, ...EARLY]
     .map((entry) => `test/${entry.replace(/^!/, '')}${entry.endsWith('/') ? '' : '.test.ts'}`)
     .filter((place) => !existsSync(place));
   t.same(missing, []);

@@ -105,6 +105,9 @@ export const ISOLATED: readonly string[] = [
  */
 export const LINGERING: readonly string[] = ['system/applications/', 'system/libraries/'];
 
+/** Without the times of an earlier run these start first. They are long, and would end up running alone. */
+export const EARLY: readonly string[] = ['sim/swarm/', 'system/install/'];
+
 /** `file` is the path of a test file, as source or compiled. */
 export function isListed(list: readonly string[], file: string): boolean {
   const name = file.replace(/^(.*\/)?test\//, '').replace(/\.test\.[jt]s$/, '');

@@ -8,6 +8,8 @@ import { WORKLOADS } from './workloads/workloads.ts';
 export interface Options {
   /** Seconds of each run. */
   readonly time: number;
+  /** Seconds of a second run of each workload whose first has proved nothing; null: none. */
+  readonly retry: number | null;
   readonly workloads: readonly string[];
   readonly faults: readonly Fault[];
   readonly seed: number;
@@ -37,6 +39,7 @@ strongly consistent system. Writes a page for each run, and ends with 1 if one f
 violation, or 3 if one proved nothing.
 
   TIME=60              seconds of each run
+  RETRY=180            seconds of a second run, if one proves nothing; without it there is none
   WORKLOAD=appends     what clients do; several with commas, or all:
                        ${WORKLOADS.join(', ')}
   FAULTS=all           by name or first word, with commas; none
@@ -88,6 +91,7 @@ const TEXT = { type: 'string' } as const;
 const FLAGS = {
   help: { type: 'boolean' },
   time: { ...TEXT, default: '60' },
+  retry: { ...TEXT, default: '' },
   workload: { ...TEXT, default: 'appends' },
   faults: { ...TEXT, default: 'all' },
   seed: { ...TEXT, default: '1' },
@@ -128,6 +132,7 @@ export function readOptions(args: readonly string[]): Options | null {
   return {
     groups,
     time: whole('TIME', values.time, 1),
+    retry: values.retry === '' ? null : whole('RETRY', values.retry, 1),
     workloads,
     faults: faultsNamed(servers.length > 0 ? ['none'] : words(values.faults), system, groups),
     seed: whole('SEED', values.seed, 0),

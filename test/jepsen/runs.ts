@@ -27,15 +27,22 @@ export async function runAll(options: Options, hub: string | null): Promise<numb
   try {
     for (const name of options.workloads) {
       if (isInterrupted) break;
-      const record = await run(name, around);
-      verdicts.add(figuresOf(record).verdict.kind);
-      tell(record, options.report);
+      const verdict = await verdictOf(name, around);
+      const time = verdict === 'undecided' && !isInterrupted ? options.retry : null;
+      if (time === null) verdicts.add(verdict);
+      else verdicts.add(await verdictOf(name, { ...around, options: { ...options, time } }));
     }
   } finally {
     await hosts?.close();
   }
   if (verdicts.has('violated')) return 1;
   return verdicts.has('undecided') ? UNDECIDED : 0;
+}
+
+async function verdictOf(workload: string, around: Surroundings): Promise<string> {
+  const record = await run(workload, around);
+  tell(record, around.options.report);
+  return figuresOf(record).verdict.kind;
 }
 
 async function openHosts(

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
+import { EARLY, ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**
@@ -57,7 +57,8 @@ const failureLines: string[] = [];
 /** The longest first, so that no process is left with a long one when the others have nothing to do. */
 function inOrder(): string[] {
   const before = remembered();
-  const guess = (file: string): number => before[file]?.wall ?? (isListed(ISOLATED, file) ? 1 : 0);
+  const guess = (file: string): number =>
+    before[file]?.wall ?? Number(isListed(ISOLATED, file) || isListed(EARLY, file));
   return files.toSorted((a, b) => guess(b) - guess(a));
 }
 
