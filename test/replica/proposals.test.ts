@@ -29,3 +29,28 @@ t.test('any number of proposals may come to nothing at once', async (t) => {
   t.equal(lost, 100_000);
   t.equal(proposals.bytes, 0);
 });
+
+t.test('blocked clients that have gone are found without a look at those that wait', async (t) => {
+  const proposals = new Proposals(() => {});
+  const gone = new Set([1]);
+  let looks = 0;
+  for (const index of [1, 2, 3]) {
+    proposals.park({
+      index,
+      record: null,
+      applied: () => {},
+      get isGone() {
+        looks++;
+        return gone.has(index);
+      },
+    });
+  }
+  gone.add(3);
+  proposals.noteIfGone(asLogIndex(2));
+  proposals.noteIfGone(asLogIndex(3));
+  looks = 0;
+  t.same(proposals.gone(), [1, 3]);
+  proposals.finish(asLogIndex(1), null);
+  t.same(proposals.gone(), [3]);
+  t.equal(looks, 0);
+});

@@ -30,7 +30,7 @@ export class Ballast {
     // After the first step, one new word in each block makes it differ from all others.
     const stride = this.#words === null ? 1 : BLOCK_WORDS;
     const words = this.#words ?? new Uint32Array(BALLAST_STEP / Uint32Array.BYTES_PER_ELEMENT);
-    for (let i = 0; i < words.length; i += stride) words[i] = this.#noise.uint32();
+    this.#scramble(words, stride);
     this.#words = words;
     const hasGrown = succeeds(() => {
       if (this.#file === null) {
@@ -44,6 +44,11 @@ export class Ballast {
     if (hasGrown) this.bytes += BALLAST_STEP;
     else this.close();
     return hasGrown;
+  }
+
+  /** Apart from `grow`, which V8 would otherwise compile again and again during a start. */
+  #scramble(words: Uint32Array, stride: number): void {
+    for (let i = 0; i < words.length; i += stride) words[i] = this.#noise.uint32();
   }
 
   shrinkTo(bytes: number): void {
