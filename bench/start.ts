@@ -1,6 +1,8 @@
 /**
  * What a node costs before it has work: its start, its first script, and waiting with idle connections.
  * `PARTS='start idle'` selects, and `CLIENTS='plain subscribed blocked'` says what the connections do.
+ * They go to a follower, whose leader then has a session for most of them too, or with `AT=leader` to that.
+ * `ROUNDS=5 DURATION=10` gives steadier figures.
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +17,8 @@ import {
 } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
 
-const ROUNDS = Number(process.env['ROUNDS'] ?? 3);
+const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
+const IS_AT_LEADER = process.env['AT'] === 'leader';
 const PARTS = (process.env['PARTS'] ?? 'start idle').split(' ');
 const CLIENTS = (process.env['CLIENTS'] ?? 'plain subscribed blocked').split(' ');
 const CONNECTIONS = Number(process.env['CONNECTIONS'] ?? 10_000);
@@ -106,6 +109,8 @@ async function report(title: string, measure: () => Promise<Cost>): Promise<void
 
 async function reportStarts(): Promise<void> {
   console.log(`Until the first write is answered; Node ${process.version}, medians of ${ROUNDS}`);
+  // It leaves the compiled code, if this is the first start after a build.
+  await startLibrary(1);
   await report('balsa-server', () => startServers(1));
   await report('three of them, with raft.peers', () => startServers(3));
   await report('the first EVAL', () => startServers(1, firstScript));
@@ -142,18 +147,16 @@ async function reportConnections(): Promise<void> {
     const nodes = [await cluster.leader(), ...(await cluster.followers())];
     console.log(`CPU of an idle leader and its followers; clients: ${CLIENTS.join(', ')}`);
     await reportIdle('no connections', nodes);
-    for (const [at, role] of ['the leader', 'a follower'].entries()) {
-      const clients: RespClient[] = [];
-      while (clients.length < CONNECTIONS) {
-        const length = Math.min(CONNECTING_AT_ONCE, CONNECTIONS - clients.length);
-        const more = Array.from({ length }, (_, i) => idleClient(nodes[at], clients.length + i));
-        clients.push(...(await Promise.all(more)));
-      }
-      await cluster.converged();
-      await reportIdle(`${CONNECTIONS} at ${role}`, nodes);
-      if (at === 1) await cluster.stop();
-      for (const client of clients) client.close();
+    const [node, role] = IS_AT_LEADER ? [nodes[0], 'the leader'] : [nodes[1], 'the first follower'];
+    const clients: RespClient[] = [];
+    while (clients.length < CONNECTIONS) {
+      const length = Math.min(CONNECTING_AT_ONCE, CONNECTIONS - clients.length);
+      const more = Array.from({ length }, (_, i) => idleClient(node, clients.length + i));
+      clients.push(...(await Promise.all(more)));
     }
+    await cluster.converged();
+    await reportIdle(`${CONNECTIONS} at ${role}`, nodes);
+    for (const client of clients) client.close();
   } finally {
     await cluster.stop();
   }
