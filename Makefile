@@ -53,7 +53,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 # A build of the commit FROM.
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
-.PHONY: help cluster cluster-clean build lint test bench bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
+.PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
 .PHONY: check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
@@ -188,6 +188,9 @@ jepsen-matrix: build  ## every kind of fault with every workload: two hours (TIM
 
 bench: build  ## measures against peers in the same run (BENCH='resp cluster checkpoint')
 	@for name in $(BENCH); do echo "== bench/$$name.ts"; node dist/bench/$$name.js || exit 1; done
+
+bench-against: build previous  ## rate, CPU and system calls beside those of a commit built in tmp/ (FROM=0fb2508 ROUNDS=9 ONLY=)
+	@node dist/bench/against/main.js '$(PREVIOUS)'
 
 bench-check: build  ## the benchmarks that check promises, and every other one once at a small size
 	@$(MAKE) -s bench BENCH='budget disk'

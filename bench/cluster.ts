@@ -6,7 +6,7 @@ import { freePort, RealCluster, temporaryFolder } from '../test/support/real-clu
 import { TestCertificates } from '../test/support/test-certificates.ts';
 import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
 import { recordRatios } from './compare/ratios.ts';
-import { canCount, systemCalls } from './compare/system-calls.ts';
+import { counter, NOT_COUNTED, systemCalls } from './compare/system-calls.ts';
 
 /**
  * A three-node balsa cluster with fsync against one redis-server that fsyncs each write, measured
@@ -150,8 +150,7 @@ async function compare(redis: Side, balsa: Side, rounds: number): Promise<readon
       process.stderr.write(`round ${round} of ${rounds}: ${row.load.name}\n`);
     }
   }
-  if (!canCount())
-    console.log('System calls are not counted: that needs strace, and the right to use it.');
+  if (counter === undefined) console.log(NOT_COUNTED);
   else {
     for (const row of rows) {
       const fewer = { ...row.load, requests: Math.ceil(row.load.requests / 10) };
@@ -159,7 +158,9 @@ async function compare(redis: Side, balsa: Side, rounds: number): Promise<readon
         [row.redis, redis],
         [row.balsa, balsa],
       ] as const) {
-        const calls = await systemCalls(side.pid, () => requestsPerSecond(side.port, fewer));
+        const [calls = 0] = await systemCalls([side.pid], () =>
+          requestsPerSecond(side.port, fewer),
+        );
         costs.calls = calls / fewer.requests;
       }
     }

@@ -66,7 +66,8 @@ const MAX_QUIET_WAITS = 100;
 /** Waits for the end of what earlier requests have left to do, such as a snapshot. */
 export async function quiet(side: Side): Promise<void> {
   for (let i = 0; i < MAX_QUIET_WAITS; i++) {
-    if ((await costOf(side, () => sleep(QUIET_MS))).leader < QUIET_MICROS) return;
+    const { leader, follower } = await costOf(side, () => sleep(QUIET_MS));
+    if (Math.max(leader, follower || 0) < QUIET_MICROS) return;
   }
 }
 
@@ -109,9 +110,9 @@ export async function syncedRedis(more: readonly string[] = []): Promise<Side> {
 }
 
 /** A balsa cluster with its default settings, and OPTIONS='more options of the nodes'. */
-export async function syncedBalsa(nodes: number): Promise<Side> {
+export async function syncedBalsa(nodes: number, program?: string): Promise<Side> {
   const options = (process.env['OPTIONS'] ?? '').split(' ').filter((word) => word !== '');
-  const cluster = await RealCluster.start(nodes, options);
+  const cluster = await RealCluster.start(nodes, options, null, program);
   const leader = await cluster.leader();
   const all = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   return {

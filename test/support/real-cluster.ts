@@ -4,7 +4,7 @@ import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { eventually } from '../../examples/support/eventually.ts';
-import { RealNode } from './real-node.ts';
+import { RealNode, SERVER } from './real-node.ts';
 
 export { RealNode, ROOT, SERVER } from './real-node.ts';
 export { eventually };
@@ -82,6 +82,7 @@ export async function missesLeader(node: RealNode): Promise<void> {
 export class RealCluster {
   readonly nodes: RealNode[];
   readonly folder: string;
+  #program = SERVER;
 
   private constructor(nodes: RealNode[], folder: string) {
     this.nodes = nodes;
@@ -93,8 +94,10 @@ export class RealCluster {
     size: number,
     extra: readonly string[] = [],
     password: string | null = null,
+    program = SERVER,
   ): Promise<RealCluster> {
     const cluster = new RealCluster([], temporaryFolder('cluster'));
+    cluster.#program = program;
     try {
       await cluster.#form(size, extra, password);
     } catch (error) {
@@ -136,6 +139,7 @@ export class RealCluster {
     const node = new RealNode(port, path.join(this.folder, `node${this.nodes.length + 1}`), words);
     node.standalonePort = standalonePort;
     node.password = password;
+    node.program = this.#program;
     this.nodes.push(node);
     return node;
   }
