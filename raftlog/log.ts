@@ -184,11 +184,11 @@ export class Log {
   /** Length of the log from its base on, including all that is queued. */
   get bytes(): number {
     const { baseEnd } = this.#compactor;
-    return this.#queuedEnd - Math.max(this.#segments.first.start, baseEnd - FILE_HEADER_BYTES);
+    return this.#queuedEnd() - Math.max(this.#segments.first.start, baseEnd - FILE_HEADER_BYTES);
   }
 
   /** Position of the next batch. */
-  get #queuedEnd(): number {
+  #queuedEnd(): number {
     return this.#segments.last.start + this.#commit.queuedEnd;
   }
 
@@ -251,7 +251,7 @@ export class Log {
     const first = this.lastIndex + 1;
     const chain = this.#table.lastChain;
     const { hardState, count, pieces, bytes } = batch;
-    const offset = this.#queuedEnd + BATCH_HEADER_BYTES;
+    const offset = this.#queuedEnd() + BATCH_HEADER_BYTES;
     const shape = { count, bytes, offset, maxTerm: hardState.term };
     const wrong = indexPieces(pieces, shape, this.#table);
     if (wrong !== null) {
@@ -290,7 +290,7 @@ export class Log {
   /** Approximate length of all records after an entry. */
   bytesAfter(index: number): number {
     if (index >= this.lastIndex) return 0;
-    return this.#queuedEnd - this.#table.offset(Math.max(index + 1, this.firstIndex));
+    return this.#queuedEnd() - this.#table.offset(Math.max(index + 1, this.firstIndex));
   }
 
   /** Whether the data files are still in place, neither deleted nor replaced while open. */

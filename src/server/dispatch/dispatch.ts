@@ -259,7 +259,7 @@ export class Dispatcher {
     }
   }
 
-  get #replica(): Replica {
+  #replica(): Replica {
     const { replica } = this.#host.node;
     assert(replica !== null, 'only a member of a cluster runs or redirects commands');
     return replica;
@@ -313,12 +313,12 @@ export class Dispatcher {
     this.#host.demotion.redirected(session);
     let { slot } = task;
     if (slot < 0) slot = command.kind === 'local' ? 0 : firstKeySlot(command, args);
-    this.#answer(session, task, redirect(this.#replica, session.isSecure, slot));
+    this.#answer(session, task, redirect(this.#replica(), session.isSecure, slot));
   }
 
   #here(session: Session, task: Task): void {
     const request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
-    const replica = this.#replica;
+    const replica = this.#replica();
     const { command, sent } = task;
     if (command.kind !== 'local' && checksRights(command)) {
       const verdict = this.#indexer.admit(replica, session, { command, request }, sent);
@@ -339,7 +339,7 @@ export class Dispatcher {
 
   /** True: the command waits for a locked slot, or is refused. */
   #isLockedOut(session: Session, task: Task, request: unknown): boolean {
-    const verdict = this.#host.groups.locks.admit(this.#replica, session, task, request);
+    const verdict = this.#host.groups.locks.admit(this.#replica(), session, task, request);
     if (verdict === undefined) return false;
     if (verdict === 'held') return true;
     if (task.waits && session.remote !== null) session.remote.bounce();
@@ -374,14 +374,14 @@ export class Dispatcher {
     const args = decodeCommand(body);
     pending.request = access.refuseLate(pending, args) ?? this.#tasks.parse(command, args);
     if (isError(pending.request)) return pending.request;
-    if (command.kind !== 'local' && lacksIndex(this.#replica, command, args)) return undefined;
+    if (command.kind !== 'local' && lacksIndex(this.#replica(), command, args)) return undefined;
     pending.isRestricted =
       command.kind !== 'local' && command.runsOthers === true && access.restricts(pending);
     pending.time = time;
     this.#tasks.renewSlot(pending, args);
-    const { slots } = this.#replica.keyspace;
+    const { slots } = this.#replica().keyspace;
     const hasLeft = slots !== null && slotRefusal(this.#host.table, slots, pending) !== null;
-    return hasLeft || lockOf(this.#replica.keyspace, pending) !== undefined
+    return hasLeft || lockOf(this.#replica().keyspace, pending) !== undefined
       ? undefined
       : reads.run(pending);
   }
@@ -389,7 +389,7 @@ export class Dispatcher {
   /** On the leader. The command is parsed, and has its place in the session's order. */
   #run(pending: PendingReply, args: Args, isRead: boolean): void {
     const { session, command, request } = pending;
-    const replica = this.#replica;
+    const replica = this.#replica();
     let refusal: ErrorReply | null = null;
     // SELECT may have accepted any number before this node knew how many databases the cluster has.
     if (pending.db >= replica.keyspace.count) refusal = DATABASE_OUT_OF_RANGE;
@@ -405,7 +405,7 @@ export class Dispatcher {
     const { reads, settings, access } = this.#host;
     const { session, request } = pending;
     if (command.runsOthers === true) {
-      this.#planner.read(this.#replica, session, { command, request });
+      this.#planner.read(this.#replica(), session, { command, request });
       pending.isRestricted = access.restricts(pending);
     }
     const mayMove =
@@ -440,11 +440,11 @@ export class Dispatcher {
     assert(command.kind !== 'local', 'a stale read is a dataset command');
     const request = this.#tasks.parse(command, args);
     const isRestricted = checksRights(command) && access.rights(session) !== null;
-    const { slots } = this.#replica.keyspace;
+    const { slots } = this.#replica().keyspace;
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
     else if (this.#tasks.isOpen(task.slot)) return false;
-    else if (session.pending === 0 && this.#replica.applied >= session.lastWrite) {
+    else if (session.pending === 0 && this.#replica().applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);
       statistics.observer.leave();

@@ -285,10 +285,10 @@ export class Reads {
     if (refusal !== null) return refusal;
     if (command.usesIndex !== undefined)
       pending.isRestricted = this.#host.access.restricts(pending);
-    return this.#runner.run(command, pending, pending);
+    return this.#runner().run(command, pending, pending);
   }
 
-  get #runner(): ReadRunner {
+  #runner(): ReadRunner {
     assert(this.#attached !== null, 'only a node with a dataset reads');
     return this.#attached.runner;
   }
@@ -334,7 +334,7 @@ export class Reads {
   runStale(command: DataCommand, request: unknown, session: Session, isRestricted: boolean): Reply {
     const time = this.#attached?.replica.clock.read() ?? asUnixMs(0);
     const { db, user } = session;
-    return this.#runner.run(command, { request, session, db, user, time, isRestricted }, session);
+    return this.#runner().run(command, { request, session, db, user, time, isRestricted }, session);
   }
 
   /** The turn's barrier is under way; the next read takes a new one. */

@@ -177,7 +177,7 @@ class ProxiedClient implements Transport, RemoteClient {
     this.#attempt = attempt;
     this.#term = term;
     this.#deadline = deadline;
-    if (attempt !== this.#refusedAttempt && !isLate && this.#isWelcome) {
+    if (attempt !== this.#refusedAttempt && !isLate && this.#isWelcome()) {
       this.#requests.push(request);
       this.#arrivals.push(this.#host.applied);
       return true;
@@ -189,7 +189,7 @@ class ProxiedClient implements Transport, RemoteClient {
   }
 
   /** A removed node stops at once, and tells its clients TIMEOUT before their deadlines have passed. */
-  get #isWelcome(): boolean {
+  #isWelcome(): boolean {
     const host = this.#host;
     return host.leads(this.#term) && host.node.replica?.roster.isGone(this.#link.from) !== true;
   }
@@ -218,7 +218,7 @@ class ProxiedClient implements Transport, RemoteClient {
   }
 
   #dispatchLate(args: Args): void {
-    if (!this.#isWelcome) this.session.reply(NOT_RUN_HERE);
+    if (!this.#isWelcome()) this.session.reply(NOT_RUN_HERE);
     else if (this.#host.now() > this.#deadline) this.bounce();
     else if (!this.session.gone) this.dispatch(args);
   }
