@@ -36,7 +36,7 @@ export function putU64(bytes: Uint8Array, at: number, value: number): void {
 const TABLES: Int32Array = makeTables();
 
 /** Making a view takes about as long as this many bytes do without one. */
-const VIEW_WORTH_BYTES = 96;
+const VIEW_WORTH_BYTES = 256;
 /** A larger buffer must not be kept alive for the sake of its view. */
 const MAX_REMEMBERED_BYTES = 8 * 1024 * 1024;
 
@@ -77,6 +77,27 @@ export function crc32c(bytes: Uint8Array, from: number, to: number, seed: number
   return ~advance(~seed, bytes, from, to) >>> 0;
 }
 
+/**
+ * The same over the four bytes at `lengthAt`, then `bytes[from .. to)`, as records need it. The result is
+ * signed, so that it is no object. More records are expected in the same buffer.
+ */
+export function recordCrc32c(
+  bytes: Uint8Array,
+  lengthAt: number,
+  from: number,
+  to: number,
+  seed: number,
+): number {
+  const state = fold(getU32(bytes, lengthAt) ^ ~seed, 0);
+  if (to - from > CALL_WORTH_BYTES) return crc32c(bytes, from, to, ~state) | 0;
+  if (bytes !== remembered.bytes && isWorthView(bytes)) viewOf(bytes);
+  return ~advance(state, bytes, from, to);
+}
+
+function isWorthView({ length }: Uint8Array): boolean {
+  return length > VIEW_WORTH_BYTES && length <= MAX_REMEMBERED_BYTES;
+}
+
 function advance(state: number, bytes: Uint8Array, from: number, to: number): number {
   let c = state;
   let i = from;
@@ -89,6 +110,7 @@ function advance(state: number, bytes: Uint8Array, from: number, to: number): nu
         fold(view.getInt32(i + 4, true), 8) ^
         fold(view.getInt32(i, true) ^ c, 12);
     }
+    for (; i + 4 <= to; i += 4) c = fold(view.getInt32(i, true) ^ c, 0);
   }
   for (; i + 4 <= to; i += 4) c = fold(getU32(bytes, i) ^ c, 0);
   for (; i < to; i++) c = (TABLES[(c ^ (bytes[i] as number)) & 255] as number) ^ (c >>> 8);

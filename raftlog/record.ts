@@ -1,4 +1,4 @@
-import { crc32c, getU32, getU64, putU32, putU64 } from './bytes.ts';
+import { getU32, getU64, putU32, putU64, recordCrc32c } from './bytes.ts';
 
 /**
  * One entry as bytes (FORMAT.md, "Record"): a header of 32 bytes, then the payload. Records are the
@@ -38,10 +38,10 @@ export function sealRecord(
   target[at + FLAGS + 2] = 0;
   putU64(target, at + INDEX, index);
   putU64(target, at + TERM, term);
-  const next = chainOver(target, at, at + RECORD_HEADER_BYTES + payloadBytes, chain);
+  const next = chainOver(target, at, at + RECORD_HEADER_BYTES + payloadBytes, chain | 0);
   putU32(target, at + CHAIN, next);
   putU32(target, at + HEADER_CRC, headerCrc(target, at));
-  return next;
+  return next >>> 0;
 }
 
 /** Length of the whole record, header included. */
@@ -80,14 +80,14 @@ export function checkRecord(buffer: Uint8Array, at: number, end: number, chain: 
   if (end - at < RECORD_HEADER_BYTES || !checkRecordHeader(buffer, at)) return -1;
   const recordEnd = at + recordBytes(buffer, at);
   if (recordEnd > end) return -1;
-  const next = chainOver(buffer, at, recordEnd, chain);
+  const next = chainOver(buffer, at, recordEnd, chain | 0) >>> 0;
   return next === recordChain(buffer, at) ? next : -1;
 }
 
 /** Whether the 32 bytes at `at` are a record header. Does not check the payload. */
 export function checkRecordHeader(buffer: Uint8Array, at: number): boolean {
   return (
-    getU32(buffer, at + HEADER_CRC) === headerCrc(buffer, at) &&
+    getU32(buffer, at + HEADER_CRC) === headerCrc(buffer, at) >>> 0 &&
     buffer[at + FLAGS] === 0 &&
     buffer[at + FLAGS + 1] === 0 &&
     buffer[at + FLAGS + 2] === 0 &&
@@ -98,15 +98,14 @@ export function checkRecordHeader(buffer: Uint8Array, at: number): boolean {
 
 /** The chain over the header at `at` only; readers of long payloads continue from it. */
 export function chainOverHeader(buffer: Uint8Array, at: number, chain: number): number {
-  return chainOver(buffer, at, at + RECORD_HEADER_BYTES, chain);
+  return chainOver(buffer, at, at + RECORD_HEADER_BYTES, chain | 0) >>> 0;
 }
 
 /** The length, then everything from the kind on: the chain covers neither of the two checksums. */
 function chainOver(buffer: Uint8Array, at: number, end: number, chain: number): number {
-  return crc32c(buffer, at + KIND, end, crc32c(buffer, at, at + HEADER_CRC, chain));
+  return recordCrc32c(buffer, at + LENGTH, at + KIND, end, chain);
 }
 
 function headerCrc(buffer: Uint8Array, at: number): number {
-  const length = crc32c(buffer, at, at + HEADER_CRC, 0);
-  return crc32c(buffer, at + CHAIN, at + RECORD_HEADER_BYTES, length);
+  return recordCrc32c(buffer, at + LENGTH, at + CHAIN, at + RECORD_HEADER_BYTES, 0);
 }
