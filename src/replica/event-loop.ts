@@ -29,6 +29,9 @@ import type { WitnessCompaction } from './witness/compaction.ts';
 
 /** Shorter gaps between turns are ignored, in ms. */
 const MIN_STANDSTILL = 100;
+/** The log grows quickly if it gains this many bytes between periodic tasks, or this share of its limit. */
+const QUICK_GROWTH_BYTES: number = 64 * 1024;
+const QUICK_GROWTH_SHARE: number = 1 / 256;
 
 /** The parts of a replica that have something to do in a turn. */
 interface DrivenReplica {
@@ -79,6 +82,12 @@ interface EventLoopSetup {
 export class EventLoop {
   readonly #setup: EventLoopSetup;
   readonly #replica: DrivenReplica;
+  /** When the periodic tasks last ran, and the log's size then. */
+  #choresAt = 0;
+  #choresBytes = 0;
+  /** What was applied and confirmed at the end of the last turn. */
+  #applied = 0;
+  #readConfirmed = 0;
 
   constructor(setup: EventLoopSetup) {
     this.#setup = setup;
@@ -107,7 +116,8 @@ export class EventLoop {
     const { raft, turns, space } = replica;
     const { events, performer, witness } = this.#setup;
     const now = this.wake();
-    const hasChores = turns.takeChores(now);
+    const hasChores = this.#takeChores(now);
+    const hasNews = turns.takeNews();
     events.turnBegins();
     if (now >= raft.deadline) raft.tick();
     if (hasChores) {
@@ -125,7 +135,7 @@ export class EventLoop {
     if (replica.servesReads && !space.isStuck && replica.levels.raise()) turns.requestChores();
     this.#observe();
     if (hasChores) this.#tidyUp(now);
-    events.turnEnded();
+    events.turnEnded(this.#takeProgress() || hasNews || hasChores || turns.isWanted);
     // Applying may have proposed entries, and reads may have requested barriers: send their effects
     // now. A later read must not share a barrier that has already been sent.
     events.collectReads();
@@ -137,6 +147,32 @@ export class EventLoop {
       witness?.turn(now);
       replica.storage.turn(now);
     }
+  }
+
+  #takeChores(now: MonotonicMs): boolean {
+    const { turns, store, snapshots } = this.#replica;
+    const { bytes } = store;
+    const quick = Math.min(QUICK_GROWTH_BYTES, snapshots.bound.limit * QUICK_GROWTH_SHARE);
+    const isCalm = Math.abs(bytes - this.#choresBytes) < quick;
+    if (!turns.takeChores(now, isCalm) && now < this.#choresDeadline()) return false;
+    this.#choresAt = now;
+    this.#choresBytes = bytes;
+    return true;
+  }
+
+  #choresDeadline(): number {
+    const { settings, space } = this.#replica;
+    const { outcomesDue } = this.#setup.leadership;
+    return Math.min(this.#choresAt + settings.raftPeriodicInterval, space.deadline, outcomesDue);
+  }
+
+  /** Whether entries were applied or reads confirmed since the last turn. */
+  #takeProgress(): boolean {
+    const { applied, raft } = this.#replica;
+    if (applied === this.#applied && raft.readConfirmed === this.#readConfirmed) return false;
+    this.#applied = applied;
+    this.#readConfirmed = raft.readConfirmed;
+    return true;
   }
 
   /** A leader's own entries: no-op, configurations and time. */
@@ -207,9 +243,8 @@ export class EventLoop {
 
   /** When the next turn must come, at the latest. */
   #nextDeadline(now: MonotonicMs): number {
-    const { raft, settings, space, isLeader } = this.#replica;
-    let due = Math.min(raft.deadline, now + settings.raftPeriodicInterval, space.deadline);
-    due = Math.min(due, this.#setup.leadership.outcomesDue);
+    const { raft, isLeader } = this.#replica;
+    let due = Math.min(raft.deadline, this.#choresDeadline());
     if (isLeader && this.#hasDeadlines()) due = Math.min(due, now + TIME_ENTRY_INTERVAL);
     return due;
   }

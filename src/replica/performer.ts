@@ -76,7 +76,7 @@ export class Performer {
     // A log that does not sync answers from within `perform`; after an older step, more may follow.
     const isUrgent = role !== 'leader' && !this.#isPersisting && sequence === this.#sequence;
     if (isUrgent) turns.beginUrgent();
-    turns.request();
+    turns.requestForCore();
     if (isUrgent) turns.endUrgent();
   }
 

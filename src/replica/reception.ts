@@ -161,7 +161,7 @@ export class Reception {
     const isSame =
       readConfirmed === raft.readConfirmed && commit === raft.commit && term === raft.term;
     if (isAnswer && !isVoter(raft.configuration, from)) turns.requestChores();
-    else if (!isAnswer || !isSame || raft.hasOutput) turns.request();
+    else if (!isAnswer || !isSame || raft.hasOutput) turns.requestForCore();
     else turns.arm(raft.deadline, raft.now);
     return true;
   }

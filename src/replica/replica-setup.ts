@@ -4,6 +4,7 @@ import type { Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Message } from '../keyspace/outbox.ts';
+import type { Raft } from '../raft/raft.ts';
 import type { RaftOptions } from '../raft/setup.ts';
 import type { World } from '../world/world.ts';
 import type { StreamSettings } from './appender.ts';
@@ -85,8 +86,8 @@ export interface ReplicaEvents extends RepairEvents {
   collectReads(): void;
   /** Role, leader or term changed. */
   leadershipChanged(): void;
-  /** Entries may be applied and barriers confirmed: run what waited for them, and send replies. */
-  turnEnded(): void;
+  /** Sends replies. `hasNews`: entries may be applied and barriers confirmed, so what waited runs first. */
+  turnEnded(hasNews: boolean): void;
   /** The state is being loaded from a snapshot; nothing can be read until then. */
   loading(): void;
   loaded(): void;
@@ -145,6 +146,8 @@ export interface ReplicaSetup {
 
 /** Gets the duration of each sync of the log, and of each slice of applied entries. */
 export interface Timings {
+  /** Called after every turn, to time commits. */
+  turnEnded(raft: Raft): void;
   synced(microseconds: number): void;
   applied(microseconds: number): void;
 }

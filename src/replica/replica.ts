@@ -335,7 +335,7 @@ export class Replica {
   /** Appends a client's command, if {@link servesReads} and {@link Raft.acceptsProposals}. */
   propose(proposal: Proposal, args: Args): LogIndex {
     const index = this.appender.command(proposal, args);
-    this.turns.request();
+    this.turns.requestForCore();
     return index;
   }
 

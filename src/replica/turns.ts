@@ -1,8 +1,9 @@
 import { assert } from '../base/assert.ts';
 import type { Timer, Timers } from '../world/world.ts';
 
-/** Milliseconds between chores while commands keep a node busy. */
+/** Milliseconds between periodic tasks on a busy node: while its log grows quickly, and otherwise. */
 const CHORES_INTERVAL = 5;
+const CALM_CHORES_INTERVAL = 25;
 
 /**
  * When a replica ends its turn: after all readable sockets, at a deadline, or right after an event
@@ -14,8 +15,9 @@ export class Turns {
   readonly #turn: () => void;
   #timer: Timer | null = null;
   #due = Number.POSITIVE_INFINITY;
-  #choresDue = Number.NEGATIVE_INFINITY;
+  #choresAt = Number.NEGATIVE_INFINITY;
   #isWanted = false;
+  #hasNews = false;
   #isScheduled = false;
   #isUrgent = false;
   /** Invariant: turns do not nest. */
@@ -34,6 +36,12 @@ export class Turns {
 
   /** Asks for a turn. */
   request(): void {
+    this.#hasNews = true;
+    this.requestForCore();
+  }
+
+  /** Asks for a turn because the core has had input. The server hears of it only if something comes of that. */
+  requestForCore(): void {
     this.#isWanted = true;
     if (this.#isScheduled || this.#isUrgent || this.#isStopped) return;
     this.#isScheduled = true;
@@ -42,15 +50,22 @@ export class Turns {
 
   /** Asks for a turn with chores. */
   requestChores(): void {
-    this.#choresDue = Number.NEGATIVE_INFINITY;
+    this.#choresAt = Number.NEGATIVE_INFINITY;
     this.request();
   }
 
   /** Whether this turn has to do the chores; if so, they count as done. */
-  takeChores(now: number): boolean {
-    if (now < this.#choresDue) return false;
-    this.#choresDue = now + CHORES_INTERVAL;
+  takeChores(now: number, isCalm: boolean): boolean {
+    if (now < this.#choresAt + (isCalm ? CALM_CHORES_INTERVAL : CHORES_INTERVAL)) return false;
+    this.#choresAt = now;
     return true;
+  }
+
+  /** Whether {@link request} was called since this was last asked. */
+  takeNews(): boolean {
+    const hasNews = this.#hasNews;
+    this.#hasNews = false;
+    return hasNews;
   }
 
   /**
@@ -77,7 +92,7 @@ export class Turns {
     this.#isRunning = false;
   };
 
-  /** Makes sure of a turn with chores by `due`. The timer is set again only if that is sooner. */
+  /** Makes sure of a turn by `due`. The timer is set again only if that is sooner. */
   arm(due: number, now: number): void {
     if (this.#timer !== null && this.#due <= due) return;
     this.#timer?.cancel();
@@ -87,7 +102,7 @@ export class Turns {
 
   readonly #elapsed = (): void => {
     this.#timer = null;
-    this.requestChores();
+    this.request();
   };
 
   stop(): void {

@@ -364,9 +364,12 @@ export class Server
     this.reads.endTurn();
   }
 
-  turnEnded(): void {
+  turnEnded(hasNews: boolean): void {
     const { replica } = this.node;
-    if (replica !== null) this.events.turnEnded.emit(replica);
+    if (replica !== null) {
+      if (hasNews) this.events.turnEnded.emit(replica);
+      this.timings?.turnEnded(replica.raft);
+    }
     this.#output.flush();
   }
 

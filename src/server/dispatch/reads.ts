@@ -122,7 +122,7 @@ export class Reads {
     } else if (this.#barrier === 0) {
       this.#barrier = quorum ? replica.raft.readIndex() : -1;
       this.#time = replica.clock.read();
-      replica.turns.request();
+      replica.turns.requestForCore();
     }
     pending.barrier = quorum && !isLeased ? this.#barrier : 0;
     pending.time = this.#time;

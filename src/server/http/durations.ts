@@ -1,5 +1,5 @@
 import { Queue } from '../../base/queue.ts';
-import type { Replica } from '../../replica/replica.ts';
+import type { Raft } from '../../raft/raft.ts';
 import type { HttpHost } from './host.ts';
 
 /** Upper bounds of the buckets, in seconds. */
@@ -38,14 +38,14 @@ export class Durations {
     server.timings = {
       synced: (microseconds) => this.fsync.observe(microseconds / 1e6),
       applied: (microseconds) => this.apply.observe(microseconds / 1e6),
+      turnEnded: (raft) => this.#turnEnded(raft),
     };
-    server.events.turnEnded.add((replica) => this.#turnEnded(replica));
     server.events.leadershipChanged.add(() => {
       while (this.#batches.length > 0) this.#batches.shift();
     });
   }
 
-  #turnEnded({ raft }: Replica): void {
+  #turnEnded(raft: Raft): void {
     if (raft.role !== 'leader') return;
     const { last, commit, now } = raft;
     const batches = this.#batches;
