@@ -9,7 +9,7 @@ import type { RaftState } from './state.ts';
 /** Sends a heartbeat to every node; the answers confirm all read barriers requested so far. */
 export function broadcastHeartbeat(raft: RaftState): void {
   raft.heartbeatDeadline = after(raft.now, raft.options.heartbeatInterval);
-  raft.broadcastAt = raft.now;
+  raft.sparedSince = raft.now;
   raft.readBroadcast = raft.readSequence;
   announce(raft, true);
 }
@@ -42,13 +42,14 @@ function send(raft: RaftState, progress: Progress): void {
 
 /**
  * One round of heartbeats for all reads since the last one. While a round is in flight, the next
- * one waits briefly to collect more reads. Spared nodes are asked in the first round, and again when they
- * have heard nothing for {@link SPARE_DELAY}.
+ * one waits briefly to collect more reads. Spared nodes are asked in the first round, and again when the
+ * others have not caught up for {@link SPARE_DELAY}.
  */
 export function announceReads(raft: RaftState): void {
   if (raft.readSequence === raft.readConfirmed) return;
   const isAnswered = raft.readAnnounced <= raft.readConfirmed;
-  const spared = after(raft.broadcastAt, SPARE_DELAY);
+  if (isAnswered && raft.now < after(raft.sparedSince, SPARE_DELAY)) raft.sparedSince = raft.now;
+  const spared = after(raft.sparedSince, SPARE_DELAY);
   if (raft.readSequence > raft.readAnnounced) {
     const until = after(raft.readAnnouncedAt, PIPELINE_DELAY);
     if (!isAnswered && raft.now < until) raft.wakeAt(until);

@@ -95,8 +95,9 @@ export class RaftState {
   readAnnounced = 0;
   readConfirmed = 0;
   readAnnouncedAt: MonotonicMs;
-  /** When the last heartbeat went to all nodes, spared ones included, and its read barrier. */
-  broadcastAt: MonotonicMs;
+  /** When spared nodes were last asked, or the others had last confirmed every read without them. */
+  sparedSince: MonotonicMs;
+  /** The read barrier of the last heartbeat that went to all nodes. */
   readBroadcast = 0;
   /** Leader: when to resume postponed work; null: there is none. */
   wakeDeadline: MonotonicMs | null = null;
@@ -141,7 +142,7 @@ export class RaftState {
     this.quorumDeadline = this.now;
     this.transferDeadline = this.now;
     this.readAnnouncedAt = this.now;
-    this.broadcastAt = this.now;
+    this.sparedSince = this.now;
     this.leaderHeard = (this.now - setup.options.electionTimeout) as MonotonicMs;
     this.electionDeadline = this.now;
     this.promisedUntil = this.now;

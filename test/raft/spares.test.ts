@@ -56,6 +56,25 @@ t.test('reads ask only the nodes that are needed, unless these do not answer', (
   t.end();
 });
 
+t.test('a spared node is not asked while the others confirm each read in time', (t) => {
+  const node = chosen();
+  const questions: number[][] = [];
+  for (let i = 0; i < 4; i++) {
+    const barrier = node.raft.readIndex();
+    questions.push(asked(node));
+    node.answered(2, 2, barrier).wait(SPARE_DELAY - 1);
+  }
+  t.same(questions, [[2, 3], [2], [2], [2]]);
+  const unanswered = node.raft.readIndex();
+  for (let waited = 0; waited < SPARE_DELAY; waited++) {
+    t.notOk(asked(node).includes(3));
+    node.wait(1).raft.readIndex();
+  }
+  t.same(asked(node), [2, 3], 'later reads do not postpone the question for an unanswered one');
+  t.ok(node.raft.readConfirmed < unanswered);
+  t.end();
+});
+
 t.test('of five nodes, two are spared, and learners always', (t) => {
   const node = chosen({ voters: [1, 2, 3, 4, 5], learners: [6] });
   node.raft.propose();
