@@ -1,4 +1,5 @@
 import { getU32, putU32 } from '../../../raftlog/index.ts';
+import { ByteCopier } from '../../base/copy-bytes.ts';
 
 /**
  * Frames on the links between nodes: length of the rest (u32, little endian), type (u8), length of
@@ -13,6 +14,8 @@ const INITIAL_BYTES = 64 * 1024;
 /** Small bodies share slabs: memory of its own would cost a body more than its entries do. */
 const SLAB_BYTES = 32 * 1024;
 const SMALL_BODY_BYTES = 8 * 1024;
+/** A shorter header is copied, which costs less than making a view. */
+const COPIED_HEADER_BYTES = 64;
 const NO_BODY: Buffer = Buffer.alloc(0);
 
 export const FRAME_MESSAGE = 1;
@@ -127,6 +130,9 @@ export class FrameReader {
   #end = 0;
   #slab = NO_BODY;
   #slabEnd = 0;
+  readonly #copier = new ByteCopier();
+  /** By their length. */
+  readonly #headers = new Array<Buffer | null>(COPIED_HEADER_BYTES).fill(null);
 
   push(chunk: Buffer): void {
     const held = this.#end - this.#start;
@@ -173,7 +179,7 @@ export class FrameReader {
     const bodyAt = headerAt + headerBytes;
     this.#start += LENGTH_BYTES + length;
     const body = bodyAt === this.#start ? NO_BODY : this.#copy(bodyAt, this.#start);
-    const header = this.#buffer.subarray(headerAt, bodyAt);
+    const header = this.#header(headerAt, bodyAt);
     if (this.#start === this.#end) {
       this.#start = 0;
       this.#end = 0;
@@ -181,18 +187,30 @@ export class FrameReader {
     return { type, header, body };
   }
 
-  #copy(start: number, end: number): Buffer {
+  #header(start: number, end: number): Buffer {
+    const buffer = this.#buffer;
     const size = end - start;
-    const body = size > SMALL_BODY_BYTES ? Buffer.allocUnsafeSlow(size) : this.#fromSlab(size);
+    if (size >= COPIED_HEADER_BYTES) return buffer.subarray(start, end);
+    this.#headers[size] ??= Buffer.alloc(size);
+    const header = this.#headers[size];
+    for (let i = 0; i < size; i++) header[i] = buffer[start + i] as number;
+    return header;
+  }
+
+  #copy(start: number, end: number): Buffer {
+    if (end - start <= SMALL_BODY_BYTES) return this.#copyToSlab(start, end);
+    const body = Buffer.allocUnsafeSlow(end - start);
     this.#buffer.copy(body, 0, start, end);
     return body;
   }
 
-  #fromSlab(size: number): Buffer {
+  #copyToSlab(start: number, end: number): Buffer {
+    const size = end - start;
     if (this.#slabEnd + size > this.#slab.length) {
       this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
       this.#slabEnd = 0;
     }
+    this.#copier.copy(this.#buffer, start, end, this.#slab, this.#slabEnd);
     this.#slabEnd += size;
     return this.#slab.subarray(this.#slabEnd - size, this.#slabEnd);
   }
