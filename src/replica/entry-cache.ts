@@ -1,7 +1,8 @@
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/ids.ts';
 
-const CHUNK_BYTES = 256 * 1024;
+/** Below the size from which malloc maps fresh pages, each of which would cost a page fault. */
+const CHUNK_BYTES = 120 * 1024;
 const INITIAL_SLOTS = 1024;
 
 /**
