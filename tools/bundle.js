@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { rollup } from 'rollup';
+import { plainMembers } from './plain-members.js';
 
 /** What the main thread loads on demand. Each keeps its depth below dist/, from which it finds files. */
 const ON_DEMAND = ['keepalive', 'world/folder-lock', 'world/http/real-http'];
@@ -41,6 +42,11 @@ const compiledSources = {
     code: toAscii(readFileSync(file, 'utf8')),
     map: readFileSync(`${file}.map`, 'utf8'),
   }),
+};
+
+const fastClasses = {
+  name: 'fast-classes',
+  transform: (code) => ({ code: plainMembers(code), map: null }),
 };
 
 /** V8 keeps the source in memory, at two bytes a character if one of them needs that. */
@@ -116,7 +122,7 @@ for (const program of programs) {
     cache: false,
     // The compiler's helpers look at a module's `this`.
     context: 'globalThis',
-    plugins: [compiledSources],
+    plugins: [compiledSources, program === 'server-thread' && fastClasses],
   });
   for (const { name, ...options } of OUTPUTS[program] ?? [{ name: `${program}.js` }]) {
     const file = `dist/bundle/${name}`;
