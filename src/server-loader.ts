@@ -9,6 +9,7 @@ import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
 import { resetHeapFlags } from './world/service/heap-flags.ts';
+import { SERVING_INLINING, setInlining, USUAL_INLINING } from './world/service/inlining.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
 /** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
@@ -22,6 +23,8 @@ type Program = (
 ) => Promise<{ readonly hooks: { ready: () => void } }>;
 
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
+// Flags belong to the process, which may have had an earlier server thread.
+setInlining(USUAL_INLINING);
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
 const source = readFileSync(filename, 'latin1');
@@ -40,7 +43,9 @@ function compile(): Script {
 
 function save(): void {
   process.off('exit', save);
+  setInlining(USUAL_INLINING);
   cache.write(() => script.createCachedData());
+  setInlining(SERVING_INLINING);
 }
 
 function saveSoon(): void {
@@ -51,5 +56,8 @@ function saveSoon(): void {
 const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
-  if (script.cachedDataRejected !== false) hooks.ready = saveSoon;
+  hooks.ready = (): void => {
+    setInlining(SERVING_INLINING);
+    if (script.cachedDataRejected !== false) saveSoon();
+  };
 });
