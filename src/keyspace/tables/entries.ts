@@ -38,6 +38,11 @@ export class Entries<V> {
     return this.key(id) === key;
   }
 
+  /** The same for the key that was hashed last. */
+  hasHashedKey(id: number, key: string): boolean {
+    return this.hasKey(id, key);
+  }
+
   value(id: number): V {
     return this.#chunk(id).value(id & CHUNK_MASK);
   }

@@ -6,7 +6,7 @@ import { LARGE_STRING_BYTES } from '../string/value.ts';
 import type { Value } from '../value.ts';
 import { type CellOwners, Cells, cellBytes, OWNER_BYTES, type Slab } from './cells.ts';
 import { CELL, Entries, KEY_WORDS, SLAB } from './entries.ts';
-import { KeyHash } from './key-hash.ts';
+import { isHashedKeyAt, KeyHash } from './key-hash.ts';
 import { type PackedValue, unpackedValue } from './packed-value.ts';
 
 /**
@@ -90,17 +90,12 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return keySlot(slab.bytes, at + HEAD_BYTES, at + HEAD_BYTES + length);
   }
 
-  override hasKey(id: number, key: string): boolean {
+  override hasHashedKey(id: number, key: string): boolean {
     const slab = this.#slab(id);
     const at = this.word(id, CELL);
     const length = nameLength(slab, at);
     if (length === IN_COLUMN) return super.key(id) === key;
-    if (length !== key.length) return false;
-    const { bytes } = slab;
-    for (let i = 0; i < length; i++) {
-      if (bytes[at + HEAD_BYTES + i] !== key.charCodeAt(i)) return false;
-    }
-    return true;
+    return length === key.length && isHashedKeyAt(key, slab.view, at + HEAD_BYTES);
   }
 
   /** A collection that {@link isPacked} is a copy: changing it changes nothing here. */

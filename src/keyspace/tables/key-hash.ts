@@ -5,6 +5,9 @@ export interface HashSeed {
 }
 
 const FINAL_STEPS = 3;
+const KEPT_CHARS = 256;
+/** The start of the key that was hashed last, four chars to a word. Reading them from a string again is slow. */
+const HASHED_WORDS = new Int32Array(KEPT_CHARS / 4);
 
 /**
  * A keyed hash of key names: HalfSipHash-1-3 over the chars of a latin1 string. Clients choose key
@@ -40,8 +43,10 @@ export class KeyHash {
     // One loop, so that the step is inline: a call would cost more than the step.
     for (let at = 0, step = 0; step <= FINAL_STEPS; at += 4) {
       let word = 0;
-      if (at < whole) word = bytes === null ? fourChars(key, at) : fourBytes(bytes, start + at);
-      else {
+      if (at < whole) {
+        word = bytes === null ? fourChars(key, at) : fourBytes(bytes, start + at);
+        if (at < KEPT_CHARS) HASHED_WORDS[at >> 2] = word;
+      } else {
         if (step === 0) word = lastWord(key, bytes, start, length);
         else if (step === 1) v2 ^= 0xff;
         step++;
@@ -61,6 +66,16 @@ export class KeyHash {
     }
     return v1 ^ v3;
   }
+}
+
+/** Whether `key`, which must be the one that was hashed last, lies at `start` of `view`. */
+export function isHashedKeyAt(key: string, view: DataView, start: number): boolean {
+  const kept = Math.min(key.length & ~3, KEPT_CHARS);
+  let at = 0;
+  for (; at < kept; at += 4)
+    if (view.getInt32(start + at, true) !== HASHED_WORDS[at >> 2]) return false;
+  for (; at < key.length; at++) if (view.getUint8(start + at) !== key.charCodeAt(at)) return false;
+  return true;
 }
 
 function fourChars(key: string, at: number): number {

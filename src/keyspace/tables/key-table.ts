@@ -65,7 +65,7 @@ export class KeyTable<V> {
     const hash = this.#hash.of(key);
     let id = this.#heads[this.#bucketOf(hash)] as number;
     const { entries } = this;
-    while (id !== -1 && !(entries.word(id, HASH) === hash && entries.hasKey(id, key))) {
+    while (id !== -1 && !(entries.word(id, HASH) === hash && entries.hasHashedKey(id, key))) {
       id = entries.word(id, NEXT);
     }
     this.#lastKey = key;

@@ -84,3 +84,19 @@ t.test('names and texts go through a snapshot as bytes, and keep their hash', as
   t.equal(loaded.count, saved.count);
   t.same(wrong, []);
 });
+
+t.test('a key that was just hashed is told from one that differs in any one char', (t) => {
+  const hash = new KeyHash({ high: 1, low: 2 });
+  const entries = new KeyEntries(hash);
+  for (const length of [0, 1, 3, 4, 7, 16, 255, 256, 257, 261, 512, 513]) {
+    const key = '\xfe'.repeat(length);
+    const id = entries.add(key, 'value');
+    const others = [...key].map((_, i) => `${key.slice(0, i)}~${key.slice(i + 1)}`);
+    const matches = [...others, key, `${key}v`].filter((other) => {
+      hash.of(other);
+      return entries.hasHashedKey(id, other);
+    });
+    t.same(matches, [key], `${length} chars`);
+  }
+  t.end();
+});
