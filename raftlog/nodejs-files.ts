@@ -2,6 +2,9 @@ import fs from 'node:fs';
 import type { FileSystem, LogFile } from './file-system.ts';
 import { totalBytes } from './pieces.ts';
 
+/** Node.js refuses a length of 2 GiB. */
+const MAX_WRITE_BYTES: number = 2 ** 30;
+
 /** The files of this machine. */
 export const nodeFiles: FileSystem = makeFiles((path, create) =>
   fs.openSync(
@@ -71,7 +74,16 @@ export class NodeFile implements LogFile {
     let at = position;
     let left = totalBytes(pieces);
     while (left > 0) {
-      const count = fs.writevSync(this.descriptor, rest, at);
+      const count =
+        rest.length === 1
+          ? fs.writeSync(
+              this.descriptor,
+              rest[0] as Uint8Array,
+              0,
+              Math.min(left, MAX_WRITE_BYTES),
+              at,
+            )
+          : fs.writevSync(this.descriptor, rest, at);
       left -= count;
       at += count;
       // A system call may stop half-way (a signal, a nearly full disk, 2 GiB): continue there.
