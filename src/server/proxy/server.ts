@@ -1,14 +1,5 @@
-import { assert } from '../../base/assert.ts';
-import {
-  type LogIndex,
-  type MonotonicMs,
-  minIndex,
-  NO_TERM,
-  type NodeId,
-  type Term,
-} from '../../base/ids.ts';
+import { type LogIndex, minIndex, type NodeId } from '../../base/ids.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
-import type { UnblockHow } from '../../replica/entry.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
 import {
   FRAME_ALIVE,
@@ -24,22 +15,12 @@ import {
   FrameReader,
   frameHead,
 } from '../../replica/links/frame.ts';
-import { COPIED_BYTES, FrameWriter } from '../../replica/links/frame-writer.ts';
-import { FIRST_FOREIGN_NODE } from '../../replica/outcomes/outcomes.ts';
-import type { Replica } from '../../replica/replica.ts';
+import { FrameWriter } from '../../replica/links/frame-writer.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
-import { NOT_RUN_HERE } from '../errors.ts';
-import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
-import { type ClientEvent, NO_LOOP, type RemoteClient } from '../session/observation.ts';
-import type { Session, Transport } from '../session/session.ts';
-import { packEvent } from './events.ts';
 import {
-  ANSWERED,
-  ANSWERED_LATE,
-  NOT_LEADING,
   NOT_RUN,
   type ProxyCommandHead,
   type ProxyReplyHead,
@@ -48,241 +29,12 @@ import {
   unpackCommandHead,
   unpackNumbers,
 } from './protocol.ts';
+import { ProxiedClient, type ProxyLink, type ProxyServerHost } from './proxied-client.ts';
 
-export interface ProxyServerHost {
-  newSession(transport: Transport): Session;
-  sessionClosed(session: Session): void;
-  dispatch(session: Session, args: Args): void;
-  unblock(id: LogIndex, how: UnblockHow): void;
-  endBlocked(session: Session): void;
-  /** Whether this node leads that term, to its own knowledge. */
-  leads(term: Term): boolean;
-  /** The last entry applied here. */
-  readonly applied: LogIndex;
-  now(): MonotonicMs;
-  readonly node: { readonly replica: Replica | null };
-  readonly statistics: { proxiedCommands: number };
-}
+export type { ProxyServerHost };
 
-/** The link that a relayed client shares with others. */
-interface ProxyLink {
-  readonly socket: Socket;
-  /** The node at its other end. */
-  readonly from: NodeId;
-  /** Collects the replies of all its clients for one write. */
-  readonly writer: FrameWriter;
-  /** Nothing that came over it runs any more, and nothing is sent. */
-  readonly isClosed: boolean;
-  /** A later link of its node was told the fence. */
-  readonly isReplaced: boolean;
-  flush(): void;
-  close(): void;
-  /** Stops reading from the link until {@link ProxyLink.resume}. */
-  pause(): void;
-  resume(): void;
-  refuse(request: number, status: ProxyReplyHead['status']): void;
-}
-
-/** Beyond this backlog, events other than invalidations are dropped. */
-const MAX_REPORT_BYTES: number = 8 * 1024 * 1024;
 const NO_HEADER = Buffer.alloc(0);
 const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
-
-/** A client of another node: its commands arrive in frames, and its replies leave in frames. */
-class ProxiedClient implements Transport, RemoteClient {
-  readonly kind = 'proxy';
-  readonly session: Session;
-  observation = 0;
-  slowFrom: number = Number.POSITIVE_INFINITY;
-  header: EntryHeader | null = null;
-  /** Its id at the other node. */
-  readonly #id: number;
-  /** Frames that leave before the next replies, and their bytes. */
-  #reports: Uint8Array[] = [];
-  #reportBytes = 0;
-  /** Frames that leave between them: each behind the replies in the first `after` bytes of the output. */
-  #invalidations: { readonly frame: Uint8Array; readonly after: number }[] = [];
-  readonly #host: ProxyServerHost;
-  readonly #link: ProxyLink;
-  /** Requests in the order of the commands, which is the order of the replies. */
-  readonly #requests: number[] = [];
-  /** For each of them, what was applied when it arrived: its entry, if it gets one, is later. */
-  readonly #arrivals: LogIndex[] = [];
-  #held: Args | null = null;
-  #parked: Args | null = null;
-  #attempt = 0;
-  #term: Term = NO_TERM;
-  #deadline = 0;
-  /** A command of this attempt was refused, so all later ones are. */
-  #refusedAttempt = 0;
-
-  constructor(host: ProxyServerHost, link: ProxyLink, id: number) {
-    this.#id = id;
-    this.#host = host;
-    this.#link = link;
-    this.session = host.newSession(this);
-    this.session.authenticated = true;
-    this.session.remote = this;
-  }
-
-  get isOfAnyGroup(): boolean {
-    return this.#link.from >= FIRST_FOREIGN_NODE;
-  }
-
-  idOn(link: object): number {
-    return link === this.#link ? this.#id : 0;
-  }
-
-  get isAbandoned(): boolean {
-    return this.#link.isClosed && !this.#link.isReplaced;
-  }
-
-  /** The replies of this client's commands that ended at or before this entry have been written. */
-  get answeredUpTo(): LogIndex {
-    // A command that still blocks is ended by an entry that is not applied yet.
-    const isOnlyBlocked = this.#arrivals.length === 1 && this.session.blockedOn !== null;
-    return (isOnlyBlocked ? undefined : this.#arrivals[0]) ?? this.#host.applied;
-  }
-
-  dispatch(args: Args): void {
-    const before = this.session.lastWrite;
-    this.#host.statistics.proxiedCommands++;
-    this.#host.dispatch(this.session, args);
-    const index = this.session.lastWrite;
-    if ((this.observation & NO_LOOP) === 0 || index <= before) return;
-    this.report({ kind: 'proposed', index, term: this.#term });
-  }
-
-  report(event: ClientEvent): void {
-    if (event.kind === 'invalidation') {
-      const after = event.isEarly ? this.session.out.length : Number.POSITIVE_INFINITY;
-      this.#invalidations.push({ frame: packEvent(this.#id, event), after });
-    } else if (this.#reportBytes + this.#link.socket.buffered < MAX_REPORT_BYTES) {
-      const frame = packEvent(this.#id, event);
-      this.#reports.push(frame);
-      this.#reportBytes += frame.length;
-    }
-    this.session.host.dirty(this.session);
-  }
-
-  /** Whether the command may run: not behind a refused one, not late, and not for another leader. */
-  admits({ request, attempt, term, deadline }: ProxyCommandHead): boolean {
-    // A parked command may have become a held one, while another's release lets the link go on.
-    if (this.#parked !== null || this.#held !== null) {
-      this.#refusedAttempt = attempt;
-      this.#link.refuse(request, NOT_RUN);
-      return false;
-    }
-    const isLate = this.#host.now() > deadline;
-    this.#attempt = attempt;
-    this.#term = term;
-    this.#deadline = deadline;
-    if (attempt !== this.#refusedAttempt && !isLate && this.#isWelcome()) {
-      this.#requests.push(request);
-      this.#arrivals.push(this.#host.applied);
-      return true;
-    }
-    const isBehind = attempt === this.#refusedAttempt;
-    this.#refusedAttempt = attempt;
-    this.#link.refuse(request, isLate || isBehind ? NOT_RUN : NOT_LEADING);
-    return false;
-  }
-
-  /** A removed node stops at once, and tells its clients TIMEOUT before their deadlines have passed. */
-  #isWelcome(): boolean {
-    const host = this.#host;
-    return host.leads(this.#term) && host.node.replica?.roster.isGone(this.#link.from) !== true;
-  }
-
-  bounce(): void {
-    const request = this.#requests.pop();
-    assert(request !== undefined, 'only an admitted command is bounced');
-    this.#arrivals.pop();
-    this.#refusedAttempt = this.#attempt;
-    this.#link.refuse(request, NOT_RUN);
-  }
-
-  /** All commands on the link are for a leader, so those of other clients would have to wait as well. */
-  hold(args: Args): void {
-    assert(this.#held === null, 'a link is not read while one of its commands is held');
-    this.#held = args.copy();
-    this.#link.pause();
-  }
-
-  release(): void {
-    const args = this.#held;
-    this.#held = null;
-    if (args === null || this.#link.isClosed) return;
-    this.#dispatchLate(args);
-    if (this.#held === null) this.#link.resume();
-  }
-
-  #dispatchLate(args: Args): void {
-    if (!this.#isWelcome()) this.session.reply(NOT_RUN_HERE);
-    else if (this.#host.now() > this.#deadline) this.bounce();
-    else if (!this.session.gone) this.dispatch(args);
-  }
-
-  park(args: Args): void {
-    this.#parked = args.copy();
-  }
-
-  /** `mayRun` false: it goes back to its node. */
-  unpark(mayRun = true): void {
-    const args = this.#parked;
-    this.#parked = null;
-    if (args === null || this.#link.isClosed) return;
-    if (mayRun) this.#dispatchLate(args);
-    else this.bounce();
-  }
-
-  /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
-  flush(session: Session): void {
-    const { out } = session;
-    const { writer } = this.#link;
-    const { length } = out;
-    if (this.#reports.length > 0) {
-      for (const report of this.#reports) writer.add(report);
-      this.#reports = [];
-      this.#reportBytes = 0;
-    }
-    let start = 0;
-    for (const end of session.takeReplyEnds()) {
-      const request = this.#requests.shift();
-      if (request === undefined) break;
-      this.#arrivals.shift();
-      if (this.#invalidations.length > 0) this.#sendInvalidations(start);
-      // NOT_RUN_HERE has no bytes.
-      const answered = session.hasWaited ? ANSWERED_LATE : ANSWERED;
-      const status = end === start ? NOT_LEADING : answered;
-      session.hasWaited = false;
-      if (end === start) this.#refusedAttempt = this.#attempt;
-      writer.head(FRAME_PROXY_REPLY, [request, status, this.#host.applied], end - start);
-      writer.addPart(out.buffer, start, end);
-      start = end;
-    }
-    if (this.#invalidations.length > 0) this.#sendInvalidations(Number.POSITIVE_INFINITY);
-    if (length <= COPIED_BYTES) out.reset();
-    else {
-      out.release();
-      this.#link.flush();
-    }
-    session.unread = this.#link.socket.buffered;
-    session.unsent = null;
-    if (length > MAX_UNREAD_REPLY_BYTES) session.drain();
-  }
-
-  #sendInvalidations(upTo: number): void {
-    const due = this.#invalidations.filter(({ after }) => after <= upTo);
-    if (due.length === 0) return;
-    this.#invalidations = this.#invalidations.filter(({ after }) => after > upTo);
-    this.#link.writer.add(Buffer.concat(due.map(({ frame }) => frame)));
-  }
-
-  close(): void {
-    this.#link.close();
-  }
-}
 
 /** The leader's side of a proxy link: one session for each client of the other node. */
 export class ProxyServer implements ProxyLink {
