@@ -5,7 +5,7 @@ import { numbersOf } from './message-codec.ts';
 import { MAX_PACKED_BYTES, putNumbers } from './packed-numbers.ts';
 
 const BUFFER_BYTES = 32 * 1024;
-const SHORT_BYTES = 64;
+const SHORT_BYTES = 96;
 /** Longer pieces are sent from where they are. */
 export const COPIED_BYTES: number = 16 * 1024;
 
@@ -38,7 +38,9 @@ export class FrameWriter {
     }
     this.#reserve(end - start);
     const buffer = this.#buffer;
-    for (let at = start; at < end; at++) buffer[this.#end++] = from[at] as number;
+    let to = this.#end;
+    for (let at = start; at < end; at++) buffer[to++] = from[at] as number;
+    this.#end = to;
   }
 
   /** Adds the frame of a message, but for its body, which must be added next. */

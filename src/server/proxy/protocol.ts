@@ -49,18 +49,9 @@ export function commandNumbers(head: ProxyCommandHead): number[] {
 export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
   const numbers = readNumbers(bytes);
   if (numbers === null || numbers.length < HEAD_NUMBERS) return null;
-  const [
-    session = 0,
-    request = 0,
-    attempt = 0,
-    term = 0,
-    deadline = 0,
-    db = 0,
-    protocol = 2,
-    incarnation,
-    acknowledged = 0,
-    waited = 0,
-  ] = numbers;
+  // By position, since an array pattern would make an iterator.
+  const { 0: session = 0, 1: request = 0, 2: attempt = 0, 3: term = 0, 4: deadline = 0 } = numbers;
+  const { 5: db = 0, 6: protocol, 7: incarnation, 8: acknowledged = 0, 9: waited = 0 } = numbers;
   return {
     session,
     request,
@@ -97,8 +88,9 @@ export interface ProxyReplyHead {
 }
 
 export function unpackReplyHead(bytes: Buffer): ProxyReplyHead | null {
-  const [request, status, applied] = unpackNumbers(bytes, 3) ?? [];
-  if (request === undefined || applied === undefined) return null;
+  const numbers = unpackNumbers(bytes, 3);
+  if (numbers === null) return null;
+  const { 0: request = 0, 1: status, 2: applied = 0 } = numbers;
   switch (status) {
     case ANSWERED:
     case ANSWERED_LATE:
