@@ -33,6 +33,7 @@ import {
 } from './membership.ts';
 import type { EntryBatch, Message } from './message.ts';
 import type { Progress } from './progress.ts';
+import { majority } from './quorum.ts';
 import type { LogSizes, Position, RaftOptions, Restored } from './setup.ts';
 import {
   compact,
@@ -255,6 +256,20 @@ export class Raft {
     assert(this.#raft.role === 'leader', 'only a leader gives read barriers');
     this.#raft.readSequence++;
     return this.#raft.readSequence;
+  }
+
+  /** Whether a read needs no barrier, because node `from` was still in `term` after it began (SPEC, R14). */
+  isConfirmedBy(from: NodeId, term: Term): boolean {
+    const raft = this.#raft;
+    if (raft.role !== 'leader' || term !== raft.term) return false;
+    let voters = 0;
+    let confirming = 0;
+    for (const { id, voting } of raft.configuration.members) {
+      if (!voting) continue;
+      voters++;
+      if (id === from || id === raft.self) confirming++;
+    }
+    return confirming >= majority(voters);
   }
 
   /** Steps of the disk queue up to `sequence` are durable. */

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { asNodeId, asTerm } from '../../src/base/ids.ts';
 import { Cluster } from './harness.ts';
 import { Solo, TIMEOUT } from './support/solo.ts';
 
@@ -123,3 +124,23 @@ t.test('a paused leader confirms no read by answers from before the pause', (t) 
   t.equal(cluster.raft(old).role, 'follower');
   t.end();
 });
+
+t.test(
+  'the sender of a read confirms it only as a voter of this term that makes a majority',
+  (t) => {
+    const confirms = ({ raft }: Solo, from: number, term: number = raft.term) =>
+      raft.isConfirmedBy(asNodeId(from), asTerm(term));
+    const node = new Solo({ learners: [4] }).lead();
+    t.same(
+      [1, 2, 3, 4, 5].map((from) => confirms(node, from)),
+      [false, true, true, false, false],
+    );
+    t.same(
+      [1, 2, 3].map((term) => confirms(node, 2, term)),
+      [false, true, false],
+    );
+    t.notOk(confirms(new Solo({ voters: [1, 2, 3, 4] }).lead(), 2), 'two of four');
+    t.notOk(confirms(new Solo(), 2), 'a follower');
+    t.end();
+  },
+);

@@ -113,8 +113,10 @@ export class Reads {
     if (this.#attached === null) return;
     const { replica } = this.#attached;
     const quorum = how !== 'no';
-    const isLeased = how === 'lease' && replica.liveness.lease.isHeld;
-    if (isLeased) {
+    const isConfirmed =
+      pending.session.remote?.confirmsLeader === true ||
+      (how === 'lease' && replica.liveness.lease.isHeld);
+    if (isConfirmed) {
       const time = replica.clock.read();
       // More may be due by now than the time entry of an earlier read has deleted.
       if (time !== this.#time) this.#timeIndex = NO_INDEX;
@@ -124,7 +126,7 @@ export class Reads {
       this.#time = replica.clock.read();
       replica.turns.requestForCore();
     }
-    pending.barrier = quorum && !isLeased ? this.#barrier : 0;
+    pending.barrier = quorum && !isConfirmed ? this.#barrier : 0;
     pending.time = this.#time;
     pending.index = maxIndex(quorum ? replica.raft.commit : NO_INDEX, pending.session.lastWrite);
     if (pending.session.tracking !== null) {

@@ -163,7 +163,11 @@ export class ProxyClient {
     lane.count(body.length);
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
     if (this.#link.way === null && !mayWait) this.#refuse(relay);
-    else if (lane.waiting.length > 0 || this.#goesBySlot(relay) || !this.#trySend(relay)) {
+    else if (
+      lane.waiting.length > 0 ||
+      this.#goesBySlot(relay) ||
+      !this.#trySend(relay, relay.since)
+    ) {
       this.#waiting.add(relay, relay.since);
       this.#send(lane);
     }
@@ -221,7 +225,7 @@ export class ProxyClient {
         if (lane.sent > 0 || this.#isClosed) return;
         this.#waiting.removeFirst(lane);
         dispatcher.runHere(relay.pending, relay.body);
-      } else if (this.#trySend(relay)) this.#waiting.removeFirst(lane);
+      } else if (this.#trySend(relay, this.#host.now())) this.#waiting.removeFirst(lane);
       else return;
     }
     if (lane.sent > 0) return;
@@ -236,20 +240,20 @@ export class ProxyClient {
     return this.#host.groups.proxy.policy.wants(pending, body, attempts > 0) || followsOthers;
   }
 
-  #trySend(relay: Relay): boolean {
+  #trySend(relay: Relay, now: number): boolean {
     const { pending, lane, body } = relay;
     const { way, term, isOpen } = this.#link;
     const { node, settings } = this.#host;
     const { replica } = node;
     if (way === null || replica === null || !isOpen || !lane.mayTake(way, term)) return false;
-    if (replica.applied < relay.resendsAfter) return false;
+    // The leader takes the term for this node's current one (raft/SPEC.md, R14).
+    if (term !== replica.raft.term || replica.applied < relay.resendsAfter) return false;
     if (pending.user !== way.user) {
       way.user = pending.user;
       way.link.send([frameHead(FRAME_PROXY_USER, Buffer.from(way.user, 'latin1'), 0)]);
     }
     this.#observation.announce(way, relay);
     const { outcomes, applied: acknowledged } = replica;
-    const now = this.#host.now();
     relay.since = now;
     relay.attempts++;
     relay.sequence = outcomes.nextSequence();

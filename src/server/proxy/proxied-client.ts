@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import {
   type LogIndex,
   type MonotonicMs,
@@ -104,6 +105,13 @@ export class ProxiedClient implements Transport, RemoteClient {
 
   get isOfAnyGroup(): boolean {
     return this.#link.from >= FIRST_FOREIGN_NODE;
+  }
+
+  get confirmsLeader(): boolean {
+    const { replica } = this.#host.node;
+    if (replica === null || this.isOfAnyGroup || replica.keyspace.level <= SECOND_LEVEL)
+      return false;
+    return replica.raft.isConfirmedBy(this.#link.from, this.#term);
   }
 
   idOn(link: object): number {

@@ -42,6 +42,8 @@ export interface RemoteClient {
   readonly header: EntryHeader | null;
   /** It came over a link between groups, so its node may not apply this group's log. */
   readonly isOfAnyGroup: boolean;
+  /** By sending its command, its node has completed a majority that follows this leader. */
+  readonly confirmsLeader: boolean;
   /** Its session's id at the other end of this link; 0: it came over another. */
   idOn(link: object): number;
   /** Its node's link is closed, and that node has not opened another: it may be dead. */
