@@ -16,6 +16,7 @@ export type { Records } from './read-records.ts';
 export {
   checkRecord,
   checkRecordHeader,
+  checkRecords,
   MAX_PAYLOAD_BYTES,
   payloadStart,
   RECORD_HEADER_BYTES,

@@ -1,4 +1,4 @@
-import { getU32, getU64, putU32, putU64, recordCrc32c } from './bytes.ts';
+import { crc32c, getU32, getU64, putU32, putU64, recordCrc32c } from './bytes.ts';
 
 /**
  * One entry as bytes (FORMAT.md, "Record"): a header of 32 bytes, then the payload. Records are the
@@ -82,6 +82,55 @@ export function checkRecord(buffer: Uint8Array, at: number, end: number, chain: 
   if (recordEnd > end) return -1;
   const next = chainOver(buffer, at, recordEnd, chain | 0) >>> 0;
   return next === recordChain(buffer, at) ? next : -1;
+}
+
+/** Runs of this many records or more are checked at once, if they are that short on average. */
+const MIN_JOINED_RECORDS = 8;
+const MAX_MEAN_BYTES = 512;
+const MAX_JOINED_BYTES: number = 512 * 1024;
+/** Scratch space of {@link joinedChain}. */
+let joined: Uint8Array | null = null;
+
+/**
+ * Checks that `buffer` holds exactly `count` intact records, which follow an entry with chain `chain`.
+ * Returns where each begins, or null.
+ */
+export function checkRecords(buffer: Uint8Array, count: number, chain: number): number[] | null {
+  const end = buffer.length;
+  if (count * RECORD_HEADER_BYTES > end) return null;
+  const isJoined =
+    count >= MIN_JOINED_RECORDS && end <= Math.min(count * MAX_MEAN_BYTES, MAX_JOINED_BYTES);
+  const starts = new Array<number>(count);
+  let next = chain;
+  let at = 0;
+  for (let i = 0; i < count; i++) {
+    if (!isJoined) next = checkRecord(buffer, at, end, next);
+    else if (end - at < RECORD_HEADER_BYTES || !checkRecordHeader(buffer, at)) return null;
+    if (next < 0) return null;
+    starts[i] = at;
+    at += recordBytes(buffer, at);
+  }
+  if (at !== end) return null;
+  if (!isJoined) return starts;
+  const last = recordChain(buffer, starts[count - 1] as number);
+  return joinedChain(buffer, starts, chain) === last ? starts : null;
+}
+
+/**
+ * The last chain of a run covers all its records but for their checksums, which their headers' cover. Without
+ * those the run is one range, long enough for the processor's CRC instruction.
+ */
+function joinedChain(buffer: Uint8Array, starts: readonly number[], chain: number): number {
+  joined ??= new Uint8Array(MAX_JOINED_BYTES);
+  joined.set(buffer);
+  let length = HEADER_CRC;
+  for (let i = 0; i < starts.length; i++) {
+    const from = (starts[i] as number) + KIND;
+    const to = i + 1 < starts.length ? (starts[i + 1] as number) + HEADER_CRC : buffer.length;
+    joined.copyWithin(length, from, to);
+    length += to - from;
+  }
+  return crc32c(joined, 0, length, chain);
 }
 
 /** Whether the 32 bytes at `at` are a record header. Does not check the payload. */

@@ -1,7 +1,6 @@
 import {
-  checkRecord,
+  checkRecords,
   payloadStart,
-  RECORD_HEADER_BYTES,
   recordBytes,
   recordIndex,
   recordKind,
@@ -28,31 +27,25 @@ export function receiveEntries(
   last: number,
   previousChain: number,
 ): EntryBatch | null {
-  const most = Math.floor(body.length / RECORD_HEADER_BYTES);
-  if (first < 1 || last < first || last - first >= most) return null;
-  const starts = new Array<number>(last - first + 1);
+  if (first < 1 || last < first) return null;
+  const starts = checkRecords(body, last - first + 1, previousChain);
+  if (starts === null) return null;
   const runs: TermRun[] = [];
   const configurations: ConfigurationEntry[] = [];
-  let at = 0;
-  let chain = previousChain;
   let term = -1;
   for (let index = first; index <= last; index++) {
-    chain = checkRecord(body, at, body.length, chain);
-    if (chain < 0 || recordIndex(body, at) !== index) return null;
-    starts[index - first] = at;
-    const end = at + recordBytes(body, at);
+    const at = starts[index - first] as number;
+    if (recordIndex(body, at) !== index) return null;
     const entryTerm = recordTerm(body, at);
     if (entryTerm < term) return null;
     if (entryTerm !== term) runs.push({ first: asLogIndex(index), term: asTerm(entryTerm) });
     term = entryTerm;
     if (recordKind(body, at) === ENTRY_CONFIGURATION) {
-      const entry = readConfiguration(index, body, at, end);
+      const entry = readConfiguration(index, body, at, at + recordBytes(body, at));
       if (entry === null) return null;
       configurations.push(entry);
     }
-    at = end;
   }
-  if (at !== body.length) return null;
   const received: ReceivedBody = { buffer: body, starts, previousChain };
   return {
     first: asLogIndex(first),

@@ -1,6 +1,7 @@
 import t from 'tap';
 import {
   checkRecord,
+  checkRecords,
   payloadStart,
   RECORD_HEADER_BYTES,
   recordBytes,
@@ -55,3 +56,28 @@ t.test('checkRecord refuses a record behind another predecessor', async (t) => {
   t.equal(checkRecord(bytes, 5, bytes.length, 1235), -1);
   t.not(checkRecord(bytes, 5, bytes.length, 1234), -1);
 });
+
+for (const count of [1, 7, 8, 20]) {
+  t.test(`a run of ${count} records is refused after any damage`, async (t) => {
+    const first = 0xfedcba98;
+    const records: Buffer[] = [];
+    for (let i = 0, chain = first; i < count; i++) {
+      const next = record('x'.repeat(i), chain);
+      records.push(next);
+      chain = recordChain(next, 0);
+    }
+    const run = Buffer.concat(records);
+    const starts = records.map((_, i) => Buffer.concat(records.slice(0, i)).length);
+    t.same(checkRecords(run, count, first), starts);
+    t.equal(checkRecords(run, count, first + 1), null, 'after another entry');
+    for (const wrong of [count - 1, count + 1]) t.equal(checkRecords(run, wrong, first), null);
+    const damaged = [...run.keys()].flatMap((at) => [
+      run.subarray(0, at),
+      ...[1, 128].map((bit) => run.map((byte, i) => (i === at ? byte ^ bit : byte))),
+    ]);
+    t.same(
+      damaged.filter((bytes) => checkRecords(bytes, count, first) !== null),
+      [],
+    );
+  });
+}
