@@ -1,5 +1,5 @@
 /** Up to this many chars, a loop is faster than a call into the engine. */
-const LOOP_CHARS = 24;
+const LOOP_CHARS = 16;
 
 /** The same for bytes that are copied four at a time. */
 const LOOP_BYTES = 256;
@@ -10,7 +10,7 @@ export function putText(buffer: Buffer, at: number, text: string): void {
   if (size <= LOOP_CHARS) {
     for (let i = 0; i < size; i++) buffer[at + i] = text.charCodeAt(i);
   } else {
-    buffer.latin1Write(text, at);
+    buffer.latin1Write(text, at, size);
   }
 }
 
@@ -44,6 +44,16 @@ export class Block {
     const from = this.view;
     const to = target.view;
     let i = 0;
+    for (; i + 16 <= length; i += 16) {
+      const a = from.getInt32(start + i, true);
+      const b = from.getInt32(start + i + 4, true);
+      const c = from.getInt32(start + i + 8, true);
+      const d = from.getInt32(start + i + 12, true);
+      to.setInt32(at + i, a, true);
+      to.setInt32(at + i + 4, b, true);
+      to.setInt32(at + i + 8, c, true);
+      to.setInt32(at + i + 12, d, true);
+    }
     for (; i + 4 <= length; i += 4) to.setInt32(at + i, from.getInt32(start + i, true), true);
     for (; i < length; i++) to.setUint8(at + i, from.getUint8(start + i));
   }

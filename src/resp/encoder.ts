@@ -24,6 +24,7 @@ const DOLLAR = 36;
 const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
+const OK_BYTES: Buffer = Buffer.from('+OK\r\n');
 
 /** Accounts for a writer's memory. */
 export interface Room {
@@ -91,7 +92,7 @@ export class ReplyWriter {
     if (typeof reply === 'string') this.bulk(reply);
     else if (typeof reply === 'number') this.integer(reply);
     else if (reply === null) this.ascii(protocol === 3 ? '_\r\n' : '$-1\r\n');
-    else if (reply === OK) this.ascii('+OK\r\n');
+    else if (reply === OK) this.raw(OK_BYTES);
     else if (typeof reply === 'bigint') this.ascii(`:${reply}\r\n`);
     else if (reply instanceof Uint8Array) this.bulkBytes(reply);
     else if (isList(reply)) this.#list(STAR, reply, protocol);

@@ -12,7 +12,8 @@ export function putBytes(
   start: number,
   end: number,
 ): void {
-  if (end - start > LOOP_BYTES) from.copy(buffer, at, start, end);
+  if (end - start === from.length) buffer.set(from, at);
+  else if (end - start > LOOP_BYTES) from.copy(buffer, at, start, end);
   else for (let i = 0; i < end - start; i++) buffer[at + i] = from[start + i] as number;
 }
 

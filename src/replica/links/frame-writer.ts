@@ -1,11 +1,11 @@
 import type { Message } from '../../raft/message.ts';
+import { putBytes } from '../../resp/put.ts';
 import type { Socket } from '../../world/world.ts';
 import { FRAME_HEAD_BYTES, FRAME_MESSAGE, putFrameHead } from './frame.ts';
 import { numbersOf } from './message-codec.ts';
 import { MAX_PACKED_BYTES, putNumbers } from './packed-numbers.ts';
 
 const BUFFER_BYTES = 32 * 1024;
-const SHORT_BYTES = 96;
 /** Longer pieces are sent from where they are. */
 export const COPIED_BYTES: number = 16 * 1024;
 
@@ -32,15 +32,13 @@ export class FrameWriter {
 
   /** The same for a part of a buffer. A short one is copied without making a view first. */
   addPart(from: Buffer, start: number, end: number): void {
-    if (end - start > SHORT_BYTES) {
+    if (end - start > COPIED_BYTES) {
       this.add(from.subarray(start, end));
       return;
     }
     this.#reserve(end - start);
-    const buffer = this.#buffer;
-    let to = this.#end;
-    for (let at = start; at < end; at++) buffer[to++] = from[at] as number;
-    this.#end = to;
+    putBytes(this.#buffer, this.#end, from, start, end);
+    this.#end += end - start;
   }
 
   /** Adds the frame of a message, but for its body, which must be added next. */
