@@ -60,8 +60,9 @@ export class TermIndex {
   /** Adds entries up to `last`, all of `term`. */
   append(last: LogIndex, term: Term): void {
     assert(last > this.#last, 'entries are appended after the last one');
-    assert(term >= this.lastTerm, 'terms never fall along the log');
-    if (term !== this.lastTerm || this.#runs.length === 0) {
+    const { lastTerm } = this;
+    assert(term >= lastTerm, 'terms never fall along the log');
+    if (term !== lastTerm || this.#runs.length === 0) {
       this.#runs.push({ first: (this.#last + 1) as LogIndex, term });
     }
     this.#last = last;

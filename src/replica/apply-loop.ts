@@ -7,7 +7,7 @@ import type { ReplicaEvents } from './replica-setup.ts';
  * Applying holds the turn for about this long. Disk completions, for which other nodes wait, queue
  * behind it: with 8 ms, pipelines of 16 lost 5 % of the writes.
  */
-const SLICE_MICROSECONDS = 300;
+const SLICE_MICROSECONDS = 1000;
 
 /** An {@link Applier}, or what a witness has in its place. */
 export type EntryReader = Pick<Applier, 'applied' | 'apply' | 'continueAfter'>;
