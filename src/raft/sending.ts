@@ -2,7 +2,7 @@ import { assert } from '../base/assert.ts';
 import { after, asMonotonicMs, minIndex, NO_NODE, nextIndex } from '../base/ids.ts';
 import { PIPELINE_DELAY } from './gathering.ts';
 import type { Progress } from './progress.ts';
-import { SPARE_DELAY } from './spares.ts';
+import { BULK_ENTRIES, BULK_SPARE_DELAY, SPARE_DELAY } from './spares.ts';
 import type { RaftState } from './state.ts';
 
 /** Lets the entries that have gathered leave, unless they should wait for more. */
@@ -75,7 +75,9 @@ const PIPELINE_BYTES: number = 256 * 1024;
  */
 function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boolean {
   if (bytes >= PIPELINE_BYTES || (progress.inflightCount === 0 && !progress.isSpared)) return false;
-  const until = after(progress.sentAt, progress.isSpared ? SPARE_DELAY : PIPELINE_DELAY);
+  const spareDelay =
+    raft.released - progress.previous < BULK_ENTRIES ? SPARE_DELAY : BULK_SPARE_DELAY;
+  const until = after(progress.sentAt, progress.isSpared ? spareDelay : PIPELINE_DELAY);
   if (raft.now >= until) return false;
   raft.wakeAt(until);
   return true;

@@ -11,6 +11,9 @@ import type { RaftState } from './state.ts';
 
 /** Milliseconds by which a spared node may get an append or a heartbeat later than others. */
 export const SPARE_DELAY = 4;
+/** The same once this many entries wait. Such batches take longer than 4 ms, so none would be joined. */
+export const BULK_SPARE_DELAY = 16;
+export const BULK_ENTRIES = 128;
 
 /** A spared node takes the place of one that needs twice as long, and this many ms more. */
 const CLEARLY_QUICKER = 1;

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { asNodeId } from '../../src/base/ids.ts';
-import { SPARE_DELAY } from '../../src/raft/spares.ts';
+import { BULK_ENTRIES, BULK_SPARE_DELAY, SPARE_DELAY } from '../../src/raft/spares.ts';
 import { Solo, type SoloSetup, TIMEOUT } from './support/solo.ts';
 
 const INTERVAL = 25;
@@ -38,6 +38,20 @@ t.test('a spared node gets a lone entry at once, and the next ones together', (t
     appends.map(({ first, last }) => last - first + 1),
     [3],
   );
+  t.end();
+});
+
+t.test('under a bulk load a spared node waits longer, but can still complete the majority', (t) => {
+  const node = chosen();
+  node.raft.propose();
+  node.take();
+  node.acknowledged(2, 2, node.raft.last).acknowledged(3, 2, node.raft.last);
+  for (let i = 0; i < BULK_ENTRIES; i++) node.raft.propose();
+  t.same(new Set(appendsTo(node.wait(BULK_SPARE_DELAY - 1))), new Set([2]));
+  t.ok(node.raft.deadline <= node.now + 1, 'it wakes in time');
+  t.same(appendsTo(node.wait(1)), [3]);
+  node.persist();
+  t.equal(node.acknowledged(3, 2, node.raft.last).raft.commit, node.raft.last);
   t.end();
 });
 
