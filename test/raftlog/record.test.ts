@@ -62,7 +62,7 @@ for (const count of [1, 7, 8, 20]) {
     const first = 0xfedcba98;
     const records: Buffer[] = [];
     for (let i = 0, chain = first; i < count; i++) {
-      const next = record('x'.repeat(i), chain);
+      const next = record('x'.repeat(i), chain).subarray(5);
       records.push(next);
       chain = recordChain(next, 0);
     }
