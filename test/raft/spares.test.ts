@@ -42,12 +42,12 @@ t.test('a spared node gets a lone entry at once, and the next ones together', (t
 });
 
 t.test('under a bulk load a spared node waits longer, but can still complete the majority', (t) => {
-  const node = chosen();
+  const node = chosen({ raft: { maxAppendBytes: 100_000 } });
   node.raft.propose();
   node.take();
   node.acknowledged(2, 2, node.raft.last).acknowledged(3, 2, node.raft.last);
   for (let i = 0; i < BULK_ENTRIES; i++) node.raft.propose();
-  t.same(new Set(appendsTo(node.wait(BULK_SPARE_DELAY - 1))), new Set([2]));
+  t.same(appendsTo(node.wait(BULK_SPARE_DELAY - 1)), [2]);
   t.ok(node.raft.deadline <= node.now + 1, 'it wakes in time');
   t.same(appendsTo(node.wait(1)), [3]);
   node.persist();
