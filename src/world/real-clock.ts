@@ -19,6 +19,8 @@ export class RealClock implements Clock {
 
 /** The longest delay that Node's timers support; with a longer one they fire at once. */
 const LONGEST_DELAY = 2 ** 31 - 1;
+/** From this delay on, being a millisecond late is better than being woken twice. */
+const COARSE_DELAY = 50;
 
 export class RealTimers implements Timers {
   after(delay: number, callback: () => void): Timer {
@@ -42,7 +44,8 @@ class RealTimer implements Timer {
   constructor(delay: number, callback: () => void) {
     this.#due = performance.now() + delay;
     this.#callback = callback;
-    this.#handle = setTimeout(RealTimer.#elapsed, Math.min(delay, LONGEST_DELAY), this);
+    const asked = delay < COARSE_DELAY ? delay : delay + 1;
+    this.#handle = setTimeout(RealTimer.#elapsed, Math.min(asked, LONGEST_DELAY), this);
   }
 
   cancel(): void {
