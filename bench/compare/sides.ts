@@ -60,7 +60,7 @@ export async function costOf({ pids }: Side, work: () => Promise<unknown>): Prom
 }
 
 const QUIET_MS = 100;
-const QUIET_MICROS = 4000;
+const QUIET_MICROS = 10_000;
 const MAX_QUIET_WAITS = 100;
 
 /** Waits for the end of what earlier requests have left to do, such as a snapshot. */
