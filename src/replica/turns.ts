@@ -40,7 +40,7 @@ export class Turns {
     this.requestForCore();
   }
 
-  /** Asks for a turn because the core has had input. The server hears of it only if something comes of that. */
+  /** Asks for a turn for input to the core. The server hears of it only if something comes of that. */
   requestForCore(): void {
     this.#isWanted = true;
     if (this.#isScheduled || this.#isUrgent || this.#isStopped) return;

@@ -6,7 +6,7 @@ export interface HashSeed {
 
 const FINAL_STEPS = 3;
 const KEPT_CHARS = 256;
-/** The start of the key that was hashed last, four chars to a word. Reading them from a string again is slow. */
+/** The start of the key that was hashed last, four chars to a word. Reading a string again is slow. */
 const HASHED_WORDS = new Int32Array(KEPT_CHARS / 4);
 
 /**

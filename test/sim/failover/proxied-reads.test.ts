@@ -13,7 +13,7 @@ function clusterOf(seed: number, size: number) {
   return { cluster, simulation, leader, near, far, client };
 }
 
-/** Of five nodes, the leader and a follower are cut off, and miss a write. Returns a read at that follower. */
+/** Of five nodes, the leader and a follower miss a write. Returns a read at that follower. */
 function readInMinority(seed: number): string | null {
   const { cluster, simulation, leader, near, far, client } = clusterOf(seed, 5);
   for (const { machine, address } of [leader, near]) {
