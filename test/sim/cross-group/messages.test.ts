@@ -94,8 +94,8 @@ t.test("a group's subscribers count through its elections, and not while it is d
   t.equal(count(), 3);
   s.leader(1).crash('process');
   const seen = new Set();
-  for (let i = 0; i < 50; i++) {
-    s.pass(100);
+  for (let i = 0; i < 500; i++) {
+    s.pass(10);
     seen.add(count());
   }
   t.same([...seen], [3, 2]);
