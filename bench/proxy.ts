@@ -1,11 +1,11 @@
 import os from 'node:os';
-import { RealCluster } from '../test/support/real-cluster.ts';
+import { OWN_STANDALONE_PORT, RealCluster } from '../test/support/real-cluster.ts';
 import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
 
 /**
  * Clients of a follower beside clients of the leader, alternately on one three-node cluster with fsync:
- * 50 clients, 64-byte values, 100 k keys. Prints the median ratio of their rates, and the CPU time per
- * request of both nodes. ROUNDS=n.
+ * 50 clients at the standalone ports, 64-byte values, 100 k keys. Prints the median ratio of their rates,
+ * and the CPU time per request of both nodes. ROUNDS=n.
  */
 interface Load extends Benchmark {
   readonly name: string;
@@ -15,14 +15,14 @@ interface Load extends Benchmark {
 const SET = { test: 'set', clients: 50, followerReads: 'no' } as const;
 const GET = { test: 'get', clients: 50, followerReads: 'no' } as const;
 const LOADS: readonly Load[] = [
-  { ...SET, name: 'SET', pipeline: 1, requests: 100_000 },
-  { ...SET, name: 'SET x 16', pipeline: 16, requests: 400_000 },
-  { ...GET, name: 'GET', pipeline: 1, requests: 150_000 },
-  { ...GET, name: 'GET, follower reads', pipeline: 1, requests: 150_000, followerReads: 'yes' },
+  { ...SET, name: 'SET', pipeline: 1, requests: 40_000 },
+  { ...SET, name: 'SET x 16', pipeline: 16, requests: 150_000 },
+  { ...GET, name: 'GET', pipeline: 1, requests: 60_000 },
+  { ...GET, name: 'GET, follower reads', pipeline: 1, requests: 60_000, followerReads: 'yes' },
 ];
 
 const rounds = Number(process.env['ROUNDS'] ?? 5);
-const cluster = await RealCluster.start(3, ['--raft.follower-proxy', 'yes']);
+const cluster = await RealCluster.start(3, [OWN_STANDALONE_PORT]);
 try {
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader) ?? leader;
@@ -40,8 +40,8 @@ try {
   for (const load of LOADS) {
     await follower.call('CONFIG', 'SET', 'raft.follower-reads', load.followerReads);
     const rows = Array.from({ length: rounds + 1 }, () => {
-      const [direct = 0, directCpu = 0] = measure(leader.port, load);
-      const [proxied = 0, ...cpu] = measure(follower.port, load);
+      const [direct = 0, directCpu = 0] = measure(leader.standalonePort, load);
+      const [proxied = 0, ...cpu] = measure(follower.standalonePort, load);
       return [direct, proxied, proxied / direct, directCpu, ...cpu];
     });
     // The first round compiles the code.
