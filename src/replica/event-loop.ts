@@ -150,10 +150,11 @@ export class EventLoop {
   }
 
   #takeChores(now: MonotonicMs): boolean {
-    const { turns, store, snapshots } = this.#replica;
+    const { turns, store, snapshots, settings } = this.#replica;
     const { bytes } = store;
-    const quick = Math.min(QUICK_GROWTH_BYTES, snapshots.bound.limit * QUICK_GROWTH_SHARE);
-    const isCalm = Math.abs(bytes - this.#choresBytes) < quick;
+    const limit = Math.min(snapshots.bound.limit, settings.raftLogMaxFileSize || Infinity);
+    const quick = Math.min(QUICK_GROWTH_BYTES, limit * QUICK_GROWTH_SHARE);
+    const isCalm = bytes < limit && Math.abs(bytes - this.#choresBytes) < quick;
     if (!turns.takeChores(now, isCalm) && now < this.#choresDeadline()) return false;
     this.#choresAt = now;
     this.#choresBytes = bytes;

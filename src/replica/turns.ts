@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { Timer, Timers } from '../world/world.ts';
 
-/** Milliseconds between periodic tasks on a busy node: while its log grows quickly, and otherwise. */
+/** In ms, between periodic tasks on a busy node: while its log is full or grows quickly, and otherwise. */
 const CHORES_INTERVAL = 5;
 const CALM_CHORES_INTERVAL = 25;
 
