@@ -58,7 +58,8 @@ export class CodeCache {
 
   read(): Buffer | undefined {
     for (const name of new Set([this.#name, this.#usualName])) {
-      for (const folder of this.#setup.folders) {
+      // A later folder has code only if that of a read-only one was missing or rejected.
+      for (const folder of this.#setup.folders.toReversed()) {
         const code = attempt(() => this.#readFrom(folder, name));
         if (code !== undefined) return code;
       }

@@ -69,6 +69,13 @@ t.test('a folder that cannot be written is passed over, at no cost', async (t) =
   t.same(cache.read(), code());
 });
 
+t.test("the user's code is preferred to the package's, which V8 may have rejected", async (t) => {
+  const { folder, open } = filled();
+  const ofUser = path.join(folder, 'user');
+  open({ folders: [ofUser] }).write(() => Buffer.from('newer'));
+  t.equal(String(open({ folders: [folder, ofUser] }).read()), 'newer');
+});
+
 t.test('a process with options tries the usual code, and does not replace it', async (t) => {
   const { open } = filled();
   const cache = open({ hasOptions: true });
