@@ -50,6 +50,8 @@ export class Progress {
   answerTime = 0;
   /** The leader can do without the node's answers, so it gets less often what the others get at once. */
   isSpared = false;
+  /** It has asked for a read index since spares were last chosen, so its clients wait for its entries. */
+  servesReads = false;
   /** Newest read barrier that the node has confirmed. */
   readAcknowledged = 0;
   /** Until when the node elects nobody else, by our clock; 0: it has not promised that. */

@@ -258,6 +258,12 @@ export class Raft {
     return this.#raft.readSequence;
   }
 
+  /** Reads on node `id` wait for entries, which therefore are not held back for long (SPEC, R12). */
+  peerServesReads(id: NodeId): void {
+    const progress = this.#raft.progress.get(id);
+    if (progress !== undefined) progress.servesReads = true;
+  }
+
   /** Whether a read needs no barrier, because node `from` was still in `term` after it began (SPEC, R14). */
   isConfirmedBy(from: NodeId, term: Term): boolean {
     const raft = this.#raft;

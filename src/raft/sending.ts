@@ -75,8 +75,8 @@ const PIPELINE_BYTES: number = 256 * 1024;
  */
 function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boolean {
   if (bytes >= PIPELINE_BYTES || (progress.inflightCount === 0 && !progress.isSpared)) return false;
-  const spareDelay =
-    raft.released - progress.previous < BULK_ENTRIES ? SPARE_DELAY : BULK_SPARE_DELAY;
+  const isBulk = raft.released - progress.previous >= BULK_ENTRIES && !progress.servesReads;
+  const spareDelay = isBulk ? BULK_SPARE_DELAY : SPARE_DELAY;
   const until = after(progress.sentAt, progress.isSpared ? spareDelay : PIPELINE_DELAY);
   if (raft.now >= until) return false;
   raft.wakeAt(until);

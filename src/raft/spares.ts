@@ -11,9 +11,9 @@ import type { RaftState } from './state.ts';
 
 /** Milliseconds by which a spared node may get an append or a heartbeat later than others. */
 export const SPARE_DELAY = 4;
-/** The same once this many entries wait. Such batches take longer than 4 ms, so none would be joined. */
+/** The same once this many entries wait. Under such a load, 4 ms hardly hold two batches. */
 export const BULK_SPARE_DELAY = 16;
-export const BULK_ENTRIES = 128;
+export const BULK_ENTRIES = 32;
 
 /** A spared node takes the place of one that needs twice as long, and this many ms more. */
 const CLEARLY_QUICKER = 1;
@@ -29,6 +29,7 @@ export function chooseSpares(raft: RaftState): void {
     .slice(0, others);
   for (const progress of raft.progress.values()) {
     progress.isSpared = quick.length === others && !quick.includes(progress);
+    progress.servesReads = false;
   }
 }
 

@@ -55,6 +55,17 @@ t.test('under a bulk load a spared node waits longer, but can still complete the
   t.end();
 });
 
+t.test('a spared node that serves reads does not wait longer', (t) => {
+  const node = chosen({ raft: { maxAppendBytes: 100_000 } });
+  node.raft.propose();
+  node.take();
+  for (let i = 0; i < BULK_ENTRIES; i++) node.raft.propose();
+  t.same(appendsTo(node.wait(SPARE_DELAY)), [2]);
+  node.raft.peerServesReads(asNodeId(3));
+  t.same(appendsTo(node), [3]);
+  t.end();
+});
+
 t.test('reads ask only the nodes that are needed, unless these do not answer', (t) => {
   const node = chosen();
   const first = node.raft.readIndex();

@@ -92,6 +92,7 @@ export class ReadIndexes {
     if (incarnation === undefined || sequence === undefined) return false;
     const { raft, lease, settings } = this.#setup;
     if (raft.role !== 'leader' || this.#requests.length >= MAX_READ_INDEXES) return true;
+    raft.peerServesReads(from);
     const how = settings.raftQuorumReads;
     const barrier = how === 'no' || (how === 'lease' && lease.isHeld) ? 0 : raft.readIndex();
     // A new leader knows what is committed only with the first entry of its term.
