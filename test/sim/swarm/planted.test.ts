@@ -24,12 +24,16 @@ const BANK = {
 };
 
 async function search(t, focus, pattern, plant = undefined) {
+  const others = [];
   for (let seed = 1; seed <= SEEDS; seed++) {
     const { problem } = await play({ ...drawScenario(seed, focus), clocks: 'right' }, { plant });
-    if (problem !== null)
-      return t.match(`${problem.check}: ${problem.text}`, pattern, `seed ${seed}`);
+    if (problem === null) continue;
+    const text = `${problem.check}: ${problem.text}`;
+    if (pattern.test(text)) return t.pass(`seed ${seed}`);
+    // A bug may also make a run hang, which ends it before the check that is being tested.
+    others.push(text);
   }
-  t.fail('it is not found');
+  t.fail('it is not found', { others });
 }
 
 function replace(t, prototype, name, by) {
