@@ -113,7 +113,7 @@ test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-pat
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
 test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts
-	@$(SUITE) --set long $(TESTS)
+	@$(SUITE) -t 1200 --set long $(TESTS)
 
 coverage: build  ## runs all tests but those of `make apps`, and prints which share of each folder they run (ONLY=)
 	@rm -rf .tap/coverage
