@@ -72,10 +72,11 @@ export class Relief {
   /** Whether a member has long been at its reserve, although a snapshot in place of its files would fit. */
   #isOneStuck(excused: readonly NodeId[]): boolean {
     const { raft, keyspace } = this.#setup;
-    // One that is behind the log is being offered a snapshot already.
+    // One that is behind the log is being offered a snapshot already. But with a full disk it may hold
+    // that snapshot's last entry in memory, and then needs a later one.
     const couldHold = ({ id, match }: Progress): boolean =>
       excused.includes(id) &&
-      match + 1 >= raft.firstIndex &&
+      (match + 1 >= raft.firstIndex || this.#reports.of(id)?.disk === 'full') &&
       keyspace.bytes <= (this.#reports.of(id)?.capacity ?? 0);
     this.#stuckSince = [...raft.progress()].some(couldHold) ? (this.#stuckSince ?? raft.now) : null;
     return this.#stuckSince !== null && raft.now > this.#stuckSince + SELF_HELP_MS;

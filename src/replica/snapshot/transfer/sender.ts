@@ -171,7 +171,10 @@ export class SnapshotSender {
     const isSame = snapshot !== null && isSameSnapshot(snapshot.stored.meta, source.stored.meta);
     if (snapshot !== null && !this.#isSnapshotGone()) {
       const enough = snapshot.stored.meta.facts.totals.bytes * WORTH_FINISHING;
-      if (isSame || this.#acknowledgedBytes > enough) return snapshot;
+      // What the node has received may be what fills its disk, and then only a smaller one can help it.
+      const isInTheWay =
+        this.#phase === 'busy' && source.stored.meta.facts.totals.bytes < this.#acknowledgedBytes;
+      if (isSame || (this.#acknowledgedBytes > enough && !isInTheWay)) return snapshot;
     }
     this.#acknowledgedBytes = 0;
     snapshot?.close();
