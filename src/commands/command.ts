@@ -357,6 +357,8 @@ export interface DataCommand<Request = unknown> extends CommandFacts {
   readonly changesUsersFor?: string;
   /** Pure over the keyspace: no parsing, no encoding. */
   run(context: RunContext, request: Request): Reply;
+  /** Takes the place of `run` for a read whose reply is encoded at once, so it may be a `BulkView`. */
+  runAsView?(context: RunContext, request: Request): Reply;
   /** The size of its reply may differ between nodes with the same state: see `Budget.aside`. */
   readonly isScan?: boolean;
   /** For such a command: whether its elements come in pairs. Absent: they do not. */
@@ -435,6 +437,7 @@ const BLANK: Readonly<Record<keyof DataCommand, unknown>> = {
   immediate: undefined,
   parse: undefined,
   run: undefined,
+  runAsView: undefined,
   blocking: undefined,
   deniesOom: undefined,
   runsOthers: undefined,

@@ -1,3 +1,4 @@
+import type { Span } from '../base/bytes.ts';
 import { NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
 import { SLOTS, slotOfKey } from '../slots/key-slot.ts';
@@ -127,9 +128,24 @@ export abstract class ReadableDatabase {
       this.tell(key, 'keymiss');
       return undefined;
     }
+    this.#hit(id, now);
+    return this.expiry.value(id);
+  }
+
+  /**
+   * Like {@link lookupRead} for a string in its key's cell: where it lies until the next write.
+   * Null for any other key, and then nothing is counted.
+   */
+  lookupText(key: string, now: UnixMs): Span | null {
+    const id = this.#live(key);
+    const text = id === -1 ? null : this.entries.textSpan(id);
+    if (text !== null) this.#hit(id, now);
+    return text;
+  }
+
+  #hit(id: number, now: UnixMs): void {
     this.state.hits++;
     if (this.state.accesses.countsReads) this.used(id, now);
-    return this.expiry.value(id);
   }
 
   /** Like {@link read}, but leaves no trace. */

@@ -1,8 +1,8 @@
 import { assert, fail, unreachable } from '../base/assert.ts';
-import { putText } from '../base/bytes.ts';
+import { Block, putText, type Span } from '../base/bytes.ts';
 import { formatDouble } from './numbers.ts';
 import { CR, LF, putHeader } from './put.ts';
-import { OK, type Reply } from './reply.ts';
+import { BulkView, OK, type Reply } from './reply.ts';
 
 /** Size of a writer's first buffer. */
 const FIRST_BYTES = 1024;
@@ -24,7 +24,9 @@ const DOLLAR = 36;
 const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
-const OK_BYTES: Buffer = Buffer.from('+OK\r\n');
+const EMPTY_BLOCK: Block = new Block(EMPTY);
+/** The first four of its five bytes. */
+const OK_WORD: number = Buffer.from('+OK\r').readInt32LE();
 
 /** Accounts for a writer's memory. */
 export interface Room {
@@ -44,6 +46,8 @@ export class ReplyWriter {
   /** The output is in `[0, length)`. Any write may replace the buffer. */
   buffer: Buffer = EMPTY;
   length = 0;
+  /** Of {@link buffer}. */
+  #block: Block = EMPTY_BLOCK;
   /** The length the buffer may grow to; beyond it {@link TOO_SHORT} is thrown. */
   #most = Number.POSITIVE_INFINITY;
   /** The present reply may still ask to grow to {@link MEASURED_BYTES} unmeasured. */
@@ -68,6 +72,13 @@ export class ReplyWriter {
       this.write(reply, protocol);
       return true;
     }
+    if (!(reply instanceof BulkView) || reply.length > KEPT_BYTES)
+      return this.#fitsMeasured(reply, protocol);
+    this.#bulkView(reply);
+    return true;
+  }
+
+  #fitsMeasured(reply: Reply, protocol: 2 | 3): boolean {
     const { length } = this;
     this.#most = length + KEPT_BYTES;
     this.#mayAsk = true;
@@ -92,7 +103,7 @@ export class ReplyWriter {
     if (typeof reply === 'string') this.bulk(reply);
     else if (typeof reply === 'number') this.integer(reply);
     else if (reply === null) this.ascii(protocol === 3 ? '_\r\n' : '$-1\r\n');
-    else if (reply === OK) this.raw(OK_BYTES);
+    else if (reply === OK) this.#ok();
     else if (typeof reply === 'bigint') this.ascii(`:${reply}\r\n`);
     else if (reply instanceof Uint8Array) this.bulkBytes(reply);
     else if (isList(reply)) this.#list(STAR, reply, protocol);
@@ -166,13 +177,31 @@ export class ReplyWriter {
   /** Starts again in the same memory, unless a large reply has made it too large to keep. */
   reset(): void {
     this.length = 0;
-    if (this.buffer.length > KEPT_BYTES) this.buffer = EMPTY;
+    if (this.buffer.length > KEPT_BYTES) this.release();
   }
 
   /** Starts again in new memory: views taken so far stay intact. */
   release(): void {
     this.length = 0;
     this.buffer = EMPTY;
+    this.#block = EMPTY_BLOCK;
+  }
+
+  #ok(): void {
+    if (this.buffer.length - this.length < FRAME_BYTES) this.#grow(FRAME_BYTES);
+    this.#block.view.setInt32(this.length, OK_WORD, true);
+    this.buffer[this.length + 4] = LF;
+    this.length += 5;
+  }
+
+  #bulkView({ block, start, length }: Span): void {
+    if (this.buffer.length - this.length < length + FRAME_BYTES) this.#grow(length + FRAME_BYTES);
+    const buffer = this.buffer;
+    const at = putHeader(buffer, this.length, DOLLAR, length);
+    block.copy(start, length, this.#block, at);
+    buffer[at + length] = CR;
+    buffer[at + length + 1] = LF;
+    this.length = at + length + 2;
   }
 
   #list(type: number, items: readonly Reply[], protocol: 2 | 3): void {
@@ -231,6 +260,9 @@ export class ReplyWriter {
       case 'encoded':
         this.raw(reply.bytes);
         return;
+      case 'view':
+        this.#bulkView(reply);
+        return;
       case 'no-reply':
         return;
       case 'wait':
@@ -283,6 +315,7 @@ export class ReplyWriter {
       this.#room.grows(grown.length - this.length);
     grown.set(this.view());
     this.buffer = grown;
+    this.#block = new Block(grown);
   }
 }
 
@@ -311,6 +344,8 @@ export function replyBytes(reply: Reply): number {
       return Math.max(replyBytes(reply.resp2), replyBytes(reply.resp3));
     case 'encoded':
       return reply.bytes.length;
+    case 'view':
+      return reply.length + FRAME_BYTES;
     case 'verbatim':
     case 'simple':
     case 'error':

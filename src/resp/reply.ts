@@ -1,3 +1,5 @@
+import type { Block, Span } from '../base/bytes.ts';
+
 /**
  * A command's reply, independent of the protocol: the encoder turns it into RESP2 or RESP3.
  *
@@ -25,6 +27,7 @@ export type Reply =
   | NullArrayReply
   | ProtocolReply
   | EncodedReply
+  | BulkView
   | WaitReply
   | NoReply;
 
@@ -151,6 +154,19 @@ export class EncodedReply {
   readonly bytes: Uint8Array;
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
+  }
+}
+
+/** A bulk string that still lies in the dataset. It must be encoded before the next write is applied. */
+export class BulkView implements Span {
+  readonly kind = 'view';
+  readonly block: Block;
+  readonly start: number;
+  readonly length: number;
+  constructor({ block, start, length }: Span) {
+    this.block = block;
+    this.start = start;
+    this.length = length;
   }
 }
 

@@ -327,10 +327,10 @@ export class Server
     return new ErrorReply('ERR internal error, see the log of this node');
   }
 
-  runRead(pending: PendingReply): Reply {
+  runRead(pending: PendingReply, asView = false): Reply {
     const { observer } = this.statistics;
     observer.enter(pending, NO_INDEX, false);
-    const reply = this.reads.run(pending);
+    const reply = this.reads.run(pending, asView);
     observer.leave();
     return reply;
   }

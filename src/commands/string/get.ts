@@ -1,7 +1,7 @@
 import { lengthOf, sliceOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { Args } from '../../resp/args.ts';
-import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
+import { BulkView, type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber, readStrings } from '../args.ts';
 import { type DataCommand, dataCommand, type KeySpec, type RunContext } from '../command.ts';
 import { WRONG_TYPE } from '../errors.ts';
@@ -21,6 +21,11 @@ function runGet(context: RunContext, key: string): Reply {
   if (typeof value === 'string') return value;
   if (value === undefined) return null;
   return isString(value) ? answerOf(context, value) : WRONG_TYPE;
+}
+
+function viewGet(context: RunContext, key: string): Reply {
+  const text = context.db.lookupText(key, context.now);
+  return text === null ? runGet(context, key) : new BulkView(text);
 }
 
 function runMget(context: RunContext, keys: readonly string[]): Reply {
@@ -84,6 +89,7 @@ export const get: DataCommand = dataCommand<string>({
   syntax: 'key',
   parse: parseKey,
   run: runGet,
+  runAsView: viewGet,
 });
 
 export const mget: DataCommand = dataCommand<readonly string[]>({

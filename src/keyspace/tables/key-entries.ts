@@ -139,6 +139,14 @@ export class KeyEntries extends Entries<Value> implements CellOwners {
     return { block, start: textStart(block, at), length: textLength(block, at) & LENGTH_MASK };
   }
 
+  /** The same if the entry {@link hasText}; otherwise null. */
+  textSpan(id: number): Span | null {
+    const block = this.#slab(id);
+    const at = this.word(id, CELL);
+    const length = textLength(block, at);
+    return length < PACKED ? { block, start: textStart(block, at), length } : null;
+  }
+
   /** The form of a collection that {@link isPacked}. */
   packedForm(id: number): number {
     return this.#slab(id).view.getUint16(this.#tail(id) + 2, true);

@@ -69,12 +69,12 @@ export class ReadRunner {
     this.#bytes = readBytesFor(host.world.process.limits.heap);
   }
 
-  /** `from`: for the slow log. */
-  run(command: DataCommand, read: Read, from: PendingReply | Session): Reply {
+  /** `from`: for the slow log. `asView`: the reply is encoded at once. */
+  run(command: DataCommand, read: Read, from: PendingReply | Session, asView = false): Reply {
     const { stopwatch } = this.#context;
     const startedAt = stopwatch.start(command, command.arity > 0);
     if (command.runsOthers === true) this.#answerScripts(read.session);
-    const reply = this.#run(command, read);
+    const reply = this.#run(command, read, asView);
     if (stopwatch.stop(command, startedAt, reply)) {
       stopwatch.explain(wordsOf(command.name, read.request), from);
     }
@@ -90,7 +90,11 @@ export class ReadRunner {
     };
   }
 
-  #run(command: DataCommand, { request, db, user, time, isRestricted }: Read): Reply {
+  #run(
+    command: DataCommand,
+    { request, db, user, time, isRestricted }: Read,
+    asView: boolean,
+  ): Reply {
     const context = this.#context;
     const { keyspace } = context;
     if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
@@ -100,9 +104,12 @@ export class ReadRunner {
     context.now = laterOf(time, keyspace.clock);
     context.budget.begin(this.#bytes);
     try {
-      const reply = isRestricted
-        ? runAs(this.#host.table, user, new StepContext(context), { command, request })
-        : command.run(context, request);
+      let reply: Reply;
+      if (isRestricted)
+        reply = runAs(this.#host.table, user, new StepContext(context), { command, request });
+      else if (asView && command.runAsView !== undefined)
+        reply = command.runAsView(context, request);
+      else reply = command.run(context, request);
       if (!keyspace.outbox.isEmpty) this.#host.pubsub.publish(keyspace.outbox.take());
       // A read never waits: on a single node nothing would wake it.
       return reply instanceof WaitReply ? (command.blocking?.empty ?? null) : reply;

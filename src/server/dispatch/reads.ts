@@ -274,7 +274,7 @@ export class Reads {
     return waited < lockWaitTime(this.#host.settings);
   }
 
-  run(pending: PendingReply): Reply {
+  run(pending: PendingReply, asView = false): Reply {
     const { command } = pending;
     if (command.kind === 'local') return null;
     const slots = this.#attached?.replica.keyspace.slots ?? null;
@@ -287,7 +287,7 @@ export class Reads {
     if (refusal !== null) return refusal;
     if (command.usesIndex !== undefined)
       pending.isRestricted = this.#host.access.restricts(pending);
-    return this.#runner().run(command, pending, pending);
+    return this.#runner().run(command, pending, pending, asView);
   }
 
   #runner(): ReadRunner {

@@ -6,8 +6,8 @@ import type { ReplyRoom } from './reply-room.ts';
 
 /** What a session needs of its server. */
 export interface HostOf<Session, PendingReply> {
-  /** Runs a read now. */
-  runRead(pending: PendingReply): Reply;
+  /** Runs a read now. `asView`: the caller encodes the reply at once, so it may point into the dataset. */
+  runRead(pending: PendingReply, asView?: boolean): Reply;
   /** Whether the read's barrier is confirmed and everything it must see is applied. */
   readIsReady(pending: PendingReply): boolean;
   /** Runs a connection command that was sent through the log. */

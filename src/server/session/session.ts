@@ -329,7 +329,8 @@ export class Session extends FlowState implements LocalSession {
       ) {
         pending.state = REPLY_READY;
         this.#firstWaitingRead();
-        this.#answer(pending, pending.received(this.host.runRead(pending)));
+        const reply = this.host.runRead(pending, pending.receiver === null);
+        this.#answer(pending, pending.received(reply));
       } else return;
     }
     if (this.closing) this.host.dirty(this);
