@@ -39,16 +39,17 @@ export class Queue<T extends object> {
 
   /** A copy of all items, oldest first. */
   toArray(): T[] {
-    return Array.from({ length: this.#length }, (_, i) => this.#at(i));
+    return Array.from({ length: this.#length }, (_, i) => this.at(i));
   }
 
-  #at(i: number): T {
+  /** The item at position `i`, which is below {@link length}. */
+  at(i: number): T {
     return this.#ring[(this.#head + i) & (this.#ring.length - 1)] as T;
   }
 
   #grow(): void {
     const ring = places<T>(this.#length * 2);
-    for (let i = 0; i < this.#length; i++) ring[i] = this.#at(i);
+    for (let i = 0; i < this.#length; i++) ring[i] = this.at(i);
     this.#ring = ring;
     this.#head = 0;
   }

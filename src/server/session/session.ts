@@ -8,7 +8,6 @@ import {
   type Term,
   type UnixMs,
 } from '../../base/ids.ts';
-import { Queue } from '../../base/queue.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
@@ -24,6 +23,7 @@ import { FlowState } from './flow-state.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
+import { ReplyQueue } from './reply-queue.ts';
 import { kindOf, type ReplyKind } from './reply-room.ts';
 import {
   PUSHED,
@@ -49,14 +49,11 @@ export class Session extends FlowState implements LocalSession {
   /** What a blocking command took, until the transport has the reply. */
   unsent: { readonly pending: PendingReply; readonly reply: Reply } | null = null;
   readonly out: ReplyWriter = new ReplyWriter(this);
-  readonly #queue = new Queue<PendingReply>();
-  /** Its reads; an answered one stays until it is the first. */
-  readonly #reads = new Queue<PendingReply>();
+  readonly #queue = new ReplyQueue<PendingReply>();
   /** Of the replies that wait in the queue. */
   #texts: SharedTexts | null = null;
   /** Position of the first command that was dropped; 0: none was. */
   #gap = 0;
-  #nextOrder = 1;
   #awaitsIdle = false;
   /** Pending commands after which no more are read. */
   #window = MAX_PENDING_COMMANDS;
@@ -127,17 +124,11 @@ export class Session extends FlowState implements LocalSession {
   }
 
   get hasWaitingRead(): boolean {
-    return this.#firstWaitingRead() !== undefined;
+    return this.#queue.firstRead() !== undefined;
   }
 
   waitingReads(): PendingReply[] {
-    return this.#reads.toArray().filter((pending) => pending.state === REPLY_OF_READ);
-  }
-
-  #firstWaitingRead(): PendingReply | undefined {
-    const reads = this.#reads;
-    while (reads.first !== undefined && reads.first.state !== REPLY_OF_READ) reads.shift();
-    return reads.first;
+    return this.#queue.reads();
   }
 
   /**
@@ -145,9 +136,7 @@ export class Session extends FlowState implements LocalSession {
    * them. Reads before such a write run just before it is applied, or share its fate.
    */
   movableReads(): PendingReply[] {
-    const queue = this.#queue.toArray();
-    const from = queue.findLastIndex((pending) => pending.state === REPLY_OF_WRITE) + 1;
-    return queue.slice(from).filter((pending) => pending.state === REPLY_OF_READ);
+    return this.#queue.readsAfterLastWrite();
   }
 
   /** Another node answered with this much applied: nothing older may be read here from now on. */
@@ -158,13 +147,11 @@ export class Session extends FlowState implements LocalSession {
   /** Turns an enqueued command into a read on this node. */
   addRead(pending: PendingReply): void {
     pending.state = REPLY_OF_READ;
-    this.#reads.push(pending);
+    this.#queue.noteRead(pending);
   }
 
   enqueue(pending: PendingReply): void {
-    pending.order = this.#nextOrder++;
     this.#queue.push(pending);
-    if (pending.state === REPLY_OF_READ) this.#reads.push(pending);
   }
 
   /** Dispatches this command again when all earlier ones are answered. */
@@ -328,7 +315,6 @@ export class Session extends FlowState implements LocalSession {
         this.host.readIsReady(pending)
       ) {
         pending.state = REPLY_READY;
-        this.#firstWaitingRead();
         const reply = this.host.runRead(pending, pending.receiver === null);
         this.#answer(pending, pending.received(reply));
       } else return;
@@ -343,7 +329,7 @@ export class Session extends FlowState implements LocalSession {
    */
   runReadsBefore(pending: PendingReply, failure: Reply = null): void {
     for (;;) {
-      const earlier = this.#firstWaitingRead();
+      const earlier = this.#queue.firstRead();
       if (earlier === undefined || earlier.order > pending.order) break;
       this.#keep(earlier, earlier.received(failure ?? this.host.runRead(earlier)));
     }

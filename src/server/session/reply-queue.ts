@@ -1,0 +1,63 @@
+import { Queue } from '../../base/queue.ts';
+import { REPLY_OF_READ, REPLY_OF_WRITE } from './reply-state.ts';
+
+interface Place {
+  order: number;
+  readonly state: number;
+}
+
+/** A session's unanswered commands, numbered from 1 without gaps, and the waiting reads among them. */
+export class ReplyQueue<T extends Place> {
+  readonly #queue = new Queue<T>();
+  #nextOrder = 1;
+  /** Invariant: every waiting read has an order in this range. Searches move its start forward. */
+  #readsFrom = 1;
+  #readsTo = 0;
+
+  get length(): number {
+    return this.#queue.length;
+  }
+
+  get first(): T | undefined {
+    return this.#queue.first;
+  }
+
+  push(place: T): void {
+    place.order = this.#nextOrder++;
+    this.#queue.push(place);
+    if (place.state === REPLY_OF_READ) this.noteRead(place);
+  }
+
+  shift(): void {
+    this.#queue.shift();
+  }
+
+  /** A command in the queue has become a waiting read. */
+  noteRead({ order }: T): void {
+    if (order < this.#readsFrom || this.#readsFrom > this.#readsTo) this.#readsFrom = order;
+    if (order > this.#readsTo) this.#readsTo = order;
+  }
+
+  firstRead(): T | undefined {
+    const firstOrder = this.#nextOrder - this.length;
+    if (this.#readsFrom < firstOrder) this.#readsFrom = firstOrder;
+    for (; this.#readsFrom <= this.#readsTo; this.#readsFrom++) {
+      const place = this.#queue.at(this.#readsFrom - firstOrder);
+      if (place.state === REPLY_OF_READ) return place;
+    }
+    return undefined;
+  }
+
+  reads(): T[] {
+    return this.#queue.toArray().filter(isRead);
+  }
+
+  readsAfterLastWrite(): T[] {
+    const all = this.#queue.toArray();
+    return all.slice(all.findLastIndex(({ state }) => state === REPLY_OF_WRITE) + 1).filter(isRead);
+  }
+}
+
+function isRead({ state }: Place): boolean {
+  return state === REPLY_OF_READ;
+}
