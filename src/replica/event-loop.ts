@@ -20,7 +20,7 @@ import type { Membership } from './membership.ts';
 import type { Performer } from './performer.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
 import type { StorageRepair } from './repair/storage-repair.ts';
-import type { ReplicaEvents, ReplicaSettings } from './replica-setup.ts';
+import type { ReplicaEvents, ReplicaSettings, TurnProgress } from './replica-setup.ts';
 import type { SkipAgreement } from './skips/skip-agreement.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
 import type { Turns } from './turns.ts';
@@ -135,7 +135,8 @@ export class EventLoop {
     if (replica.servesReads && !space.isStuck && replica.levels.raise()) turns.requestChores();
     this.#observe();
     if (hasChores) this.#tidyUp(now);
-    events.turnEnded(this.#takeProgress() || hasNews || hasChores || turns.isWanted);
+    const progress = this.#takeProgress();
+    events.turnEnded(hasNews || hasChores || turns.isWanted ? 'any' : progress);
     // Applying may have proposed entries, and reads may have requested barriers: send their effects
     // now. A later read must not share a barrier that has already been sent.
     events.collectReads();
@@ -168,12 +169,13 @@ export class EventLoop {
   }
 
   /** Whether entries were applied or reads confirmed since the last turn. */
-  #takeProgress(): boolean {
+  #takeProgress(): TurnProgress {
     const { applied, raft } = this.#replica;
-    if (applied === this.#applied && raft.readConfirmed === this.#readConfirmed) return false;
+    const hasApplied = applied !== this.#applied;
+    if (!hasApplied && raft.readConfirmed === this.#readConfirmed) return 'none';
     this.#applied = applied;
     this.#readConfirmed = raft.readConfirmed;
-    return true;
+    return hasApplied ? 'any' : 'reads';
   }
 
   /** A leader's own entries: no-op, configurations and time. */

@@ -86,8 +86,8 @@ export interface ReplicaEvents extends RepairEvents {
   collectReads(): void;
   /** Role, leader or term changed. */
   leadershipChanged(): void;
-  /** Sends replies. `hasNews`: entries may be applied and barriers confirmed, so what waited runs first. */
-  turnEnded(hasNews: boolean): void;
+  /** Runs what has waited for this progress, and sends replies. */
+  turnEnded(progress: TurnProgress): void;
   /** The state is being loaded from a snapshot; nothing can be read until then. */
   loading(): void;
   loaded(): void;
@@ -143,6 +143,9 @@ export interface ReplicaSetup {
   /** Warns the operator. */
   readonly warning: (text: string) => void;
 }
+
+/** What a turn may have changed. `reads`: it has confirmed read barriers, and nothing else. */
+export type TurnProgress = 'none' | 'reads' | 'any';
 
 /** Gets the duration of each sync of the log, and of each slice of applied entries. */
 export interface Timings {

@@ -9,7 +9,7 @@ import type { Config } from '../config/config.ts';
 import type { Settings } from '../config/settings.ts';
 import type { UnblockHow } from '../replica/entry.ts';
 import type { LifeOrders } from '../replica/proof-of-life.ts';
-import type { ReplicaEvents, Timings } from '../replica/replica-setup.ts';
+import type { ReplicaEvents, Timings, TurnProgress } from '../replica/replica-setup.ts';
 import type { Args } from '../resp/args.ts';
 import { FOREIGN_COMMAND } from '../resp/foreign.ts';
 import { ErrorReply, type Reply } from '../resp/reply.ts';
@@ -364,10 +364,11 @@ export class Server
     this.reads.endTurn();
   }
 
-  turnEnded(hasNews: boolean): void {
+  turnEnded(progress: TurnProgress): void {
     const { replica } = this.node;
     if (replica !== null) {
-      if (hasNews) this.events.turnEnded.emit(replica);
+      if (progress === 'any') this.events.turnEnded.emit(replica);
+      else if (progress === 'reads') this.events.readsConfirmed.emit();
       this.timings?.turnEnded(replica.raft);
     }
     this.#output.flush();

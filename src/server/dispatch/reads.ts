@@ -88,6 +88,7 @@ export class Reads {
       this.progressed();
       if (replica.servesReads) this.#resumeParked(replica);
     });
+    host.events.readsConfirmed.add(() => this.progressed());
     host.events.leadershipChanged.add((replica) => {
       if (!replica.isLeader) this.#leaveTo(replica);
     });

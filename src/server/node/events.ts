@@ -26,6 +26,8 @@ export class ServerEvents {
   readonly memberTick: Hook<Replica> = new Hook();
   /** Entries may have been applied and reads confirmed. Replies are sent next. */
   readonly turnEnded: Hook<Replica> = new Hook();
+  /** In place of `turnEnded`, after a turn that has only confirmed reads. */
+  readonly readsConfirmed: Hook = new Hook();
   /** Role, leader or term have changed. */
   readonly leadershipChanged: Hook<Replica> = new Hook();
   readonly transferFailed: Hook = new Hook();

@@ -81,6 +81,7 @@ export class Exchange implements PubSubEvents {
     });
     const { events } = server;
     events.turnEnded.add(() => this.#turnEnded());
+    events.readsConfirmed.add(() => this.tracking.turnEnded());
     events.memberTick.add(() => this.#sendElsewhere());
     events.memberTick.add(({ isLeader, space, snapshots, self }) => {
       if (!isLeader && (space.isStuck || snapshots.bound.excused.includes(self)))

@@ -47,6 +47,7 @@ export class GroupSessions {
     this.#proxy = proxy;
     proxy.afterReply = this.#deliver;
     host.events.turnEnded.add(this.#deliver);
+    host.events.readsConfirmed.add(this.#deliver);
     host.events.closing.add(() => {
       this.#isClosed = true;
     });

@@ -52,9 +52,11 @@ export class Replicas implements LocalReplicas {
     this.#host = host;
     this.#files = files;
     this.#entries = new FeedEntries(host);
-    host.events.turnEnded.add(() => {
+    const advance = (): void => {
       if (this.#links.size > 0) for (const link of this.#links.values()) link.look();
-    });
+    };
+    host.events.turnEnded.add(advance);
+    host.events.readsConfirmed.add(advance);
     host.events.memberTick.add((replica) => this.#tick(replica));
     host.events.sessionClosed.add(({ id }) => {
       if (this.#links.delete(id) && this.#links.size === 0) this.#entries.cancel();
