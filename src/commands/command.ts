@@ -1,3 +1,4 @@
+import { assert } from '../base/assert.ts';
 import type { FeatureLevel } from '../base/feature-level.ts';
 import type { UnixMs } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
@@ -403,6 +404,8 @@ function hasOneKey({ keys, getKeys }: CommandFacts): boolean {
 export function dataCommand<Request>(
   command: DataCommand<Request> & ({ readonly kind: 'read' } | { readonly effect: Effect | null }),
 ): DataCommand {
+  const needsRoom = command.flags.includes('write') || command.flags.includes('denyoom');
+  assert(command.kind !== 'read' || !needsRoom, 'a read passes the gates for memory and disk');
   const hasSeveralKeys = command.keys !== undefined && !hasOneKey(command);
   return Object.assign({ ...BLANK }, command, { hasSeveralKeys }) as DataCommand;
 }

@@ -130,16 +130,19 @@ export const NEXT = 1;
 export const DEADLINE = 2;
 /** Word of a key: when and how often it is used, as `Accesses` writes it. */
 export const ACCESSED = 3;
-/** Words 4 and 5 are one double, the version: position `5 * at + VERSION` of `versions`. */
+/** Words of a key: the slab that has its cell, and where the cell begins. */
+export const SLAB = 4;
+export const CELL = 5;
+/**
+ * Words 8 and 9 are one double, the version: position `5 * at + VERSION` of `versions`. It comes last,
+ * so that what a read needs more often shares a cache line.
+ */
 const VERSION_STRIDE = 5;
-const VERSION = 2;
+const VERSION = 4;
 /** Place in the heap of hash field deadlines, like {@link DEADLINE}. */
 export const FIELD_DEADLINE = 6;
 /** Word of a key: what it and its value take in memory, in units of 8 bytes. */
 export const WEIGHT = 7;
-/** Words of a key: the slab that has its cell, and where the cell begins. */
-export const SLAB = 8;
-export const CELL = 9;
 
 /** Words of a member of a collection, of a member that can expire, and of a key. */
 export const MEMBER_WORDS = 2;

@@ -137,8 +137,7 @@ function canBeServed(command: Command, session: Session, facts: GateFacts): Erro
     servesSubscribers(command, session) ??
     clusterEnabled(command, session) ??
     obeysRenames(command, session, facts) ??
-    enoughMemory(command, facts) ??
-    enoughDisk(command, facts)
+    (command.kind === 'read' ? null : (enoughMemory(command, facts) ?? enoughDisk(command, facts)))
   );
 }
 

@@ -213,6 +213,7 @@ export class RealSocket implements Socket {
   }
 
   get buffered(): number {
+    if (this.#security === null && !this.#waiting) return 0;
     const length = this.#raw?.writableLength ?? 0;
     return this.#security === null ? length : Math.max(0, length - UNDER_WAY_BYTES);
   }
@@ -221,7 +222,7 @@ export class RealSocket implements Socket {
     const raw = this.#raw;
     if (raw === null || !raw.writable) return true;
     if (this.#security !== null) return this.#writeSecure(raw, bytes.subarray(0, length));
-    const isFirst = this.#descriptor !== NO_DESCRIPTOR && raw.writableLength === 0;
+    const isFirst = this.#descriptor !== NO_DESCRIPTOR && this.buffered === 0;
     const taken = isFirst ? writeDirectly(this.#descriptor, bytes, length) : 0;
     if (taken === length) return true;
     raw.write(bytes.subarray(taken, length), this.#written);
