@@ -15,6 +15,9 @@ export class EntryCache {
   #chunks: (Buffer | undefined)[] = new Array<Buffer | undefined>(INITIAL_SLOTS).fill(undefined);
   #starts: Int32Array = new Int32Array(INITIAL_SLOTS);
   #ends: Int32Array = new Int32Array(INITIAL_SLOTS);
+  /** Bytes of all records before each, from an arbitrary origin. */
+  #offsets: Float64Array = new Float64Array(INITIAL_SLOTS);
+  #evictedBytes = 0;
   #mask = INITIAL_SLOTS - 1;
   #first: number;
   #last: number;
@@ -59,6 +62,11 @@ export class EntryCache {
     return this.#ends[index & this.#mask] as number;
   }
 
+  /** Bytes of the records from `index` to {@link last}. */
+  bytesFrom(index: number): number {
+    return this.#evictedBytes + this.#bytes - (this.#offsets[index & this.#mask] as number);
+  }
+
   /** A chunk with `size` free bytes from {@link openEnd} on, to encode a record into. */
   room(size: number): Buffer {
     if (this.#open.length - this.#openEnd < size) {
@@ -86,6 +94,7 @@ export class EntryCache {
     this.#chunks[slot] = chunk;
     this.#starts[slot] = start;
     this.#ends[slot] = end;
+    this.#offsets[slot] = this.#evictedBytes + this.#bytes;
     this.#bytes += end - start;
   }
 
@@ -93,16 +102,19 @@ export class EntryCache {
     const chunks = this.#chunks;
     const starts = this.#starts;
     const ends = this.#ends;
+    const offsets = this.#offsets;
     const mask = this.#mask;
     const slots = chunks.length * 2;
     this.#chunks = new Array<Buffer | undefined>(slots).fill(undefined);
     this.#starts = new Int32Array(slots);
     this.#ends = new Int32Array(slots);
+    this.#offsets = new Float64Array(slots);
     this.#mask = slots - 1;
     for (let index = this.#first; index <= this.#last; index++) {
       this.#chunks[index & this.#mask] = chunks[index & mask];
       this.#starts[index & this.#mask] = starts[index & mask] as number;
       this.#ends[index & this.#mask] = ends[index & mask] as number;
+      this.#offsets[index & this.#mask] = offsets[index & mask] as number;
     }
   }
 
@@ -122,7 +134,9 @@ export class EntryCache {
   /** Removes the oldest entries until at most `limit` bytes are held, but none after `upTo`. */
   evict(limit: number, upTo: number): void {
     while (this.#bytes > limit && this.#first <= upTo && this.count > 0) {
-      this.#bytes -= this.end(this.#first) - this.start(this.#first);
+      const size = this.end(this.#first) - this.start(this.#first);
+      this.#bytes -= size;
+      this.#evictedBytes += size;
       this.#chunks[this.#first & this.#mask] = undefined;
       this.#first++;
     }

@@ -285,6 +285,8 @@ export class LogStore implements LogSizes {
       }
       return { last: asLogIndex(end), bytes: size };
     }
+    const rest = this.cache.bytesFrom(first);
+    if (rest <= maxBytes) return { last: asLogIndex(this.cache.last), bytes: rest };
     let last = first as number;
     let bytes = this.cache.end(last) - this.cache.start(last);
     while (last < this.#last) {

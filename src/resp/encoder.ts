@@ -25,8 +25,7 @@ const STAR = 42;
 
 const EMPTY = Buffer.alloc(0);
 const EMPTY_BLOCK: Block = new Block(EMPTY);
-/** The first four of its five bytes. */
-const OK_WORD: number = Buffer.from('+OK\r').readInt32LE();
+const OK_BYTES: Buffer = Buffer.from('+OK\r\n');
 
 /** Accounts for a writer's memory. */
 export interface Room {
@@ -189,9 +188,9 @@ export class ReplyWriter {
 
   #ok(): void {
     if (this.buffer.length - this.length < FRAME_BYTES) this.#grow(FRAME_BYTES);
-    this.#block.view.setInt32(this.length, OK_WORD, true);
-    this.buffer[this.length + 4] = LF;
-    this.length += 5;
+    const { buffer, length } = this;
+    for (let i = 0; i < OK_BYTES.length; i++) buffer[length + i] = OK_BYTES[i] as number;
+    this.length += OK_BYTES.length;
   }
 
   #bulkView({ block, start, length }: Span): void {
