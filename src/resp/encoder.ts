@@ -2,7 +2,7 @@ import { assert, fail, unreachable } from '../base/assert.ts';
 import { Block, putText, type Span } from '../base/bytes.ts';
 import { formatDouble } from './numbers.ts';
 import { CR, LF, putHeader } from './put.ts';
-import { BulkView, OK, type Reply } from './reply.ts';
+import { BulkView, type MapReply, OK, type Reply } from './reply.ts';
 
 /** Size of a writer's first buffer. */
 const FIRST_BYTES = 1024;
@@ -228,15 +228,7 @@ export class ReplyWriter {
         else this.ascii(reply.value ? ':1\r\n' : ':0\r\n');
         return;
       case 'map':
-        if (protocol === 2 && reply.isNested) {
-          this.#list(STAR, reply.pairs, protocol);
-          return;
-        }
-        this.header(protocol === 3 ? '%' : '*', reply.pairs.length * (protocol === 3 ? 1 : 2));
-        for (const [key, value] of reply.pairs) {
-          this.write(key, protocol);
-          this.write(value, protocol);
-        }
+        this.#map(reply, protocol);
         return;
       case 'pairs':
         this.#pairs(reply.items, protocol);
@@ -269,6 +261,18 @@ export class ReplyWriter {
         return;
       default:
         unreachable(reply);
+    }
+  }
+
+  #map({ pairs, isNested }: MapReply, protocol: 2 | 3): void {
+    if (protocol === 2 && isNested) {
+      this.#list(STAR, pairs, protocol);
+      return;
+    }
+    this.header(protocol === 3 ? '%' : '*', pairs.length * (protocol === 3 ? 1 : 2));
+    for (const [key, value] of pairs) {
+      this.write(key, protocol);
+      this.write(value, protocol);
     }
   }
 
