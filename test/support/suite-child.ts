@@ -66,7 +66,7 @@ function outcome(): Outcome {
   const skips = file.lists.skip.map(
     ({ fullname, skip }) => `${fullname}: ${skip === true ? 'no reason is given' : skip}`,
   );
-  return { passed: pass, skips, failures, cpuSeconds };
+  return { passed: pass, skips, failures, cpuSeconds, heapBytes: process.memoryUsage().heapUsed };
 }
 
 function totalCpuSeconds(): number {

@@ -16,6 +16,8 @@ export interface Outcome {
   readonly failures: readonly string[];
   /** On Linux this includes the processes that the file started and that have ended. */
   readonly cpuSeconds: number;
+  /** In use when the file has ended, garbage included. */
+  readonly heapBytes?: number;
 }
 
 /** What the process says about a file, in this order: it may stay busy when it knows the outcome. */

@@ -16,6 +16,12 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;
+/**
+ * A process keeps every file that it has imported, until it spends a quarter of its time on collecting
+ * garbage. So it is replaced when its heap has been this large after so many files in a row.
+ */
+const LARGE_HEAP_BYTES = 160 * 1024 * 1024;
+const MAX_LARGE_HEAPS = 5;
 
 /** The {@link Times} of each file's last run. */
 const TIMES = '.tap/times.json';
@@ -73,6 +79,7 @@ function remembered(): Record<string, Times> {
 /** Takes files from the queue until it is empty. A process that a file has ended is replaced. */
 async function work(queue: string[], isBackground: boolean): Promise<void> {
   let shared: SuiteProcess | undefined;
+  let largeHeaps = 0;
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
     const alone = isListed(ISOLATED, file);
     if (!alone && !shared?.alive) shared = new SuiteProcess(isBackground);
@@ -84,6 +91,11 @@ async function work(queue: string[], isBackground: boolean): Promise<void> {
     running.delete(file);
     took.set(file, { wall: (performance.now() - start) / 1000, cpu: outcome.cpuSeconds });
     if (alone) runner.end();
+    else largeHeaps = (outcome.heapBytes ?? 0) > LARGE_HEAP_BYTES ? largeHeaps + 1 : 0;
+    if (largeHeaps < MAX_LARGE_HEAPS) continue;
+    runner.end();
+    shared = undefined;
+    largeHeaps = 0;
   }
   shared?.end();
 }
