@@ -20,7 +20,7 @@ type Program = (
   require: NodeJS.Require,
   load: (id: string) => unknown,
   url: string,
-) => Promise<{ readonly hooks: { ready: () => void } }>;
+) => Promise<{ readonly hooks: { ready: () => void; readonly warmUp: () => void } }>;
 
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 // Flags belong to the process, which may have had an earlier server thread.
@@ -41,14 +41,16 @@ function compile(): Script {
   return new Script(source, { filename, ...(cachedData && { cachedData }) });
 }
 
-function save(): void {
-  process.off('exit', save);
-  setInlining(USUAL_INLINING);
-  cache.write(() => script.createCachedData());
-  setInlining(SERVING_INLINING);
-}
-
-function saveSoon(): void {
+function saveSoon(warmUp: () => void): void {
+  const save = (): void => {
+    process.off('exit', save);
+    setInlining(USUAL_INLINING);
+    cache.write(() => {
+      warmUp();
+      return script.createCachedData();
+    });
+    setInlining(SERVING_INLINING);
+  };
   process.once('exit', save);
   setTimeout(save, SAVE_DELAY).unref();
 }
@@ -58,6 +60,6 @@ const program = script.runInThisContext() as Program;
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
   hooks.ready = (): void => {
     setInlining(SERVING_INLINING);
-    if (script.cachedDataRejected !== false) saveSoon();
+    if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });

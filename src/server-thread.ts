@@ -18,11 +18,12 @@ import { type Launch, launch } from './config/launch.ts';
 import { redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
+import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
 import { reportToOwner } from './server/status/owner-reports.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
-import { loadLuaFiles } from './world/lua-scripts.ts';
+import { loadLuaFiles, sharedScripts } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
@@ -31,8 +32,11 @@ import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import type { World } from './world/world.ts';
 
-/** Set by `server-loader.ts`. */
-export const hooks: { ready: () => void } = { ready: () => {} };
+/** `server-loader.ts` sets `ready`, and calls `warmUp` before it saves V8's code. */
+export const hooks: { ready: () => void; readonly warmUp: () => void } = {
+  ready: () => {},
+  warmUp: () => void warmUpScripts(sharedScripts),
+};
 
 /**
  * Does what the command line asks for. `process.exit` ends this thread at once, and the process

@@ -114,7 +114,8 @@ export function instantiate(
   const imports: Record<string, Record<string, WebAssembly.ImportValue>> = {};
   for (const { module: from, name } of WebAssembly.Module.imports(module)) {
     const missing = (): void => assert(false, `scripts cannot reach ${name}`);
-    imports[from] = { ...imports[from], [name]: known[name] ?? missing };
+    imports[from] ??= {};
+    imports[from][name] = known[name] ?? missing;
   }
   const { exports } = new WebAssembly.Instance(module, imports);
   const lua = exports as unknown as LuaExports;
