@@ -9,11 +9,18 @@ const MAX_DISK_TIME = 40;
 const DISK_WEIGHT = 0.2;
 /** Clients are waited for this fraction of the disk's time, but at least {@link PIPELINE_DELAY}. */
 const RETURN_FRACTION = 0.5;
+/** A wait is extended by this many ms with each client that comes back, up to the second in all. */
+const RETURN_GAP = 1;
+export const MAX_RETURN_DELAY = 6;
+/** Not after a larger batch, whose entries already share the cost of a sync well. */
+const MAX_BATCH_EXTENDED = 128;
 /** Smaller batches are not worth a wait: with a disk that takes longer than the wait, and with others. */
 const MIN_BATCH_SLOW = 4;
 const MIN_BATCH_QUICK = 24;
 /** If more than this fraction of a batch arrives behind it, clients do not write in a loop. */
 const LATE_FRACTION = 0.25;
+/** The same after an extended wait, which a steady stream of writes would also fill. */
+const LATE_FRACTION_EXTENDED = 1 / 16;
 /** What is left of the distrust after a wait that was worth it. */
 const FORGIVING = 0.75;
 /** After waiting in vain, twice as many batches as the last time do not wait, up to this many. */
@@ -40,10 +47,22 @@ export class Gathering {
   /** Where the log ends once the answered clients are back; 0: they are not waited for. */
   #expected = 0;
   #expectedBy = 0;
+  /** The wait may be extended until then, whenever the log grows beyond {@link #arrived}. */
+  #extendsUntil = 0;
+  #arrived: LogIndex = NO_INDEX;
+  /** When the wait would have ended without that. */
+  #usualEnd = 0;
   /** The batch under way has waited for them, and they came. */
   #hasWaited = false;
   #skipped = 0;
   #toSkip = 0;
+
+  /** The log ends at `last`. Answering and reading many clients takes this node itself a while. */
+  arrived(now: MonotonicMs, last: LogIndex): void {
+    if (last <= this.#arrived) return;
+    this.#arrived = last;
+    this.#expectedBy = Math.max(this.#expectedBy, Math.min(now + RETURN_GAP, this.#extendsUntil));
+  }
 
   /** Until when the entries up to `last` should wait for more; in the past if they should not. */
   waitsUntil(commit: LogIndex, last: LogIndex): number {
@@ -77,7 +96,8 @@ export class Gathering {
     if (commit < this.#last) return;
     const answered = commit - before;
     const waiting = last - commit;
-    if (this.#hasWaited && waiting > answered * LATE_FRACTION) this.#waitedInVain();
+    const late = this.#leftAt > this.#usualEnd ? LATE_FRACTION_EXTENDED : LATE_FRACTION;
+    if (this.#hasWaited && waiting > answered * late) this.#waitedInVain();
     else if (this.#hasWaited) this.#skipped = Math.floor(this.#skipped * FORGIVING);
     this.#hasWaited = false;
     const least = this.#diskTime > PIPELINE_DELAY ? MIN_BATCH_SLOW : MIN_BATCH_QUICK;
@@ -88,6 +108,8 @@ export class Gathering {
     }
     this.#expected = last + answered;
     this.#expectedBy = now + Math.max(PIPELINE_DELAY, this.#diskTime * RETURN_FRACTION);
+    this.#usualEnd = this.#expectedBy;
+    this.#extendsUntil = answered + waiting > MAX_BATCH_EXTENDED ? 0 : now + MAX_RETURN_DELAY;
   }
 
   #waitedInVain(): void {

@@ -16,6 +16,7 @@ import type { RaftState } from './state.ts';
 export function release(raft: RaftState): void {
   const { gathering, log } = raft;
   if (raft.released === log.last) return;
+  gathering.arrived(raft.now, log.last);
   const until = gathering.waitsUntil(raft.commit, log.last);
   if (raft.now < until && mayGather(raft)) {
     raft.wakeAt(asMonotonicMs(until));

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { asNodeId } from '../../src/base/ids.ts';
-import { PIPELINE_DELAY } from '../../src/raft/gathering.ts';
+import { MAX_RETURN_DELAY, PIPELINE_DELAY } from '../../src/raft/gathering.ts';
 import { Solo } from './support/solo.ts';
 
 const SYNC = 8;
@@ -71,6 +71,37 @@ t.test('clients that do not come back are rarely waited for', async (t) => {
     commit(node, SYNC);
   }
   t.ok(waits > 0 && waits < 15, `${waits} of 1000`);
+});
+
+/** Lets `count` entries arrive every half millisecond. Returns when the batch left, and its size. */
+function trickle(node: Solo, count: number) {
+  for (let time = 0.5; ; time += 0.5) {
+    propose(node.wait(0.5), count);
+    const size = leaving(node);
+    if (size > 0) return { time, size };
+  }
+}
+
+t.test('the wait goes on while clients keep coming back, within bounds', async (t) => {
+  t.same(trickle(leader(50, 0.25), 5), { time: 5, size: 50 });
+  t.equal(trickle(leader(50, 0.25), 1).time, MAX_RETURN_DELAY);
+  t.equal(trickle(leader(200, 0.25), 5).time, PIPELINE_DELAY, 'a large batch gains too little');
+  const node = leader(50, 0.25);
+  propose(node, 49);
+  t.equal(leaving(node), 0);
+  t.equal(trickle(node, 0).time, PIPELINE_DELAY, 'one late client holds up nobody for longer');
+});
+
+t.test('a steady stream of writes is rarely taken for clients that come back', async (t) => {
+  const node = leader(1, 0.5);
+  let waits = 0;
+  for (let i = 0; i < 2000; i++) {
+    if (trickle(node, 4).time > PIPELINE_DELAY) waits++;
+    // Now and then a pause makes a large batch.
+    propose(node, i % 10 === 0 ? 24 : 4);
+    commit(node, 0.5);
+  }
+  t.ok(waits < 20, `${waits} of 2000`);
 });
 
 t.test('a transfer ends the wait, and so does the end of leadership', async (t) => {
