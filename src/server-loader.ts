@@ -8,8 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
+import { SERVING_FLAGS, setCompilerFlags, USUAL_FLAGS } from './world/service/compiler-flags.ts';
 import { resetHeapFlags } from './world/service/heap-flags.ts';
-import { SERVING_INLINING, setInlining, USUAL_INLINING } from './world/service/inlining.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
 /** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
@@ -24,7 +24,7 @@ type Program = (
 
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 // Flags belong to the process, which may have had an earlier server thread.
-setInlining(USUAL_INLINING);
+setCompilerFlags(USUAL_FLAGS);
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
 const source = readFileSync(filename, 'latin1');
@@ -44,12 +44,12 @@ function compile(): Script {
 function saveSoon(warmUp: () => void): void {
   const save = (): void => {
     process.off('exit', save);
-    setInlining(USUAL_INLINING);
+    setCompilerFlags(USUAL_FLAGS);
     cache.write(() => {
       warmUp();
       return script.createCachedData();
     });
-    setInlining(SERVING_INLINING);
+    setCompilerFlags(SERVING_FLAGS);
   };
   process.once('exit', save);
   setTimeout(save, SAVE_DELAY).unref();
@@ -59,7 +59,7 @@ const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
   hooks.ready = (): void => {
-    setInlining(SERVING_INLINING);
+    setCompilerFlags(SERVING_FLAGS);
     if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });
