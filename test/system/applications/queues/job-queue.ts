@@ -8,7 +8,8 @@ import { environment, type Programs } from './programs.ts';
 const BATCH = 3;
 /** With so few jobs outstanding, workers are now busy and now blocked. */
 const MAX_BACKLOG = 12;
-const TICK_MS = 150;
+/** At the full rate of `make apps`, the workers alone keep two cores busy. */
+const TICK_MS = process.env['FULL'] === 'yes' ? 150 : 450;
 
 /**
  * A worker process and a producer process. Jobs are numbers, which the worker appends to the file
