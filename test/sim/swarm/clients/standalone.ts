@@ -39,6 +39,7 @@ export const standaloneKeys: Feature = {
     /** A command without a reply may run at any later time. */
     const possible = new Set<string>();
     const unanswered = new Set<string>();
+    const flushed: string[] = [];
     let mayFlushLater = false;
     let era = eraOf(run);
     let count = 0;
@@ -63,7 +64,8 @@ export const standaloneKeys: Feature = {
       mayFlushLater ||= kind === 'unknown' && !isAnswered;
       if (!error.startsWith('TRYAGAIN')) sure = new Set();
       if (value !== 'OK' || era !== eraOf(run)) return;
-      for (const key of possible) if (!unanswered.has(key)) possible.delete(key);
+      for (const key of possible)
+        if (!unanswered.has(key) && possible.delete(key)) flushed.push(key);
     };
     const look = async (name: string): Promise<void> => {
       const { error, value } = await connection.call(name, ...(name === 'KEYS' ? ['*'] : []));
@@ -73,7 +75,11 @@ export const standaloneKeys: Feature = {
       else judge(name, value === null ? sure.size === 0 : possible.has(value), value);
     };
     await repeat(run, random, 40, async () => {
-      if (era !== eraOf(run)) [era, sure] = [eraOf(run), new Set()];
+      if (era !== eraOf(run)) {
+        [era, sure] = [eraOf(run), new Set()];
+        // A lost group may come back from a backup that was taken before a flush.
+        for (const key of flushed) if (!run.keys.isCurrent(key)) possible.add(key);
+      }
       const choice = random.below(20);
       if (choice < 11) await write();
       else if (choice < 13) await flush();
