@@ -9,7 +9,7 @@ const MAX_DISK_TIME = 40;
 const DISK_WEIGHT = 0.2;
 /** Clients are waited for this fraction of the disk's time, but at least {@link PIPELINE_DELAY}. */
 const RETURN_FRACTION = 0.5;
-/** A wait is extended by this many ms with each client that comes back, up to the second in all. */
+/** In ms: a wait lasts this long after each client that comes back, up to {@link MAX_RETURN_DELAY}. */
 const RETURN_GAP = 1;
 export const MAX_RETURN_DELAY = 6;
 /** Not after a larger batch, whose entries already share the cost of a sync well. */

@@ -1,12 +1,11 @@
 import { assert } from '../../base/assert.ts';
-import type { FeatureLevel } from '../../base/feature-level.ts';
 import { Prng } from '../../base/prng.ts';
 import { Budget } from '../../commands/budget.ts';
 import { wholeTable } from '../../commands/whole-table.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
-import type { Scripts } from '../../lua/scripts.ts';
 import { Args } from '../../resp/args.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
+import type { World } from '../../world/world.ts';
 
 /** What locks, rate limiters and job queues do. */
 const SCRIPT = `
@@ -19,7 +18,7 @@ const SCRIPT = `
  * Runs a script on a keyspace of its own. V8's cached code has only the functions that have run, so
  * this spares the first script of later starts their compilation.
  */
-export function warmUpScripts(scripts: (level: FeatureLevel) => Scripts): Reply {
+export function warmUpScripts(scripts: World['scripts']): Reply {
   const keyspace = new Keyspace(1);
   const args = Args.of(['EVAL', SCRIPT, '2', 'a', 'b', '1']);
   const command = wholeTable(scripts).resolve(args);
