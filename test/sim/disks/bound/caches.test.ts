@@ -16,9 +16,14 @@ t.test('a follower that takes no entries leaves no stale key in a BCAST cache', 
     return cache.pushes;
   };
   t.equal(operator.call('CONFIG', 'SET', 'raft.snapshot-fail', 'yes'), 'OK');
-  for (let i = 0; i < 50; i++) writer.call('SET', '{b}large', 'x'.repeat(LIMIT / 10));
+  const isLeftBehind = () => node.server.status.readiness.read().isLeftBehind;
+  // After further writes it would get the leader's snapshot, which empties its log.
+  for (let i = 0; i < 50 && !isLeftBehind(); i++) {
+    writer.call('SET', '{b}large', 'x'.repeat(LIMIT / 10));
+    s.pass(500);
+  }
   s.pass(5000);
-  t.equal(node.server.status.readiness.read().isLeftBehind, true);
+  t.equal(isLeftBehind(), true);
   for (const round of ['first', 'second']) t.same(heardOfWrite()[0], ['invalidate', null], round);
   operator.call('CONFIG', 'SET', 'raft.snapshot-fail', 'no');
   s.pass(40_000);
