@@ -58,6 +58,8 @@ export class Progress {
   leaseEnd = 0;
   /** Newest commit index sent to the node. */
   sentCommit: LogIndex = NO_INDEX;
+  /** Since when it could be told a newer one; null: it could not. */
+  untoldSince: MonotonicMs | null = null;
   round: Round | null = null;
   caughtUp = false;
   #inflight: Inflight[] = [];

@@ -1,5 +1,12 @@
 import { assert } from '../base/assert.ts';
-import { after, asMonotonicMs, minIndex, NO_NODE, nextIndex } from '../base/ids.ts';
+import {
+  after,
+  asMonotonicMs,
+  type MonotonicMs,
+  minIndex,
+  NO_NODE,
+  nextIndex,
+} from '../base/ids.ts';
 import { PIPELINE_DELAY } from './gathering.ts';
 import type { Progress } from './progress.ts';
 import { BULK_ENTRIES, BULK_SPARE_DELAY, SPARE_DELAY } from './spares.ts';
@@ -84,13 +91,16 @@ function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boole
   return true;
 }
 
-/** Whether any node can be told of a commit that no message has told it yet. */
-export function hasUntoldCommit(raft: RaftState): boolean {
+/** Since when some node could be told of a commit that no message has told it yet; null: none could. */
+export function trackUntoldCommits(raft: RaftState): MonotonicMs | null {
+  let oldest: MonotonicMs | null = null;
   for (const progress of raft.progress.values()) {
-    if (progress.connected && minIndex(progress.match, raft.commit) > progress.sentCommit)
-      return true;
+    if (progress.connected && minIndex(progress.match, raft.commit) > progress.sentCommit) {
+      progress.untoldSince ??= raft.now;
+      if (oldest === null || progress.untoldSince < oldest) oldest = progress.untoldSince;
+    } else progress.untoldSince = null;
   }
-  return false;
+  return oldest;
 }
 
 /** Leader: the log no longer has the entries that a node needs next. */

@@ -1,7 +1,7 @@
 import { after, type MonotonicMs, NO_NODE } from '../base/ids.ts';
 import { campaign, checkQuorum } from './election.ts';
 import { announceReads, broadcastHeartbeat } from './heartbeat.ts';
-import { hasUntoldCommit, release, replicateToAll } from './sending.ts';
+import { release, replicateToAll, trackUntoldCommits } from './sending.ts';
 import { chooseSpares } from './spares.ts';
 import type { RaftState } from './state.ts';
 
@@ -38,7 +38,7 @@ function tickLeader(raft: RaftState): void {
   const notice = raft.commitNoticeDeadline;
   if (notice !== null && raft.now >= notice) {
     raft.commitNoticeDeadline = null;
-    if (hasUntoldCommit(raft)) broadcastHeartbeat(raft);
+    if (trackUntoldCommits(raft) !== null) broadcastHeartbeat(raft);
   }
   if (raft.now >= raft.heartbeatDeadline) broadcastHeartbeat(raft);
   if (raft.now >= raft.quorumDeadline) {
@@ -64,7 +64,6 @@ export function endTurn(raft: RaftState): void {
   release(raft);
   replicateToAll(raft);
   announceReads(raft);
-  if (raft.commitNoticeDeadline === null && hasUntoldCommit(raft)) {
-    raft.commitNoticeDeadline = after(raft.now, COMMIT_NOTICE_DELAY);
-  }
+  const since = trackUntoldCommits(raft);
+  raft.commitNoticeDeadline = since === null ? null : after(since, COMMIT_NOTICE_DELAY);
 }

@@ -41,6 +41,31 @@ t.test('a spared node gets a lone entry at once, and the next ones together', (t
   t.end();
 });
 
+t.test('appends tell commits under load, and a heartbeat tells the last one', (t) => {
+  const node = new Solo({ raft: { heartbeatInterval: 45 } }).lead();
+  const commit = () => {
+    node.persist();
+    for (const id of [2, 3]) node.acknowledged(id, 2, node.raft.last);
+  };
+  commit();
+  node.wait(0).take();
+  const heartbeats = [];
+  for (let i = 0; i < 4; i++) {
+    heartbeats.push(...asked(node), ...asked(node.wait(6)));
+    node.raft.propose();
+    commit();
+  }
+  t.same([...heartbeats, ...asked(node)], []);
+  t.same(
+    node
+      .wait(20)
+      .sent('heartbeat')
+      .map((message) => message.commit),
+    [node.raft.last, node.raft.last],
+  );
+  t.end();
+});
+
 t.test('under a bulk load a spared node waits longer, but can still complete the majority', (t) => {
   const node = chosen({ raft: { maxAppendBytes: 100_000 } });
   node.raft.propose();
