@@ -17,7 +17,9 @@ export const MAX_PACKED_BYTES: number = 1 + MAX_COUNT * 9;
 export function putNumbers(into: Buffer, start: number, numbers: readonly number[]): number {
   let at = start;
   into[at++] = SHORT_ARRAY | numbers.length;
-  for (const value of numbers) {
+  // By position: lists come with and without doubles, so V8 would make an iterator.
+  for (let i = 0; i < numbers.length; i++) {
+    const value = numbers[i] as number;
     if (value <= MAX_FIXED) into[at++] = value;
     else if (value <= 0xffffffff) {
       into[at++] = UINT_32;

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE, type UnixMs } from '../../base/ids.ts';
+import { SequenceMap } from '../../base/sequence-map.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import {
   FRAME_PROXY_CLOSE,
@@ -86,7 +87,7 @@ export class ProxyClient {
   readonly #inDoubt: InDoubt;
   readonly fates: Fates;
   /** Sent and not settled, by sequence number, in the order in which they were sent. */
-  readonly #unanswered: Map<number, Relay> = new Map();
+  readonly #unanswered: SequenceMap<Relay> = new SequenceMap();
   readonly #waiting: WaitingLanes = new WaitingLanes();
   #isClosed = false;
   /** Unanswered commands that were sent before this time are blocking ones, which never expire. */
@@ -350,7 +351,7 @@ export class ProxyClient {
     const { node, settings } = this.#host;
     const since = way.lostAt;
     const keptUntil = since + settings.raftProxyResponseTimeout;
-    for (const relay of this.#unanswered.values()) {
+    for (const relay of this.#unanswered.inOrder().values()) {
       if (relay.way !== way) continue;
       relay.way = null;
       this.#inDoubt.add(relay, { fence: Number.POSITIVE_INFINITY, since, keptUntil });
@@ -450,7 +451,7 @@ export class ProxyClient {
     if (limit < this.#onlyBlockedBefore) return;
     this.#onlyBlockedBefore = this.#host.now();
     const { way, term, isOpen } = this.#link;
-    for (const relay of this.#unanswered.values()) {
+    for (const relay of this.#unanswered.inOrder().values()) {
       if (relay.pending.isPatient) continue;
       this.#onlyBlockedBefore = Math.min(this.#onlyBlockedBefore, relay.since);
       if (relay.since > limit) return;

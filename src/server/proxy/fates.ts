@@ -1,4 +1,5 @@
 import type { UnixMs } from '../../base/ids.ts';
+import type { SequenceMap } from '../../base/sequence-map.ts';
 import { FRAME_ALIVE } from '../../replica/links/frame.ts';
 import type { OutcomeListener } from '../../replica/outcomes/outcomes.ts';
 import type { Reply } from '../../resp/reply.ts';
@@ -11,10 +12,10 @@ type ReadHere = (pending: PendingReply, body: Buffer, time: UnixMs) => Reply | u
 /** Notes what this node's own log says about its unanswered commands, in case no leader answers them. */
 export class Fates implements OutcomeListener {
   /** By sequence number, in the order in which they were sent. */
-  readonly #unanswered: ReadonlyMap<number, Relay>;
+  readonly #unanswered: SequenceMap<Relay>;
   readonly #readHere: ReadHere;
 
-  constructor(unanswered: ReadonlyMap<number, Relay>, readHere: ReadHere) {
+  constructor(unanswered: SequenceMap<Relay>, readHere: ReadHere) {
     this.#unanswered = unanswered;
     this.#readHere = readHere;
   }
@@ -51,7 +52,7 @@ export class Fates implements OutcomeListener {
 
   skipped(isComplete: boolean): void {
     if (isComplete) return;
-    for (const relay of this.#unanswered.values()) {
+    for (const relay of this.#unanswered.inOrder().values()) {
       const isFinal = relay.fate === 'ended' && !relay.pending.isPatient;
       if (relay.effect === 'traced' && !isFinal) relay.fate = 'unknown';
     }

@@ -8,6 +8,7 @@ import {
   NO_TERM,
   type Term,
 } from '../../../base/ids.ts';
+import { SequenceMap } from '../../../base/sequence-map.ts';
 import { Connection, NO_TIMEOUT } from '../../../client/connection.ts';
 import { isTransient } from '../../../client/errors.ts';
 import { Locator } from '../../../client/locator.ts';
@@ -75,7 +76,7 @@ export class GroupLink {
   readonly #node: number;
   readonly #incarnation: number;
   /** Sent over this connection or an earlier one, by sequence number. */
-  readonly unanswered: Map<number, Forward> = new Map();
+  readonly unanswered: SequenceMap<Forward> = new SequenceMap();
   /** Those sent before this time are blocking commands, which do not expire while the link works. */
   onlyBlockedBefore: number = Number.NEGATIVE_INFINITY;
   /** What the group had applied when it was last heard. */
@@ -277,7 +278,7 @@ export class GroupLink {
     else if (type === FRAME_SETTLED) {
       this.#acknowledged = asLogIndex(first);
       this.applied = Math.max(this.applied, first);
-    } else if (type === FRAME_OUTCOME && this.unanswered.has(first))
+    } else if (type === FRAME_OUTCOME && this.unanswered.get(first) !== undefined)
       this.#outcomes.set(first, body);
     else if (type === FRAME_READY) {
       const recovery = { outcomes: this.#outcomes, isComplete: droppedUpTo <= this.#acknowledged };

@@ -304,7 +304,7 @@ export class GroupProxy {
 
   /** A new connection is ready: settles what the earlier ones left unanswered. */
   #recover(link: GroupLink, recovery: Recovery): void {
-    const results = resultsOf(link.unanswered, recovery);
+    const results = resultsOf(link.unanswered.inOrder(), recovery);
     for (const [forward, result] of results) {
       this.#settle(forward);
       if (result instanceof ErrorReply) this.#fail(forward, result);
@@ -376,7 +376,7 @@ export class GroupProxy {
   #expireUnanswered(link: GroupLink, limit: number): void {
     if (limit < link.onlyBlockedBefore && limit < link.readyAt) return;
     link.onlyBlockedBefore = this.#host.now();
-    for (const forward of link.unanswered.values()) {
+    for (const forward of link.unanswered.inOrder().values()) {
       const { pending, lane, since } = forward;
       if (since > limit) {
         link.onlyBlockedBefore = since;
@@ -414,7 +414,7 @@ export class GroupProxy {
   #close(): void {
     for (const link of this.#links.values()) {
       link.close();
-      for (const forward of link.unanswered.values()) {
+      for (const forward of link.unanswered.inOrder().values()) {
         this.#settle(forward);
         // Another group runs a write until its deadline. After an error the client would take it for over.
         const { pending, lane, isWrite } = forward;
