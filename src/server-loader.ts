@@ -7,8 +7,14 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
+import type { LoaderHooks } from './threads.ts';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
-import { SERVING_FLAGS, setCompilerFlags, USUAL_FLAGS } from './world/service/compiler-flags.ts';
+import {
+  BUSY_FLAGS,
+  CALM_FLAGS,
+  setCompilerFlags,
+  USUAL_FLAGS,
+} from './world/service/compiler-flags.ts';
 import { resetHeapFlags } from './world/service/heap-flags.ts';
 import type { ServiceStart } from './world/service/service.ts';
 
@@ -20,7 +26,7 @@ type Program = (
   require: NodeJS.Require,
   load: (id: string) => unknown,
   url: string,
-) => Promise<{ readonly hooks: { ready: () => void; readonly warmUp: () => void } }>;
+) => Promise<{ readonly hooks: LoaderHooks }>;
 
 if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 // Flags belong to the process, which may have had an earlier server thread.
@@ -35,6 +41,7 @@ const cache = new CodeCache({
   hasOptions: process.execArgv.length > 0 || Boolean(process.env['NODE_OPTIONS']),
 });
 const script = compile();
+let flags = CALM_FLAGS;
 
 function compile(): Script {
   const cachedData = cache.read();
@@ -49,7 +56,7 @@ function saveSoon(warmUp: () => void): void {
       warmUp();
       return script.createCachedData();
     });
-    setCompilerFlags(SERVING_FLAGS);
+    setCompilerFlags(flags);
   };
   process.once('exit', save);
   setTimeout(save, SAVE_DELAY).unref();
@@ -58,8 +65,12 @@ function saveSoon(warmUp: () => void): void {
 const program = script.runInThisContext() as Program;
 // A rejection ends the thread with an error.
 void program(createRequire(url), (id) => import(id), url.href).then(({ hooks }) => {
+  hooks.loadChanged = (isBusy): void => {
+    flags = isBusy ? BUSY_FLAGS : CALM_FLAGS;
+    setCompilerFlags(flags);
+  };
   hooks.ready = (): void => {
-    setCompilerFlags(SERVING_FLAGS);
+    setCompilerFlags(flags);
     if (script.cachedDataRejected !== false) saveSoon(hooks.warmUp);
   };
 });

@@ -18,10 +18,18 @@ import { type Launch, launch } from './config/launch.ts';
 import { redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
+import { watchLoad } from './server/observe/load.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
 import { reportToOwner } from './server/status/owner-reports.ts';
-import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
+import type {
+  ConfigChanges,
+  FromServer,
+  HoldProblem,
+  LoaderHooks,
+  ServerStart,
+  ToServer,
+} from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
 import { loadLuaFiles, sharedScripts } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
@@ -32,9 +40,9 @@ import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
 import type { World } from './world/world.ts';
 
-/** `server-loader.ts` sets `ready`, and calls `warmUp` before it saves V8's code. */
-export const hooks: { ready: () => void; readonly warmUp: () => void } = {
+export const hooks: LoaderHooks = {
   ready: () => {},
+  loadChanged: () => {},
   warmUp: () => void warmUpScripts(sharedScripts),
 };
 
@@ -124,12 +132,17 @@ async function serve(
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
   server.events.ready.add(() => tell({ kind: 'ready' }));
-  server.events.ready.add(() => hooks.ready());
+  callHooks(server);
   server.start((error) => {
     exitOn(error, logger);
     const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
     tell({ kind: 'started', pidFile: hasPidFile ? settings.pidfile : '' });
   });
+}
+
+function callHooks(server: Server): void {
+  server.events.ready.add(() => hooks.ready());
+  watchLoad(server, (isBusy) => hooks.loadChanged(isBusy));
 }
 
 /** Asks for a new thread. Changed settings go along, because a password may be among them. */

@@ -46,3 +46,11 @@ export interface ServerStart {
   /** The server keeps incrementing it as long as it is responsive. */
   readonly pulse: Int32Array;
 }
+
+/** Between the server's thread and `server-loader.ts`, which sets the first two. */
+export interface LoaderHooks {
+  ready: () => void;
+  loadChanged: (isBusy: boolean) => void;
+  /** Called before V8's code is saved. */
+  readonly warmUp: () => void;
+}

@@ -61,7 +61,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   library: ['base', 'world', 'config'],
   'threads.ts': ['replica'],
   'server-thread.ts': ['base', 'world', 'config', 'replica', 'server', 'threads.ts'],
-  'server-loader.ts': ['world'],
+  'server-loader.ts': ['world', 'threads.ts'],
   'keepalive.ts': ['world', 'replica'],
   'main.ts': ['base', 'world', 'replica', 'threads.ts', 'keepalive.ts'],
 };

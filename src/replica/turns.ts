@@ -23,6 +23,8 @@ export class Turns {
   /** Invariant: turns do not nest. */
   #isRunning = false;
   #isStopped = false;
+  /** Turns taken so far. */
+  count = 0;
 
   constructor(timers: Timers, turn: () => void) {
     this.#timers = timers;
@@ -88,6 +90,7 @@ export class Turns {
     if (this.#isStopped) return;
     assert(!this.#isRunning, 'a turn ends before the next begins');
     this.#isRunning = true;
+    this.count++;
     this.#turn();
     this.#isRunning = false;
   };
