@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
 import t, { Test, type TestBase } from 'tap';
+import { CALM_FLAGS, setCompilerFlags } from '../../src/world/service/compiler-flags.ts';
 import { recordCoverage } from './coverage/lines.ts';
 import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
@@ -11,6 +12,8 @@ let file: TestBase;
 let reportedCpuSeconds = 0;
 let fileTimeout = 0;
 const saveCoverage = recordCoverage();
+// Each file runs other code, so V8 would spend a third of the time on optimizing.
+setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
 
 /** A file's own timeout assumes that it runs alone, so it can only extend the runner's. */
 function extendTimeout(milliseconds: number): void {
