@@ -12,8 +12,11 @@ export const FIRST_LEVEL: FeatureLevel = 1;
 /** balsa 0.2. */
 export const SECOND_LEVEL: FeatureLevel = 2;
 
+/** balsa 0.4. */
+export const FOURTH_LEVEL: FeatureLevel = 4;
+
 /** The highest level that this build supports. It supports all lower ones too. */
-export const NEWEST_LEVEL: FeatureLevel = 3;
+export const NEWEST_LEVEL: FeatureLevel = 4;
 
 export class UnsupportedLevel extends Error {
   override readonly name = 'UnsupportedLevel';
