@@ -1,5 +1,6 @@
 import { assert, fail, unreachable } from '../base/assert.ts';
 import { Block, putText, type Span } from '../base/bytes.ts';
+import { LIMITS } from '../base/limits.ts';
 import { formatDouble } from './numbers.ts';
 import { CR, LF, putHeader } from './put.ts';
 import { BulkView, type MapReply, OK, type Reply } from './reply.ts';
@@ -12,8 +13,6 @@ const KEPT_BYTES = 64 * 1024;
 const FRAME_BYTES = 16;
 /** A number of any kind, including its frame. */
 const SCALAR_BYTES = 64;
-/** A longer reply is measured first, so that the buffer grows only once. */
-export const MEASURED_BYTES: number = 1024 * 1024;
 /** No reply may be longer: each is held in memory in one piece. */
 export const MAX_REPLY_BYTES: number = 1024 ** 3;
 /** Integers up to this are written digit by digit. */
@@ -49,7 +48,7 @@ export class ReplyWriter {
   #block: Block = EMPTY_BLOCK;
   /** The length the buffer may grow to; beyond it {@link TOO_SHORT} is thrown. */
   #most = Number.POSITIVE_INFINITY;
-  /** The present reply may still ask to grow to {@link MEASURED_BYTES} unmeasured. */
+  /** The present reply may still ask to grow to {@link LIMITS.unmeasuredReplyBytes} unmeasured. */
   #mayAsk = false;
   readonly #room: Room;
 
@@ -308,8 +307,8 @@ export class ReplyWriter {
   #grow(size: number): void {
     const needed = this.length + size;
     if (needed > this.#most) {
-      this.#most += MEASURED_BYTES - KEPT_BYTES;
-      if (!this.#mayAsk || needed > this.#most || !this.#room.grants(MEASURED_BYTES))
+      this.#most += LIMITS.unmeasuredReplyBytes - KEPT_BYTES;
+      if (!this.#mayAsk || needed > this.#most || !this.#room.grants(LIMITS.unmeasuredReplyBytes))
         throw TOO_SHORT;
       this.#mayAsk = false;
     }

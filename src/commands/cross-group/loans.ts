@@ -1,6 +1,8 @@
 /** Values that a command needs together go to its home for one entry, and return if they have changed. */
+
 import { assert } from '../../base/assert.ts';
 import { asUnixMs } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { applyMovedKeys, MovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
@@ -17,8 +19,6 @@ import {
   type Terms,
 } from './format.ts';
 
-/** Memory of the values that one command may take to its home, and of those that it may send back. */
-const MAX_LENT_BYTES: number = 128 * 1024 * 1024;
 /** Counted for each key besides its value: it is listed, locked and looked up several times. */
 const BYTES_OF_A_KEY = 512;
 /** Milliseconds. A smaller difference of two clocks may be the way of the loan, so deadlines stay exact. */
@@ -37,8 +37,8 @@ export function memoryOf(keyspace: Keyspace, keys: readonly KeyName[]): number {
 }
 
 /** Throws if so much may not cross. A small heap lowers the limit. */
-export function requireLendable({ entryBytes = MAX_LENT_BYTES }: Keyspace, bytes: number): void {
-  const limit = Math.min(entryBytes, MAX_LENT_BYTES);
+export function requireLendable({ entryBytes = LIMITS.lentBytes }: Keyspace, bytes: number): void {
+  const limit = Math.min(entryBytes, LIMITS.lentBytes);
   if (bytes <= limit) return;
   throw new Overspent(
     `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,

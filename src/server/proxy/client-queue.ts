@@ -1,9 +1,7 @@
 import { assert } from '../../base/assert.ts';
+import { LIMITS } from '../../base/limits.ts';
 import type { RelayLane } from '../session/flow-state.ts';
 import type { PendingReply, Session } from '../session/session.ts';
-
-/** Bytes that a client may send before its pipeline has to run empty once. */
-const MAX_LANE_BYTES: number = 32 * 1024 * 1024;
 
 interface Proxied {
   readonly pending: PendingReply;
@@ -36,7 +34,7 @@ export class ClientQueue<T extends Proxied> implements RelayLane {
   }
 
   get isFull(): boolean {
-    return this.#bytes > MAX_LANE_BYTES;
+    return this.#bytes > LIMITS.proxiedBytes;
   }
 
   /** Counts a new command, before it waits or is sent. */

@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE, type UnixMs } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { SequenceMap } from '../../base/sequence-map.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import {
@@ -42,8 +43,6 @@ const NOT_SENT = new ErrorReply('NOTLEADER Failed to proxy command');
 const NO_REPLY_FROM_LEADER = new ErrorReply('TIMEOUT no reply from leader');
 const BAD_REPLY = new ErrorReply('ERR bad reply from leader');
 
-/** Proxied and unanswered commands, over all clients of this node. Beyond this each has one at a time. */
-const MAX_PROXY_OUTSTANDING = 100_000;
 /** Times that a command is sent without being run, before it is refused. */
 const MAX_ATTEMPTS = 20;
 /** The first byte of an encoded error. */
@@ -152,7 +151,7 @@ export class ProxyClient {
   isFullFor(session: Session): boolean {
     if (session.lane?.isIdle !== false) return false;
     const count = this.#unanswered.size + this.#waiting.count;
-    return count >= MAX_PROXY_OUTSTANDING || laneOf(session).isFull;
+    return count >= LIMITS.proxiedCommands || laneOf(session).isFull;
   }
 
   /** Proxies a command; its reply always comes, sooner or later. */

@@ -1,4 +1,5 @@
-import { MAX_REPLY_BYTES, MEASURED_BYTES } from '../../resp/encoder.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { MAX_REPLY_BYTES } from '../../resp/encoder.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 
@@ -60,7 +61,7 @@ export class ReplyRoom {
     const kind = to.replyKind;
     // An error cannot stand for a message, and nodes bound their own requests.
     const isExempt = kind === 'push' || to.isNode || to.transport.kind === 'own';
-    if (!isExempt && (kind === 'read' || bytes > MEASURED_BYTES)) {
+    if (!isExempt && (kind === 'read' || bytes > LIMITS.unmeasuredReplyBytes)) {
       const limit = this.#setup.limit(to.noEvict);
       if (bytes > limit) return false;
       const most = kind === 'read' ? limit : limit * (1 + WRITES_PART);

@@ -1,11 +1,9 @@
 import { assert } from '../../base/assert.ts';
+import { LIMITS } from '../../base/limits.ts';
 import { slotOfKey } from '../key-slot.ts';
 import { rangeAt, type SlotRange } from '../ranges.ts';
 import { type Claim, LockTable } from './lock-table.ts';
 
-/** Per group. Further transactions wait. */
-export const MAX_LOCKS = 10_000;
-export const MAX_DECISIONS = 100_000;
 /** Ids share this many fences. A collision costs a transaction another attempt. */
 const FENCES = 1024;
 
@@ -77,7 +75,7 @@ export class Ledger {
   }
 
   mayLock(id: string, claim: Claim): boolean {
-    return this.#locks.size < MAX_LOCKS && this.conflict(claim, id) === undefined;
+    return this.#locks.size < LIMITS.locks && this.conflict(claim, id) === undefined;
   }
 
   /** Replaces an earlier lock of the same transaction. */
@@ -108,7 +106,7 @@ export class Ledger {
   /** `since`: an index that this group had applied before the transaction asked for its first lock. */
   mayDecide(id: string, claim: Claim, since: number): 'ok' | 'busy' | 'fenced' {
     if ((this.#fences.get(fenceOf(id)) ?? 0) > since) return 'fenced';
-    const isFull = this.#decisions.size >= MAX_DECISIONS;
+    const isFull = this.#decisions.size >= LIMITS.decisions;
     return isFull || this.conflict(claim, id) !== undefined ? 'busy' : 'ok';
   }
 

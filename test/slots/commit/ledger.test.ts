@@ -1,5 +1,6 @@
 import t from 'tap';
-import { Ledger, MAX_DECISIONS, MAX_LOCKS } from '../../../src/slots/commit/ledger.ts';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { Ledger } from '../../../src/slots/commit/ledger.ts';
 
 const claim = (slots, isShared = false) => ({ slots, isShared });
 const lockOf = (id, slots, isShared = false) => ({
@@ -96,9 +97,9 @@ t.test('locks, decisions and fences are bounded', async (t) => {
   const { ledger, records } = empty();
   for (let i = 0; i < 20_000; i++) ledger.fence(`f${i}`, 1);
   t.equal(records.size, 1024);
-  for (let i = 0; i < MAX_LOCKS; i++) ledger.lock(lockOf(`l${i}`, [i]));
-  for (let i = 0; i < MAX_DECISIONS; i++) ledger.commit(decisionOf(`d${i}`));
-  const free = claim([MAX_LOCKS]);
+  for (let i = 0; i < LIMITS.locks; i++) ledger.lock(lockOf(`l${i}`, [i]));
+  for (let i = 0; i < LIMITS.decisions; i++) ledger.commit(decisionOf(`d${i}`));
+  const free = claim([LIMITS.locks]);
   t.same([ledger.mayLock('t', free), ledger.mayDecide('t', free, 1)], [false, 'busy']);
   ledger.unlock('l0');
   ledger.forget('d0');

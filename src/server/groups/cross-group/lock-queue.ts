@@ -1,4 +1,5 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { LIMITS } from '../../../base/limits.ts';
 import type { DataCommand, LocalCommand } from '../../../commands/command.ts';
 import { awaitChange } from '../../../commands/cross-group/await-change.ts';
 import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cross-group/format.ts';
@@ -17,8 +18,6 @@ import type { GroupsHost } from '../host.ts';
 import { LEVEL_TOO_LOW } from './caller.ts';
 import { isPlain, Reach } from './reach.ts';
 
-/** Each has its connection, or one of another node's. Further commands are refused. */
-const MAX_WAITING = 50_000;
 /** Of `raft.proxy-response-timeout`: a proxied command must be refused before its node gives it up. */
 const WAIT_SHARE = 0.8;
 
@@ -142,7 +141,7 @@ export class LockQueue {
     } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
     if (!this.#isBlocked(replica, request)) return undefined;
     if (!mayWait) return answer('busy');
-    if (this.#isRefusing || this.#waiting.size >= MAX_WAITING) return SLOT_LOCKED;
+    if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters) return SLOT_LOCKED;
     this.waits++;
     const waiter = Object.assign(request, { session, since: earlier?.since ?? this.#host.now() });
     this.#waiting.add(waiter);

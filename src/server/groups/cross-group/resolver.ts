@@ -1,3 +1,4 @@
+import { LIMITS } from '../../../base/limits.ts';
 import { keptChanges } from '../../../commands/cross-group/records.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Flow } from '../../../slots/commit/calls.ts';
@@ -7,9 +8,6 @@ import type { GroupsHost } from '../host.ts';
 import { isGone } from '../proxy/forward.ts';
 import type { SlotStore } from '../slot-store.ts';
 import type { Caller } from './caller.ts';
-
-/** Transactions that are resolved at a time. */
-const MAX_RUNNING = 1000;
 
 /** On a leader: finishes the transactions that their coordinators have left. */
 export class Resolver {
@@ -54,7 +52,7 @@ export class Resolver {
   #isDue(record: Lock | Decision, timeout: number): boolean {
     const dueAt = this.#dueAt.get(record) ?? this.#host.now() + timeout;
     this.#dueAt.set(record, dueAt);
-    return dueAt <= this.#host.now() && this.#running < MAX_RUNNING;
+    return dueAt <= this.#host.now() && this.#running < LIMITS.recoveries;
   }
 
   #run(record: Lock | Decision, flow: Flow<void>): void {

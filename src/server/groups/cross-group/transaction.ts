@@ -1,3 +1,4 @@
+import { LIMITS } from '../../../base/limits.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { type Missing, nameOf } from '../../../commands/cross-group/format.ts';
 import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
@@ -12,9 +13,7 @@ import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } fr
 
 /** Rounds of a read without locks, before it takes them. */
 const OPTIMISTIC_ROUNDS = 3;
-/** Times that a script may run again because it has used a key that it was not given. */
-const MAX_RERUNS = 1000;
-/** More than a few must also fit into so many election timeouts, because it holds locks meanwhile. */
+/** More than a few reruns of a script must fit into so many election timeouts, because it holds locks meanwhile. */
 const FEW_RERUNS = 30;
 const RERUN_ELECTIONS = 5;
 /** After so many, its keys may be made of the time, which then stands still. */
@@ -273,7 +272,7 @@ export class Transaction {
     if (++this.#reruns === RERUNS_BY_CLOCK)
       this.#rerunsUntil = this.#cluster.now() + RERUN_ELECTIONS * this.#cluster.electionTimeout;
     const isLate = this.#reruns > FEW_RERUNS && this.#cluster.now() > this.#rerunsUntil;
-    if (this.#reruns > MAX_RERUNS || isLate)
+    if (this.#reruns > LIMITS.reruns || isLate)
       return { kind: 'failed', error: tooManyReruns(this.#reruns) };
     if (this.#reruns >= RERUNS_BY_CLOCK && time !== undefined) this.#learned.time = time;
     this.#learned.guesses = this.#reruns > RERUNS_BY_CLOCK && this.#reruns % 2 === 0;

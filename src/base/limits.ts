@@ -1,0 +1,38 @@
+const MEGABYTE = 1024 * 1024;
+
+export interface Limits {
+  /** Locks of transactions in one group. Further transactions wait. */
+  readonly locks: number;
+  /** Commit decisions that one group remembers. Further transactions wait. */
+  readonly decisions: number;
+  /** Commands that wait for a lock on one leader. Further commands are refused. */
+  readonly lockWaiters: number;
+  /** Overdue locks and decisions that a leader resolves at the same time. */
+  readonly recoveries: number;
+  /** Memory of the values that one command may copy to its deciding group, and of those that it may copy back. */
+  readonly lentBytes: number;
+  /** Times that a script may run again because it has used a key that it was not given. */
+  readonly reruns: number;
+  /** Proxied and unanswered commands of all clients of a node. Beyond this, each client has one at a time. */
+  readonly proxiedCommands: number;
+  /** Bytes of one client's proxied and unanswered commands. Its further commands wait. */
+  readonly proxiedBytes: number;
+  /** A longer reply is measured before it is encoded, and even a write's reply may then be refused. */
+  readonly unmeasuredReplyBytes: number;
+}
+
+/**
+ * Bounds that only a heavy load reaches. A server never changes them. The simulator lowers them for all nodes
+ * of a run, so that a few clients meet them; therefore they must be read where they are used, and not copied.
+ */
+export const LIMITS: Limits = {
+  locks: 10_000,
+  decisions: 100_000,
+  lockWaiters: 50_000,
+  recoveries: 1000,
+  lentBytes: 128 * MEGABYTE,
+  reruns: 1000,
+  proxiedCommands: 100_000,
+  proxiedBytes: 32 * MEGABYTE,
+  unmeasuredReplyBytes: MEGABYTE,
+};
