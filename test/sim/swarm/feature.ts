@@ -62,6 +62,8 @@ export interface Feature {
   readonly isBackground?: true;
   /** Default: it fits every scenario. */
   fits?(draft: Pick<Draft, 'shape' | 'settings'>): boolean;
+  /** Called once, before any server starts. */
+  prepare?(run: Run): unknown;
   /** A client goes on until `run.isEnding`. A fault must be over when this returns. */
   run(run: Run, random: Prng): Promise<unknown>;
   /** After the faults: what the manual tells an operator to do about what this may leave behind. */

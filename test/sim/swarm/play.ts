@@ -46,10 +46,12 @@ export async function play(scenario: Scenario, options: RunOptions = {}): Promis
 
 async function phases(run: Run): Promise<void> {
   const { scenario, tasks } = run;
+  for (const { prepare } of featuresOf([...scenario.clients, ...scenario.steps]))
+    await prepare?.(run);
   await run.conditions.during('degraded', () => form(run));
   run.conditions.forget(['outage', 'cold-start']);
   if (scenario.hasHome) run.home = pick(run.simulation.random, run.fleet.nodes);
-  const start = run.now;
+  let start = run.now;
   run.stir();
   const clients = new Uses(run);
   const steps = new Uses(run);
@@ -61,6 +63,7 @@ async function phases(run: Run): Promise<void> {
     run.say(`step ${step.name}`);
     run.count(step.name);
     steps.start(step);
+    if (run.now < run.quiet.until) start += await run.awaitActivity();
   }
   await tasks.until(() => steps.isIdle && run.now > start + LEAST_DURATION, LAST_STEP, 200);
   run.say('the faults end');

@@ -52,6 +52,8 @@ export class Run {
   readonly counts: Record<string, number> = {};
   /** Called when an operator's command has been answered with OK. */
   readonly afterChange: (() => void)[] = [];
+  /** Called for each new server, before it starts. */
+  readonly beforeStart: ((node: Node) => void)[] = [];
   /** They get each line that a server logs. */
   readonly logReaders: ((line: string) => void)[] = [];
   /** Called when the run is over, to undo what would outlast it. */
@@ -62,6 +64,8 @@ export class Run {
   home: Node | null = null;
   /** See {@link stir}. */
   stirredAt = 0;
+  /** Until then clients and steps wait. With `keepsFaults`, the faults under way last as long. */
+  quiet = { until: 0, keepsFaults: false };
   /** Faults end, and no action begins. */
   isCalming = false;
   /** Clients end too. */
@@ -116,6 +120,14 @@ export class Run {
     const end = this.now + milliseconds;
     while (this.now < end && !this.isCalming)
       await this.sleep(Math.min(250, end - this.now + 1e-6));
+    if (this.quiet.keepsFaults) await this.awaitActivity();
+  }
+
+  /** Waits for the end of a quiet stretch, if there is one. Returns how many ms that took. */
+  async awaitActivity(): Promise<number> {
+    const left = Math.max(0, this.quiet.until - this.now);
+    if (left > 0) await this.sleep(left);
+    return left;
   }
 
   /** Like {@link sleep}, but only until the next {@link stir}. */
@@ -162,6 +174,7 @@ export class Run {
       offset ?? (scenario.clocks === 'machines' ? clockOffset(this.#random) : undefined);
     const all = { 'cluster-enabled': 'yes', ...scenario.settings, ...settings };
     const node = this.fleet.add(all, clock === undefined ? {} : { clockOffset: clock });
+    for (const call of this.beforeStart) call(node);
     this.#options.plant?.(node);
     return node;
   }

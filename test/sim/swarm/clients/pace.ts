@@ -21,6 +21,7 @@ export async function repeat(
   round: () => Promise<unknown>,
 ): Promise<void> {
   while (!run.isEnding) {
+    if (run.now < run.quiet.until) await run.awaitActivity();
     await round();
     const since = run.now - run.stirredAt;
     if (since > RACE) await run.rest(random.below(since < LIVELY ? pause : QUIET * pause));
