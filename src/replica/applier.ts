@@ -1,6 +1,6 @@
 import { payloadStart, recordChain, recordKind, recordTerm } from '../../raftlog/index.ts';
 import { assert, fail } from '../base/assert.ts';
-import { requireSupported } from '../base/feature-level.ts';
+import { FOURTH_LEVEL, requireSupported } from '../base/feature-level.ts';
 import {
   asTerm,
   asUnixMs,
@@ -18,6 +18,7 @@ import { refusalOf } from '../commands/budget.ts';
 import type { DataCommand, LocalCommand, Stopwatch } from '../commands/command.ts';
 import type { CommandTable } from '../commands/command-table.ts';
 import { SLOT_LOCKED } from '../commands/cross-group/scope.ts';
+import { notRun } from '../commands/cross-group/verdict.ts';
 import { beginEntry } from '../commands/entry-budget.ts';
 import { DATABASE_OUT_OF_RANGE } from '../commands/errors.ts';
 import { refusalInOpenSlot } from '../commands/external/open-slots.ts';
@@ -356,7 +357,8 @@ export class Applier {
     const { isImporting, isFollowing } = this.#keyspace;
     const refusal =
       isImporting || isFollowing ? entryRefusal(this.#keyspace, command, request) : null;
-    if (refusal !== null) return refusal;
+    if (refusal !== null)
+      return this.#keyspace.level < FOURTH_LEVEL ? refusal : notRun(command, refusal);
     const context = this.#context;
     beginEntry(context.budget, this.#keyspace);
     this.#keyspace.narrator?.begins(command);

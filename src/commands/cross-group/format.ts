@@ -146,8 +146,13 @@ export interface Missing {
 }
 
 export interface Detail {
-  /** `error`: it is the first reply. `large`: see {@link Terms.maxLoan}. `paused`: for a backup. */
-  readonly reason?: 'watch' | 'check' | 'missing' | 'large' | 'error' | 'paused';
+  /**
+   * - `error`: the first reply says why. `large`: see {@link Terms.maxLoan}. `paused`: for a backup.
+   * - `oversized`: the replies were too large to send, and an error stands in their place.
+   */
+  readonly reason?: 'watch' | 'check' | 'missing' | 'large' | 'error' | 'paused' | 'oversized';
+  /** The status of this oversized answer was `ok`. */
+  readonly hasRun?: boolean;
   readonly missing?: Missing;
   readonly loan?: Loan;
 }

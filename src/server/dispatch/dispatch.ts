@@ -7,6 +7,7 @@ import {
   type LocalCommand,
 } from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
+import { notRun } from '../../commands/cross-group/verdict.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
@@ -107,7 +108,7 @@ export class Dispatcher {
     const refusal = arityError(command, args) ?? allGates(command, session, this.#host.facts, args);
     if (refusal !== null) {
       observer.refuse(command, false);
-      this.#refused(session, command.refused?.(refusal) ?? refusal);
+      this.#refused(session, command.refused?.(refusal) ?? notRun(command, refusal));
       if (command.refused !== undefined) session.forgetTransaction();
       return;
     }
@@ -134,7 +135,7 @@ export class Dispatcher {
   }
 
   /** Refused before it was queued or run: a transaction that misses a command is aborted. */
-  #refused(session: Session, error: ErrorReply): void {
+  #refused(session: Session, error: Reply): void {
     session.transaction?.abort();
     session.reply(error);
   }
@@ -236,7 +237,7 @@ export class Dispatcher {
         break;
       case 'hold-for-leader':
         if (!this.#host.held.hold(session.transport, task.sent, route.atLeast))
-          this.#giveUp(session, task, route.reply);
+          this.#giveUp(session, task, notRun(task.command, route.reply));
         break;
       case 'hold-for-turn':
         this.#host.held.holdForTurn(session.transport, task.sent);
@@ -249,7 +250,7 @@ export class Dispatcher {
         this.#host.backpressure.hold(session.transport, task.sent);
         break;
       case 'refuse':
-        this.#answer(session, task, route.reply);
+        this.#answer(session, task, notRun(task.command, route.reply));
         break;
       case 'close':
         session.closeAfterReply();
@@ -322,7 +323,7 @@ export class Dispatcher {
     const { command, sent } = task;
     if (command.kind !== 'local' && checksRights(command)) {
       const verdict = this.#indexer.admit(replica, session, { command, request }, sent);
-      if (isError(verdict)) this.#answer(session, task, verdict);
+      if (isError(verdict)) this.#answer(session, task, notRun(command, verdict));
       if (verdict !== undefined) return;
     }
     if (
@@ -356,7 +357,7 @@ export class Dispatcher {
     let refusal = pending.slot === SEVERAL_SLOTS ? CROSS_SLOT : access.refuseLate(pending, args);
     if (needsAllGroups(this.#host, session, command)) refusal ??= NOW_SHARDED;
     if (refusal !== null) {
-      session.finish(pending, refusal);
+      session.finish(pending, notRun(command, refusal));
       return;
     }
     pending.request = this.#tasks.parse(command, args);
@@ -398,7 +399,7 @@ export class Dispatcher {
       refusal = request;
     } else if (isRead && command.kind !== 'local') this.#read(pending, command, args);
     else refusal = this.#writes.admit(replica, pending, args);
-    if (refusal !== null) session.finish(pending, refusal);
+    if (refusal !== null) session.finish(pending, notRun(command, refusal));
   }
 
   #read(pending: PendingReply, command: DataCommand, args: Args): void {

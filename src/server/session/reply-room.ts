@@ -12,7 +12,6 @@ const WRITES_PART = 1 / 2;
 const PIPELINES_PART = 1 / 2;
 /** Unread bytes after which a pipeline waits for its client while there is no room. */
 const MAX_UNREAD_WITHOUT_ROOM = 64 * 1024;
-const TOO_LONG = new ErrorReply(`ERR the reply would be longer than ${MAX_REPLY_BYTES} bytes`);
 
 interface Recipient {
   readonly replyKind: ReplyKind;
@@ -84,16 +83,20 @@ export class ReplyRoom {
 
   /** What is sent in place of a reply that was not granted. */
   refuse(to: Recipient, bytes: number): ErrorReply {
-    const refusal = bytes > MAX_REPLY_BYTES ? TOO_LONG : this.#lackOfRoom(to, bytes);
+    const subject = to.replyKind === 'write' ? 'the command has run, but its reply' : 'the reply';
+    const problem =
+      bytes > MAX_REPLY_BYTES
+        ? `would be longer than ${MAX_REPLY_BYTES} bytes`
+        : this.#lackOfRoom(to, bytes);
+    const refusal = new ErrorReply(`ERR ${subject} ${problem}`);
     this.#setup.countError(refusal);
     return refusal;
   }
 
-  #lackOfRoom({ replyKind: kind, noEvict }: Recipient, bytes: number): ErrorReply {
+  #lackOfRoom({ replyKind: kind, noEvict }: Recipient, bytes: number): string {
     const limit = Math.floor(this.#setup.limit(noEvict));
-    const subject = kind === 'read' ? 'the reply' : 'the command has run, but its reply';
     const size = `about ${bytes} bytes, and all clients together may hold ${limit}`;
     const remedy = kind === 'read' && bytes <= limit ? 'Try again later' : 'Ask for less at once';
-    return new ErrorReply(`ERR ${subject} would need too much memory: ${size}. ${remedy}`);
+    return `would need too much memory: ${size}. ${remedy}`;
   }
 }

@@ -9,6 +9,7 @@ import {
   type UnixMs,
 } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
+import { withoutReplies } from '../../commands/cross-group/verdict.ts';
 import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
@@ -225,7 +226,7 @@ export class Session extends FlowState implements LocalSession {
     this.host.facts.replyRoom.grows(this, bytes);
   }
 
-  #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind): void {
+  #write(reply: Reply, protocol: 2 | 3, kind: ReplyKind, to?: PendingReply): void {
     if (this.gone) return;
     this.replyKind = kind;
     if (typeof reply === 'object' && isError(reply)) {
@@ -235,8 +236,10 @@ export class Session extends FlowState implements LocalSession {
       reply = standaloneReply(reply, this.lastCommand);
     const { length } = this.out;
     try {
-      if (!this.out.fits(reply, protocol))
-        this.out.write(this.host.facts.replyRoom.refuse(this, replyBytes(reply)), protocol);
+      if (!this.out.fits(reply, protocol)) {
+        const refusal = this.host.facts.replyRoom.refuse(this, replyBytes(reply));
+        this.out.write(withoutReplies(to?.command ?? NOTHING, reply, refusal), protocol);
+      }
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       this.#unsendable(length, error);
@@ -295,7 +298,7 @@ export class Session extends FlowState implements LocalSession {
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;
     if (!pending.silent && !isDropped) {
       const { length } = this.out;
-      this.#write(reply, pending.protocol, kindOf(pending));
+      this.#write(reply, pending.protocol, kindOf(pending), pending);
       this.host.replied(pending, this.out.length - length);
     }
     // Nothing to send, but there is room to read on.

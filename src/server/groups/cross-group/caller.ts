@@ -1,6 +1,6 @@
-import { outcomeOf } from '../../../client/errors.ts';
 import type { DataCommand } from '../../../commands/command.ts';
 import {
+  type Detail,
   encodeHead,
   OUTCOME,
   PART_READ,
@@ -105,8 +105,9 @@ export class Caller {
       asNode: !('part' in call),
     };
     const answered = (reply: Reply): void => {
-      if (!isError(reply)) this.capable.add(group);
-      done(this.#answerIn(reply));
+      const answer = this.#answerIn(reply);
+      if (answer.status === 'ok') this.capable.add(group);
+      done(answer);
     };
     this.#sessions.send(request, answered, chain);
   }
@@ -123,12 +124,7 @@ export class Caller {
 
   #answerIn(reply: Reply): GroupAnswer {
     if (reply === GROUP_GONE) return { status: 'moved', replies: [] };
-    if (isError(reply)) {
-      const isOld =
-        reply.text.startsWith("ERR unknown command 'raft.") || reply.text === LEVEL_TOO_LOW.text;
-      const status = outcomeOf(reply) === 'unknown' ? 'unknown' : 'refused';
-      return { status, reason: 'error', replies: [isOld ? LEVEL_TOO_LOW : reply] };
-    }
+    if (isError(reply)) return answerOfError(reply);
     const [status, detail, replies, ...values] = listIn(reply);
     const changes = new Map<string, string>();
     for (let i = 0; i < values.length; i += 2)
@@ -139,8 +135,19 @@ export class Caller {
       replies: listIn(decoded(replies ?? null)),
       changes,
     };
-    return detail === '' ? answer : Object.assign(answer, JSON.parse(textIn(detail)));
+    if (detail === '') return answer;
+    const details: Detail = JSON.parse(textIn(detail));
+    if (details.hasRun === true) answer.status = 'ok';
+    return Object.assign(answer, details);
   }
+}
+
+/** A plain error does not tell whether the call has run, unless its group lacks the protocol altogether. */
+function answerOfError(error: ErrorReply): GroupAnswer {
+  const { text } = error;
+  if (text.startsWith("ERR unknown command 'raft.") || text === LEVEL_TOO_LOW.text)
+    return { status: 'refused', reason: 'error', replies: [LEVEL_TOO_LOW] };
+  return { status: 'unknown', reason: 'error', replies: [error] };
 }
 
 function partWords(

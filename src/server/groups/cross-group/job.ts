@@ -61,7 +61,8 @@ export function persist(
     ranges = cluster.view.state.ranges;
     if (result.kind === 'paused' || hasMoved) deadline = host.now() + timeout();
     const isGone = typeof principal !== 'string' && principal.isGone;
-    if (!('error' in result) || result.kind === 'failed') done(result);
+    if (!('error' in result) || result.kind === 'failed' || result.kind === 'unanswered')
+      done(result);
     else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
     else retry(result.kind === 'again');
   };
@@ -169,6 +170,7 @@ export class Job {
     if ('replies' in result) return isTransaction ? result.replies : (result.replies[0] ?? null);
     this.#parts.counters.failures++;
     const error: ErrorReply = result.error;
-    return isTransaction && DISCARDS.test(error.text) ? discardedFor(error) : error;
+    const isDiscarded = isTransaction && result.kind !== 'unanswered';
+    return isDiscarded && DISCARDS.test(error.text) ? discardedFor(error) : error;
   }
 }

@@ -6,6 +6,7 @@ import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cro
 import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
+import { notRun } from '../../../commands/cross-group/verdict.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
@@ -141,7 +142,8 @@ export class LockQueue {
     } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
     if (!this.#isBlocked(replica, request)) return undefined;
     if (!mayWait) return answer('busy');
-    if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters) return SLOT_LOCKED;
+    if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters)
+      return notRun(command, SLOT_LOCKED);
     this.waits++;
     const waiter = Object.assign(request, { session, since: earlier?.since ?? this.#host.now() });
     this.#waiting.add(waiter);

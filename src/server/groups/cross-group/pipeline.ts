@@ -114,12 +114,12 @@ export class Pipeline {
   }
 
   #answered(chain: Chain, job: Job, answer: GroupAnswer): void {
-    const { status, replies } = answer;
-    if (status === 'ok') {
+    const { status, reason, replies } = answer;
+    if (status === 'ok' && reason !== 'oversized') {
       this.#window = Math.min(MAX_WINDOW, this.#window + 1);
       const all = job.plan.replies(new Map([[chain.group, replies]]));
       job.done(job.replyOf({ kind: 'done', replies: all }));
-    } else if (status === 'unknown') job.done(replies[0] ?? null);
+    } else if (status === 'ok' || status === 'unknown') job.done(replies[0] ?? null);
     else {
       // The first goes on alone, within its time limit.
       if (status !== 'fenced' || chain.returned.length === 0) job.refusal = answer;

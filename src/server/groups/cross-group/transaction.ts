@@ -1,4 +1,5 @@
 import { LIMITS } from '../../../base/limits.ts';
+import { outcomeOf } from '../../../client/errors.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { type Missing, nameOf } from '../../../commands/cross-group/format.ts';
 import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
@@ -32,6 +33,12 @@ const OWN_READ: GroupPart = { isShared: true, terms: { original: [] }, watches: 
 const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
 const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all answer in time');
 const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
+const OVERSIZED: Result = {
+  kind: 'failed',
+  error: new ErrorReply(
+    `ERR the command has not run: a group has too little memory to send its values to another. ${KEEP_TOGETHER}`,
+  ),
+};
 const UNAPPLIED = new ErrorReply(
   'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
 );
@@ -48,11 +55,13 @@ export interface Cluster {
   now(): number;
 }
 
-/** Only `done`, and a `failed` with TIMEOUT, may have had an effect. */
+/** Only `done` and `unanswered` may have had an effect. */
 export type Result =
   /** `check`: the replies are those of the checks in the group where one has failed. */
   | { readonly kind: 'done' | 'check'; readonly replies: readonly Reply[] }
   | { readonly kind: 'watch' }
+  /** It has committed, or may have. The client gets the error that came in place of the replies. */
+  | { readonly kind: 'unanswered'; readonly error: ErrorReply }
   /** `again`: at once. `later`: after a while. `paused`: that time does not count. */
   | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
 
@@ -184,7 +193,7 @@ export class Transaction {
         if ('kind' in part) return yield* aborted(attempt, part);
         failure = yield* attempt.decide(part);
         if (failure.status === 'ok') return yield* committed(attempt, plan, failure, this.detach);
-        if (failure.status === 'unknown') return { kind: 'failed', error: UNKNOWN };
+        if (failure.status === 'unknown') return unanswered(failure, UNKNOWN);
       }
       if (failure.missing === undefined) {
         yield* attempt.abort();
@@ -230,6 +239,7 @@ export class Transaction {
   ): GroupPart | Result {
     const part = this.#withLearned(plan.parts.get(plan.home) as GroupPart);
     const answers = [...prepared.values()];
+    if (complete !== undefined && answers.some(isOversized)) return OVERSIZED;
     if (complete !== undefined)
       return complete(
         part,
@@ -253,8 +263,10 @@ export class Transaction {
     if (reason === 'large') return yield* this.#measure(plan);
     if (reason === 'paused') return { kind: 'paused', error: SLOT_LOCKED };
     if (status === 'moved') return SLOT_IN_MOVE;
-    if (status === 'refused') {
-      const error = replies.find(isError) ?? ABORTED;
+    if (reason === 'oversized') return OVERSIZED;
+    const error = replies.find(isError) ?? ABORTED;
+    // The attempt is over either way. The error only tells whether another one is worth making.
+    if (status === 'refused' || (status === 'unknown' && outcomeOf(error) !== 'unknown')) {
       return error.text === TRANSFERRING.text
         ? { kind: 'later', error: ABORTED }
         : { kind: 'failed', error };
@@ -338,6 +350,8 @@ function* committed(
   // The locks hide the old values until the groups have applied the commit.
   if (hasAllReplies && detach !== null) detach(attempt.commit(decision));
   else applied = yield* attempt.commit(decision);
+  const oversized = [decision, ...attempt.prepared.values()].find(isOversized);
+  if (oversized !== undefined) return unanswered(oversized, UNAPPLIED);
   const byGroup = new Map([[plan.home, decision.replies]]);
   for (const [group, { steps }] of plan.parts) {
     if (group === plan.home) continue;
@@ -346,10 +360,18 @@ function* committed(
       ...(attempt.prepared.get(group)?.replies ?? []),
       ...(late?.status === 'ok' ? late.replies : []),
     ];
-    if (replies.length !== steps.length) return { kind: 'failed', error: UNAPPLIED };
+    if (replies.length !== steps.length) return { kind: 'unanswered', error: UNAPPLIED };
     byGroup.set(group, replies);
   }
   return { kind: 'done', replies: plan.replies(byGroup) };
+}
+
+function isOversized({ reason }: GroupAnswer): boolean {
+  return reason === 'oversized';
+}
+
+function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
+  return { kind: 'unanswered', error: replies.find(isError) ?? otherwise };
 }
 
 function notWithLoans(name: string): ErrorReply {

@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { notRun } from '../../../commands/cross-group/verdict.ts';
 import { CROSS_SLOT, movedTo, NOT_SERVED } from '../../../commands/slots/errors.ts';
 import {
   FRAME_PROXY_CLOSE,
@@ -297,7 +298,7 @@ export class GroupProxy {
   }
 
   /** A blocked client is disconnected instead, since workers exit on errors. */
-  #fail({ pending }: Forward, error: ErrorReply): void {
+  #fail({ pending }: Forward, error: Reply): void {
     this.stats.failed++;
     pending.session.finish(pending, pending.isPatient ? interruption() : error);
   }
@@ -406,7 +407,8 @@ export class GroupProxy {
       const why = link?.isReady === false ? link.failure : 'it is being moved';
       const what =
         forward.group === undefined ? `Hash slot ${forward.pending.slot}` : `Group ${group}`;
-      this.#fail(forward, new ErrorReply(`CLUSTERDOWN ${what} is not available: ${why}`));
+      const error = new ErrorReply(`CLUSTERDOWN ${what} is not available: ${why}`);
+      this.#fail(forward, notRun(forward.pending.command, error));
     }
     this.#send(lane);
   }
