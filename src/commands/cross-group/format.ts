@@ -136,6 +136,11 @@ export interface PartRequest {
   readonly args: Args;
 }
 
+/** A read without steps asks whether a group can commit. It waits for all entries that its leader has. */
+export function isPing(name: string, request: unknown): boolean {
+  return name === PART_READ && (request as PartRequest).steps.length === 0;
+}
+
 /** What a script has used and was not given. */
 export interface Missing {
   readonly keys: readonly KeyName[];
@@ -147,10 +152,19 @@ export interface Missing {
 
 export interface Detail {
   /**
-   * - `error`: the first reply says why. `large`: see {@link Terms.maxLoan}. `paused`: for a backup.
+   * - `error`: the first reply says why. `large`: see {@link Terms.maxLoan}.
+   * - `paused`: by a backup or by CLIENT PAUSE. `stuck`: a lock in its way is older than its timeout.
    * - `oversized`: the replies were too large to send, and an error stands in their place.
    */
-  readonly reason?: 'watch' | 'check' | 'missing' | 'large' | 'error' | 'paused' | 'oversized';
+  readonly reason?:
+    | 'watch'
+    | 'check'
+    | 'missing'
+    | 'large'
+    | 'error'
+    | 'paused'
+    | 'stuck'
+    | 'oversized';
   /** The status of this oversized answer was `ok`. */
   readonly hasRun?: boolean;
   readonly missing?: Missing;

@@ -5,7 +5,7 @@
 import { replyBytes } from '../../resp/encoder.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { Command } from '../command.ts';
-import { answer, type Detail, PART_WRITE, refusedWith } from './format.ts';
+import { answer, type Detail, PART_WRITE, type PartRequest, refusedWith } from './format.ts';
 
 /** An answer without its replies keeps the copied values if they have at most this many bytes. */
 const MAX_KEPT_BYTES: number = 64 * 1024;
@@ -13,6 +13,15 @@ const MAX_KEPT_BYTES: number = 64 * 1024;
 /** Returns the reply for a command that has not run, and never will. */
 export function notRun({ name }: Command, reply: Reply): Reply {
   return name === PART_WRITE && isError(reply) ? refusedWith(reply) : reply;
+}
+
+/**
+ * Returns the reply for a command that CLIENT PAUSE stops, or null if it is to wait. A part goes back to its
+ * coordinator, which releases its other locks meanwhile. A chained one has none, and must keep its place.
+ */
+export function replyInPause({ name }: Command, request: unknown): Reply {
+  const waits = name !== PART_WRITE || isError(request) || (request as PartRequest).head.isChained;
+  return waits ? null : answer('busy', { reason: 'paused' });
 }
 
 /**

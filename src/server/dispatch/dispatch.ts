@@ -7,7 +7,8 @@ import {
   type LocalCommand,
 } from '../../commands/command.ts';
 import { arityError, isAbove, LevelError } from '../../commands/command-table.ts';
-import { notRun } from '../../commands/cross-group/verdict.ts';
+import { isPing } from '../../commands/cross-group/format.ts';
+import { notRun, replyInPause } from '../../commands/cross-group/verdict.ts';
 import { DATABASE_OUT_OF_RANGE } from '../../commands/errors.ts';
 import { Deferred, Postponed } from '../../commands/local.ts';
 import { onlyReads } from '../../commands/scripting/calls.ts';
@@ -267,16 +268,22 @@ export class Dispatcher {
   }
 
   /** A script with the flag `no-writes` counts as a read. */
-  #isPaused(session: Session, { command, args, sent, internal }: Task): boolean {
+  #isPaused(session: Session, task: Task): boolean {
     const { transport } = session;
+    const { args, sent, internal } = task;
+    let { command } = task;
     const keyspace = this.#host.node.replica?.keyspace;
     if (command.kind !== 'local' && command.runsOthers === true && keyspace !== undefined) {
       const request = internal?.request ?? this.#tasks.parse(command, args);
-      if (!isError(request) && onlyReads(keyspace, command, request)) {
-        return this.pause.holds(transport, { ...command, kind: 'read' }, sent);
-      }
+      if (!isError(request) && onlyReads(keyspace, command, request))
+        command = { ...command, kind: 'read' };
       // This node may not have applied the SCRIPT LOAD that it has just answered.
-      if (this.#host.catchUp.holdsWhileBehind(session, sent)) return true;
+      else if (this.#host.catchUp.holdsWhileBehind(session, sent)) return true;
+      const reply = this.pause.stops(transport, command) ? replyInPause(command, request) : null;
+      if (reply !== null) {
+        this.#answer(session, task, reply);
+        return true;
+      }
     }
     return this.pause.holds(transport, command, sent);
   }
@@ -413,6 +420,8 @@ export class Dispatcher {
       settings.raftFollowerProxy || session.isStandalone || command.keys === undefined;
     if (mayMove && session.transport.kind !== 'proxy') pending.sent = encodeArgs(args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
+    if (command.runsOthers === true && isPing(command.name, request))
+      pending.index = this.#replica().raft.last;
     session.addRead(pending);
     if (session.pending === 1 && reads.isReady(pending)) session.drain();
     else reads.wait(session);

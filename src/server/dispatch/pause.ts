@@ -81,10 +81,14 @@ export class Pause implements LocalPause {
     return this.#holders.size;
   }
 
+  stops(holder: Transport, command: DataCommand | LocalCommand): boolean {
+    if (this.#timer === null || !this.#concerns(command)) return false;
+    return holder.kind !== 'proxy' || this.#holdsProxied;
+  }
+
   /** True if the command waits, and is kept. */
   holds(holder: Transport, command: DataCommand | LocalCommand, args: Args): boolean {
-    if (this.#timer === null || !this.#concerns(command)) return false;
-    if (holder.kind === 'proxy' && !this.#holdsProxied) return false;
+    if (!this.stops(holder, command)) return false;
     holder.hold(args);
     this.#holders.add(holder);
     return true;

@@ -18,6 +18,7 @@ import type { GroupsHost } from '../host.ts';
 import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { GROUP_GONE } from '../proxy/forward.ts';
+import { Contacts } from './contacts.ts';
 import { ANY_INDEX } from './transaction.ts';
 import type { GroupAnswer, GroupPart, Steps, Word } from './work.ts';
 
@@ -42,8 +43,7 @@ export class Caller {
   readonly #forgotten: Map<string, string[]> = new Map();
   /** Of values that this node has carried between groups. */
   lentBytes = 0;
-  /** Groups that have answered a call, which shows that they have reached its feature level. */
-  readonly capable: Set<string> = new Set();
+  readonly contacts: Contacts = new Contacts();
 
   constructor(host: GroupsHost, sessions: GroupSessions) {
     this.#host = host;
@@ -106,7 +106,8 @@ export class Caller {
     };
     const answered = (reply: Reply): void => {
       const answer = this.#answerIn(reply);
-      if (answer.status === 'ok') this.capable.add(group);
+      if ('part' in call && (call.kind !== 'read' || call.part.steps.length === 0))
+        this.contacts.answered(group, answer, this.#host.now());
       done(answer);
     };
     this.#sessions.send(request, answered, chain);

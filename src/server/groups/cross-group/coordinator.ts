@@ -18,6 +18,7 @@ import type { SlotStore } from '../slot-store.ts';
 import { BlockedJob } from './blocked-job.ts';
 import { Caller } from './caller.ts';
 import { CommitBatching } from './commit-batching.ts';
+import type { Contacts } from './contacts.ts';
 import { type Counters, Job, type JobParts, persist } from './job.ts';
 import { Pipeline } from './pipeline.ts';
 import { isPlain, Reach } from './reach.ts';
@@ -97,8 +98,8 @@ export class Coordinator implements Cluster, Coordinating {
     return this.#parts.sessions.applied(group);
   }
 
-  canDecide(group: string): boolean {
-    return this.caller.capable.has(group);
+  get contacts(): Contacts {
+    return this.caller.contacts;
   }
 
   now(): number {

@@ -11,11 +11,19 @@ import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
 import type { CommitBatching } from './commit-batching.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
-import { type Cluster, type Result, SLOT_IN_MOVE, Transaction } from './transaction.ts';
+import {
+  BEHIND_STUCK_LOCK,
+  type Cluster,
+  type Result,
+  SLOT_IN_MOVE,
+  Transaction,
+} from './transaction.ts';
 import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
 
 /** Milliseconds between two attempts grow up to this. */
 const MAX_BACKOFF = 20;
+/** The same while the obstacle may last for seconds, since each attempt briefly locks other groups. */
+const MAX_LONG_BACKOFF = 200;
 /** Refusals that an unsharded cluster reports as a discarded transaction. */
 const DISCARDS = /^(ERR|OOM|MISCONF|NOREPLICAS|NOPERM) /;
 
@@ -50,10 +58,17 @@ export function persist(
   let backoff = 0;
   let { ranges } = cluster.view.state;
   const start = (): void => caller.run(attempt(), principal, ended);
-  const retry = (isAtOnce: boolean): void => {
+  const retry = (result: Result): void => {
     counters.retries++;
-    if (isAtOnce) start();
-    else host.world.timers.after(Math.min(MAX_BACKOFF, ++backoff), start);
+    if (result.kind === 'again') start();
+    else host.world.timers.after(delayAfter(result), start);
+  };
+  const delayAfter = (result: Result): number => {
+    const mayLast = result.kind === 'paused' || result === BEHIND_STUCK_LOCK;
+    backoff = mayLast
+      ? Math.min(MAX_LONG_BACKOFF, Math.floor(1.5 * backoff) + 1)
+      : Math.min(MAX_BACKOFF, backoff + 1);
+    return backoff;
   };
   const ended = (result: Result): void => {
     // Each move of a rebalancing may be in the way of a command on many slots, but they do end.
@@ -64,7 +79,7 @@ export function persist(
     if (!('error' in result) || result.kind === 'failed' || result.kind === 'unanswered')
       done(result);
     else if (host.now() >= deadline || isGone) done({ kind: 'failed', error: result.error });
-    else retry(result.kind === 'again');
+    else retry(result);
   };
   start();
 }

@@ -29,9 +29,13 @@ interface Request extends Claim {
   readonly yields: boolean;
   /** It makes no entry, so a lock must have ended, not only be about to. */
   readonly isRead: boolean;
+  /** Its transaction may have locks in other groups. */
+  readonly holdsLocks: boolean;
 }
 
 interface Waiter extends Request {
+  /** It waits for a lock that is older than its timeout, so others need not stay behind it. */
+  isStuck: boolean;
   readonly session: Session;
   readonly since: number;
 }
@@ -126,6 +130,7 @@ export class LockQueue {
       isShared: isRead,
       id: '',
       yields: false,
+      holdsLocks: false,
       isRead,
     };
     let mayWait = true;
@@ -137,15 +142,21 @@ export class LockQueue {
       const yields =
         (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
       const { slots, isShared } = claimOf(head, slotsOfPart(keyspace, parsed as PartRequest));
-      request = { slots, isShared, id, yields, isRead };
+      request = { slots, isShared, id, yields, isRead, holdsLocks: !isRead && !head.isChained };
       mayWait = head.mayWait;
     } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
     if (!this.#isBlocked(replica, request)) return undefined;
+    const isStuck = this.#isStuck(replica, request);
+    if (isStuck && request.holdsLocks) return answer('busy', { reason: 'stuck' });
     if (!mayWait) return answer('busy');
     if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters)
       return notRun(command, SLOT_LOCKED);
     this.waits++;
-    const waiter = Object.assign(request, { session, since: earlier?.since ?? this.#host.now() });
+    const waiter = Object.assign(request, {
+      session,
+      isStuck,
+      since: earlier?.since ?? this.#host.now(),
+    });
     this.#waiting.add(waiter);
     this.#bySession.set(session, waiter);
     if (session.remote === null) session.transport.hold(sent);
@@ -216,7 +227,13 @@ export class LockQueue {
     if (!request.yields) return false;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
-    return isDraining || this.#waiting.conflict(request) !== undefined;
+    return isDraining || this.#waiting.conflict(request, undefined, isAdvancing) !== undefined;
+  }
+
+  #isStuck({ keyspace, clock }: Replica, request: Request): boolean {
+    const isOld = (lock: Lock): boolean =>
+      lock.time + lock.timeout < clock.read() && this.#lasts(lock);
+    return keyspace.crossGroup.ledger.conflict(request, request.id, isOld) !== undefined;
   }
 
   #look(replica: Replica): void {
@@ -231,7 +248,9 @@ export class LockQueue {
     for (const waiter of waiters) {
       const { session, since } = waiter;
       if (session.gone || this.#bySession.get(session) !== waiter) continue;
-      if (replica.isLeader && since > limit && this.#isBlocked(replica, waiter)) {
+      waiter.isStuck = this.#isStuck(replica, waiter);
+      const mayStay = since > limit && !(waiter.isStuck && waiter.holdsLocks);
+      if (replica.isLeader && mayStay && this.#isBlocked(replica, waiter)) {
         this.#waiting.add(waiter);
         continue;
       }
@@ -247,6 +266,10 @@ export class LockQueue {
 /** Milliseconds for which a command waits for a lock. */
 export function lockWaitTime(settings: GroupsHost['settings']): number {
   return WAIT_SHARE * settings.raftProxyResponseTimeout;
+}
+
+function isAdvancing({ isStuck }: Waiter): boolean {
+  return !isStuck;
 }
 
 function isOfProtocol({ name }: DataCommand | LocalCommand): boolean {

@@ -130,7 +130,10 @@ export class Plan {
     return joint;
   }
 
-  /** The group with the most joint keys, or else one that writes. Among equals the last, which may wait. */
+  /**
+   * The group with the most joint keys, or else one that writes. Among equals this node's own, or else the
+   * last, which may wait.
+   */
   #chooseHome(groups: readonly string[]): string {
     if (groups.length < 2) return groups[0] ?? this.#view.state.self;
     const { home, patterns } = this.#needs;
@@ -140,8 +143,9 @@ export class Plan {
     const counts = new Map<string, number>();
     for (const { keys } of this.#work.operations.filter(writes))
       for (const key of keys) counts.set(this.ownerOf(key), 0.5);
-    // The home gets one call and the others two, which cost least in this node's own group.
-    if (counts.has(this.#view.state.self)) counts.set(this.#view.state.self, 0.25);
+    // If another group fails, this node's own can still end the transaction. If it fails itself, it begins no more.
+    const { self } = this.#view.state;
+    counts.set(self, (counts.get(self) ?? 0) + 0.25);
     for (const group of this.jointKeys.map(this.ownerOf))
       counts.set(group, (counts.get(group) ?? 0) + 1);
     const countOf = (group: string): number => counts.get(group) ?? 0;

@@ -9,8 +9,16 @@ import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
 import { textIn } from '../calls/own-commands.ts';
+import type { Contacts } from './contacts.ts';
 import { holdersOf, type Needs, Plan, searches } from './plan.ts';
-import { type GroupAnswer, type GroupPart, operation, type Steps, type Work } from './work.ts';
+import {
+  type GroupAnswer,
+  type GroupPart,
+  OWN_READ,
+  operation,
+  type Steps,
+  type Work,
+} from './work.ts';
 
 /** Rounds of a read without locks, before it takes them. */
 const OPTIMISTIC_ROUNDS = 3;
@@ -27,8 +35,12 @@ const MAX_LOCK_TIMEOUT = 8;
 const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 /** In place of an index: the read need not fit those of other groups. */
 export const ANY_INDEX = -1;
-/** A read that the client does not see, without its steps. */
-const OWN_READ: GroupPart = { isShared: true, terms: { original: [] }, watches: [], steps: [] };
+/**
+ * In election timeouts: how old a group's last answer may be when others are locked for it, and how old
+ * the home's may be when `decide` is sent.
+ */
+const FRESH_FOR_LOCKS = 0.1;
+const FRESH_FOR_DECISION = 0.5;
 
 const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
 const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all answer in time');
@@ -49,8 +61,7 @@ export interface Cluster {
   readonly electionTimeout: number;
   /** An index that the group has applied. */
   applied(group: string): number;
-  /** Whether the group is known to have the feature level of the commit protocol. */
-  canDecide(group: string): boolean;
+  readonly contacts: Contacts;
   newId(): string;
   now(): number;
 }
@@ -66,6 +77,7 @@ export type Result =
   | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
 
 export const AGAIN: Result = { kind: 'again', error: SLOT_LOCKED };
+export const BEHIND_STUCK_LOCK: Result = { kind: 'later', error: SLOT_LOCKED };
 export const SLOT_IN_MOVE: Result = { kind: 'later', error: MOVING };
 
 /** Changes the home's part by what the other groups' checks have found. A result ends the transaction. */
@@ -112,17 +124,35 @@ export class Transaction {
       const result = yield* this.#read(plan, plan.parts.size > 1);
       if (result !== null) return result;
     }
-    if (plan.isRead && work.operations.some(searches))
-      return (yield* this.#checkHome(plan)) ?? (yield* this.#readLocked(plan));
-    return (yield* this.#checkHome(plan)) ?? (yield* this.#commit(work, plan, complete));
+    if (plan.isRead && work.operations.some(searches)) return yield* this.#readLocked(plan);
+    return yield* this.#commit(work, plan, complete);
   }
 
-  /** A home of an older level could not answer inquiries, so locks for it might never end. Null: go on. */
-  *#checkHome(plan: Plan): Steps<Result | null> {
-    const { home, parts } = plan;
-    if (parts.size === 1 || this.#cluster.canDecide(home)) return null;
-    const [answer] = yield [{ kind: 'read', group: home, part: OWN_READ, since: ANY_INDEX }];
-    return this.#cluster.canDecide(home) ? null : yield* this.failed(plan, answer as GroupAnswer);
+  /** Pings the groups that have not answered lately. Returns the answer of one that cannot commit, or null. */
+  *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
+    const { contacts, electionTimeout } = this.#cluster;
+    const since = this.#cluster.now() - elections * electionTimeout;
+    const silent = groups.filter((group) => !contacts.hasCommittedSince(group, since));
+    if (silent.length === 0) return null;
+    const answers = yield silent.map((group) => ({
+      kind: 'read',
+      group,
+      part: OWN_READ,
+      since: ANY_INDEX,
+    }));
+    return answers.find(({ status }) => status !== 'ok') ?? null;
+  }
+
+  /** Takes locks only once all groups that they would wait for have shown that they work. */
+  *#lock(
+    attempt: Attempt<GroupPart, GroupAnswer>,
+    plan: Plan,
+    locks: ReadonlyMap<string, GroupPart>,
+  ): Steps<GroupAnswer | null> {
+    if (locks.size === 0) return null;
+    const isOnlyLock = locks.size === 1 && attempt.prepared.size === 0;
+    const awaited = [...plan.parts.keys()].filter((group) => !(isOnlyLock && locks.has(group)));
+    return (yield* this.#ping(awaited, FRESH_FOR_LOCKS)) ?? (yield* attempt.prepare(locks));
   }
 
   /** Reads each group at a moment of its own. */
@@ -159,7 +189,7 @@ export class Transaction {
     const locks = [...plan.parts].map(
       ([group, part]) => [group, { ...part, steps: [], timeout }] as const,
     );
-    const failure = yield* attempt.prepare(new Map(locks));
+    const failure = yield* this.#lock(attempt, plan, new Map(locks));
     let result = failure === null ? null : yield* this.failed(plan, failure);
     for (let round = 0; round < OPTIMISTIC_ROUNDS; round++)
       result ??= yield* this.#read(plan, true);
@@ -187,7 +217,9 @@ export class Transaction {
         plan.lends && work.operations.find((one) => one.command.name === 'swapdb' || searches(one));
       if (unfit)
         return yield* aborted(attempt, { kind: 'failed', error: notWithLoans(unfit.command.name) });
-      let failure = yield* attempt.prepare(this.#newLocks(plan, locked));
+      let failure = yield* this.#lock(attempt, plan, this.#newLocks(plan, locked));
+      // The locks may have taken long. Until `decide` is sent, they can be released without the home.
+      if (locked.size > 0) failure ??= yield* this.#ping([home], FRESH_FOR_DECISION);
       if (failure === null) {
         const part = this.#homePart(plan, attempt.prepared, complete);
         if ('kind' in part) return yield* aborted(attempt, part);
@@ -262,6 +294,7 @@ export class Transaction {
     if (reason === 'check') return { kind: 'check', replies };
     if (reason === 'large') return yield* this.#measure(plan);
     if (reason === 'paused') return { kind: 'paused', error: SLOT_LOCKED };
+    if (reason === 'stuck') return BEHIND_STUCK_LOCK;
     if (status === 'moved') return SLOT_IN_MOVE;
     if (reason === 'oversized') return OVERSIZED;
     const error = replies.find(isError) ?? ABORTED;

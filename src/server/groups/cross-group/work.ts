@@ -73,3 +73,11 @@ export function wordsOf(args: Args, from = 0, to: number = args.count): Word[] {
     );
   return words;
 }
+
+/** A read that the client does not see. As it is, without steps, it is a ping. */
+export const OWN_READ: GroupPart = {
+  isShared: true,
+  terms: { original: [] },
+  watches: [],
+  steps: [],
+};
