@@ -9,7 +9,7 @@ export interface Limits {
   readonly lockWaiters: number;
   /** Overdue locks and decisions that a leader resolves at the same time. */
   readonly recoveries: number;
-  /** Memory of the values that one command may copy to its deciding group, and of those that it may copy back. */
+  /** Memory of the values that one command may copy to its deciding group, and of those copied back. */
   readonly lentBytes: number;
   /** Times that a script may run again because it has used a key that it was not given. */
   readonly reruns: number;

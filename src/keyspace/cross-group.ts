@@ -34,6 +34,12 @@ export class CrossGroupState {
   /** Up to this entry any key may have changed: a snapshot was loaded, or the slot map has changed. */
   #knownFrom: LogIndex = NO_INDEX;
   #unversioned: Float64Array | null = null;
+  readonly #now: () => number;
+
+  /** `now` reads the keyspace's clock. */
+  constructor(now: () => number) {
+    this.#now = now;
+  }
 
   /** Reads the ledger from the system keyspace, and keeps it there. */
   open(programs: Programs, index: LogIndex): void {
@@ -41,10 +47,14 @@ export class CrossGroupState {
     programs.forEachName((key) => {
       if (key.startsWith(PREFIX)) records.push([key.slice(PREFIX.length), textAt(programs, key)]);
     });
-    this.ledger = new Ledger((name, json) => {
-      if (json === null) programs.delete(PREFIX + name, 0);
-      else programs.set(PREFIX + name, json, 0);
-    }, records);
+    this.ledger = new Ledger(
+      (name, json) => {
+        if (json === null) programs.delete(PREFIX + name, 0);
+        else programs.set(PREFIX + name, json, 0);
+      },
+      records,
+      this.#now,
+    );
     this.writtenAt = index;
     this.#unversioned = null;
   }

@@ -136,7 +136,7 @@ export class Database extends ReadableDatabase {
    * Returns whether it did.
    */
   evict(key: string, version: LogIndex): boolean {
-    if (this.state.isPromised(this.index, key)) return false;
+    if (this.state.isPinned(this.index, key)) return false;
     const id = this.#findLive(key);
     if (id === -1 || this.entries.version(id) !== version || this.isForeign(key)) return false;
     this.#remove(id, 'evicted');

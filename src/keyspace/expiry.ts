@@ -50,6 +50,11 @@ export class Expiry {
     return deadline === Number.POSITIVE_INFINITY ? undefined : deadline;
   }
 
+  /** The earliest deadline of a key and its fields; Infinity if there is none. */
+  firstOf(id: number): number {
+    return Math.min(this.#keys.of(id), this.#fields.of(id));
+  }
+
   /** Whether the deadline of a key, or of one of its fields, has passed at `time`. */
   isDue(id: number, time: number): boolean {
     return this.#keys.of(id) <= time || this.#fields.of(id) <= time;

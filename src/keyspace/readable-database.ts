@@ -241,6 +241,12 @@ export abstract class ReadableDatabase {
     return id !== -1 && this.expiry.isDue(id, now);
   }
 
+  /** The earliest deadline of this key and its fields; Infinity if there is none, or no such key. */
+  firstDeadlineOf(key: string): number {
+    const id = this.expiry.isEmpty ? -1 : this.#live(key);
+    return id === -1 ? Number.POSITIVE_INFINITY : this.expiry.firstOf(id);
+  }
+
   /** The earliest deadline of a key or field, including those gone but not deleted; or Infinity. */
   nextDeadline(): number {
     return this.expiry.next();

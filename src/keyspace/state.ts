@@ -1,4 +1,4 @@
-import { type FeatureLevel, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { type FeatureLevel, FOURTH_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
 import { asUnixMs, type LogIndex, NO_INDEX, type UnixMs } from '../base/ids.ts';
 import type { SlotView } from '../slots/slot-view.ts';
 import { Accesses } from './accesses.ts';
@@ -54,7 +54,7 @@ export class SharedState {
   slots: SlotView | null = null;
   /** The last slot map of a group that has stopped being sharded. */
   formerSlots: SlotView | null = null;
-  readonly crossGroup: CrossGroupState = new CrossGroupState();
+  readonly crossGroup: CrossGroupState = new CrossGroupState(() => this.clock);
   /** Null, nearly always: then a change costs one comparison. */
   observer: KeyObserver | null = null;
   #listener: KeyObserver | null = null;
@@ -90,11 +90,20 @@ export class SharedState {
     this.deletions = new SlotPages(changes, this.#deletions, deletionsId);
   }
 
-  /** Whether a transaction across groups is yet to write to the key, which must then stay as it is. */
+  /** Whether a lock keeps an expired key from being deleted. */
   isPromised(db: number, key: string): boolean {
+    return this.#isLocked(db, key, true);
+  }
+
+  /** Whether a lock keeps the key from being evicted. Below level 4, only an exclusive one does. */
+  isPinned(db: number, key: string): boolean {
+    return this.#isLocked(db, key, this.level < FOURTH_LEVEL);
+  }
+
+  #isLocked(db: number, key: string, isShared: boolean): boolean {
     const { ledger } = this.crossGroup;
     if (!ledger.hasLocks || this.slots === null) return false;
-    return ledger.conflict({ slots: [this.slots.slotOf(db, key)], isShared: true }) !== undefined;
+    return ledger.conflict({ slots: [this.slots.slotOf(db, key)], isShared }) !== undefined;
   }
 
   /** Runs `work` with the clock set back to `time`. It may use only keys that are locked since then. */

@@ -2,7 +2,8 @@
 
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
-import type { Status } from '../../slots/commit/calls.ts';
+import type { Answer, Status } from '../../slots/commit/calls.ts';
+import type { Timing } from '../../slots/commit/time.ts';
 import type { SlotRange } from '../../slots/ranges.ts';
 import type { KeyInDb } from '../slots/keys-of.ts';
 import type { Step } from '../step.ts';
@@ -65,6 +66,8 @@ export interface Terms {
   readonly guesses?: boolean;
   /** The client's command, if the steps are others. Permissions are checked against it. */
   readonly original?: readonly string[];
+  /** From level 4 on. */
+  readonly timing?: Timing;
 }
 
 export interface PartHead extends Terms {
@@ -79,10 +82,14 @@ export interface PartHead extends Terms {
   readonly protocol?: 2 | 3;
   /** Later commands of its client follow under the same id. If it does not run, neither do they. */
   readonly isChained?: boolean;
+  /** Its answer has the span of its keys, and its lock holds back their expiry. Level 3 ignores this. */
+  readonly isTimed?: boolean;
+  /** Its transaction writes nothing, so its lock ends by its timeout. Level 3 ignores this too. */
+  readonly isRead?: boolean;
 }
 
 const CALLS = ['prepare', 'decide', 'read'] as const;
-const [IS_SHARED, MAY_WAIT, IS_CHAINED, IS_RESP3] = [4, 8, 16, 32];
+const [IS_SHARED, MAY_WAIT, IS_CHAINED, IS_RESP3, IS_TIMED, IS_READ] = [4, 8, 16, 32, 64, 128];
 
 /** What every part has goes by position, because it is often longer than the commands. */
 export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): string {
@@ -92,7 +99,9 @@ export function encodeHead(head: PartHead, terms: Omit<Terms, 'isShared'>): stri
     (isShared ? IS_SHARED : 0) |
     (mayWait ? MAY_WAIT : 0) |
     (isChained ? IS_CHAINED : 0) |
-    (protocol === 3 ? IS_RESP3 : 0);
+    (protocol === 3 ? IS_RESP3 : 0) |
+    (head.isTimed ? IS_TIMED : 0) |
+    (head.isRead ? IS_READ : 0);
   return JSON.stringify([flags, id, timeout ?? since, home ?? writers, terms]);
 }
 
@@ -103,6 +112,7 @@ export function decodeHead(json: string): PartHead | null {
     const call = CALLS[flags & 3];
     const isPrepare = call === 'prepare';
     if (call === undefined || !isText(id) || !isCount(number ?? 0) || !areTerms(terms)) return null;
+    if (terms.timing !== undefined && (flags & IS_TIMED) === 0) return null;
     if (!(isPrepare ? isText(groups) : areTexts(groups ?? []))) return null;
     return {
       call,
@@ -110,6 +120,8 @@ export function decodeHead(json: string): PartHead | null {
       isShared: (flags & IS_SHARED) !== 0,
       mayWait: (flags & MAY_WAIT) !== 0,
       isChained: (flags & IS_CHAINED) !== 0,
+      isTimed: (flags & IS_TIMED) !== 0,
+      isRead: (flags & IS_READ) !== 0,
       protocol: (flags & IS_RESP3) === 0 ? 2 : 3,
       timeout: isPrepare ? (number ?? 0) : undefined,
       since: isPrepare ? undefined : (number ?? undefined),
@@ -150,7 +162,7 @@ export interface Missing {
   readonly time?: number;
 }
 
-export interface Detail {
+export interface Detail extends Pick<Answer, 'span' | 'times'> {
   /**
    * - `error`: the first reply says why. `large`: see {@link Terms.maxLoan}.
    * - `paused`: by a backup or by CLIENT PAUSE. `stuck`: a lock in its way is older than its timeout.

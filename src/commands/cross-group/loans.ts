@@ -6,6 +6,7 @@ import { LIMITS } from '../../base/limits.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { applyMovedKeys, MovedKeys } from '../../keyspace/transfer/moved-keys.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
+import type { Timing } from '../../slots/commit/time.ts';
 import { Overspent } from '../budget.ts';
 import type { RunContext } from '../command.ts';
 import { limitsOf } from '../limits/stored.ts';
@@ -21,7 +22,7 @@ import {
 
 /** Counted for each key besides its value: it is listed, locked and looked up several times. */
 const BYTES_OF_A_KEY = 512;
-/** Milliseconds. A smaller difference of two clocks may be the way of the loan, so deadlines stay exact. */
+/** The rule of level 3: a loan's time that is off by this many milliseconds counts as another clock's. */
 const SAME_TIME = 1000;
 
 export const KEEP_TOGETHER: string =
@@ -109,13 +110,14 @@ export function storeKeys(keyspace: Keyspace, bytes: Buffer): KeyName[] {
   return keys;
 }
 
-function shiftOf({ clock }: Keyspace, { time }: Loan): number {
+/** Milliseconds by which this group's clock is ahead of the lender's. */
+function shiftOf({ clock }: Keyspace, { group, time }: Loan, timing: Timing | undefined): number {
+  if (timing !== undefined) return -(timing.offsets?.[group] ?? 0);
   return Math.abs(clock - time) < SAME_TIME ? 0 : clock - time;
 }
 
 /** The loan's values, with times by this group's clock. */
-function inLocalTime(keyspace: Keyspace, loan: Loan, bytes: Buffer): Buffer {
-  const shift = shiftOf(keyspace, loan);
+function inLocalTime(keyspace: Keyspace, loan: Loan, bytes: Buffer, shift: number): Buffer {
   if (shift === 0) return bytes;
   const lender = new Keyspace(keyspace.count);
   lender.advance(asUnixMs(loan.time), keyspace.index);
@@ -126,7 +128,7 @@ function inLocalTime(keyspace: Keyspace, loan: Loan, bytes: Buffer): Buffer {
 /** Runs `work` while the lent keys are in the dataset. A move may have left copies under their names. */
 export function withLoans<T>(
   keyspace: Keyspace,
-  loans: readonly Loan[],
+  { loans = [], timing }: Terms,
   bytes: Buffer,
   work: () => T,
 ): T {
@@ -144,7 +146,8 @@ export function withLoans<T>(
     for (const { database, key } of copies) database.delete(key, 0);
     let at = 0;
     for (const loan of loans) {
-      storeKeys(keyspace, inLocalTime(keyspace, loan, bytes.subarray(at, at + loan.size)));
+      const values = bytes.subarray(at, at + loan.size);
+      storeKeys(keyspace, inLocalTime(keyspace, loan, values, shiftOf(keyspace, loan, timing)));
       at += loan.size;
     }
   });
@@ -164,7 +167,7 @@ export function withLoans<T>(
 /** For each lender, its keys that have changed. */
 export function changesOf(
   keyspace: Keyspace,
-  loans: readonly Loan[],
+  { loans = [], timing }: Terms,
   hasChanged: (key: KeyName) => boolean,
 ): Map<string, string> {
   const changes = new Map<string, string>();
@@ -174,7 +177,10 @@ export function changesOf(
     if (keys.length === 0) continue;
     memory += memoryOf(keyspace, keys);
     requireLendable(keyspace, memory);
-    changes.set(loan.group, encodeKeys(keyspace, keys, -shiftOf(keyspace, loan)).latin1Slice());
+    changes.set(
+      loan.group,
+      encodeKeys(keyspace, keys, -shiftOf(keyspace, loan, timing)).latin1Slice(),
+    );
   }
   return changes;
 }

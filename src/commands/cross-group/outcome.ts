@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import { asUnixMs } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
@@ -16,6 +17,7 @@ import { keysRead, readPart } from './part-reader.ts';
 import { dropSwappedArrivals, keepChanges, keptChanges, takeWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { PartContext, runGranted } from './steps.ts';
+import { isCount } from './terms-check.ts';
 
 /** `recover` is a `commit` that does not come from the coordinator. */
 const CALLS = ['commit', 'recover', 'abort', 'inquire', 'forget'] as const;
@@ -39,7 +41,8 @@ function runOutcome(table: CommandTable, context: RunContext, request: OutcomeRe
     case 'inquire': {
       const decision = ledger.inquire(id, keyspace.index) ? ledger.decisions.get(id) : undefined;
       if (decision === undefined) return answer('fenced');
-      return answer('ok', null, [], [...keptChanges(keyspace, decision)].flat());
+      const { times } = decision;
+      return answer('ok', times && { times }, [], [...keptChanges(keyspace, decision)].flat());
     }
     case 'forget':
       for (const each of request.words) forget(keyspace, each);
@@ -55,15 +58,18 @@ function forget(keyspace: Keyspace, id: string): void {
   ledger.forget(id);
 }
 
-/** Runs the prepared part at the time of its lock, and returns its replies. */
+/** Runs the prepared part at the time of its transaction, or else of its lock, and returns its replies. */
 function commit(table: CommandTable, whole: RunContext, { call, words }: OutcomeRequest): Reply {
   const { keyspace } = whole;
-  const [id = '', changes = ''] = words;
+  const [id = '', changes = '', given] = words;
   const lock = keyspace.crossGroup.ledger.unlock(id);
   if (lock === undefined) return keptReplies(keyspace, id);
   const part = partIn(table, takeWork(keyspace, id));
-  const replies = keyspace.at(asUnixMs(lock.time), () => {
-    const result = part === null ? [] : runPrepared(whole, part);
+  const now = keyspace.level >= FOURTH_LEVEL && isCount(Number(given)) ? Number(given) : lock.time;
+  // The keys are known only as they have been from the lock until this entry.
+  const clock = Math.max(lock.time, Math.min(now, keyspace.clock));
+  const replies = keyspace.at(asUnixMs(clock), () => {
+    const result = part === null ? [] : runPrepared(whole, part, now);
     const stored = storeKeys(keyspace, Buffer.from(changes, 'latin1'));
     for (const { db, key } of stored) keyspace.database(db).noteIfMissing(key);
     // These writes have ended the tracking that began with the lock.
@@ -85,11 +91,12 @@ function partIn(table: CommandTable, bytes: Buffer): PartRequest | null {
   return part;
 }
 
-function runPrepared(whole: RunContext, { head, steps }: PartRequest): Reply[] {
+function runPrepared(whole: RunContext, part: PartRequest, now: number): Reply[] {
+  const { head, steps } = part;
   const { keyspace } = whole;
-  const context = new PartContext(whole, head);
-  context.now = keyspace.clock;
-  const replies = keyspace.within(new KeyScope(keyspace, head), () =>
+  const context = new PartContext(whole, now, head);
+  context.now = asUnixMs(now);
+  const replies = keyspace.within(new KeyScope(keyspace, part), () =>
     runGranted(context, steps.slice(head.checks ?? 0)),
   );
   dropSwappedArrivals(keyspace, steps);

@@ -1,10 +1,13 @@
 /** One group's part of a command across groups: `prepare`, `decide` and `read` of slots/commit/SPEC.md. */
 
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { asUnixMs } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Journal } from '../../keyspace/undo/journal.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
 import { isError, type Reply } from '../../resp/reply.ts';
-import type { Claim } from '../../slots/commit/lock-table.ts';
+import { type Claim, NO_SLOTS } from '../../slots/commit/lock-table.ts';
+import { type Span, timesIn } from '../../slots/commit/time.ts';
 import { without } from '../../slots/ranges.ts';
 import { served } from '../../slots/state.ts';
 import { refusalOf } from '../budget.ts';
@@ -32,6 +35,7 @@ import {
   withLoans,
 } from './loans.ts';
 import { claimOf, keysRead, readPart, slotsOfPart } from './part-reader.ts';
+import { spanOf, timeFor } from './part-time.ts';
 import { dropSwappedArrivals, keepChanges, keepWork } from './records.ts';
 import { KeyScope } from './scope.ts';
 import { needsJournal, PartContext, rehearse, runCharged } from './steps.ts';
@@ -42,7 +46,7 @@ function runPart(whole: RunContext, part: PartRequest): Reply {
   const messages = keyspace.outbox.length;
   let result: Reply[];
   try {
-    result = runChecked(new PartContext(whole, head), part);
+    result = runAdmitted(whole, part);
   } catch (error) {
     result = refusedWith(refusalOf(error));
   }
@@ -57,13 +61,33 @@ function isProbe({ head, steps }: PartRequest): boolean {
   return head.original !== undefined && steps.every(({ command }) => command.kind === 'read');
 }
 
-function runChecked(context: PartContext, part: PartRequest): Reply[] {
-  const { keyspace } = context;
-  const { head, steps } = part;
+/** What is known of a part before its steps run. */
+interface Admitted {
+  readonly part: PartRequest;
+  readonly claim: Claim;
+  readonly span: Span | undefined;
+}
+
+function runAdmitted(whole: RunContext, part: PartRequest): Reply[] {
+  const { keyspace } = whole;
+  const { head } = part;
   const slots = slotsOfPart(keyspace, part);
   const claim = claimOf(head, slots);
-  const status = isServed(keyspace, part, slots) ? admission(context, part, claim) : 'moved';
+  const status = isServed(keyspace, part, slots) ? admission(whole, part, claim) : 'moved';
   if (status !== 'ok') return answer(status);
+  const span = spanOf(whole, part);
+  const time = timeFor(whole, part, span);
+  if (typeof time === 'string') return answer(time);
+  const context = new PartContext(whole, time, head);
+  const admitted = { part, claim, span };
+  if (head.call === 'read' || time >= keyspace.clock) return runChecked(context, admitted);
+  return keyspace.at(asUnixMs(time), () => runChecked(context, admitted));
+}
+
+function runChecked(context: PartContext, admitted: Admitted): Reply[] {
+  const { keyspace } = context;
+  const { part } = admitted;
+  const { head, steps } = part;
   if (keyspace.isReadOnly && isOfWrite(part)) return refusedWith(READ_ONLY);
   if (context.isShort && (needsMemory(part) || renamesIntoFullGroup(part, context.isOwnShort)))
     return refusedWith(OOM);
@@ -77,10 +101,10 @@ function runChecked(context: PartContext, part: PartRequest): Reply[] {
   if (checks.length > 0) keyspace.outbox.truncate(messages);
   if (replies.some((reply, i) => isError(reply) || (checks[i]?.command.name === 'exists' && reply)))
     return answer('refused', { reason: 'check' }, replies);
-  if (head.call === 'prepare') return prepare(context, part, claim, replies);
-  if (head.loans === undefined) return run(context, part, replies);
-  return withLoans(keyspace, head.loans, part.args.bytes(PART_HEAD), () =>
-    run(context, part, replies),
+  if (head.call === 'prepare') return prepare(context, admitted, replies);
+  if (head.loans === undefined) return run(context, admitted, replies);
+  return withLoans(keyspace, head, part.args.bytes(PART_HEAD), () =>
+    run(context, admitted, replies),
   );
 }
 
@@ -115,11 +139,15 @@ function admission(
 ): 'ok' | 'busy' | 'fenced' | 'changed' {
   const { keyspace } = context;
   const { ledger } = keyspace.crossGroup;
-  const { call, id, since } = part.head;
-  if (call === 'prepare') return ledger.mayLock(id, claim) ? 'ok' : 'busy';
+  const { call, id, since, timing } = part.head;
+  // A part at a fixed time runs under the lock that it already has.
+  const isFixed = timing?.isFixed === true;
+  if (call === 'prepare') return isFixed || ledger.mayLock(id, claim) ? 'ok' : 'busy';
+  if (call === 'read' && id !== '') return ledger.locks.has(id) ? 'ok' : 'fenced';
   // An index from the future is one of the log that this group had before it was recovered.
   const isKnown = since !== undefined && since <= keyspace.index;
-  if (call === 'decide') return isKnown ? ledger.mayDecide(id, claim, since) : 'fenced';
+  if (call === 'decide')
+    return isKnown ? ledger.mayDecide(id, isFixed ? NO_SLOTS : claim, since) : 'fenced';
   if (ledger.conflict(claim) !== undefined) return 'busy';
   if (since === undefined) return 'ok';
   const hasChanged = part.keys.some(
@@ -135,11 +163,12 @@ function admission(
 }
 
 /** A shared part runs now. Any other is kept for the commit. */
-function prepare(context: PartContext, part: PartRequest, claim: Claim, checked: Reply[]): Reply[] {
+function prepare(context: PartContext, admitted: Admitted, checked: Reply[]): Reply[] {
   const { keyspace, isShort, stopwatch } = context;
+  const { part, span } = admitted;
   const { head } = part;
-  const { id, home = '', timeout = 0, isShared } = head;
-  const { index, clock: time, crossGroup } = keyspace;
+  const { home, isShared } = head;
+  const time = keyspace.clock;
   const group = keyspace.slots?.state.self ?? '';
   const keys = home === group ? [] : keysToLend(context, head);
   const memory = memoryOf(keyspace, keys);
@@ -149,33 +178,42 @@ function prepare(context: PartContext, part: PartRequest, claim: Claim, checked:
   const replies = checked.concat(
     isShared
       ? runCharged(context, steps)
-      : keyspace.within(new KeyScope(keyspace, head), () => rehearse(context, steps)),
+      : keyspace.within(new KeyScope(keyspace, part), () => rehearse(context, steps)),
   );
-  if (!isShared) crossGroup.writtenAt = index;
-  keepWork(keyspace, id, isShared || steps.length === 0 ? null : encodeArgs(part.args));
-  crossGroup.ledger.lock({ id, home, slots: claim.slots, isShared, index, time, timeout });
+  if (head.timing?.isFixed !== true) lock(keyspace, admitted, steps.length > 0);
   stopwatch?.lends?.([...keys, ...keysRead(steps)]);
-  if (keys.length === 0) return answer('ok', null, replies);
+  if (keys.length === 0) return answer('ok', span && { span }, replies);
   const values = encodeKeys(keyspace, keys);
   const loan = { group, keys, time, size: values.length, memory, isShort: isShort && !isShared };
-  return answer('ok', { loan }, replies, [group, values]);
+  return answer('ok', { loan, span }, replies, [group, values]);
+}
+
+function lock(keyspace: Keyspace, { part, claim, span }: Admitted, hasSteps: boolean): void {
+  const { id, home = '', timeout = 0, isShared } = part.head;
+  const { index, clock: time, crossGroup, level } = keyspace;
+  if (!isShared) crossGroup.writtenAt = index;
+  keepWork(keyspace, id, isShared || !hasSteps ? null : encodeArgs(part.args));
+  // Fields that are undefined are not stored, so a lock of level 3 keeps its form.
+  const isRead = (level >= FOURTH_LEVEL && isShared && part.head.isRead) || undefined;
+  const { slots } = claim;
+  const until = span?.until;
+  crossGroup.ledger.lock({ id, home, slots, isShared, index, time, timeout, until, isRead });
 }
 
 /** Runs all steps or none, and for `decide` commits. */
-function run(context: PartContext, part: PartRequest, checked: Reply[]): Reply[] {
+function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): Reply[] {
   const { keyspace } = context;
   const { head } = part;
-  const { id, writers = [], loans = [] } = head;
+  const { id, writers = [], timing } = head;
   const steps = part.steps.slice(checked.length);
-  const scope = new KeyScope(keyspace, head);
+  const scope = new KeyScope(keyspace, part);
   const journal = needsJournal(head, steps) ? new Journal(keyspace, true) : undefined;
   let replies: Reply[] = [];
   let changes = new Map<string, string>();
   let refusal: Reply[] | null = null;
   try {
     replies = keyspace.within(scope, () => runCharged(context, steps));
-    if (scope.missing === null)
-      changes = changesOf(keyspace, loans, (key) => scope.hasChanged(key));
+    if (scope.missing === null) changes = changesOf(keyspace, head, (key) => scope.hasChanged(key));
   } catch (error) {
     refusal = refusedWith(refusalOf(error));
   }
@@ -187,13 +225,15 @@ function run(context: PartContext, part: PartRequest, checked: Reply[]): Reply[]
     return refusal;
   }
   journal?.commit();
+  const times = timing && writers.length > 0 ? timesIn(writers, context.now, timing) : undefined;
   if (head.call === 'decide') {
     dropSwappedArrivals(keyspace, steps);
-    keyspace.crossGroup.ledger.commit({ id, writers, time: keyspace.clock });
+    keyspace.crossGroup.ledger.commit({ id, writers, time: keyspace.clock, times });
     if (writers.length > 0) keyspace.crossGroup.writtenAt = keyspace.index;
     for (const group of writers) keepChanges(keyspace, id, group, changes.get(group) ?? '');
   }
-  return answer('ok', null, checked.concat(replies), changes.size === 0 ? [] : [...changes].flat());
+  const values = changes.size === 0 ? [] : [...changes].flat();
+  return answer('ok', span && { span, times }, checked.concat(replies), values);
 }
 
 /** From level 3 on. */

@@ -5,7 +5,14 @@ import { ErrorReply, isError } from '../../resp/reply.ts';
 import { Overspent } from '../budget.ts';
 import type { DataCommand } from '../command.ts';
 import { readScanOptions } from '../scan-options.ts';
-import { ALL_DATABASES, type KeyName, type Missing, nameOf, type PartHead } from './format.ts';
+import {
+  ALL_DATABASES,
+  type KeyName,
+  type Missing,
+  nameOf,
+  type PartHead,
+  type PartRequest,
+} from './format.ts';
 
 /** A script goes on after a missing key, to show what else it needs. On wrong data it might never end. */
 const MAX_USES_AFTER_MISS = 50_000;
@@ -27,11 +34,14 @@ export class KeyScope implements Scope {
   readonly #head: PartHead;
   /** By database and name: whether the lent key has changed. */
   readonly #loans: Map<number, Map<string, boolean>> = new Map();
+  /** The keys that the part names, if it runs at a fixed time. Its lock has kept only those from expiring. */
+  readonly #named: ReadonlySet<string> | null;
   #missing: { keys: Map<string, KeyName>; patterns: KeyName[]; scripts: string[] } | null = null;
   #usesAfterMiss = 0;
   #missedAt = -1;
 
-  constructor(keyspace: Keyspace, head: PartHead) {
+  constructor(keyspace: Keyspace, { head, keys }: PartRequest) {
+    this.#named = head.timing?.isFixed === true ? new Set(keys.map(nameOf)) : null;
     this.#keyspace = keyspace;
     this.#head = head;
     for (const { keys } of head.loans ?? []) {
@@ -80,10 +90,22 @@ export class KeyScope implements Scope {
     const slot = slots.slotOf(db, key);
     const { isShared, id } = this.#head;
     const { ledger } = crossGroup;
-    const isLocked = ledger.hasLocks && ledger.conflict({ slots: [slot], isShared }, id);
-    if (!isLocked && slots.serves(slot)) return;
+    const isLocked =
+      ledger.hasLocks && this.#named === null && ledger.conflict({ slots: [slot], isShared }, id);
+    if (!isLocked && slots.serves(slot) && this.#isKnownInTime(db, key)) return;
     this.#miss().keys.set(nameOf({ db, key }), { db, key });
     this.#missedAt = this.#usesAfterMiss;
+  }
+
+  /** Whether this group can tell what the key is at the transaction's time, which may not be its own. */
+  #isKnownInTime(db: number, key: string): boolean {
+    const { timing, ranges } = this.#head;
+    if (timing === undefined || ranges !== undefined) return true;
+    if (this.#named !== null) return this.#named.has(nameOf({ db, key }));
+    const keyspace = this.#keyspace;
+    return (
+      timing.time <= keyspace.clock || timing.time < keyspace.database(db).firstDeadlineOf(key)
+    );
   }
 
   /** What a script gets in place of nil for the key that it has just used. */

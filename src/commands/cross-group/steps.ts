@@ -22,11 +22,12 @@ export class PartContext extends StepContext {
   /** This group is out of memory or disk space. `isShort` also counts the lenders. */
   readonly isOwnShort: boolean;
 
-  constructor(whole: RunContext, { seed, loans, time = whole.now }: PartHead) {
+  /** `now` is the time of the transaction. */
+  constructor(whole: RunContext, now: number, { seed, loans, time = now }: PartHead) {
     super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
     this.isOwnShort = whole.isShort === true;
     this.#prng = seed === undefined ? undefined : new Prng(0, seed);
-    if (time < whole.now && whole.now - time < MAX_TIME_LAG) this.now = asUnixMs(time);
+    this.now = asUnixMs(time < now && now - time < MAX_TIME_LAG ? time : now);
   }
 
   override random(): Prng {

@@ -26,6 +26,13 @@ export const areTexts: Check = (value) => Array.isArray(value) && value.every(is
 const areKeys = listOf({ db: isCount, key: isText });
 const areRanges = listOf({ first: isSlot, last: isSlot });
 
+const isTiming: Check = (value) => {
+  if (!isObject(value)) return false;
+  const { time, until = 0, isFixed = false, offsets = {} } = value;
+  const areOffsets = isObject(offsets) && Object.values(offsets).every(Number.isSafeInteger);
+  return isCount(time) && Number.isSafeInteger(until) && isFlag(isFixed) && areOffsets;
+};
+
 const TERMS: ReadonlyMap<string, Check> = new Map(
   Object.entries<Check>({
     checks: isCount,
@@ -46,6 +53,7 @@ const TERMS: ReadonlyMap<string, Check> = new Map(
     time: isAmount,
     guesses: isFlag,
     original: areTexts,
+    timing: isTiming,
   }),
 );
 

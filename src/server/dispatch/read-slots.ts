@@ -1,3 +1,4 @@
+import { asUnixMs, type UnixMs } from '../../base/ids.ts';
 import type { DataCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { hasUndeclaredKeys } from '../../commands/cross-group/confined.ts';
@@ -15,6 +16,9 @@ import { policyOf } from '../groups/keyspace/merging.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { PendingReply } from '../session/session.ts';
+
+/** Milliseconds for which a read that cannot wait may see a locked key beyond its deadline. */
+const MAX_HELD_TIME = 1000;
 
 const SLOTS_CHANGED = new ErrorReply('TRYAGAIN slots began to move while the command waited');
 
@@ -97,6 +101,7 @@ export function lockOf(
   { crossGroup: { ledger } }: Keyspace,
   read: PendingReply,
   index: number = Number.POSITIVE_INFINITY,
+  time?: number,
 ): Lock | undefined {
   const { slot, command, session } = read;
   if (!ledger.hasLocks || (session.readOnly && read.barrier === 0)) return undefined;
@@ -106,6 +111,7 @@ export function lockOf(
     { slots: slot < 0 ? 'all' : [slot], isShared: true },
     '',
     (lock) => lock.index <= index,
+    time,
   );
 }
 
@@ -113,8 +119,18 @@ export function lockOf(
 export function isLockedOut(keyspace: Keyspace, read: PendingReply): boolean {
   // On the main port DBSIZE and SCAN tell of one group, and must work while another is down.
   if (read.slot === NO_SLOT && read.session.remote?.isOfAnyGroup !== true) return false;
-  return (
-    lockOf(keyspace, read, read.isFollowerRead && !read.hasWaited ? undefined : read.index) !==
-    undefined
-  );
+  const index = read.isFollowerRead && !read.hasWaited ? undefined : read.index;
+  return lockOf(keyspace, read, index, keyspace.clock - MAX_HELD_TIME) !== undefined;
+}
+
+/**
+ * A read that runs ahead of a transaction must not see the expiry of a key that the transaction has found.
+ * Returns the last time before that, or null if no lock on the read's slot holds back a deadline.
+ */
+export function timeUnderLocks(
+  { crossGroup, clock }: Keyspace,
+  { slot }: PendingReply,
+): UnixMs | null {
+  const deadline = slot < 0 ? Number.POSITIVE_INFINITY : crossGroup.ledger.heldDeadline(slot);
+  return deadline <= clock && clock < deadline + MAX_HELD_TIME ? asUnixMs(deadline - 1) : null;
 }

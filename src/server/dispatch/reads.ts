@@ -37,6 +37,7 @@ import {
   routeOf,
   slotOf,
   slotRefusal,
+  timeUnderLocks,
 } from './read-slots.ts';
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
@@ -288,7 +289,17 @@ export class Reads {
     if (refusal !== null) return refusal;
     if (command.usesIndex !== undefined)
       pending.isRestricted = this.#host.access.restricts(pending);
-    return this.#runner().run(command, pending, pending, asView);
+    return keyspace?.crossGroup.ledger.hasLocks === true
+      ? this.#runUnderLocks(keyspace, command, pending)
+      : this.#runner().run(command, pending, pending, asView);
+  }
+
+  #runUnderLocks(keyspace: Keyspace, command: DataCommand, pending: PendingReply): Reply {
+    const run = (): Reply => this.#runner().run(command, pending, pending);
+    const time = timeUnderLocks(keyspace, pending);
+    if (time === null) return run();
+    pending.time = time;
+    return keyspace.at(time, run);
   }
 
   #runner(): ReadRunner {

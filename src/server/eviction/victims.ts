@@ -63,7 +63,7 @@ export class Victims {
   #words: string[] = [];
   #slots: SlotView | null = null;
   #ledger: Ledger | null = null;
-  /** This choice has passed over a key that a transaction across groups is yet to write. */
+  /** This choice has passed over a key that a transaction across groups has locked. */
   hasMetLock = false;
   /** Bytes that the keys of this choice take. */
   freed = 0;
@@ -137,7 +137,7 @@ export class Victims {
   #isLocked(db: number, key: string): boolean {
     if (this.#slots === null || this.#ledger?.hasLocks !== true) return false;
     return (
-      this.#ledger.conflict({ slots: [this.#slots.slotOf(db, key)], isShared: true }) !== undefined
+      this.#ledger.conflict({ slots: [this.#slots.slotOf(db, key)], isShared: false }) !== undefined
     );
   }
 

@@ -16,6 +16,8 @@ export interface Lock extends Claim {
   readonly time: number;
   /** Milliseconds after which the group asks the home for the outcome. */
   readonly timeout: number;
+  /** The transaction writes nothing anywhere, so the timeout ends the lock. */
+  readonly isRead?: boolean | undefined;
 }
 
 /** At the home: the transaction has committed, and these groups may not have applied it yet. */
@@ -23,6 +25,8 @@ export interface Decision {
   readonly id: string;
   readonly writers: readonly string[];
   readonly time: number;
+  /** The time at which each writer runs its part, by its own clock. Without it, that of its lock. */
+  readonly times?: Readonly<Record<string, number>> | undefined;
 }
 
 /** Stores a record under a name, or deletes it. */
@@ -31,6 +35,7 @@ export type SaveRecord = (name: string, json: string | null) => void;
 /** One group's replicated state of the commit protocol, and the rules for it: see SPEC.md. */
 export class Ledger {
   readonly #save: SaveRecord;
+  readonly #now: () => number;
   readonly #table: LockTable<Lock> = new LockTable();
   readonly #locks: Map<string, Lock> = new Map();
   readonly #decisions: Map<string, Decision> = new Map();
@@ -38,8 +43,13 @@ export class Ledger {
   /** False, nearly always: then a command pays one comparison. */
   hasLocks = false;
 
-  /** `records`: all that `save` has stored before. */
-  constructor(save: SaveRecord, records: Iterable<readonly [string, string]> = []) {
+  /** `records`: all that `save` has stored before. `now` reads the group's replicated clock. */
+  constructor(
+    save: SaveRecord,
+    records: Iterable<readonly [string, string]> = [],
+    now: () => number = () => 0,
+  ) {
+    this.#now = now;
     this.#save = save;
     for (const [name, json] of records) {
       const [kind = ''] = name.split(':');
@@ -60,8 +70,23 @@ export class Ledger {
   }
 
   /** A lock of another transaction than `id` that excludes the claim. */
-  conflict(claim: Claim, id = '', counts?: (lock: Lock) => boolean): Lock | undefined {
-    return this.#table.conflict(claim, this.#locks.get(id), counts);
+  conflict(
+    claim: Claim,
+    id = '',
+    counts?: (lock: Lock) => boolean,
+    time: number = this.#now(),
+  ): Lock | undefined {
+    return this.#table.conflict(claim, this.#locks.get(id), counts, time);
+  }
+
+  /** Returns the earliest deadline that a lock on this slot keeps from taking effect, or Infinity. */
+  heldDeadline(slot: number): number {
+    let first = Number.POSITIVE_INFINITY;
+    this.#table.conflict({ slots: [slot], isShared: false }, undefined, ({ until }) => {
+      first = Math.min(first, until ?? first);
+      return false;
+    });
+    return first;
   }
 
   /** Slots with a lock cannot leave the group. */

@@ -1,11 +1,16 @@
+import { hasEnded } from './time.ts';
+
 /** The slots that something needs. `all` includes those that the group gets later. */
 export interface Claim {
   readonly slots: readonly number[] | 'all';
   /** It only reads them, so other readers may too. */
   readonly isShared: boolean;
+  /** A key that it has read expires at this time. That is a write, so readers are excluded from then on. */
+  readonly until?: number | undefined;
 }
 
 export const EVERYTHING: Claim = { slots: 'all', isShared: false };
+export const NO_SLOTS: Claim = { slots: [], isShared: true };
 
 /** Finds the claims that stand in the way of another, in time proportional to that one's slots. */
 export class LockTable<Held extends Claim> {
@@ -39,16 +44,19 @@ export class LockTable<Held extends Claim> {
     }
   }
 
-  /** One that excludes `claim`, other than `own`, among those that count. */
+  /** One that excludes `claim` at `time`, other than `own`, among those that count. */
   conflict(
     { slots, isShared }: Claim,
     own?: Held,
     counts?: (held: Held) => boolean,
+    time = 0,
   ): Held | undefined {
     if (this.#held.size === 0) return undefined;
     const among = (holders: Iterable<Held> = []): Held | undefined => {
-      for (const held of holders)
-        if (held !== own && !(isShared && held.isShared) && counts?.(held) !== false) return held;
+      for (const held of holders) {
+        const isCompatible = isShared && held.isShared && !hasEnded(held, time);
+        if (held !== own && !isCompatible && counts?.(held) !== false) return held;
+      }
       return undefined;
     };
     if (slots === 'all') return among(this.#held);

@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { DataCommand, LocalCommand } from '../../../commands/command.ts';
 import { awaitChange } from '../../../commands/cross-group/await-change.ts';
@@ -12,6 +12,7 @@ import type { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { type Lock, touches } from '../../../slots/commit/ledger.ts';
 import { type Claim, LockTable } from '../../../slots/commit/lock-table.ts';
+import { type Timing, timeOfPart } from '../../../slots/commit/time.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { clientCommands } from '../../observe/carried.ts';
 import type { Session } from '../../session/session.ts';
@@ -31,6 +32,9 @@ interface Request extends Claim {
   readonly isRead: boolean;
   /** Its transaction may have locks in other groups. */
   readonly holdsLocks: boolean;
+  /** It has its lock, and may only have to wait for this group's clock. */
+  readonly fixed?: Timing;
+  readonly mayWait: boolean;
 }
 
 interface Waiter extends Request {
@@ -117,7 +121,7 @@ export class LockQueue {
     arriving: Arriving,
     parsed: unknown,
   ): Reply | undefined {
-    const { command, slot, isRead, sent } = arriving;
+    const { command, sent } = arriving;
     const { keyspace } = replica;
     if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return LEVEL_TOO_LOW;
     if (isError(parsed)) return undefined;
@@ -125,30 +129,20 @@ export class LockQueue {
     const earlier = this.#bySession.get(session);
     if (earlier !== undefined) this.#waiting.delete(earlier);
     this.#bySession.delete(session);
-    let request: Request = {
-      slots: slot < 0 ? [] : [slot],
-      isShared: isRead,
-      id: '',
-      yields: false,
-      holdsLocks: false,
-      isRead,
-    };
-    let mayWait = true;
-    if (isPart(command.name)) {
-      const { head } = parsed as PartRequest;
-      const { call, id, writers = [] } = head;
-      if (call === 'prepare' && !head.isShared && this.#isPaused)
-        return answer('busy', { reason: 'paused' });
-      const yields =
-        (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
-      const { slots, isShared } = claimOf(head, slotsOfPart(keyspace, parsed as PartRequest));
-      request = { slots, isShared, id, yields, isRead, holdsLocks: !isRead && !head.isChained };
-      mayWait = head.mayWait;
-    } else if (this.#mayUseAnySlot(replica, arriving)) request = { ...request, slots: 'all' };
+    const part = isPart(command.name) ? (parsed as PartRequest) : null;
+    // Members of release 0.3 could not read its entry. Its coordinator notices the level, and tries again.
+    if (part?.head.timing !== undefined && keyspace.level < FOURTH_LEVEL)
+      return answer('fenced', { reason: 'error' });
+    if (part?.head.call === 'prepare' && !part.head.isShared && this.#isPaused)
+      return answer('busy', { reason: 'paused' });
+    const request =
+      part === null
+        ? this.#requestOf(replica, arriving)
+        : requestOfPart(replica, part, arriving.isRead);
     if (!this.#isBlocked(replica, request)) return undefined;
     const isStuck = this.#isStuck(replica, request);
     if (isStuck && request.holdsLocks) return answer('busy', { reason: 'stuck' });
-    if (!mayWait) return answer('busy');
+    if (!request.mayWait) return answer('busy');
     if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters)
       return notRun(command, SLOT_LOCKED);
     this.waits++;
@@ -164,9 +158,24 @@ export class LockQueue {
     return 'held';
   }
 
+  #requestOf(replica: Replica, arriving: Arriving): Request {
+    const { slot, isRead } = arriving;
+    const named = slot < 0 ? [] : [slot];
+    const slots = this.#mayUseAnySlot(replica, arriving) ? 'all' : named;
+    return {
+      slots,
+      isShared: isRead,
+      id: '',
+      yields: false,
+      isRead,
+      holdsLocks: false,
+      mayWait: true,
+    };
+  }
+
   /** A part is the last entry of the log. */
   appended({ keyspace, raft }: Replica, part: PartRequest): void {
-    if (part.head.call !== 'prepare') return;
+    if (part.head.call !== 'prepare' || part.head.timing?.isFixed === true) return;
     const { slots, isShared } = claimOf(part.head, slotsOfPart(keyspace, part));
     this.#appended.add({ slots, isShared, index: raft.last });
   }
@@ -214,14 +223,13 @@ export class LockQueue {
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
   }
 
-  #isBlocked({ keyspace }: Replica, request: Request): boolean {
-    if (
-      keyspace.crossGroup.ledger.conflict(
-        request,
-        request.id,
-        request.isRead ? undefined : this.#lasts,
-      ) !== undefined
-    )
+  #isBlocked({ keyspace, clock }: Replica, request: Request): boolean {
+    const { ledger } = keyspace.crossGroup;
+    const { id, isRead, fixed } = request;
+    const time = clock.read();
+    if (fixed !== undefined)
+      return timeOfPart(fixed, { time, until: ledger.locks.get(id)?.until }) === 'busy';
+    if (ledger.conflict(request, id, isRead ? undefined : this.#lasts, time) !== undefined)
       return true;
     if (this.#appended.conflict(request) !== undefined) return true;
     if (!request.yields) return false;
@@ -266,6 +274,26 @@ export class LockQueue {
 /** Milliseconds for which a command waits for a lock. */
 export function lockWaitTime(settings: GroupsHost['settings']): number {
   return WAIT_SHARE * settings.raftProxyResponseTimeout;
+}
+
+function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean): Request {
+  const { call, id, writers = [], timing, isChained, mayWait } = part.head;
+  const yields =
+    (call === 'prepare' || writers.length > 0) && !keyspace.crossGroup.ledger.locks.has(id);
+  const { slots, isShared } = claimOf(part.head, slotsOfPart(keyspace, part));
+  const request = {
+    slots,
+    isShared,
+    id,
+    yields,
+    isRead,
+    holdsLocks: !isRead && !isChained,
+    mayWait,
+  };
+  // A wait for the clock cannot be part of a deadlock.
+  return timing?.isFixed === true
+    ? { ...request, slots: [], fixed: timing, mayWait: true }
+    : request;
 }
 
 function isAdvancing({ isStuck }: Waiter): boolean {
