@@ -97,3 +97,23 @@ t.test('those who wait for a stuck lock hold up no other slot', async (t) => {
     ['OK', Number],
   );
 });
+
+t.test('the locks of a read end although its home and its coordinator are dead', async (t) => {
+  const { s, connect, until, ledger } = threeGroups(1, [1, 1, 1]);
+  const client = connect();
+  for (const words of WIDE.DBSIZE) client.send(...words);
+  until(() => ledger(1).hasLocks);
+  s.nodes[0].crash('kill');
+  t.equal(connect(s.nodes[1]).call('MSET', 'a', 1, 'c', 1), 'OK');
+});
+
+t.test('a read that has lost a lock starts over', async (t) => {
+  const { s, connect, until, ledger } = threeGroups(1, [1, 1, 1]);
+  const [reader, writer] = [connect(), connect(s.nodes[1])];
+  writer.call('SADD', 'c', 'token');
+  reader.send('SINTER', 'a', 'c');
+  until(() => ledger(1).hasLocks);
+  s.nodes[0].machine.pause(1400);
+  t.equal(writer.call('SMOVE', 'c', 'a', 'token'), 1);
+  t.same(reader.next(), []);
+});

@@ -19,8 +19,8 @@ import type { BorrowedSession } from '../keyspace/borrowed-session.ts';
 import type { GroupSessions } from '../keyspace/group-session.ts';
 import { GROUP_GONE } from '../proxy/forward.ts';
 import { Contacts } from './contacts.ts';
-import { ANY_INDEX } from './transaction.ts';
-import type { GroupAnswer, GroupPart, Steps, Word } from './work.ts';
+import { ANY_INDEX } from './read-round.ts';
+import { type GroupAnswer, type GroupPart, OWN_READ, type Steps, type Word } from './work.ts';
 
 /** Ids in one entry that forgets decisions. */
 const MAX_FORGOTTEN = 1000;
@@ -33,6 +33,8 @@ export const LEVEL_TOO_LOW: ErrorReply = new ErrorReply(
 
 /** Whom calls are made for: a client's command, this node, or the recovery of another's transaction. */
 export type Principal = PendingReply | 'node' | 'recovery';
+
+type PartCall = Extract<Call<GroupPart>, { part: GroupPart }>;
 
 /** Sends the calls of the commit protocol to the leaders of the groups. */
 export class Caller {
@@ -91,10 +93,17 @@ export class Caller {
       return;
     }
     const client = typeof principal === 'string' ? null : principal;
-    let words: Word[];
-    if ('part' in call) words = partWords(call, client?.protocol ?? 2, chain !== undefined);
-    else if (call.kind !== 'commit') words = [OUTCOME, call.kind, call.id];
-    else words = [OUTCOME, principal === 'recovery' ? 'recover' : 'commit', call.id, call.changes];
+    // Chained parts are alone in their transactions, and spare their group the work of telling its time.
+    const isTimed = 'part' in call && chain === undefined && call.part.letsExpire !== true;
+    const words =
+      'part' in call
+        ? partWords(call, {
+            protocol: client?.protocol ?? 2,
+            isChained: chain !== undefined,
+            isTimed,
+          })
+        : outcomeWords(call, principal);
+    const askedAt = this.#host.now();
     const command = this.#commands.get(words[0] as string) as DataCommand;
     // A commit goes through even if its user has been deleted since.
     const request = {
@@ -106,11 +115,16 @@ export class Caller {
     };
     const answered = (reply: Reply): void => {
       const answer = this.#answerIn(reply);
-      if ('part' in call && (call.kind !== 'read' || call.part.steps.length === 0))
-        this.contacts.answered(group, answer, this.#host.now());
+      if (isTimed) this.#note(call, answer, askedAt);
       done(answer);
     };
     this.#sessions.send(request, answered, chain);
+  }
+
+  #note({ kind, group, part }: PartCall, answer: GroupAnswer, askedAt: number): void {
+    const now = this.#host.now();
+    if (kind !== 'read' || part.steps.length === 0) this.contacts.answered(group, answer, now);
+    if (answer.status === 'ok') this.contacts.toldTime(group, answer.span?.time, askedAt, now);
   }
 
   #forget(group: string): void {
@@ -144,32 +158,45 @@ export class Caller {
 }
 
 /** A plain error does not tell whether the call has run, unless its group lacks the protocol altogether. */
-function answerOfError(error: ErrorReply): GroupAnswer {
+export function answerOfError(error: ErrorReply): GroupAnswer {
   const { text } = error;
   if (text.startsWith("ERR unknown command 'raft.") || text === LEVEL_TOO_LOW.text)
     return { status: 'refused', reason: 'error', replies: [LEVEL_TOO_LOW] };
   return { status: 'unknown', reason: 'error', replies: [error] };
 }
 
+function outcomeWords(call: Exclude<Call<GroupPart>, PartCall>, principal: Principal): Word[] {
+  const { kind, id } = call;
+  if (kind === 'verify') {
+    const head = { call: 'read', id, mayWait: true, isShared: true } as const;
+    return [PART_READ, encodeHead(head, OWN_READ.terms), '', '0'];
+  }
+  if (kind !== 'commit') return [OUTCOME, kind, id];
+  const words = [OUTCOME, principal === 'recovery' ? 'recover' : 'commit', id, call.changes];
+  if (call.time !== undefined) words.push(`${call.time}`);
+  return words;
+}
+
 function partWords(
-  call: Extract<Call<GroupPart>, { part: GroupPart }>,
-  protocol: 2 | 3,
-  isChained: boolean,
+  call: PartCall,
+  { protocol, isChained, isTimed }: Required<Pick<PartHead, 'protocol' | 'isChained' | 'isTimed'>>,
 ): Word[] {
+  const { timing } = call;
   const { isShared, terms, watches, steps, values = '', timeout = 0 } = call.part;
   let head: PartHead;
   if (call.kind === 'read') {
     const since = call.since === ANY_INDEX ? undefined : call.since;
-    head = { call: 'read', id: '', mayWait: true, isShared, since };
+    head = { call: 'read', id: '', mayWait: true, isShared, since, isTimed };
   } else if (call.kind === 'prepare') {
-    const { id, home, mayWait } = call;
-    head = { call: 'prepare', id, mayWait, isShared, home, protocol, timeout };
+    const { id, home, mayWait, isRead = false } = call;
+    head = { call: 'prepare', id, mayWait, isShared, home, protocol, timeout, isTimed, isRead };
   } else {
     const { id, since, writers, mayWait } = call;
-    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained };
+    head = { call: 'decide', id, mayWait, isShared, since, writers, isChained, isTimed };
   }
   const name = call.kind === 'read' ? PART_READ : PART_WRITE;
-  const words: Word[] = [name, encodeHead(head, terms), values, `${watches.length}`];
+  const json = encodeHead(head, timing === undefined ? terms : { ...terms, timing });
+  const words: Word[] = [name, json, values, `${watches.length}`];
   for (const { db, version, key } of watches) words.push(`${db}`, `${version}`, key);
   for (const step of steps) {
     words.push(`${step.db}`, `${step.words.length}`);

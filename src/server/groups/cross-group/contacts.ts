@@ -1,9 +1,23 @@
+import { MAX_SKEW } from '../../../replica/log-clock.ts';
 import type { GroupAnswer } from './work.ts';
 
-/** Remembers what the answers of each group have told this node about it. It is pure. */
+/** A group's clock may be steered by 1 %, and this node's own may drift a little too. */
+const MAX_DRIFT = 0.02;
+
+/** At `at`, a group's clock was ahead of this node's monotonic clock by at least `low` and at most `high`. */
+interface Bounds {
+  readonly low: number;
+  readonly high: number;
+  readonly at: number;
+}
+
+/**
+ * Remembers what the answers of each group have told this node: whether it commits, and what its clock
+ * shows. It is pure, and its own times are by this node's monotonic clock.
+ */
 export class Contacts {
-  /** When each group last showed that it commits entries, by this node's monotonic clock. */
   readonly #committedAt: Map<string, number> = new Map();
+  readonly #clocks: Map<string, Bounds> = new Map();
 
   /** The group has answered a part that waits for its log: a `prepare`, a `decide` or a ping. */
   answered(group: string, { status, reason }: GroupAnswer, now: number): void {
@@ -13,5 +27,31 @@ export class Contacts {
 
   hasCommittedSince(group: string, time: number): boolean {
     return (this.#committedAt.get(group) ?? Number.NEGATIVE_INFINITY) >= time;
+  }
+
+  /** The group has read `time` between `askedAt` and `now`. One below feature level 4 tells no time. */
+  toldTime(group: string, time: number | undefined, askedAt: number, now: number): void {
+    if (time === undefined) {
+      this.#clocks.delete(group);
+      return;
+    }
+    // Clocks are read in whole milliseconds.
+    const measured = { low: time - now, high: time + 1 - askedAt, at: now };
+    const known = this.#clocks.get(group) ?? measured;
+    const drift = (now - known.at) * MAX_DRIFT;
+    const low = Math.max(measured.low, known.low - drift);
+    const high = Math.min(measured.high, known.high + drift);
+    this.#clocks.set(group, low <= high ? { low, high, at: now } : measured);
+  }
+
+  /**
+   * Returns the milliseconds by which the clock of `group` is ahead of that of `base`, or undefined if one of
+   * them tells no time. They count as equal unless they provably differ by much, which no delay can feign.
+   */
+  offset(group: string, base: string): number | undefined {
+    const [one, other] = [this.#clocks.get(group), this.#clocks.get(base)];
+    if (one === undefined || other === undefined) return undefined;
+    const [least, most] = [one.low - other.high, one.high - other.low];
+    return least < MAX_SKEW && most > -MAX_SKEW ? 0 : Math.round((least + most) / 2);
   }
 }

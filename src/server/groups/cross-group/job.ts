@@ -22,7 +22,7 @@ import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
 
 /** Milliseconds between two attempts grow up to this. */
 const MAX_BACKOFF = 20;
-/** The same while the obstacle may last for seconds, since each attempt briefly locks other groups. */
+/** The same behind a stuck lock, which may last long, since each attempt briefly locks other groups. */
 const MAX_LONG_BACKOFF = 200;
 /** Refusals that an unsharded cluster reports as a discarded transaction. */
 const DISCARDS = /^(ERR|OOM|MISCONF|NOREPLICAS|NOPERM) /;
@@ -64,7 +64,7 @@ export function persist(
     else host.world.timers.after(delayAfter(result), start);
   };
   const delayAfter = (result: Result): number => {
-    const mayLast = result.kind === 'paused' || result === BEHIND_STUCK_LOCK;
+    const mayLast = result === BEHIND_STUCK_LOCK;
     backoff = mayLast
       ? Math.min(MAX_LONG_BACKOFF, Math.floor(1.5 * backoff) + 1)
       : Math.min(MAX_BACKOFF, backoff + 1);

@@ -6,6 +6,7 @@ import { ErrorReply, type Reply } from '../../../resp/reply.ts';
 import { ALL_SLOTS, formatRanges, normalized, without } from '../../../slots/ranges.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { heldBy } from '../../../slots/state.ts';
+import { showsTime } from './clock-use.ts';
 import { isSplittable, merged, type Split, splitByGroup, splitByKey, whole } from './splitting.ts';
 import type { GroupPart, Operation, Word, Work } from './work.ts';
 
@@ -94,6 +95,17 @@ export class Plan {
     );
   }
 
+  get hasWrites(): boolean {
+    return this.#work.operations.some(writes);
+  }
+
+  /** Whether a reply depends on the transaction's time, in any group but `except`. */
+  showsTime(except?: string): boolean {
+    return this.#work.operations.some(
+      (one, i) => showsTime(one) && this.#splits[i]?.pieces.some(({ group }) => group !== except),
+    );
+  }
+
   /** The replies of the operations, from those of each group's steps. */
   replies(byGroup: ReadonlyMap<string, readonly Reply[]>): Reply[] {
     const next = new Map([...byGroup].map(([group, replies]) => [group, replies.values()]));
@@ -143,7 +155,8 @@ export class Plan {
     const counts = new Map<string, number>();
     for (const { keys } of this.#work.operations.filter(writes))
       for (const key of keys) counts.set(this.ownerOf(key), 0.5);
-    // If another group fails, this node's own can still end the transaction. If it fails itself, it begins no more.
+    // If another group fails, this node's own can still end the transaction. If the own group fails,
+    // few transactions begin that would wait for it.
     const { self } = this.#view.state;
     counts.set(self, (counts.get(self) ?? 0) + 0.25);
     for (const group of this.jointKeys.map(this.ownerOf))

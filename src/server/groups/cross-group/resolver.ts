@@ -34,18 +34,19 @@ export class Resolver {
     if (locks.size + decisions.size === 0 || view === null || this.#store.leader === null) return;
     const { self } = view.state;
     for (const lock of locks.values()) {
+      const hasNoHome = lock.isRead !== true && isGone(view, lock.home);
       // An inquiry that is under way will get no answer.
-      if (isGone(view, lock.home) && this.#asking.delete(lock)) this.#dueAt.set(lock, 0);
+      if (hasNoHome && this.#asking.delete(lock)) this.#dueAt.set(lock, 0);
       if (!this.#isDue(lock, lock.timeout)) continue;
-      if (!isGone(view, lock.home)) this.#asking.add(lock);
+      if (!hasNoHome) this.#asking.add(lock);
       this.inquiries++;
-      this.#run(lock, isGone(view, lock.home) ? this.#giveUp(self, lock) : resolveLock(self, lock));
+      this.#run(lock, hasNoHome ? this.#giveUp(self, lock) : resolveLock(self, lock));
     }
     for (const decision of decisions.values()) {
       if (!this.#isDue(decision, this.#host.settings.raftProxyResponseTimeout)) continue;
       const writers = decision.writers.filter((group) => group !== self && !isGone(view, group));
       const changes = keptChanges(keyspace, decision);
-      this.#run(decision, completeDecision(self, { id: decision.id, writers }, changes));
+      this.#run(decision, completeDecision(self, { ...decision, writers }, changes));
     }
   }
 

@@ -11,6 +11,7 @@ import { TRANSFERRING } from '../../errors.ts';
 import { textIn } from '../calls/own-commands.ts';
 import type { Contacts } from './contacts.ts';
 import { holdersOf, type Needs, Plan, searches } from './plan.ts';
+import { readAtOnce, readEach } from './read-round.ts';
 import {
   type GroupAnswer,
   type GroupPart,
@@ -22,7 +23,7 @@ import {
 
 /** Rounds of a read without locks, before it takes them. */
 const OPTIMISTIC_ROUNDS = 3;
-/** More than a few reruns of a script must fit into so many election timeouts, because it holds locks meanwhile. */
+/** More than a few reruns must fit into so many election timeouts, because the script holds locks. */
 const FEW_RERUNS = 30;
 const RERUN_ELECTIONS = 5;
 /** After so many, its keys may be made of the time, which then stands still. */
@@ -33,8 +34,6 @@ const SMALL_LOAN: number = 64 * 1024;
 const MAX_LOCK_TIMEOUT = 8;
 /** Bytes of commands or loans for which a lock gets one more election timeout. */
 const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
-/** In place of an index: the read need not fit those of other groups. */
-export const ANY_INDEX = -1;
 /**
  * In election timeouts: how old a group's last answer may be when others are locked for it, and how old
  * the home's may be when `decide` is sent.
@@ -91,6 +90,8 @@ export class Transaction {
     {};
   #plan: Plan | undefined;
   #isMeasured = false;
+  /** The time is chosen before the decision, which takes a lock at the home and another round. */
+  #fixesTime = false;
   #reruns = 0;
   #rerunsUntil = 0;
   #lockTimeout = 1;
@@ -128,18 +129,13 @@ export class Transaction {
     return yield* this.#commit(work, plan, complete);
   }
 
-  /** Pings the groups that have not answered lately. Returns the answer of one that cannot commit, or null. */
+  /** Pings the groups that have not answered lately. Returns a failed answer, or null. */
   *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
     const { contacts, electionTimeout } = this.#cluster;
     const since = this.#cluster.now() - elections * electionTimeout;
     const silent = groups.filter((group) => !contacts.hasCommittedSince(group, since));
     if (silent.length === 0) return null;
-    const answers = yield silent.map((group) => ({
-      kind: 'read',
-      group,
-      part: OWN_READ,
-      since: ANY_INDEX,
-    }));
+    const answers = yield* readEach(silent.map((group) => ({ group, part: OWN_READ })));
     return answers.find(({ status }) => status !== 'ok') ?? null;
   }
 
@@ -163,15 +159,17 @@ export class Transaction {
     return (yield* this.#read(plan, false)) ?? AGAIN;
   }
 
-  /** Null: a key has changed or is locked. */
+  /** Null: a key has changed, has expired or is locked. */
   *#read(plan: Plan, isAtomic: boolean): Steps<Result | null> {
     const groups = [...plan.parts.keys()];
-    const answers = yield groups.map((group) => ({
-      kind: 'read',
+    const parts = [...plan.parts].map(([group, part]) => ({
       group,
-      part: this.#withLearned(plan.parts.get(group) as GroupPart),
-      since: isAtomic ? this.#cluster.applied(group) : ANY_INDEX,
+      part: this.#withLearned(part),
     }));
+    const answers = yield* isAtomic
+      ? readAtOnce(this.#cluster, parts, plan.showsTime())
+      : readEach(parts);
+    if (answers === null) return null;
     const failure = answers.find(({ status }) => status !== 'ok');
     if (failure?.status === 'changed' || failure?.status === 'busy') return null;
     if (failure !== undefined) return yield* this.failed(plan, failure);
@@ -184,10 +182,10 @@ export class Transaction {
    * search, and build its index first. The reads check for changes as ever, so a lost lock does no harm.
    */
   *#readLocked(plan: Plan): Steps<Result> {
-    const attempt = this.#attempt(plan.home);
+    const attempt = this.#attempt(plan);
     const timeout = this.#lockTimeout * this.#cluster.electionTimeout;
     const locks = [...plan.parts].map(
-      ([group, part]) => [group, { ...part, steps: [], timeout }] as const,
+      ([group, part]) => [group, { ...part, steps: [], timeout, letsExpire: true }] as const,
     );
     const failure = yield* this.#lock(attempt, plan, new Map(locks));
     let result = failure === null ? null : yield* this.failed(plan, failure);
@@ -196,20 +194,22 @@ export class Transaction {
     return yield* aborted(attempt, result ?? AGAIN);
   }
 
-  #attempt(home: string): Attempt<GroupPart, GroupAnswer> {
+  #attempt({ home, hasWrites }: Plan): Attempt<GroupPart, GroupAnswer> {
     const { isOrdered } = this;
     return new Attempt({
       id: this.#cluster.newId(),
       home,
       since: this.#cluster.applied(home),
       isOrdered,
+      isRead: !hasWrites,
+      offsetOf: (group) => this.#cluster.contacts.offset(group, home),
     });
   }
 
   /** A script that finds another key keeps its locks, so that it finds the same one in its next run. */
   *#commit(work: Work, first: Plan, complete?: Completion): Steps<Result> {
     const { home } = first;
-    const attempt = this.#attempt(home);
+    const attempt = this.#attempt(first);
     const { view } = this.#cluster;
     const locked = new Map<string, string>();
     for (let plan = first; ; ) {
@@ -217,7 +217,9 @@ export class Transaction {
         plan.lends && work.operations.find((one) => one.command.name === 'swapdb' || searches(one));
       if (unfit)
         return yield* aborted(attempt, { kind: 'failed', error: notWithLoans(unfit.command.name) });
+      this.#fixesTime ||= plan.showsTime(home);
       let failure = yield* this.#lock(attempt, plan, this.#newLocks(plan, locked));
+      if (this.#fixesTime) failure ??= yield* attempt.fixTime();
       // The locks may have taken long. Until `decide` is sent, they can be released without the home.
       if (locked.size > 0) failure ??= yield* this.#ping([home], FRESH_FOR_DECISION);
       if (failure === null) {
@@ -225,7 +227,11 @@ export class Transaction {
         if ('kind' in part) return yield* aborted(attempt, part);
         failure = yield* attempt.decide(part);
         if (failure.status === 'ok') return yield* committed(attempt, plan, failure, this.detach);
-        if (failure.status === 'unknown') return unanswered(failure, UNKNOWN);
+        if (attempt.isInDoubt) return unanswered(failure, UNKNOWN);
+      }
+      if (failure.status === 'expired' && !this.#fixesTime) {
+        this.#fixesTime = true;
+        continue;
       }
       if (failure.missing === undefined) {
         yield* attempt.abort();
@@ -241,7 +247,8 @@ export class Transaction {
   /** The parts that are not prepared as the plan has them. `locked` remembers those that are. */
   #newLocks(plan: Plan, locked: Map<string, string>): Map<string, GroupPart> {
     const parts = new Map<string, GroupPart>();
-    const locksHome = this.isOrdered || (this.needs.keys.size > 0 && plan.parts.size > 1);
+    const locksHome =
+      this.isOrdered || this.#fixesTime || (this.needs.keys.size > 0 && plan.parts.size > 1);
     const elections = this.#lockTimeout + Math.floor(plan.weight / BYTES_PER_TIMEOUT);
     const timeout = Math.min(elections, MAX_LOCK_TIMEOUT) * this.#cluster.electionTimeout;
     for (const [group, planned] of plan.parts) {
@@ -333,12 +340,7 @@ export class Transaction {
     const steps = hashes.map((hash) => ({ db: 0, words: ['script', 'show', hash] }));
     const part = { ...OWN_READ, steps };
     const groups = new Set([view.state.self, ...holdersOf(view)]);
-    const answers = yield [...groups].map((group) => ({
-      kind: 'read',
-      group,
-      part,
-      since: ANY_INDEX,
-    }));
+    const answers = yield* readEach([...groups].map((group) => ({ group, part })));
     this.#learned.scripts ??= {};
     for (const [i, hash] of hashes.entries())
       this.#learned.scripts[hash] =

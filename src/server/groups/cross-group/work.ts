@@ -36,6 +36,8 @@ export interface GroupPart {
   readonly terms: Omit<Terms, 'isShared'>;
   /** Of its lock. */
   readonly timeout?: number;
+  /** Its lock only keeps writers off, and lets keys expire. */
+  readonly letsExpire?: boolean;
   readonly watches: readonly Watch[];
   readonly steps: readonly { readonly db: number; readonly words: readonly Word[] }[];
   /** Those of `terms.loans`, one after the other. */

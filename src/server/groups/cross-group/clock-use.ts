@@ -1,0 +1,34 @@
+import type { Operation } from './work.ts';
+
+type Test = (operation: Operation) => boolean;
+
+const always: Test = () => true;
+const comparesDeadlines: Test = ({ args }) => args.count > 3;
+const hasAbsoluteDeadline: Test = ({ args }) => {
+  for (let i = 3; i < args.count; i++) if (args.is(i, 'EXAT') || args.is(i, 'PXAT')) return true;
+  return false;
+};
+
+/**
+ * This lists the reads, and the writes of commands/transactions/bounded.ts, that qualify. Other writes are
+ * answered at the commit, when the time is known.
+ */
+const SHOWS_TIME: ReadonlyMap<string, Test> = new Map([
+  ['ttl', always],
+  ['pttl', always],
+  ['httl', always],
+  ['hpttl', always],
+  ['xpending', always],
+  ['xinfo|consumers', always],
+  ['xadd', always],
+  ['expireat', always],
+  ['pexpireat', always],
+  ['expire', comparesDeadlines],
+  ['pexpire', comparesDeadlines],
+  ['set', hasAbsoluteDeadline],
+]);
+
+/** Whether the operation's reply, or a later one's, may depend on the time although no old key expires. */
+export function showsTime(operation: Operation): boolean {
+  return operation.isCheck !== true && SHOWS_TIME.get(operation.command.name)?.(operation) === true;
+}
