@@ -65,39 +65,53 @@ export class Position {
   }
 }
 
+export const onlyReads = (parts) => Object.values(parts).every(({ isShared }) => isShared);
+
+/** What these answers have seen together, by slot: the values, and whether each key has expired. */
+export function seenIn(answers) {
+  const all = (name) => Object.assign({}, ...answers.map((answer) => answer[name]));
+  return { values: all('values'), expired: all('expired') };
+}
+
 /**
  * One attempt, as the server drives it. `parts`: by group. With `first`, it tries those smaller parts first,
  * like a script that names too few keys. Returns what its client is told.
  */
 export function* transaction({ id, home, parts, first, isOrdered = false }, rules) {
   const [{ index: since }] = yield [{ kind: 'index', group: home }];
-  const attempt = new rules.Attempt({ id, home, since, isOrdered });
+  const isRead = onlyReads(parts);
+  const attempt = new rules.Attempt({ id, home, since, isOrdered, isRead, offsetOf: () => 0 });
+  const decide = (round) => {
+    const others = [...attempt.prepared].flatMap(([group, one]) => (group === home ? [] : [one]));
+    return attempt.decide({ ...round[home], lent: seenIn(others), needsMore: round === first });
+  };
   let decision = null;
   for (const round of first === undefined ? [parts] : [first, parts]) {
     const locked = Object.entries(round).filter(([group]) => isOrdered || group !== home);
     if ((yield* attempt.prepare(new Map(locked))) !== null) break;
-    const lent = Object.assign({}, ...[...attempt.prepared.values()].map(({ values }) => values));
-    decision = yield* attempt.decide({ ...round[home], lent, needsMore: round === first });
+    decision = yield* decide(round);
     if (decision.status !== 'refused') break;
+  }
+  if (decision?.status === 'expired') {
+    const failure = isOrdered ? null : yield* attempt.prepare(new Map([[home, parts[home]]]));
+    if ((failure ?? (yield* attempt.fixTime())) === null) decision = yield* decide(parts);
   }
   if (decision?.status === 'ok') {
     yield* attempt.commit(decision);
     return { outcome: 'committed' };
   }
   yield* attempt.abort();
-  return { outcome: decision?.status === 'unknown' ? 'in doubt' : 'aborted' };
+  return { outcome: attempt.isInDoubt ? 'in doubt' : 'aborted' };
 }
 
 /** One round of the SPEC's read without locks. */
-export function* round(parts) {
+export function* round(parts, rules) {
   const groups = Object.keys(parts);
   const noted = yield groups.map((group) => ({ kind: 'index', group }));
-  const answers = yield groups.map((group, i) => ({
-    kind: 'read',
-    group,
-    since: noted[i].index,
-    part: parts[group],
-  }));
-  if (answers.some(({ status }) => status !== 'ok')) return { outcome: 'repeated' };
-  return { outcome: 'read', values: Object.assign({}, ...answers.map(({ values }) => values)) };
+  const applied = (group) => noted[groups.indexOf(group)].index;
+  const reads = groups.map((group) => ({ group, part: parts[group] }));
+  const answers = yield* rules.readAtOnce({ applied, contacts: { offset: () => 0 } }, reads, false);
+  if (answers === null || answers.some(({ status }) => status !== 'ok'))
+    return { outcome: 'repeated' };
+  return { outcome: 'read', ...seenIn(answers) };
 }

@@ -1,3 +1,6 @@
+import { NO_SLOTS } from '../../../src/slots/commit/lock-table.ts';
+import { timesIn } from '../../../src/slots/commit/time.ts';
+
 /**
  * A group as the search sees it: one key per slot, to which a write appends its id, and the real ledger,
  * restored from its records for each entry. Equal states are one object, so that entries run only once.
@@ -7,7 +10,7 @@ export class Group {
   readonly #known: Map<string, Group>;
   readonly #results = new Map();
   readonly number: number;
-  /** `index` counts only the entries that store it. `keys`: `{ value, version }` by served slot. */
+  /** `index` counts only the entries that store it. `keys`: `{ value, version, deadline }` by served slot. */
   readonly state;
   readonly ledger;
   readonly locks;
@@ -18,7 +21,11 @@ export class Group {
     this.number = known.size;
     known.set(JSON.stringify(state), this);
     this.state = state;
-    this.ledger = new rules.Ledger(() => {}, state.records);
+    this.ledger = new rules.Ledger(
+      () => {},
+      state.records,
+      () => state.clock,
+    );
     this.locks = [...this.ledger.locks.values()];
   }
 
@@ -42,14 +49,23 @@ export class Group {
     const answer = ENTRIES[call.kind](call, {
       state,
       rules: this.#rules,
-      ledger: new this.#rules.Ledger(save, records),
+      ledger: new this.#rules.Ledger(save, records, () => state.clock),
+      span: spanOf(state, slots),
+      expiredAt: (time) =>
+        Object.fromEntries(
+          slots.map((slot) => [slot, state.keys[slot].deadline <= Math.min(time, state.clock)]),
+        ),
       values: Object.fromEntries(slots.map((slot) => [slot, state.keys[slot].value])),
       write: (claim, text) => {
         for (const slot of claim.isShared ? [] : this.slotsOf(claim))
-          state.keys[slot] = { value: state.keys[slot].value + text, version: ++state.index };
+          state.keys[slot] = {
+            ...state.keys[slot],
+            value: state.keys[slot].value + text,
+            version: ++state.index,
+          };
       },
     });
-    if (answer.status === 'busy' && call.mayWait !== false) return null;
+    if (answer.status === 'busy' && (call.mayWait !== false || call.timing?.isFixed)) return null;
     state.records = [...records].sort();
     const known = this.#known.get(JSON.stringify(state));
     return { group: known ?? new Group(state, this.#rules, this.#known), answer };
@@ -61,20 +77,52 @@ const BUSY = { status: 'busy' };
 
 export const changesOf = ({ id, writers }) => new Map(writers.map((group) => [group, id]));
 
+function spanOf({ clock, keys }, slots) {
+  const deadlines = slots.map((slot) => keys[slot].deadline).filter((one) => one > clock);
+  return { time: clock, until: deadlines.sort()[0] };
+}
+
+/** The time at which a part runs, or the status of its refusal. */
+function timeOf({ id, timing }, { ledger, span, rules }) {
+  if (timing === undefined) return span.time;
+  if (!timing.isFixed) return rules.timeOfPart(timing, span);
+  const lock = ledger.locks.get(id);
+  return lock ? rules.timeOfPart(timing, { ...span, until: lock.until }) : 'fenced';
+}
+
 /** What the server does around the ledger. */
 const ENTRIES = {
-  prepare({ id, home, part }, { ledger, values }) {
-    if (!ledger.mayLock(id, part)) return BUSY;
-    ledger.lock({ ...part, id, home, index: 0, time: 0, timeout: 0 });
-    return { ...OK, values };
+  prepare(call, entry) {
+    const { id, home, part, isRead, timing } = call;
+    const { ledger, values, span, expiredAt } = entry;
+    const time = timeOf(call, entry);
+    if (typeof time === 'string') return { status: time };
+    if (!timing?.isFixed) {
+      if (!ledger.mayLock(id, part)) return BUSY;
+      ledger.lock({ ...part, id, home, isRead, until: span.until, index: 0, time: 0, timeout: 0 });
+    }
+    return { ...OK, values, span, expired: expiredAt(time) };
   },
-  decide({ id, since, writers, part }, { ledger, values, write }) {
-    const status = ledger.mayDecide(id, part, since);
-    if (status !== 'ok') return { status };
+  decide(call, entry) {
+    const { id, since, writers, part, timing } = call;
+    const { ledger, values, write, expiredAt } = entry;
+    const status = ledger.mayDecide(id, timing?.isFixed ? NO_SLOTS : part, since);
+    const time = status === 'ok' ? timeOf(call, entry) : status;
+    if (typeof time === 'string') return { status: time };
     if (part.needsMore) return { status: 'refused' };
     write(part, id);
-    ledger.commit({ id, writers, time: 0 });
-    return { ...OK, values, changes: changesOf({ id, writers }) };
+    const times = timesIn(writers, time, timing ?? {});
+    ledger.commit({ id, writers, time: 0, times });
+    const changes = changesOf({ id, writers });
+    return { ...OK, values, expired: expiredAt(time), time, times, changes };
+  },
+  verify: ({ id }, { ledger }) => (ledger.locks.has(id) ? OK : { status: 'fenced' }),
+  /** The group's clock advances, whatever the others show. */
+  tick(_call, { state }) {
+    state.clock++;
+    for (const [slot, key] of Object.entries(state.keys))
+      if (key.deadline === state.clock) state.keys[slot] = { ...key, version: ++state.index };
+    return OK;
   },
   commit({ id, changes }, { ledger, write }) {
     const lock = ledger.unlock(id);
@@ -90,15 +138,18 @@ const ENTRIES = {
     return OK;
   },
   inquire({ id }, { ledger, state }) {
+    const decision = ledger.decisions.get(id);
     if (ledger.inquire(id, state.index + 1))
-      return { ...OK, changes: changesOf(ledger.decisions.get(id)) };
+      return { ...OK, changes: changesOf(decision), times: decision.times };
     state.index++;
     return { status: 'fenced' };
   },
-  read({ since, part }, { ledger, state, values, rules }) {
+  read({ since, part }, { ledger, state, values, rules, span, expiredAt }) {
     if (!rules.admitsRound(ledger, part)) return BUSY;
     const hasChanged = part.slots.some((slot) => rules.hasChanged(state.keys[slot], since));
-    return hasChanged ? { status: 'changed' } : { ...OK, values };
+    return hasChanged
+      ? { status: 'changed' }
+      : { ...OK, values, span, expired: expiredAt(span.time) };
   },
   /** Stands for any earlier reply. */
   index: (_call, { state }) => ({ ...OK, index: state.index }),

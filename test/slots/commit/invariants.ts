@@ -1,5 +1,6 @@
 /**
- * C1 to C5 of the SPEC. `world.truth` has the values of a single Redis that runs each transaction at its
+ * C1 to C5 and C7 of the SPEC.
+ * `world.truth` has the values of a single Redis that runs each transaction at its
  * decision, and each read at the start of its round. Both lie between request and reply, so if all that is
  * read agrees with it, the order is serial and agrees with real time.
  */
@@ -48,6 +49,26 @@ export function checkValues(values, parts, truth) {
   const isRead = (slot) => Object.values(parts).some((part) => covers(part, slot));
   const agrees = truth.every((value, slot) => !isRead(slot) || values[slot] === value);
   check(agrees, 'C4: the values did not hold together');
+}
+
+/** The slots whose keys a plain read may have found expired, now or earlier. */
+export function exposedIn({ groups, exposed }, rules) {
+  return exposed.map((wasExposed, slot) => {
+    const isExposed = ({ state: { keys, clock }, ledger }) =>
+      keys[slot]?.deadline <= clock && rules.admits(ledger, { slots: [slot], isShared: true });
+    return wasExposed || Object.values(groups).some(isExposed);
+  });
+}
+
+/** `expired` is what a command has seen, `exposed` what others may have seen before it. */
+export function checkExpiry(expired, exposed, deadlines, times) {
+  const seen = Object.entries(expired);
+  check(
+    seen.every(([slot, isGone]) => isGone || !exposed[slot]),
+    'C4: a key is back after its expiry',
+  );
+  const fits = (time) => seen.every(([slot, isGone]) => isGone === deadlines[slot] <= time);
+  check(times.some(fits), 'C7: keys were seen at different times');
 }
 
 /** Before a transaction commits. */

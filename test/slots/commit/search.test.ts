@@ -64,8 +64,8 @@ const sending = (kind, fields) => ({
 });
 const unsaved = (kind) => ({
   Ledger: class extends Ledger {
-    constructor(save, records) {
-      super((name, json) => name.startsWith(kind) || save(name, json), records);
+    constructor(save, ...rest) {
+      super((name, json) => name.startsWith(kind) || save(name, json), ...rest);
     }
   },
 });
@@ -86,9 +86,13 @@ const MISTAKES = {
     'a lock ends by a timeout': ['C[13]', inRecovery('resolveLock', taking('unknown', 'fenced'))],
     'an inquiry raises no fence': ['C[13]', subclass(Ledger, { fence() {} })],
     '`since` is taken after the locks': ['C[13]', LATE_SINCE],
-    'an unanswered prepare counts': ['C3', inAttempt('prepare', taking('unknown', 'ok'))],
+    'an unanswered prepare counts': ['C[34]', inAttempt('prepare', taking('unknown', 'ok'))],
     'a coordinator in doubt aborts': ['C1', inAttempt('decide', taking('unknown', 'refused'))],
-    'a coordinator in doubt commits': ['C[13]', inAttempt('decide', taking('unknown', 'ok'))],
+    'an error after the commit counts as a refusal': [
+      'C1',
+      { answerOfError: () => ({ status: 'refused' }) },
+    ],
+    'a coordinator in doubt commits': ['C[137]', inAttempt('decide', taking('unknown', 'ok'))],
     'the coordinator forgets early': ['C1', inAttempt('commit', taking('unknown', 'ok'))],
     'the home forgets early': ['C1', inRecovery('completeDecision', taking('refused', 'ok'))],
     'recovery drops the changes': [
@@ -145,6 +149,44 @@ const MISTAKES = {
   'a read without locks': {
     'a round ignores locks': ['C4', { admitsRound: () => true }],
     'a round ignores changes': ['C4', { hasChanged: () => false }],
+  },
+  'a read under locks': {
+    'a read does not verify its locks': [
+      'C[34]',
+      inAttempt('decide', sending('verify', { kind: 'index' })),
+    ],
+    'the lock of a read waits for its home': [
+      'C6',
+      inAttempt('prepare', sending('prepare', { isRead: false })),
+    ],
+  },
+  'a lease and a key that expire': {
+    'a key expires under a shared lock': [
+      'C4',
+      subclass(Ledger, {
+        conflict(claim, id) {
+          return Ledger.prototype.conflict.call(this, claim, id, undefined, 0);
+        },
+      }),
+    ],
+    'the home runs by its own clock': ['C7', { timeOfPart: (_timing, own) => own.time }],
+    'a group does not wait for a fixed time': [
+      'C7',
+      {
+        timeOfPart: (timing, own) => (timing.isFixed ? timing.time : RULES.timeOfPart(timing, own)),
+      },
+    ],
+    'a commit runs at the time of its lock': [
+      'C7',
+      inAttempt('commit', sending('commit', { time: 0 })),
+    ],
+    'recovery drops the time': ['C7', inRecovery('resolveLock', sending('commit', { time: 0 }))],
+  },
+  'reads of keys with one deadline': {
+    'a round ignores deadlines': [
+      'C7',
+      inRecovery('readAtOnce', { answer: (one) => ({ ...one, span: undefined }) }),
+    ],
   },
   'a read during moves': {
     'the arrival of a slot is no change': ['C4', { versionOnArrival: () => 0 }],
