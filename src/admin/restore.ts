@@ -319,8 +319,8 @@ class Restoring {
 /** Gives a finished log its name, which makes its folder that of a node. */
 export function publishLog(files: Files, building: string, path: string): void {
   // These were about the folder's former node, and would keep the new one from serving.
-  const quarantine = `${path}.quarantined`;
-  if (files.exists(quarantine)) files.remove(quarantine);
+  for (const mark of [`${path}.quarantined`, `${path}.copied`])
+    if (files.exists(mark)) files.remove(mark);
   new DamagedFiles(files, path).archive('bak');
   if (files.exists(markPath(path))) files.remove(markPath(path));
   moveLog(files, building, path);

@@ -30,7 +30,8 @@ export interface GroupClientSetup {
   connection(): ConnectionSetup;
   /** The leader first, as far as it is known. */
   addresses(): readonly Address[];
-  readonly identity?: IdentityCheck | undefined;
+  /** Asked for each connection too. */
+  readonly identity?: () => IdentityCheck | undefined;
   /** In the place of {@link isTransient}, and of the usual milliseconds between two attempts. */
   readonly retries?: (error: ErrorReply) => boolean;
   readonly retryDelay?: number;
@@ -146,7 +147,6 @@ export class GroupClient {
   #connect(): void {
     const address = this.#locator.next();
     if (address === undefined) return;
-    const { identity } = this.#setup;
     const setup = this.#setup.connection();
     const admit = (refusal: ErrorReply | null): void => {
       if (refusal !== null) this.#answered(refusal);
@@ -157,6 +157,7 @@ export class GroupClient {
     };
     const connection: Connection = new Connection(setup, address, {
       ready: () => {
+        const identity = this.#setup.identity?.();
         if (identity === undefined) admit(null);
         else
           connection.send(identity.question, (reply) => {

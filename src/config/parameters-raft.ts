@@ -44,6 +44,16 @@ export const RAFT_PARAMETERS: {
     change: 'launch',
     text: 'How long an empty node listens before it creates a cluster by itself. If it is a member that has lost its files, the others call it in that time, and it creates none.',
   },
+  raftAddressChangeDelay: {
+    name: 'raft.address-change-delay',
+    type: 'int',
+    default: 5000,
+    min: 0,
+    max: 3600000,
+    unit: 'ms',
+    change: 'launch',
+    text: 'How long a member that starts at a new address waits for an answer from its old one. If the same node runs there, these files are [a copy](operating.md#copies-of-volumes), and are refused. 0: it asks once.',
+  },
   raftWitness: {
     name: 'raft.witness',
     type: 'bool',

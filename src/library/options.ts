@@ -65,7 +65,8 @@ export function readOptions(options: StartOptions): Plan {
   // With ACL users, nodes cannot log in to each other by `requirepass`.
   if (count > 1 && ['user', 'aclfile', 'include'].some((name) => parameters.has(name)))
     defaults.set('raft.cluster-password', randomUUID());
-  if (!mayBeKnown({ parameters, ports, dir })) defaults.set('raft.founding-delay', '0');
+  if (!mayBeKnown({ parameters, ports, dir }))
+    defaults.set('raft.founding-delay', '0').set('raft.address-change-delay', '0');
   return { count, dir, log, timeout, ports, urlPort: urlPort ?? 'tls-port', defaults, parameters };
 }
 

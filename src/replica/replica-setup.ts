@@ -5,7 +5,7 @@ import type { CommandTable } from '../commands/command-table.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import type { Message } from '../keyspace/outbox.ts';
 import type { Raft } from '../raft/raft.ts';
-import type { RaftOptions } from '../raft/setup.ts';
+import type { RaftOptions, Restored } from '../raft/setup.ts';
 import type { World } from '../world/world.ts';
 import type { StreamSettings } from './appender.ts';
 import type { LinkSettings } from './links/peer-link.ts';
@@ -117,6 +117,8 @@ export interface ReplicaStats {
 export interface ReplicaSetup {
   readonly world: World;
   readonly log: Log;
+  /** What the core needs to know of that log. */
+  readonly restored: Restored;
   /** It stores the log and votes, and its keyspace stays empty. */
   readonly isWitness: boolean;
   /** Puts a new, empty log in place of the current one. */

@@ -12,7 +12,7 @@ import { Prng } from '../base/prng.ts';
 import type { Keyspace } from '../keyspace/keyspace.ts';
 import { type Configuration, type Member, removedBy } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
-import type { Position } from '../raft/setup.ts';
+import type { Position, Restored } from '../raft/setup.ts';
 import type { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
 import { Appender } from './appender.ts';
@@ -52,8 +52,7 @@ import {
 import { Roster } from './roster.ts';
 import { ApplyJournal } from './skips/apply-journal.ts';
 import { SkipAgreement } from './skips/skip-agreement.ts';
-import { pointOf, Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
-import type { SnapshotMeta } from './snapshot/store/meta.ts';
+import { Snapshots, usedIdsOf } from './snapshot/snapshots.ts';
 import { Turns } from './turns.ts';
 import { Waiters } from './waiters.ts';
 import { adoptSnapshot, applyConfiguration, takeClock } from './wiring/applied-state.ts';
@@ -124,7 +123,7 @@ export class Replica {
     this.store = new LogStore(setup.log, setup.replaceLog);
     const snapshot = setup.disk.stored?.meta ?? null;
     this.keyspace.level = snapshot?.keyspace.level ?? FIRST_LEVEL;
-    this.raft = this.#makeRaft(snapshot, setup.findings?.floor ?? null);
+    this.raft = this.#makeRaft(setup.restored, setup.findings?.floor ?? null);
     const incarnation = setup.world.random.uint32();
     this.proposals = new Proposals((own) => setup.events.proxy.takeOver(own));
     this.outcomes = new Outcomes(this.self, incarnation, setup.events.proxy.fates);
@@ -171,8 +170,7 @@ export class Replica {
     this.touch();
   }
 
-  #makeRaft(snapshot: SnapshotMeta | null, floor: Position | null): Raft {
-    const restored = this.store.restore(snapshot === null ? null : pointOf(snapshot));
+  #makeRaft(restored: Restored, floor: Position | null): Raft {
     const { random, clock } = this.#world;
     return new Raft({
       self: this.self,

@@ -6,6 +6,7 @@ import { mayRestartEmpty } from './groups/leaving.ts';
 import type { Listeners } from './listeners.ts';
 import { closeFiles } from './local/close-files.ts';
 import type { Shutdown } from './local/shutdown.ts';
+import type { CopyGuard } from './node/copies/copy-guard.ts';
 import type { Shared } from './node/shared.ts';
 import type { Output } from './session/output.ts';
 import type { Witnesses } from './witness/witnesses.ts';
@@ -22,6 +23,7 @@ interface LifecycleHost extends Shared {
   readonly table: CommandTable;
   readonly access: Access;
   readonly listeners: Listeners;
+  readonly copies: CopyGuard;
   readonly groups: Groups;
   readonly witnesses: Witnesses;
 }
@@ -51,7 +53,7 @@ export class Lifecycle {
 
   /** Reads the users, listens, then opens what is on disk. `ready` gets why it cannot run, or null. */
   start(ready: (error: Error | null) => void): void {
-    const { access, table, config, listeners, node, events } = this.#host;
+    const { access, table, config, listeners } = this.#host;
     const unusable = access.load();
     if (unusable !== null) {
       ready(unusable);
@@ -65,17 +67,29 @@ export class Lifecycle {
       }
       const { host, port } = this.#host.address();
       if (port > 0) config.supply('raft.addr', `${host}:${port}`);
-      node.open((failed) => {
-        if (failed !== null) {
-          ready(failed);
-          return;
-        }
-        events.started.emit();
-        ready(null);
-        this.#isLoading = true;
-        this.#announceIfLoaded();
-      });
+      this.#openFiles(ready);
     });
+  }
+
+  #openFiles(ready: (error: Error | null) => void): void {
+    const { node, events, copies } = this.#host;
+    const announce = (): void => {
+      ready(null);
+      this.#isLoading = true;
+      this.#announceIfLoaded();
+    };
+    const opened = (failed: Error | null): void => {
+      if (failed !== null) {
+        ready(failed);
+        return;
+      }
+      events.started.emit();
+      announce();
+    };
+    // A refused copy keeps its ports open to say why, but none of its features starts.
+    node.open(opened, (stored, start) =>
+      copies.check(stored, (mayStart) => (mayStart ? start() : announce())),
+    );
   }
 
   #announceIfLoaded(): void {

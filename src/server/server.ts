@@ -34,6 +34,7 @@ import { LocalServices } from './local/context.ts';
 import { Saving } from './local/saving.ts';
 import { type Asker, Shutdown } from './local/shutdown.ts';
 import { LocalView } from './local/view.ts';
+import { CopyGuard } from './node/copies/copy-guard.ts';
 import { ServerEvents } from './node/events.ts';
 import { Node } from './node/node.ts';
 import { PeerDoor } from './node/peer-door.ts';
@@ -86,6 +87,7 @@ export class Server
   readonly statistics: Statistics;
   readonly clients: Clients;
   readonly node: Node;
+  readonly copies: CopyGuard = new CopyGuard(this);
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly groups: Groups;

@@ -17,6 +17,8 @@ import {
 const SEIZE_STEP = 1_000_000;
 /** The same for the version of a group's record. */
 const FORGET_STEP = 1_000_000;
+/** Above the versions that a group may have announced to some others before it was lost and restored. */
+const RESTORE_STEP = 10_000;
 /** Above what a rival may have reached by moves, and below a seizure. */
 const KEEP_STEP = 1001;
 
@@ -76,6 +78,25 @@ function isNewer(heard: GroupRecord, known: GroupRecord): boolean {
   if (heard.version !== known.version) return heard.version > known.version;
   // Any rule will do that all groups share: the record's own group then corrects it.
   return JSON.stringify(heard) > JSON.stringify(known);
+}
+
+/** The version of a group's next record, if `cluster` runs it. */
+export function nextVersion(before: GroupRecord | undefined, cluster: string | undefined): number {
+  return (before?.version ?? 0) + (isReplacedBy(before, cluster) ? RESTORE_STEP : 1);
+}
+
+function isReplacedBy(before: GroupRecord | undefined, cluster: string | undefined): boolean {
+  return before?.cluster !== undefined && before.cluster !== cluster;
+}
+
+/** A restored group that an operator links takes its original's place, however old its backup is. */
+export function withSenderFirst(ours: News, theirs: News, sender: string | null): News {
+  const groups = theirs.groups.map((heard) => {
+    const known = heard.id === sender ? groupOf(ours, sender) : undefined;
+    if (!isReplacedBy(known, heard.cluster)) return heard;
+    return { ...heard, version: Math.max(heard.version, nextVersion(known, heard.cluster)) };
+  });
+  return { ...theirs, groups };
 }
 
 /** A guest that has joined a group has another name there. */

@@ -30,6 +30,8 @@ export interface GroupRecord {
   readonly status: 'active' | 'guest' | 'forgotten';
   /** The leader first. Witnesses are left out. */
   readonly nodes: readonly GroupNode[];
+  /** The Raft cluster that runs the group, which a restore replaces. From feature level 4 on. */
+  readonly cluster?: string | undefined;
 }
 
 /** Names one copy of some slots: the source's term, and a number that is used once in that term. */
@@ -88,6 +90,11 @@ export interface SlotState extends News {
 /** The {@link GroupNode.name} of a member. */
 export function nodeName(group: string, id: number): string {
   return group + id.toString(16).padStart(8, '0');
+}
+
+/** The node's id in a {@link nodeName}. */
+export function nodeIdIn(name: string): number {
+  return Number.parseInt(name.slice(-8), 16);
 }
 
 export function firstState(self: string, slots: readonly SlotRange[]): SlotState {

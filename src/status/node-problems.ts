@@ -71,10 +71,10 @@ function ofWitnesses({ raft }: NodeStatus): Finding[] {
   });
 }
 
-function ofData({ raft, log: { checksum, storage, durability } }: NodeStatus): Finding[] {
+function ofData({ raft, serving, log: { checksum, storage, durability } }: NodeStatus): Finding[] {
   const isLearner = raft.members.some(({ id, voting }) => id === raft.nodeId && !voting);
   return [
-    raft.state === 'loading' && ['node-loading', 'is loading its dataset'],
+    raft.state === 'loading' && !serving?.isCopy && ['node-loading', 'is loading its dataset'],
     raft.state === 'up' && isLearner && ['catching-up', 'is catching up, and has no vote yet'],
     checksum === 'disputed' && [
       'checksum-disputed',

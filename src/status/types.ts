@@ -39,6 +39,8 @@ export interface ServingStatus {
   /** Its log was damaged, and it waits for a leader to send the entries again. */
   readonly hasLostEntries: boolean;
   readonly isQuarantined: boolean;
+  /** Its files are a copy of another node's. Absent before release 0.4. */
+  readonly isCopy?: boolean;
   readonly isLedByWitness: boolean;
   /** It is short of space, and the leader commits without it. */
   readonly isLeftBehind: boolean;

@@ -97,7 +97,9 @@ export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFact
 
 export async function askServer(nodes: Nodes, address: string): Promise<Server> {
   const facts = await slotFacts(nodes, address);
-  const { raft, server, databases, log } = facts.status;
+  const { raft, server, databases, log, alarms } = facts.status;
+  const refusal = alarms?.find(({ code }) => code === 'copied-files');
+  if (refusal !== undefined) throw new Unreachable(`${address} ${refusal.text}`);
   if (raft.state !== 'up' && raft.state !== 'uninitialized')
     throw new Starting(
       `${address} ${log.storage?.state === 'stalled' ? STALLED_REPAIR : `is ${raft.state}`}`,

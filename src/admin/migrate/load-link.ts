@@ -33,7 +33,10 @@ export class LoadLink {
       world: login.world,
       connection: () => setupOf(login),
       addresses: () => nodes.map(({ address }) => address),
-      identity: { question: ['CLUSTER', 'MYID'], judge: (name, at) => this.#judge(name, at) },
+      identity: () => ({
+        question: ['CLUSTER', 'MYID'],
+        judge: (name, at) => this.#judge(name, at),
+      }),
       retries: (error) => isTransientInLoad(error) || error.text.startsWith('OOM'),
       retryDelay: RETRY_MS,
     });

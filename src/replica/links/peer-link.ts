@@ -58,7 +58,10 @@ const MAX_HANDSHAKE_BYTES = 4096;
 const CONNECT_PATIENCE = 700;
 const CONNECT_PATIENCE_FRACTION = 0.7;
 
-function connectPatience({ raftConnectionTimeout, raftElectionTimeout }: LinkSettings): number {
+export function connectPatience({
+  raftConnectionTimeout,
+  raftElectionTimeout,
+}: LinkSettings): number {
   const patience = Math.max(CONNECT_PATIENCE, raftElectionTimeout * CONNECT_PATIENCE_FRACTION);
   return Math.min(patience, raftConnectionTimeout);
 }

@@ -9,6 +9,7 @@ import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { JOINING, LOADING, NO_CLUSTER, NO_LEADER, NOT_RUN_HERE, TRANSFERRING } from '../errors.ts';
 import type { Groups } from '../groups/groups.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import { lacksIndex } from '../search/indexer.ts';
@@ -35,6 +36,7 @@ export interface RouterHost {
   readonly facts: GateFacts;
   readonly reads: Pick<Reads, 'isCaughtUp' | 'needsTime'>;
   readonly proxy: { isFullFor(session: Session): boolean };
+  readonly copies: CopyGuard;
   readonly groups: Groups;
   readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
@@ -203,7 +205,7 @@ export class Router {
 
   get #noCluster(): ErrorReply {
     const { state } = this.#host.node;
-    if (state === 'loading') return LOADING;
+    if (state === 'loading') return this.#host.copies.refusal ?? LOADING;
     return state === 'joining' ? JOINING : NO_CLUSTER;
   }
 }

@@ -97,7 +97,7 @@ export class Claims {
     calls.once(
       () => calls.addresses(id),
       words,
-      { timeout },
+      { timeout, callee: id },
       (reply) => {
         const news = newsIn(reply);
         if (!isError(news)) this.#gossip.heard(news, done);

@@ -136,7 +136,7 @@ export class GroupAdmin implements ClusterAdmin {
 
   meet(address: HostPort, done: Done): void {
     const link = (then: Done): void => this.#onLeader(['LINK', addressText(address)], then);
-    this.#parts.discovery.meet(address, done, link);
+    this.#host.copies.afterCheck(done, () => this.#parts.discovery.meet(address, done, link));
   }
 
   /** A member that is still catching up may learn of the node in a moment. */

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { learnsRules } from '../../commands/slots/placement-entry.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -7,8 +8,10 @@ import {
   disputes,
   isInUse,
   merge,
+  nextVersion,
   partnerOf,
   rulesConflict,
+  withSenderFirst,
 } from '../../slots/directory.ts';
 import { formatRanges } from '../../slots/ranges.ts';
 import type { SlotView } from '../../slots/slot-view.ts';
@@ -16,9 +19,10 @@ import { type GroupRecord, groupOf, type News, type SlotState } from '../../slot
 import { wholeState } from '../../slots/unsharding.ts';
 import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
 import type { CallOptions, Calls } from './calls/calls.ts';
+import type { Originals } from './discovery/originals.ts';
 import type { Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
-import { type NewsMessage, newsText, readNews } from './messages.ts';
+import { type LeaderReport, type NewsMessage, newsText, readNews } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import { guestNodes, ownNodes } from './own-record.ts';
 import type { SlotStore } from './slot-store.ts';
@@ -55,6 +59,7 @@ export class Gossip {
   readonly #store: SlotStore;
   readonly #calls: Calls;
   readonly #founding: Founding;
+  readonly #originals: Originals;
   readonly #contacts: Map<string, Contact> = new Map();
   #seen: SlotView | null = null;
   #text = '';
@@ -62,11 +67,18 @@ export class Gossip {
   #isLinking = false;
   #dispute: { readonly text: string; readonly until: number } = { text: '', until: 0 };
 
-  constructor(host: GroupsHost, store: SlotStore, calls: Calls, founding: Founding) {
+  constructor(
+    host: GroupsHost,
+    store: SlotStore,
+    calls: Calls,
+    founding: Founding,
+    originals: Originals,
+  ) {
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
     this.#founding = founding;
+    this.#originals = originals;
     host.events.tick.add(() => this.#look());
     host.events.leadershipChanged.add(() => {
       this.#seen = null;
@@ -147,9 +159,20 @@ export class Gossip {
       leader === null
         ? guestNodes(this.#host.address(), before)
         : ownNodes(leader, state.self, before);
-    if (before?.status === status && JSON.stringify(before.nodes) === JSON.stringify(nodes))
+    const cluster = leader && leader.keyspace.level >= FOURTH_LEVEL ? leader.clusterId : undefined;
+    if (
+      before?.status === status &&
+      before.cluster === cluster &&
+      JSON.stringify(before.nodes) === JSON.stringify(nodes)
+    )
       return null;
-    return { id: state.self, version: (before?.version ?? 0) + 1, status, nodes };
+    return {
+      id: state.self,
+      version: nextVersion(before, cluster),
+      status,
+      nodes,
+      ...(cluster && { cluster }),
+    };
   }
 
   #announce(record: GroupRecord): void {
@@ -197,7 +220,7 @@ export class Gossip {
       this.#calls.once(
         () => [address],
         words,
-        ONE_ATTEMPT,
+        { ...ONE_ATTEMPT, callee: id },
         () => {},
       );
   }
@@ -225,6 +248,7 @@ export class Gossip {
       else {
         contact.known = newsText(news);
         contact.wouldClaim = news.wouldClaim === true;
+        this.#originals.noteProgress(id, news.progress);
         this.#takeIn(news, () => {
           finish();
           this.#settle(contact, news);
@@ -289,8 +313,15 @@ export class Gossip {
     this.#takeIn(news, (reply) => {
       const { view } = this.#store;
       if (isError(reply) || view === null) done(reply);
-      else done(newsText(view.state, foundsWithSlots(this.#host.settings)));
+      else done(newsText(view.state, this.#report()));
     });
+  }
+
+  #report(): LeaderReport {
+    return {
+      wouldClaim: foundsWithSlots(this.#host.settings),
+      progress: this.#originals.ownProgress,
+    };
   }
 
   /** This node's map with its own record up to date; as it would be, if the group is not sharded yet. */
@@ -342,9 +373,13 @@ export class Gossip {
       return;
     }
     this.#isLinking = true;
-    this.#linkAlone(theirs, sender, (reply) => {
+    const finish: Done = (reply) => {
       this.#isLinking = false;
       done(reply);
+    };
+    this.#originals.checkLink(this.#introduction() ?? theirs, theirs, (why) => {
+      if (why === null) this.#linkAlone(theirs, sender, finish);
+      else finish(new ErrorReply(`ERR ${why}`));
     });
   }
 
@@ -356,7 +391,7 @@ export class Gossip {
       done(why === null ? LEADER_CHANGED : new ErrorReply(`ERR ${why}`));
       return;
     }
-    const both = merge(ours, theirs);
+    const both = merge(ours, withSenderFirst(ours, theirs, sender));
     const own = this.#announcement(both, true);
     const { ranges, groups } = own === null ? both : merge(both, { ranges: [], groups: [own] });
     this.#founding.ensureSharded((reply) => {

@@ -17,7 +17,10 @@ import { Coordinator } from './cross-group/coordinator.ts';
 import { LockQueue } from './cross-group/lock-queue.ts';
 import { stuckLock } from './cross-group/status.ts';
 import { Definitions } from './definitions/definitions.ts';
+import { AddressBook } from './discovery/address-book.ts';
 import { Discovery } from './discovery/discovery.ts';
+import { Introductions } from './discovery/introductions.ts';
+import { Originals } from './discovery/originals.ts';
 import { Sightings } from './discovery/sightings.ts';
 import { ShardGroups } from './external/shard-groups.ts';
 import { Founding } from './founding.ts';
@@ -71,15 +74,18 @@ export class Groups implements LocalGroups {
     const store = new SlotStore(host);
     const waits = new Waits(host);
     const sightings = new Sightings();
-    const calls = new Calls(host, store, sightings);
+    const book = new AddressBook(host, store);
+    const originals = new Originals(host, book);
+    const quarantine = new Quarantine(host);
+    const introductions = new Introductions(host, { store, originals, quarantine });
+    const calls = new Calls(host, store, sightings, introductions);
     const founding = new Founding(host, store, waits);
-    const gossip = new Gossip(host, store, calls, founding);
+    const gossip = new Gossip(host, store, calls, founding, originals);
     this.locks = new LockQueue(host);
     const moves = new Moves(host, store, calls, this.locks);
     const intake = new Intake(host, store, this.locks);
 
     const inbound = new InboundLinks(host, store, new ChangeSender(host, this.#usesWatches));
-    this.quarantine = new Quarantine(host);
     const requests = new Requests(host, {
       store,
       founding,
@@ -88,17 +94,19 @@ export class Groups implements LocalGroups {
       moves,
       intake,
       inbound,
-      quarantine: this.quarantine,
+      quarantine,
       describe: () => this.#describe(),
     });
+    this.quarantine = quarantine;
     this.store = store;
     this.calls = calls;
     this.founding = founding;
     this.#gossip = gossip;
     this.moves = moves;
     this.requests = requests;
+    requests.add('CALLER', 'group', 2, (args, done) => introductions.receive(args.string(1), done));
     requests.add('RULE', 'operator', -1, (args, done) => ruleRequest(host, this, args, done));
-    const discovery = new Discovery(host, { store, gossip, sightings });
+    const discovery = new Discovery(host, { book, originals, gossip, sightings });
     this.discovery = discovery;
     const parts = { store, founding, calls, requests, waits };
     this.admin = new GroupAdmin(host, { ...parts, moves, discovery });

@@ -4,6 +4,7 @@ import type { Place } from '../../config/address.ts';
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { Access } from '../access/access.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Node } from '../node/node.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyLinks } from '../proxy/links.ts';
@@ -16,6 +17,7 @@ export type Done = (reply: Reply) => void;
 
 /** What the parts that deal with other groups need of their server. */
 export interface GroupsHost extends Shared, OwnSessionHost {
+  readonly copies: CopyGuard;
   readonly table: CommandTable;
   address(): Place;
   readonly facts: {

@@ -123,7 +123,7 @@ export class Leaving {
       others?.find(({ id }) => state !== undefined && isInUse(state, id)) ?? others?.[0];
     if (state === undefined || other === undefined) done(OK);
     else {
-      const options = { timeout: calls.timeout, group: other.id };
+      const options = { timeout: calls.timeout, callee: other.id };
       const send = (words: readonly string[], then: Done): void =>
         calls.once(() => calls.addresses(other.id), ['RAFT.SLOTS', ...words], options, then);
       // It refuses to forget a group that still has slots in its own map.

@@ -10,11 +10,23 @@ export interface Claim {
   readonly slots: readonly SlotRange[];
 }
 
-export interface NewsMessage extends News {
+/** How far a process has got that is the only member of its group. */
+export interface Progress {
+  readonly name: string;
+  readonly runId: string;
+  readonly commit: number;
+}
+
+/** What a leader adds about itself when it answers with its slot map. */
+export interface LeaderReport {
+  /** If the group lost its files and nobody called it, it would take slots anew. */
+  readonly wouldClaim?: boolean;
+  readonly progress?: Progress | undefined;
+}
+
+export interface NewsMessage extends News, LeaderReport {
   /** 0.2 ignores it. */
   readonly claim?: Claim;
-  /** In an answer: if the group lost its files and nobody called it, it would take slots anew. */
-  readonly wouldClaim?: boolean;
 }
 
 /** What the target must have before the source releases anything. */
@@ -67,6 +79,6 @@ export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<Pie
   ({ piece }) => [piece.slots],
 );
 
-export function newsText({ ranges, groups, placement }: News, wouldClaim = false): string {
-  return JSON.stringify({ ranges, groups, placement, ...(wouldClaim && { wouldClaim }) });
+export function newsText({ ranges, groups, placement }: News, report: LeaderReport = {}): string {
+  return JSON.stringify({ ranges, groups, placement, ...report });
 }

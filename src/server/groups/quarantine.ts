@@ -12,6 +12,10 @@ const QUARANTINED = new ErrorReply(
     'keys. See its log',
 );
 
+const REPLACED = new ErrorReply(
+  'CLUSTERDOWN this group runs on other servers now, so this node serves no keys. See its log',
+);
+
 /** A series of calls counts once it lasts so many election timeouts, without a pause of so many ms. */
 const LASTING_ELECTIONS = 5;
 const MAX_PAUSE = 2000;
@@ -30,6 +34,8 @@ export class Quarantine {
   refusal: ErrorReply | null = null;
   /** The current series of calls for a group of which this one has only some addresses. */
   #calls = { since: 0, last: Number.NEGATIVE_INFINITY };
+  /** By group: why it has turned this node away, the last time that it was called. */
+  readonly #replaced: Map<string, string> = new Map();
 
   constructor(host: GroupsHost) {
     this.#host = host;
@@ -44,11 +50,25 @@ export class Quarantine {
   /** For the operator; null: all is well. */
   get problem(): string | null {
     if (this.refusal === null) return null;
+    if (this.refusal === REPLACED) {
+      const [why] = this.#replaced.values();
+      return `serves no keys: ${why}. Stop this node. balsa-admin recover makes a cluster of its own from its files`;
+    }
     return (
       'serves no keys: its group was created in the place of a lost group of a sharded cluster. Stop the ' +
       "group's nodes, empty their dirs, and restore or give up the lost group. If this is a cluster of " +
       `its own, delete ${this.#host.node.markers.pathOf('quarantined')} and restart`
     );
+  }
+
+  /** `group` says that other servers have replaced this node's group, or with null that they have not. */
+  setReplaced(group: string, why: string | null): void {
+    if (why === null) this.#replaced.delete(group);
+    else this.#replaced.set(group, why);
+    const refusal = this.#replaced.size > 0 ? REPLACED : null;
+    if (this.refusal === QUARANTINED || this.refusal === refusal) return;
+    this.refusal = refusal;
+    this.#host.logger.warning(`This node ${this.problem ?? 'serves keys again'}`);
   }
 
   /** Another group has called this node as one of `group`, which it is not. `map`: the caller's, if sent. */

@@ -1,6 +1,6 @@
+import { fanOut } from '../../client/fan-out.ts';
 import type { ClusterStatsView } from '../../status/api-types.ts';
 import { byDatabase, ofCluster, ofGroup, pointOf, type Sample } from '../../status/samples.ts';
-import { fanOut } from '../groups/calls/fan-out.ts';
 import type { PeerQuestions } from '../status/peer-questions.ts';
 import type { Answer, Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';

@@ -87,8 +87,7 @@ export class OtherGroups {
 
   #contactOf(id: string): Contact {
     const server = this.#server;
-    const open = (): GroupClient =>
-      server.groups.calls.client(() => server.groups.calls.addresses(id));
+    const open = (): GroupClient => server.groups.calls.client(id);
     const contact = this.#contacts.get(id) ?? {
       client: open(),
       seriesClient: open(),

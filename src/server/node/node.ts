@@ -6,15 +6,20 @@ import { type Place, peerCredentials } from '../../config/address.ts';
 import type { Settings } from '../../config/settings.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
 import { nodeIdFromRandom } from '../../raft/raft.ts';
+import type { Restored } from '../../raft/setup.ts';
+import { LogStore } from '../../replica/log-store.ts';
 import { receiveEntries } from '../../replica/received.ts';
+import { salvagedMembers } from '../../replica/repair/assessment.ts';
 import { Replica } from '../../replica/replica.ts';
 import type { ReplicaEvents } from '../../replica/replica-setup.ts';
+import { pointOf } from '../../replica/snapshot/snapshots.ts';
 import { type WitnessEvents, withoutClients } from '../../replica/witness/events.ts';
 import { randomDigits } from '../../world/random-digits.ts';
 import type { World } from '../../world/world.ts';
 import { FOUNDING_ENTRIES, FOUNDING_TERM } from './bootstrap/founding.ts';
 import type { Markers } from './bootstrap/markers.ts';
 import { clusterSecret, secretWarning } from './cluster-secret.ts';
+import type { StoredMember } from './copies/copy-guard.ts';
 import { type Identity, type MemberFiles, NodeFiles } from './member-files.ts';
 
 export type NodeState = 'uninitialized' | 'joining' | 'loading' | 'up';
@@ -32,6 +37,13 @@ export interface NodeSetup {
   readonly started: (replica: Replica) => void;
 }
 
+type Admit = (stored: StoredMember, start: () => void) => void;
+
+/** Reads the terms and configurations of a member's files. */
+function restoredFrom({ log, disk, replaceLog }: MemberFiles): Restored {
+  return new LogStore(log, replaceLog).restore(disk.stored && pointOf(disk.stored.meta));
+}
+
 /** This node as a cluster member: builds a replica from nothing, or from the files on disk. */
 export class Node {
   /** Why the last attempt to join has failed. */
@@ -42,6 +54,8 @@ export class Node {
   #state: NodeState = 'loading';
   #replica: Replica | null = null;
   #member: Replica | null = null;
+  /** A member's files that are open, and on which no replica runs. */
+  #unused: MemberFiles | null = null;
   /** `raft.init` is about to create a cluster: commands wait, as they do while files are opened. */
   isAboutToInit = false;
   /** What the cluster had committed when this node became a founding member, late. */
@@ -86,37 +100,57 @@ export class Node {
     if (this.#member === null) this.#state = on ? 'joining' : 'uninitialized';
   }
 
-  /** Takes over what an earlier process left. `done` gets why it cannot be used, or null. */
-  open(done: (error: Error | null) => void): void {
-    const { logger } = this.#setup;
+  /**
+   * Takes over what an earlier process left. `done` gets why it cannot be used, or null. A member's files
+   * stay unused, and `done` is not called, until `admit` starts them.
+   */
+  open(done: (error: Error | null) => void, admit: Admit = (_stored, start) => start()): void {
     this.#files.look((error, found) => {
-      if (error === null && found !== null) {
-        const { log, disk } = found;
-        const snapshot =
-          disk.stored === null ? '' : `, snapshot of entry ${disk.stored.meta.index}`;
-        logger.notice(
-          `Raft log ${this.#files.path}: node ${log.nodeId} of cluster ${log.clusterId}, ` +
-            `entries ${log.firstIndex} to ${log.lastIndex}, term ${log.hardState.term}${snapshot}`,
-        );
-        try {
-          this.#start(found);
-        } catch (cause) {
-          if (!(cause instanceof UnsupportedLevel)) throw cause;
-          log.abandon();
-          disk.close(() => done(cause));
-          return;
-        }
-        if (this.#member?.isUnheard === true) {
-          const { host, port } = this.#setup.address();
-          logger.warning(
-            `Joined, but not contacted by the leader yet. If this persists, ${host}:${port} is ` +
-              'unreachable: correct raft.addr and repeat RAFT.CLUSTER JOIN',
-          );
-        }
-      } else if (error === null) {
-        this.#state = 'uninitialized';
+      if (error === null && found !== null) this.#takeOver(found, admit, done);
+      else {
+        if (error === null) this.#state = 'uninitialized';
+        done(error);
       }
-      done(error);
+    });
+  }
+
+  #takeOver(found: MemberFiles, admit: Admit, done: (error: Error | null) => void): void {
+    const { logger, settings } = this.#setup;
+    const { log, disk } = found;
+    const snapshot = disk.stored === null ? '' : `, snapshot of entry ${disk.stored.meta.index}`;
+    logger.notice(
+      `Raft log ${this.#files.path}: node ${log.nodeId} of cluster ${log.clusterId}, ` +
+        `entries ${log.firstIndex} to ${log.lastIndex}, term ${log.hardState.term}${snapshot}`,
+    );
+    this.#unused = found;
+    let restored: Restored;
+    try {
+      restored = restoredFrom(found);
+    } catch (cause) {
+      if (!(cause instanceof UnsupportedLevel)) throw cause;
+      this.stop(() => done(cause));
+      return;
+    }
+    const salvage = found.findings?.salvage;
+    const stored = {
+      clusterId: log.clusterId,
+      id: asNodeId(log.nodeId),
+      secret: clusterSecret(log.secret, settings),
+      members:
+        (salvage && salvagedMembers(salvage)) ??
+        restored.configurations.at(-1)?.configuration.members ??
+        [],
+    };
+    admit(stored, () => {
+      this.#unused = null;
+      if (this.#start(found, restored).isUnheard) {
+        const { host, port } = this.#setup.address();
+        logger.warning(
+          `Joined, but not contacted by the leader yet. If this persists, ${host}:${port} is ` +
+            'unreachable: correct raft.addr and repeat RAFT.CLUSTER JOIN',
+        );
+      }
+      done(null);
     });
   }
 
@@ -149,7 +183,7 @@ export class Node {
     });
   }
 
-  #start(files: MemberFiles): Replica {
+  #start(files: MemberFiles, restored: Restored = restoredFrom(files)): Replica {
     this.markers.release();
     const { world, settings, table, address, events, hosted, logger } = this.#setup;
     const isWitness = settings.raftWitness;
@@ -161,6 +195,7 @@ export class Node {
     });
     const replica = new Replica({
       ...files,
+      restored,
       world,
       table,
       keyspace,
@@ -202,7 +237,12 @@ export class Node {
 
   /** Closes the log; calls `done` when everything is on disk. */
   stop(done: (error: Error | null) => void): void {
-    if (this.#member === null) done(null);
+    const unused = this.#unused;
+    this.#unused = null;
+    if (unused !== null) {
+      unused.log.abandon();
+      unused.disk.close(done);
+    } else if (this.#member === null) done(null);
     else this.#member.stop(done);
   }
 

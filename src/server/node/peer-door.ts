@@ -20,6 +20,8 @@ import { validators } from '../schemas/validators.js';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
+import type { CopyGuard } from './copies/copy-guard.ts';
+import type { Inquiry } from './copies/inquiry.ts';
 import type { Node } from './node.ts';
 import { LifeInbound, PeerInbound } from './peer-inbound.ts';
 import type { Shared } from './shared.ts';
@@ -34,7 +36,7 @@ const NOT_HOSTED = new ErrorReply('NOCLUSTER this server hosts no such witness')
 const NO_PROXYING = new ErrorReply('ERR a witness runs no commands');
 const NO_CONNECTION = new ErrorReply('ERR a peer needs a connection of its own');
 
-type ReceivedHello = PeerHello & { readonly nonce: string };
+type ReceivedHello = PeerHello & { readonly nonce: string; readonly inquiry?: Inquiry };
 
 /** Another node's greeting, validated; or what is wrong with it. */
 function readHello(text: string): ReceivedHello | ErrorReply {
@@ -58,6 +60,7 @@ interface Call {
 
 interface PeerDoorHost extends Shared {
   readonly admin: { readonly bootstrap: { readonly guard: FoundingGuard } };
+  readonly copies: CopyGuard;
   readonly proxyLinks: { open(socket: Socket, from: NodeId): Upgraded };
   readonly witnesses: { nodeOf(clusterId: string): Node | undefined };
   readonly status: { accept(socket: Socket, isForThisNode: boolean): Upgraded };
@@ -89,6 +92,8 @@ export class PeerDoor {
   #challenge(session: Session, text: string): Reply {
     const hello = readHello(text);
     if (isError(hello)) return session.authenticated ? hello : NOAUTH;
+    const finding = hello.inquiry && this.#server.copies.answer(hello, hello.inquiry);
+    if (finding) return finding;
     const node = this.#nodeFor(hello);
     if (node === undefined) return NOT_HOSTED;
     const { member: replica, state } = node;

@@ -7,7 +7,14 @@ import { MAX_PREFIX_BYTES, MAX_RULES } from '../../slots/placement.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
-export type SchemaName = 'news' | 'piece' | 'report' | 'hello' | 'greeting' | 'addressBook';
+export type SchemaName =
+  | 'news'
+  | 'piece'
+  | 'report'
+  | 'hello'
+  | 'greeting'
+  | 'introduction'
+  | 'addressBook';
 
 /** Bounds every list of servers that discovery keeps or sends. */
 export const MAX_SERVERS = 1024;
@@ -46,15 +53,22 @@ const NODE: Schema = object(
   { name: { type: 'string', pattern: '^\\S{40}$' }, ...ADDRESS },
   { tlsPort: PORT, down: { enum: ['leader', 'follower'] } },
 );
-const RECORD = object({
-  id: GROUP,
-  version: COUNT,
-  status: { enum: ['active', 'guest', 'forgotten'] },
-  nodes: list(NODE, MAX_NODES),
-});
+const RECORD = object(
+  {
+    id: GROUP,
+    version: COUNT,
+    status: { enum: ['active', 'guest', 'forgotten'] },
+    nodes: list(NODE, MAX_NODES),
+  },
+  { cluster: GROUP },
+);
 const PREFIX = { type: 'string', minLength: 1, maxLength: MAX_PREFIX_BYTES };
 const RULE = { oneOf: [object({ db: COUNT, slot: SLOT }), object({ prefix: PREFIX, slot: SLOT })] };
 const PLACEMENT = object({ version: COUNT, epochShift: COUNT, rules: list(RULE, MAX_RULES) });
+const PROCESS: Record<string, Schema> = {
+  name: { type: 'string', minLength: 40, maxLength: 40 },
+  runId: { type: 'string', maxLength: 64 },
+};
 const NEWS = object(
   {
     ranges: list(object({ first: SLOT, last: SLOT, group: GROUP, epoch: EPOCH }), SLOTS),
@@ -64,6 +78,7 @@ const NEWS = object(
     claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }),
     placement: PLACEMENT,
     wouldClaim: { type: 'boolean' },
+    progress: object({ ...PROCESS, commit: COUNT }),
   },
 );
 const PIECE = object(
@@ -134,6 +149,7 @@ const HELLO = {
     isSecure: { const: true },
     isWitness: { const: true },
     isForHosted: { const: true },
+    inquiry: object({ runId: STRING, state: STRING, proof: STRING }),
   },
 };
 
@@ -142,13 +158,17 @@ const FLAG = { type: 'boolean' };
 const GREETING = object(
   {
     ...ADDRESS,
-    name: { type: 'string', minLength: 40, maxLength: 40 },
-    runId: { type: 'string', maxLength: 64 },
+    ...PROCESS,
     members: list(object({ clusterId: GROUP, id: COUNT }), MAX_SERVERS),
     contacts: list(object(ADDRESS), MAX_SERVERS),
     canLink: FLAG,
   },
-  { isRequested: FLAG, knowsCaller: FLAG },
+  { isRequested: FLAG, knowsCaller: FLAG, startedWith: COUNT },
+);
+
+const INTRODUCTION = object(
+  { ...ADDRESS, ...PROCESS, group: GROUP, version: COUNT, isLeader: FLAG },
+  { cluster: GROUP, expects: GROUP, startedWith: COUNT },
 );
 
 const ADDRESS_BOOK = object({
@@ -164,5 +184,6 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   report: REPORT,
   hello: HELLO,
   greeting: GREETING,
+  introduction: INTRODUCTION,
   addressBook: ADDRESS_BOOK,
 };

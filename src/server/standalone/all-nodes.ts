@@ -1,6 +1,6 @@
+import { fanOut } from '../../client/fan-out.ts';
 import type { GroupClient } from '../../client/group-client.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { fanOut } from '../groups/calls/fan-out.ts';
 import { textIn } from '../groups/calls/own-commands.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
 import type { Groups } from '../groups/groups.ts';
@@ -141,7 +141,7 @@ export class AllNodes {
   /** `only`: the id of one member, or 0 for all. */
   #askGroup(group: string, only: number, request: string, done: (answers: Gathered) => void): void {
     const { calls } = this.#host.groups;
-    const client = this.#clients.get(group) ?? calls.client(() => calls.addresses(group));
+    const client = this.#clients.get(group) ?? calls.client(group);
     this.#clients.set(group, client);
     const words = ['RAFT.SLOTS', 'NODES', group, `${only}`, Buffer.from(request, 'utf8')];
     client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) =>

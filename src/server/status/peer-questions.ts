@@ -1,8 +1,8 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { asNodeId } from '../../base/ids.ts';
+import { fanOut } from '../../client/fan-out.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
-import { fanOut } from '../groups/calls/fan-out.ts';
 import type { Shared } from '../node/shared.ts';
 import {
   type Answer,

@@ -34,13 +34,14 @@ export class Readiness {
   }
 
   read(): ServingStatus {
-    const { node, isStopping, groups } = this.#source;
+    const { node, isStopping, groups, copies } = this.#source;
     const is = (test: (member: Replica) => boolean): boolean =>
       node.member !== null && test(node.member);
     return {
       isStopping,
       hasLostEntries: is(({ raft }) => Boolean(raft.floor)),
       isQuarantined: groups.quarantine.refusal !== null,
+      isCopy: copies.refusal !== null,
       isLedByWitness: is(({ raft, leader }) => raft.leader !== NO_NODE && leader === NO_NODE),
       isLeftBehind: is(({ snapshots, self }) => snapshots.bound.excused.includes(self)),
       isImporting: is(({ keyspace }) => keyspace.isImporting),

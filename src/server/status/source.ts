@@ -5,6 +5,7 @@ import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Pause } from '../dispatch/pause.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
+import type { CopyGuard } from '../node/copies/copy-guard.ts';
 import type { Shared } from '../node/shared.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -18,6 +19,7 @@ export interface StatusSource extends Shared {
     readonly bootstrap: { readonly guard: FoundingGuard };
     isInactive(id: NodeId): boolean;
   };
+  readonly copies: CopyGuard;
   readonly groups: Groups;
   readonly witnesses: {
     readonly hosted: { all(): readonly { node: Shared['node'] | undefined }[] };

@@ -102,7 +102,11 @@ export class Status {
       replication: replicationStatus(source),
       feed: feedStatus(source),
       notReady: whyNotReady({ raft, log, serving })?.reason ?? null,
-      alarms: [...source.admin.bootstrap.guard.alarms, ...source.groups.alarms],
+      alarms: [
+        ...source.admin.bootstrap.guard.alarms,
+        ...source.groups.alarms,
+        ...source.copies.alarms,
+      ],
       serving,
       admission: this.#admission.read(),
       witnessZones: this.#witnessZones.read(),

@@ -1,6 +1,6 @@
 import { Connection } from '../../client/connection.ts';
+import { fanOut } from '../../client/fan-out.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
-import { fanOut } from '../groups/calls/fan-out.ts';
 import { type PeerHost, peerSetup } from '../node/peer-setup.ts';
 import type { NamedServer } from './placement-rules.ts';
 

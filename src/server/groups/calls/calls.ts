@@ -7,6 +7,7 @@ import { dataMembers } from '../../../raft/configuration.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { isAbsorbed } from '../../../slots/directory.ts';
 import { peerSetup } from '../../node/peer-setup.ts';
+import type { Introductions } from '../discovery/introductions.ts';
 import type { Sightings } from '../discovery/sightings.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -26,6 +27,8 @@ export interface CallOptions {
   readonly isOnce?: boolean;
   /** For a command that does not name its receiver: only a node that says it is in this group gets it. */
   readonly group?: string | undefined;
+  /** For a command that does: this node first introduces itself to that group. */
+  readonly callee?: string;
 }
 
 /** This node's connections to the leaders of groups. */
@@ -33,10 +36,17 @@ export class Calls {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #sightings: Sightings;
+  readonly introductions: Introductions;
   readonly #byGroup: Map<string, GroupClient> = new Map();
   readonly #single: Set<GroupClient> = new Set();
 
-  constructor(host: GroupsHost, store: SlotStore, sightings: Sightings) {
+  constructor(
+    host: GroupsHost,
+    store: SlotStore,
+    sightings: Sightings,
+    introductions: Introductions,
+  ) {
+    this.introductions = introductions;
     this.#sightings = sightings;
     this.#host = host;
     this.#store = store;
@@ -100,14 +110,24 @@ export class Calls {
     return this.#byGroup.get(group)?.isConnected === true;
   }
 
-  /** A client that the caller keeps, and closes. `group`: as in {@link CallOptions}. */
-  client(addresses: () => readonly HostPort[], group?: string): GroupClient {
+  /** A client of a group's leader, which the caller keeps, and closes. */
+  client(group: string): GroupClient {
+    return this.#client(() => this.addresses(group), { callee: group });
+  }
+
+  #client(
+    addresses: () => readonly HostPort[],
+    { group, callee }: Pick<CallOptions, 'group' | 'callee'>,
+  ): GroupClient {
     const host = this.#host;
     return new GroupClient({
       world: host.world,
       connection: () => peerSetup(host, ANSWER_ELECTIONS * host.settings.raftElectionTimeout),
       addresses,
-      identity: group === undefined ? undefined : memberOf(group),
+      identity: () => {
+        if (callee !== undefined) return this.introductions.checkFor(callee);
+        return group === undefined ? undefined : memberOf(group);
+      },
     });
   }
 
@@ -115,7 +135,7 @@ export class Calls {
   toGroup(group: string, words: Words, done: Done): void {
     let client = this.#byGroup.get(group);
     if (client === undefined) {
-      client = this.client(() => this.addresses(group));
+      client = this.client(group);
       this.#byGroup.set(group, client);
     }
     client.call(words, { timeout: this.timeout, isIdempotent: true }, done);
@@ -123,8 +143,8 @@ export class Calls {
 
   /** The same over a connection of its own. */
   once(addresses: () => readonly HostPort[], words: Words, options: CallOptions, done: Done): void {
-    const { timeout, isSlow, isOnce = false, group } = options;
-    const client = this.client(addresses, group);
+    const { timeout, isSlow, isOnce = false } = options;
+    const client = this.#client(addresses, options);
     this.#single.add(client);
     const answerTimeout = isSlow === true ? NO_TIMEOUT : undefined;
     client.call(words, { timeout, answerTimeout, isIdempotent: !isOnce }, (reply) => {

@@ -31,7 +31,7 @@ export class MessageStream {
     this.#calls = calls;
     this.#group = group;
     this.#nextPlace = nextPlace;
-    this.#client = calls.client(() => calls.addresses(group));
+    this.#client = calls.client(group);
   }
 
   add(message: Message): void {

@@ -1,3 +1,4 @@
+import { fanOut } from '../../../client/fan-out.ts';
 import type { DataCommand } from '../../../commands/command.ts';
 import {
   type Detail,
@@ -12,7 +13,6 @@ import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Call, Status } from '../../../slots/commit/calls.ts';
 import { decoded } from '../../session/decoded.ts';
 import type { PendingReply } from '../../session/session.ts';
-import { fanOut } from '../calls/fan-out.ts';
 import { listIn, textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
 import type { BorrowedSession } from '../keyspace/borrowed-session.ts';

@@ -1,22 +1,18 @@
 import { addressText } from '../../../base/address.ts';
 import { NO_NODE } from '../../../base/ids.ts';
-import { request } from '../../../client/connection.ts';
+import { fanOut } from '../../../client/fan-out.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { findMember } from '../../../raft/configuration.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
 import { NO_CLUSTER } from '../../errors.ts';
 import { searchMembers } from '../../node/bootstrap/peer-search.ts';
-import { peerSetup } from '../../node/peer-setup.ts';
 import { MAX_SERVERS } from '../../schemas/schemas.ts';
-import { fanOut } from '../calls/fan-out.ts';
-import { textIn } from '../calls/own-commands.ts';
 import type { Gossip } from '../gossip.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { NODES_ONLY } from '../requests.ts';
-import type { SlotStore } from '../slot-store.ts';
-import { AddressBook } from './address-book.ts';
-import { type Greeting, readGreeting } from './greeting.ts';
+import type { AddressBook } from './address-book.ts';
+import { type Greeting, greet, readGreeting } from './greeting.ts';
+import type { Originals } from './originals.ts';
 import { MEMORY, type Sightings } from './sightings.ts';
 
 /** In ms: before the first round of a search, and at most between two. */
@@ -28,7 +24,8 @@ const MEET_TIMEOUT = 10_000;
 const TOO_MANY = new ErrorReply(`ERR at most ${MAX_SERVERS} addresses can be searched`);
 
 interface DiscoveryParts {
-  readonly store: SlotStore;
+  readonly book: AddressBook;
+  readonly originals: Originals;
   readonly gossip: Gossip;
   readonly sightings: Sightings;
 }
@@ -47,16 +44,16 @@ export class Discovery {
   #searchAt = 0;
   /** Addresses whose answer the search waits for. A dead one must not delay the others. */
   readonly #awaited: Set<string> = new Set();
+  /** Names of servers that have greeted from a new address, while their old one is asked. */
+  readonly #verifying: Set<string> = new Set();
   #hasNews = false;
   /** Until then the server of a failed MEET counts as missing: no other may know its address. */
   #expectsUntil = 0;
-  /** Whether another process runs as this node, at its recorded address. */
-  #original: 'unknown' | 'running' | 'gone' = 'unknown';
 
   constructor(host: GroupsHost, parts: DiscoveryParts) {
     this.#host = host;
     this.#parts = parts;
-    this.#book = new AddressBook(host, parts.store);
+    this.#book = parts.book;
     host.events.tick.add(() => this.#tick());
   }
 
@@ -99,7 +96,6 @@ export class Discovery {
 
   /** Where they have been seen; or else at each other's addresses, which they may have exchanged. */
   #dialMembers(): void {
-    if (this.#original === 'running') return;
     const own = addressText(this.#host.address());
     for (const member of this.#members) {
       const listed = member.raft.configuration.members.filter(
@@ -114,7 +110,7 @@ export class Discovery {
 
   #greetAll(
     targets: readonly (HostPort & { readonly isRequested?: boolean })[],
-    done: (replies: Greeting[] | ErrorReply) => void,
+    done: (replies: Greeting[]) => void,
   ): void {
     const others = new Map(targets.map((target) => [addressText(target), target]));
     others.delete(addressText(this.#host.address()));
@@ -122,67 +118,30 @@ export class Discovery {
       done([]);
       return;
     }
-    const greet = (to: (typeof targets)[number], answer: (replies: Greeting[]) => void): void => {
+    const ask = (to: (typeof targets)[number], answer: (replies: Greeting[]) => void): void => {
       const isRequested = to.isRequested === true;
       const own = this.#greeting(this.#parts.sightings.contacts);
+      if (own === null) {
+        answer([]);
+        return;
+      }
+      const timeout = this.#host.settings.raftConnectionTimeout;
       this.#awaited.add(addressText(to));
-      this.#send(to, own && { ...own, isRequested }, (reply) => {
+      greet(this.#host, to, { ...own, isRequested }, timeout, (reply) => {
         this.#awaited.delete(addressText(to));
         if (reply !== null && (isRequested || this.#knows(reply))) this.#record(reply);
         answer(reply === null ? [] : [reply]);
       });
     };
-    this.#unlessCopy(done, () =>
-      fanOut([...others.values()], greet, (replies) => done([...replies.values()].flat())),
-    );
-  }
-
-  /**
-   * Servers that run on copies of a living cluster's files must not find each other: they would
-   * elect leaders.
-   */
-  #unlessCopy(refuse: (why: ErrorReply) => void, proceed: () => void): void {
-    const { node, logger, runId } = this.#host;
-    const recorded = node.member && findMember(node.member.raft.configuration, node.member.self);
-    const hasMoved = recorded && addressText(recorded) !== addressText(this.#host.address());
-    if (!hasMoved || this.#original === 'gone') {
-      this.#original = 'gone';
-      proceed();
-      return;
-    }
-    this.#send(recorded, this.#greeting([]), (reply) => {
-      const isCopy = reply?.name === this.#book.ownName && reply.runId !== runId;
-      const why = `node ${recorded.id} also runs at ${addressText(recorded)}. Stop the one whose files are a copy`;
-      if (isCopy && this.#original !== 'running')
-        logger.warning(`Not searching for servers: ${why}`);
-      if (isCopy) this.#original = 'running';
-      else if (this.#original === 'unknown') this.#original = 'gone';
-      // The original may only be restarting, so this lasts until the copy is restarted.
-      if (this.#original === 'running') refuse(new ErrorReply(`ERR ${why}`));
-      else proceed();
-    });
-  }
-
-  /** `done` gets null if the server is down, refuses, or is of an older release. */
-  #send(to: HostPort, own: Greeting | null, done: (reply: Greeting | null) => void): void {
-    if (own === null) {
-      done(null);
-      return;
-    }
-    const setup = peerSetup(this.#host, this.#host.settings.raftConnectionTimeout);
-    request(setup, to, ['RAFT.NODE', 'GREET', JSON.stringify(own)], (reply) => {
-      const greeting = isError(reply) ? reply : readGreeting(textIn(reply));
-      done(isError(greeting) ? null : greeting);
-    });
+    fanOut([...others.values()], ask, (replies) => done([...replies.values()].flat()));
   }
 
   #greeting(contacts: readonly HostPort[]): Greeting | null {
-    const { node, runId } = this.#host;
-    const name = this.#book.ownName;
-    if (name === null) return null;
-    const { host, port } = this.#host.address();
+    const { node } = this.#host;
+    const own = this.#parts.originals.self();
+    if (own === null) return null;
     const members = this.#members.map(({ clusterId, self }) => ({ clusterId, id: self }));
-    return { name, runId, host, port, members, contacts, canLink: node.member?.leader !== NO_NODE };
+    return { ...own, members, contacts, canLink: node.member?.leader !== NO_NODE };
   }
 
   #knows({ name, members }: Greeting): boolean {
@@ -193,8 +152,15 @@ export class Discovery {
   }
 
   #record(greeting: Greeting): void {
-    if (greeting.name === this.#book.ownName) return;
-    if (this.#parts.sightings.record(greeting, this.#host.now())) this.#hasNews = true;
+    const { name } = greeting;
+    if (name === this.#book.ownName || this.#verifying.has(name)) return;
+    // Calls prefer the address of a sighting, so a copy must not get one.
+    this.#verifying.add(name);
+    this.#parts.originals.checkServer(greeting, (objection) => {
+      this.#verifying.delete(name);
+      if (objection === null && this.#parts.sightings.record(greeting, this.#host.now()))
+        this.#hasNews = true;
+    });
   }
 
   /** RAFT.NODE GREET. A server of another cluster learns only who this one is. */
@@ -212,9 +178,11 @@ export class Discovery {
 
   /** RAFT.NODE FIND: looks for this cluster's servers at these addresses. It links nothing. */
   find(addresses: readonly HostPort[], done: Done): void {
-    if (this.#book.ownName === null) done(NO_CLUSTER);
-    else if (addresses.length > MAX_SERVERS) done(TOO_MANY);
-    else this.#visit(addresses, (replies) => done(isError(replies) ? replies : OK));
+    this.#host.copies.afterCheck(done, () => {
+      if (this.#book.ownName === null) done(NO_CLUSTER);
+      else if (addresses.length > MAX_SERVERS) done(TOO_MANY);
+      else this.#visit(addresses, () => done(OK));
+    });
   }
 
   /** The first step of CLUSTER MEET. `link` needs leaders, which servers that have moved may lack. */
@@ -233,8 +201,7 @@ export class Discovery {
     this.#visit([address], (replies) => {
       const isLinked = (reply: Greeting): boolean =>
         this.#isMutual(reply) && !(hasLeader && reply.canLink);
-      if (isError(replies)) done(replies);
-      else if (replies.some(isLinked)) done(OK);
+      if (replies.some(isLinked)) done(OK);
       else if (replies.length > 0) link(done);
       else if (hasLeader)
         link((reply) => (isError(reply) ? this.#greetAgain(address, reply, done) : done(reply)));
@@ -250,13 +217,13 @@ export class Discovery {
   /** A server that has started since the first greeting has no leader to link with until it is greeted. */
   #greetAgain(address: HostPort, failure: ErrorReply, done: Done): void {
     this.#visit([address], (replies) => {
-      const isFound = !isError(replies) && replies.some((reply) => this.#isMutual(reply));
+      const isFound = replies.some((reply) => this.#isMutual(reply));
       if (!isFound) this.#expectsUntil = this.#host.now() + MEMORY;
       done(isFound ? OK : failure);
     });
   }
 
-  #visit(addresses: readonly HostPort[], done: (replies: Greeting[] | ErrorReply) => void): void {
+  #visit(addresses: readonly HostPort[], done: (replies: Greeting[]) => void): void {
     for (const address of addresses) this.#parts.sightings.suggest(address, true, this.#host.now());
     this.#hasNews = true;
     this.#greetAll(

@@ -1,13 +1,22 @@
+import { request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import type { ErrorReply } from '../../../resp/reply.ts';
+import { type ErrorReply, isError } from '../../../resp/reply.ts';
+import { type PeerHost, peerSetup } from '../../node/peer-setup.ts';
 import { validators } from '../../schemas/validators.js';
+import { textIn } from '../calls/own-commands.ts';
 import { reader } from '../messages.ts';
 
-/** What a server says about itself in RAFT.NODE GREET, and in the reply. */
-export interface Greeting extends HostPort {
+/** A process that says which server it is. */
+export interface Claimant extends HostPort {
   /** As in CLUSTER MYID. */
   readonly name: string;
   readonly runId: string;
+  /** Of a group's only member: the last entry that its log had when the process started. */
+  readonly startedWith?: number | undefined;
+}
+
+/** What a server says about itself in RAFT.NODE GREET, and in the reply. */
+export interface Greeting extends Claimant {
   /** Its own Raft node, and the witnesses that it hosts. */
   readonly members: readonly { readonly clusterId: string; readonly id: number }[];
   /** Where it has lately spoken to other servers. */
@@ -24,3 +33,17 @@ export const readGreeting: (text: string) => Greeting | ErrorReply = reader<Gree
   'the greeting',
   validators.greeting,
 );
+
+/** `done` gets null if the server is down, refuses, or is of an older release. */
+export function greet(
+  host: PeerHost,
+  to: HostPort,
+  own: Greeting,
+  timeout: number,
+  done: (reply: Greeting | null) => void,
+): void {
+  request(peerSetup(host, timeout), to, ['RAFT.NODE', 'GREET', JSON.stringify(own)], (reply) => {
+    const greeting = isError(reply) ? reply : readGreeting(textIn(reply));
+    done(isError(greeting) ? null : greeting);
+  });
+}

@@ -1,5 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { outcomeOf } from '../../../client/errors.ts';
+import { fanOut } from '../../../client/fan-out.ts';
 import { readCursor } from '../../../commands/scan-options.ts';
 import { servedSlots } from '../../../commands/slots/served.ts';
 import { slotOfCursor, slotScan } from '../../../commands/slots/slot-scan.ts';
@@ -17,7 +18,6 @@ import {
 import type { EpochRange } from '../../../slots/state.ts';
 import { decodeCommand } from '../../observe/carried.ts';
 import type { PendingReply } from '../../session/session.ts';
-import { fanOut } from '../calls/fan-out.ts';
 import { listIn } from '../calls/own-commands.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { Forward } from '../proxy/forward.ts';

@@ -1,3 +1,4 @@
+import { fanOut } from '../../../client/fan-out.ts';
 import type { DataCommand } from '../../../commands/command.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { NO_REPLY, type Reply } from '../../../resp/reply.ts';
@@ -7,7 +8,6 @@ import { decoded } from '../../session/decoded.ts';
 import { NO_TOUCH } from '../../session/observation.ts';
 import { REPLY_FROM_ELSEWHERE } from '../../session/reply-state.ts';
 import { PendingReply, type Session } from '../../session/session.ts';
-import { fanOut } from '../calls/fan-out.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import type { GroupProxy } from '../proxy/group-proxy.ts';
 import { BorrowedSession } from './borrowed-session.ts';

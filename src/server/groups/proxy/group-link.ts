@@ -33,6 +33,7 @@ import { peerSetup } from '../../node/peer-setup.ts';
 import { NEVER_SLOW, slowThreshold } from '../../proxy/observation.ts';
 import { commandNumbers, type ProxyReplyHead, unpackReplyHead } from '../../proxy/protocol.ts';
 import { MEASURE, MONITOR, NO_LOOP, NO_TOUCH, TRACK } from '../../session/observation.ts';
+import type { Calls } from '../calls/calls.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Forward } from './forward.ts';
 import { groupLaneOf } from './forward.ts';
@@ -70,7 +71,8 @@ export interface GroupLinkEvents {
  */
 export class GroupLink {
   readonly #host: GroupsHost;
-  readonly #name: () => string;
+  readonly #calls: Calls;
+  readonly #group: string;
   readonly #locator: Locator;
   readonly #events: GroupLinkEvents;
   readonly #node: number;
@@ -104,15 +106,11 @@ export class GroupLink {
   #heardAt = 0;
   #timer: Timer | null = null;
 
-  constructor(
-    host: GroupsHost,
-    name: () => string,
-    addresses: () => readonly HostPort[],
-    events: GroupLinkEvents,
-  ) {
+  constructor(host: GroupsHost, calls: Calls, group: string, events: GroupLinkEvents) {
     this.#host = host;
-    this.#name = name;
-    this.#locator = new Locator(addresses);
+    this.#calls = calls;
+    this.#group = group;
+    this.#locator = new Locator(() => calls.addresses(group));
     this.#events = events;
     this.#node = FIRST_FOREIGN_NODE + (host.world.random.uint32() >>> 1);
     this.#incarnation = host.world.random.uint32();
@@ -237,12 +235,29 @@ export class GroupLink {
       failed: (error) => this.#refused(error),
     });
     this.#connection = connection;
+    const address = this.#address;
+    const check = this.#calls.introductions.checkFor(this.#group);
+    if (check === undefined) this.#upgrade(connection);
+    else
+      connection.send(check.question, (reply) => {
+        const refusal = check.judge(reply, address);
+        if (connection !== this.#connection) return;
+        this.#heardAt = this.#host.now();
+        if (refusal === null) this.#upgrade(connection);
+        else this.#refused(refusal);
+      });
+  }
+
+  #upgrade(connection: Connection): void {
     const origin = [`${this.#node}`, `${this.#incarnation}`];
-    connection.send(['RAFT.SLOTS', 'PROXY', this.#name(), ...origin], (reply) => {
-      if (connection !== this.#connection) return;
-      if (reply instanceof SimpleString) this.#readFrames(connection);
-      else this.#refused(isError(reply) ? reply : MALFORMED);
-    });
+    connection.send(
+      ['RAFT.SLOTS', 'PROXY', this.#calls.linkName(this.#group), ...origin],
+      (reply) => {
+        if (connection !== this.#connection) return;
+        if (reply instanceof SimpleString) this.#readFrames(connection);
+        else this.#refused(isError(reply) ? reply : MALFORMED);
+      },
+    );
   }
 
   #readFrames(connection: Connection): void {

@@ -211,8 +211,7 @@ export class GroupProxy {
   linkTo(group: string): GroupLink {
     let link = this.#links.get(group);
     if (link === undefined) {
-      const name = (): string => this.#calls.linkName(group);
-      link = new GroupLink(this.#host, name, () => this.#calls.addresses(group), {
+      link = new GroupLink(this.#host, this.#calls, group, {
         ready: (ready, recovery) => {
           this.watcher?.ready(group, ready);
           this.#recover(ready, recovery);

@@ -5,8 +5,9 @@ import type { Files } from '../../../world/world.ts';
 /**
  * - `expected`: while it was empty, another group called it as a member of a sharded cluster.
  * - `quarantined`: its group was founded in the place of a lost one.
+ * - `copied`: its files are a copy of those of a node that runs elsewhere.
  */
-export type Mark = 'expected' | 'quarantined';
+export type Mark = 'expected' | 'quarantined' | 'copied';
 
 export interface SideFile {
   readonly files: Files;

@@ -1,4 +1,4 @@
-import { assert } from '../../../base/assert.ts';
+import { assert } from '../base/assert.ts';
 
 /**
  * Asks all `targets` at once. `done` gets their answers in the order of the targets, when the last has come.

@@ -1,0 +1,75 @@
+import t from 'tap';
+import { addressOf, sharded } from '../groups/sharded-cluster.ts';
+import { admin, copyVolume, newNode, statusAt } from './cloning.ts';
+
+const PROXY = ['--raft.follower-proxy', 'yes'];
+
+async function backUp(s, node) {
+  const { machine } = newNode(s);
+  await admin(s, ['backup', '--from', addressOf(node), 'backup'], machine);
+  return machine;
+}
+
+async function restore(s, backup, host = null) {
+  const node = newNode(s, PROXY);
+  if (host !== null) node.machine.moveTo(host);
+  copyVolume(backup, node.machine);
+  await admin(s, ['restore', '--dir', '.', '--addr', addressOf(node), 'backup'], node.machine);
+  node.boot();
+  s.pass(1000);
+  return node;
+}
+
+const meet = (s, from, { address }) => s.call(from, 'CLUSTER', 'MEET', address.host, address.port);
+
+t.test("a restored cluster at its original's address takes none of its writes", async (t) => {
+  const s = sharded(1, [1, 1], PROXY);
+  const [a, b] = s.nodes;
+  const backups = [await backUp(s, a), await backUp(s, b)];
+  const { host } = b.address;
+  b.crash('kill');
+  b.machine.moveTo('10.1.0.1');
+  const copies = [await restore(s, backups[0]), await restore(s, backups[1], host)];
+  t.equal(meet(s, ...copies), 'OK');
+  s.pass(2000);
+  t.match(s.call(a, 'SET', '{a}k', 'original'), /^-CLUSTERDOWN/);
+  t.match(await statusAt(s, copies[0]), /two claimants of its own address.*exit 1/s);
+  t.match(await statusAt(s, a), /exit 1/);
+  b.restart();
+  s.pass(3000);
+  t.equal(s.call(a, 'SET', '{a}k', 'original'), 'OK');
+  t.same([s.call(b, 'GET', '{a}k'), s.call(copies[0], 'GET', '{a}k')], ['original', null]);
+});
+
+t.test('a restored group is not linked while its original runs', async (t) => {
+  const s = sharded(2, [1, 1], PROXY);
+  const [a, b] = s.nodes;
+  const copy = await restore(s, await backUp(s, b));
+  t.match(meet(s, a, copy), /runs twice/);
+  t.match(meet(s, copy, a), /runs twice/);
+  s.pass(1000);
+  s.must(a, 'SET', '{a}k', 'original');
+  t.same([s.call(b, 'GET', '{a}k'), s.call(copy, 'GET', '{a}k')], ['original', null]);
+});
+
+t.test('a group that returns after a restored one has replaced it serves no keys', async (t) => {
+  const s = sharded(3, [1, 1, 1], PROXY);
+  const [a, other, lost] = s.nodes;
+  const backup = await backUp(s, lost);
+  let former = lost;
+  // The same backup can replace its own successor.
+  for (const round of ['first', 'second']) {
+    former.crash('kill');
+    const restored = await restore(s, backup);
+    t.equal(meet(s, restored, a), 'OK');
+    s.pass(1000);
+    former.restart();
+    s.pass(1000);
+    t.match(s.call(former, 'GET', '{a}k'), /^-CLUSTERDOWN this group runs on other servers/);
+    t.equal(s.call(other, 'SET', '{a}k', round), 'OK');
+    t.equal(s.call(restored, 'GET', '{a}k'), round);
+    t.match(await statusAt(s, a), /two claimants of group.*exit 1/s);
+    former.crash('kill');
+    former = restored;
+  }
+});
