@@ -29,6 +29,7 @@ export const LONG: readonly string[] = [
   'server/hostile-input',
   'sim/bootstrap/first-starts',
   'sim/bootstrap/peers',
+  'sim/copies/clones',
   'sim/cross-group/busy',
   'sim/search/search',
   'sim/data/consumers',

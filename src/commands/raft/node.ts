@@ -96,9 +96,10 @@ function find(context: LocalContext, args: Args): Reply | Deferred {
   return DEFERRED;
 }
 
-function greet({ node, session }: LocalContext, args: Args): Reply {
+function greet(context: LocalContext, args: Args): Reply | Deferred {
   if (args.count !== 3) return WRONG_ARITY;
-  return node.groups.discovery.greeted(args.string(2), session.isNode);
+  context.node.groups.discovery.greeted(args.string(2), context.session.isNode, context.defer());
+  return DEFERRED;
 }
 
 function unhost(context: LocalContext, args: Args): Reply | Deferred {

@@ -60,7 +60,7 @@ export interface LocalGroups {
   /** The search for servers that have moved: RAFT.NODE FIND and GREET. */
   readonly discovery: {
     find(addresses: readonly HostPort[], done: Done): void;
-    greeted(text: string, isNode: boolean): Reply;
+    greeted(text: string, isNode: boolean, done: (reply: Reply) => void): void;
   };
   readonly shardGroups: LocalShardGroups;
   readonly migrations: LocalMigrations;

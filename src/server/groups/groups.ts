@@ -42,6 +42,30 @@ import { Requests } from './requests.ts';
 import { SlotStore } from './slot-store.ts';
 import { Waits } from './waits.ts';
 
+/** The parts that know where other servers are, and check who answers there. */
+interface Directory {
+  readonly sightings: Sightings;
+  readonly book: AddressBook;
+  readonly originals: Originals;
+  readonly quarantine: Quarantine;
+  readonly calls: Calls;
+}
+
+function directoryOf(host: GroupsHost, store: SlotStore): Directory {
+  const sightings = new Sightings();
+  const book = new AddressBook(host, store);
+  const originals = new Originals(host, book);
+  const quarantine = new Quarantine(host);
+  const introductions = new Introductions(host, { store, originals, quarantine });
+  return {
+    sightings,
+    book,
+    originals,
+    quarantine,
+    calls: new Calls(host, store, sightings, introductions),
+  };
+}
+
 /** This node's part in a cluster of several Raft groups. */
 export class Groups implements LocalGroups {
   readonly #host: GroupsHost;
@@ -73,12 +97,7 @@ export class Groups implements LocalGroups {
     this.#host = host;
     const store = new SlotStore(host);
     const waits = new Waits(host);
-    const sightings = new Sightings();
-    const book = new AddressBook(host, store);
-    const originals = new Originals(host, book);
-    const quarantine = new Quarantine(host);
-    const introductions = new Introductions(host, { store, originals, quarantine });
-    const calls = new Calls(host, store, sightings, introductions);
+    const { sightings, book, originals, quarantine, calls } = directoryOf(host, store);
     const founding = new Founding(host, store, waits);
     const gossip = new Gossip(host, store, calls, founding, originals);
     this.locks = new LockQueue(host);
@@ -104,7 +123,9 @@ export class Groups implements LocalGroups {
     this.#gossip = gossip;
     this.moves = moves;
     this.requests = requests;
-    requests.add('CALLER', 'group', 2, (args, done) => introductions.receive(args.string(1), done));
+    requests.add('CALLER', 'group', 2, (args, done) =>
+      calls.introductions.receive(args.string(1), done),
+    );
     requests.add('RULE', 'operator', -1, (args, done) => ruleRequest(host, this, args, done));
     const discovery = new Discovery(host, { book, originals, gossip, sightings });
     this.discovery = discovery;

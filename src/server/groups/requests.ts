@@ -143,7 +143,7 @@ export class Requests {
     const isMember = isProxy && this.#isFromMember(args.string(2));
     if (from === 'group' && !isMember && this.#isOther(args.string(2))) {
       this.#parts.quarantine.calledAs(args.string(2), name === 'NEWS' ? args.string(3) : null);
-      // The call that follows an introduction is refused here too, and its slot map tells the quarantine more.
+      // The call after an introduction is refused here too, and brings the quarantine a slot map.
       return name === 'CALLER' ? OK : wrongGroup(args.string(2));
     }
     const refusal =

@@ -5,6 +5,7 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { type Place, peerCredentials } from '../../config/address.ts';
 import type { Settings } from '../../config/settings.ts';
 import { Keyspace } from '../../keyspace/keyspace.ts';
+import type { Member } from '../../raft/configuration.ts';
 import { nodeIdFromRandom } from '../../raft/raft.ts';
 import type { Restored } from '../../raft/setup.ts';
 import { LogStore } from '../../replica/log-store.ts';
@@ -19,7 +20,6 @@ import type { World } from '../../world/world.ts';
 import { FOUNDING_ENTRIES, FOUNDING_TERM } from './bootstrap/founding.ts';
 import type { Markers } from './bootstrap/markers.ts';
 import { clusterSecret, secretWarning } from './cluster-secret.ts';
-import type { StoredMember } from './copies/copy-guard.ts';
 import { type Identity, type MemberFiles, NodeFiles } from './member-files.ts';
 
 export type NodeState = 'uninitialized' | 'joining' | 'loading' | 'up';
@@ -35,6 +35,15 @@ export interface NodeSetup {
   readonly hosted?: WitnessEvents;
   /** A replica with a dataset now exists. */
   readonly started: (replica: Replica) => void;
+}
+
+/** Whose files a server has opened. */
+export interface StoredMember {
+  readonly clusterId: string;
+  readonly id: NodeId;
+  readonly secret: string;
+  /** As of the end of its log. */
+  readonly members: readonly Member[];
 }
 
 type Admit = (stored: StoredMember, start: () => void) => void;

@@ -5,6 +5,8 @@ import { ShardedCluster, sharded } from './sharded-cluster.ts';
 
 /** A key of each of three groups. */
 const KEYS = ['b', 'c', 'foo'];
+/** In ms: `raft.address-change-delay`, and a last attempt to reach the old address. */
+const DELAY = 6500;
 
 function restartAt(s: ShardedCluster, hosts: readonly string[]): void {
   for (const node of s.nodes) node.crash('power');
@@ -38,7 +40,7 @@ function checkMoves(t, s: ShardedCluster): void {
   s.pass(1000);
   for (const [round, [name, move]] of Object.entries(MOVES).entries()) {
     move(s);
-    s.pass(5000);
+    s.pass(DELAY + 5000);
     for (const node of s.nodes) {
       const listed = s.call(node, 'CLUSTER', 'NODES').match(/[\d.]+(?=:6379@.* connected)/g);
       t.same(listed?.sort(), hostsOf(s).sort(), name);
@@ -124,7 +126,7 @@ t.test('a snapshot that waits for a member follows it to its new address', async
   s.pass(1000);
   away.machine.moveTo('10.1.0.1');
   away.restart();
-  s.pass(2000);
+  s.pass(DELAY + 2000);
   t.equal(away.server.node.replica.keyspace.size, 1);
 });
 

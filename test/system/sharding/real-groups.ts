@@ -9,14 +9,14 @@ export class RealGroups {
 
   static async start(
     count: number,
-    size: number,
+    size: number | readonly number[],
     options: readonly string[] = [],
   ): Promise<RealGroups> {
     const all = new RealGroups();
     const bound = (i: number): number => Math.round((i * SLOTS) / count);
     for (let i = 0; i < count; i++) {
       all.groups.push(
-        await RealCluster.start(size, [
+        await RealCluster.start(typeof size === 'number' ? size : size[i], [
           '--raft.slot-config',
           `${bound(i)}:${bound(i + 1) - 1}`,
           ...options,

@@ -164,7 +164,11 @@ export class Discovery {
   }
 
   /** RAFT.NODE GREET. A server of another cluster learns only who this one is. */
-  greeted(text: string, isNode: boolean): Reply {
+  greeted(text: string, isNode: boolean, done: Done): void {
+    this.#host.copies.afterCheck(done, () => done(this.#answer(text, isNode)));
+  }
+
+  #answer(text: string, isNode: boolean): Reply {
     if (!isNode && this.#host.settings.raftClusterPassword !== '') return NODES_ONLY;
     const theirs = readGreeting(text);
     if (isError(theirs)) return theirs;
@@ -190,7 +194,7 @@ export class Discovery {
     address: HostPort,
     done: Done,
     link: (done: Done) => void,
-    until: number = this.#host.now() + MEET_TIMEOUT,
+    until: number = this.#host.now() + MEET_TIMEOUT + this.#host.settings.raftAddressChangeDelay,
   ): void {
     const { member } = this.#host.node;
     const hasLeader = member?.leader !== NO_NODE;

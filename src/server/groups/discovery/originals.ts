@@ -53,7 +53,7 @@ export class Originals {
     else this.#progress.set(group, progress);
   }
 
-  /** `done` gets why the server's files must be a copy, or null. At its recorded address it is called at once. */
+  /** `done` gets why the server's files must be a copy, or null. */
   checkServer(server: Claimant, done: (why: string | null) => void): void {
     const recorded = this.#book.servers.find(({ name }) => name === server.name);
     const isTwin = ({ name, runId }: Progress | Greeting): boolean =>

@@ -1,22 +1,16 @@
 import { addressText } from '../../../base/address.ts';
 import { fanOut } from '../../../client/fan-out.ts';
 import type { HostPort } from '../../../commands/local.ts';
-import { findMember, type Member } from '../../../raft/configuration.ts';
+import { findMember } from '../../../raft/configuration.ts';
 import { helloNode, type PeerHello } from '../../../replica/links/handshake.ts';
 import { ErrorReply, type Reply } from '../../../resp/reply.ts';
 import type { Alarm } from '../../../status/types.ts';
 import type { Timer } from '../../../world/world.ts';
 import { peersOf } from '../bootstrap/reports.ts';
+import type { StoredMember } from '../node.ts';
 import type { Shared } from '../shared.ts';
 import { Claimants } from './claimants.ts';
-import {
-  type Finding,
-  findingReply,
-  type Inquiry,
-  inquire,
-  isProven,
-  type NodeIdentity,
-} from './inquiry.ts';
+import { type Finding, findingReply, type Inquiry, inquire, isProven } from './inquiry.ts';
 import { judge, knownAddresses, type Search } from './verdict.ts';
 
 /** Milliseconds between two rounds of inquiries: before the node starts, and afterwards. */
@@ -27,12 +21,6 @@ const STEPS: string =
   'To make the copy a cluster of its own: stop all its servers, run balsa-admin recover --from DIR ' +
   '--dir NEW-DIR --addr HOST:PORT for one data node of each group, start those on NEW-DIR and the others ' +
   'empty, and link several groups with balsa-admin cluster create';
-
-/** A member's files, opened but not in use yet. */
-export interface StoredMember extends NodeIdentity {
-  /** As of the end of its log. */
-  readonly members: readonly Member[];
-}
 
 interface CopyGuardHost extends Shared {
   readonly held: { retry(): void };
@@ -55,7 +43,7 @@ export class CopyGuard {
   #problem = '';
   #findings: Search['findings'] = new Map();
   #timer: Timer | null = null;
-  /** What waits for the verdict, at most one command of each client; null: there is no search. */
+  /** The commands that wait for the verdict, which comes in a bounded time; null: there is no search. */
   #waiting: (() => void)[] | null = null;
 
   constructor(host: CopyGuardHost) {
@@ -225,7 +213,7 @@ export class CopyGuard {
     });
   }
 
-  /** Answers another server's inquiry. Null: this is the node that it asks for, as the handshake will prove. */
+  /** Answers an inquiry. Null: this is the node that it asks for, as the handshake will prove. */
   answer(hello: PeerHello, inquiry: Inquiry): Reply | null {
     const finding = this.#findingFor(hello, inquiry);
     return finding.kind === 'twin' ? null : findingReply(finding);

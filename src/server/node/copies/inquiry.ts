@@ -3,7 +3,6 @@
  * that node to itself, so it needs no login, sends no password, and nodes of all releases answer it.
  */
 import { addressText, splitAddress } from '../../../base/address.ts';
-import type { NodeId } from '../../../base/ids.ts';
 import { Connection } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
 import type { HostPort } from '../../../commands/local.ts';
@@ -11,15 +10,9 @@ import { isProofOfCalled, newChallenge, type PeerHello } from '../../../replica/
 import { connectPatience } from '../../../replica/links/peer-link.ts';
 import { type Reply, SimpleString } from '../../../resp/reply.ts';
 import { isSameProof, proofOf } from '../../../world/proof.ts';
+import type { StoredMember } from '../node.ts';
 import { peerSetup } from '../peer-setup.ts';
 import type { Shared } from '../shared.ts';
-
-/** Whose files a server has. */
-export interface NodeIdentity {
-  readonly clusterId: string;
-  readonly id: NodeId;
-  readonly secret: string;
-}
 
 /** The field that makes a peer's hello an inquiry. */
 export interface Inquiry {
@@ -45,7 +38,7 @@ export type Finding =
 
 export function inquire(
   host: Shared,
-  { clusterId, id, secret }: NodeIdentity,
+  { clusterId, id, secret }: StoredMember,
   state: Inquiry['state'],
   to: HostPort,
   done: (finding: Finding) => void,
