@@ -26,6 +26,8 @@ export class Outbox {
   #addedBytes = 0;
   /** How many clients will get a message, as far as this node knows. Set by the server. */
   receivers: (message: Message) => number = () => 0;
+  /** Called when a notification that has a subscriber is dropped. Set by the server. */
+  overflowed: () => void = () => {};
 
   get isEmpty(): boolean {
     return this.#messages.length === 0;
@@ -49,8 +51,11 @@ export class Outbox {
 
   /** For keyspace notifications. No budget can bound them, because each node has its own settings. */
   add(message: Message): void {
-    if (this.#addedBytes > MAX_NOTIFICATION_BYTES) return;
     if (this.#addedBytes > UNFILTERED_BYTES && this.receivers(message) === 0) return;
+    if (this.#addedBytes > MAX_NOTIFICATION_BYTES) {
+      this.overflowed();
+      return;
+    }
     this.#addedBytes += MESSAGE_BYTES + message.channel.length + message.text.length;
     this.#messages.push(message);
   }

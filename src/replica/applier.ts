@@ -92,6 +92,8 @@ export class Applier {
   readonly #events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
   /** Messages in entries up to this had their subscribers in an earlier life of this node. */
   #known: LogIndex;
+  /** An entry of a later term is new even so: it has replaced one that was never committed. */
+  #knownTerm: number;
   /** Whether the journal must see every entry. */
   #isWatched = false;
   readonly #stopwatch: Stopwatch;
@@ -120,6 +122,7 @@ export class Applier {
     readonly onRound: (index: LogIndex) => void;
     /** The last entry that this node had when it started. */
     readonly known: LogIndex;
+    readonly knownTerm: Term;
     readonly events: Pick<ReplicaEvents, 'pubsub' | 'statistics'>;
   }) {
     this.#store = setup.store;
@@ -144,12 +147,15 @@ export class Applier {
     this.#events = setup.events;
     this.#stopwatch = observer;
     this.#known = setup.known;
+    this.#knownTerm = setup.knownTerm;
     this.applied = setup.applied;
   }
 
   /** A snapshot has replaced the state. Entries that are applied again publish nothing. */
   continueAfter(index: LogIndex): void {
     this.#known = maxIndex(this.#known, this.applied);
+    this.#knownTerm = Math.max(this.#knownTerm, this.#term);
+    if (index > this.applied) this.#events.pubsub.skipped(index);
     this.applied = index;
   }
 
@@ -263,9 +269,14 @@ export class Applier {
     const header = this.#header;
     if (header.node !== NO_NODE) {
       if (!header.isRequeue) this.#outcomes.ended(header, index, reply);
-      else if (!isError(reply)) this.#outcomes.ended(header, index, interruption());
+      else if (this.#hasRequeued(reply)) this.#outcomes.ended(header, index, interruption());
     }
     proposal?.applied(reply);
+  }
+
+  /** If the element of a BLMOVE cannot be moved back, its client must still get it. */
+  #hasRequeued(reply: Reply): boolean {
+    return !isError(reply) && (reply !== null || this.#keyspace.level < FOURTH_LEVEL);
   }
 
   /** Why the entry's command does not run in its slot as that is now; null: it runs. */
@@ -283,7 +294,8 @@ export class Applier {
 
   #publish(index: LogIndex): void {
     const messages = this.#keyspace.outbox.take();
-    if (index > this.#known) this.#events.pubsub.published(messages, index);
+    if (index > this.#known || this.#term > this.#knownTerm)
+      this.#events.pubsub.published(messages, index);
     else this.#events.pubsub.replayed(messages, index);
   }
 

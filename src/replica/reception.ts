@@ -15,6 +15,7 @@ import {
   FRAME_HOLDINGS,
   FRAME_LEVEL,
   FRAME_MESSAGE,
+  FRAME_MESSAGE_STATE,
   FRAME_PLACES,
   FRAME_PREPARING,
   FRAME_PUBLISHED,
@@ -27,7 +28,7 @@ import {
   type Frame,
 } from './links/frame.ts';
 import { readMessage } from './links/inbox.ts';
-import { readMessageFrame, readSubscribers } from './links/published.ts';
+import { readMessageFrame, readMessageState, readSubscribers } from './links/published.ts';
 import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
@@ -87,19 +88,10 @@ export class Reception {
         return true;
       case FRAME_PLACES:
         return this.#setup.roster.heardPlaces(frame.header.toString('utf8'));
-      case FRAME_PUBLISHED: {
-        const received = readMessageFrame(frame);
-        // One that stood still may publish before it knows that there is another leader.
-        if (received !== null && from === this.#setup.raft.leader) {
-          this.#setup.events.pubsub.received(received.message, received.after);
-        }
-        return received !== null;
-      }
-      case FRAME_SUBSCRIBERS: {
-        const report = readSubscribers(frame);
-        if (report !== null) this.#setup.events.pubsub.heard(from, report);
-        return report !== null;
-      }
+      case FRAME_PUBLISHED:
+      case FRAME_MESSAGE_STATE:
+      case FRAME_SUBSCRIBERS:
+        return this.#pubsub(from, frame);
       case FRAME_FORGOTTEN:
         if (frame.header.length === 8) this.#hasForgotten(frame.header.readDoubleLE(0));
         return frame.header.length === 8;
@@ -133,6 +125,23 @@ export class Reception {
       default:
         return false;
     }
+  }
+
+  #pubsub(from: NodeId, frame: Frame): boolean {
+    const { pubsub } = this.#setup.events;
+    if (frame.type === FRAME_PUBLISHED) {
+      const received = readMessageFrame(frame);
+      if (received !== null) pubsub.received(from, received);
+      return received !== null;
+    }
+    if (frame.type === FRAME_MESSAGE_STATE) {
+      const state = readMessageState(frame);
+      if (state !== null) pubsub.heardState(from, state);
+      return state !== null;
+    }
+    const report = readSubscribers(frame);
+    if (report !== null) pubsub.heard(from, report);
+    return report !== null;
   }
 
   #message(from: NodeId, frame: Frame): boolean {

@@ -9,7 +9,7 @@ import type { RaftOptions, Restored } from '../raft/setup.ts';
 import type { World } from '../world/world.ts';
 import type { StreamSettings } from './appender.ts';
 import type { LinkSettings } from './links/peer-link.ts';
-import type { SubscriberReport } from './links/published.ts';
+import type { DirectMessage, MessageState, SubscriberReport } from './links/published.ts';
 import type { ReplaceLog } from './log-store.ts';
 import type { OutcomeListener } from './outcomes/outcomes.ts';
 import type { Proposal } from './proposals.ts';
@@ -68,8 +68,11 @@ export interface PubSubEvents {
   published(messages: readonly Message[], index: LogIndex): void;
   /** The same for an entry from before this node's start, which is not for its own subscribers. */
   replayed(messages: readonly Message[], index: LogIndex): void;
-  /** Sends them what the leader tells. `after`: what that entry published comes first. */
-  received(message: Message, after: LogIndex): void;
+  /** A snapshot takes this node past the entries up to `index`, and so past their messages. */
+  skipped(index: LogIndex): void;
+  /** Sends them what a leader has published without an entry. */
+  received(from: NodeId, message: DirectMessage): void;
+  heardState(from: NodeId, state: MessageState): void;
   /** Another node tells what its clients have subscribed to. */
   heard(from: NodeId, report: SubscriberReport): void;
   /** What to tell a node whose link has come up. */

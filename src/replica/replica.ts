@@ -204,6 +204,7 @@ export class Replica {
       onConfiguration,
       onRound: (index) => this.divergence.roundBegan(index),
       known: this.raft.last,
+      knownTerm: this.raft.termAt(this.raft.last) ?? this.raft.term,
     });
   }
 

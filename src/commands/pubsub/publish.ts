@@ -16,7 +16,7 @@ function publishCommand(
 ): DataCommand {
   return dataCommand<Message>({
     ...facts,
-    // It changes nothing, so it needs no entry; the leader gives all messages one order.
+    // It changes nothing, so the leader makes it an entry only for the subscribers of other nodes.
     kind: 'read',
     arity: 3,
     flags: ['pubsub', 'loading', 'stale', 'fast'],

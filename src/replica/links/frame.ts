@@ -69,6 +69,10 @@ export const FRAME_FETCH = 33;
 export const FRAME_FETCHED = 34;
 /** To builds above level 2: the sender's `SpaceReport`. */
 export const FRAME_SPACE = 35;
+/** From level 4 on, over proxy links. The leader asks for a sign of life, and gets the same frame back. */
+export const FRAME_PROXY_PING = 36;
+/** From level 4 on. What the sender knows of messages without an entry: see {@link MessageState}. */
+export const FRAME_MESSAGE_STATE = 37;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

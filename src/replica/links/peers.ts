@@ -1,6 +1,5 @@
 import type { FeatureLevel } from '../../base/feature-level.ts';
 import type { LogIndex, NodeId, Term } from '../../base/ids.ts';
-import type { Message as Published } from '../../keyspace/outbox.ts';
 import type { Member } from '../../raft/configuration.ts';
 import type { Message } from '../../raft/message.ts';
 import type { Address, World } from '../../world/world.ts';
@@ -15,7 +14,7 @@ import {
 } from './frame.ts';
 import type { PeerHello, PeerKeys } from './handshake.ts';
 import { type LinkEvents, type LinkSettings, PeerLink } from './peer-link.ts';
-import { messageFrame, type SubscriberReport, sendSubscribers } from './published.ts';
+import { type SubscriberReport, sendSubscribers } from './published.ts';
 import { RemovalNotices } from './removal-notices.ts';
 
 const NO_HEADER = Buffer.alloc(0);
@@ -146,13 +145,9 @@ export class Peers {
     for (const link of this.#links.values()) link.send([frameHead(FRAME_PLACES, places, 0)]);
   }
 
-  /**
-   * Sends messages to the subscribers of all other nodes, in this order. `after`: see {@link
-   * PubSubEvents}.
-   */
-  publish(messages: readonly Published[], after: LogIndex): void {
-    const frames = messages.flatMap((message) => messageFrame(message, after));
-    // Lost where there is no link, or a slow one, as for a client that does not keep up.
+  /** Sends the frames of messages to all other data members. */
+  publish(frames: readonly Uint8Array[]): void {
+    // Lost where there is no link, or a slow one, whose node then finds a gap in their ids.
     for (const link of this.#links.values()) {
       if (this.#setup.isWitness(link.id)) continue;
       if (link.connected && link.buffered < MAX_MESSAGE_BACKLOG) link.send(frames);

@@ -21,7 +21,9 @@ export function withoutClients(events: WitnessEvents, server: ReplicaEvents): Re
     pubsub: {
       published: ignore,
       replayed: ignore,
+      skipped: ignore,
       received: ignore,
+      heardState: ignore,
       heard: ignore,
       report: () => ({ isWhole: true, counts: [] }),
     },

@@ -23,6 +23,7 @@ import type { ServerEvents } from '../node/events.ts';
 import { redirect } from '../node/redirect.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { ProxyClient } from '../proxy/client.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import { ScriptAdmission } from '../scripts/admission.ts';
 import { isForLeader } from '../scripts/on-follower.ts';
 import { type PlannerHost, ScriptPlanner } from '../scripts/planner.ts';
@@ -49,6 +50,7 @@ import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly catchUp: CatchUp;
+  readonly pubsub: Exchange;
   readonly events: ServerEvents;
   readonly reads: Reads;
   readonly proxy: ProxyClient;
@@ -371,7 +373,7 @@ export class Dispatcher {
     this.#run(
       pending,
       args,
-      command.kind === 'read' && !isPatient && !this.#tasks.isOpen(pending.slot),
+      command.kind === 'read' && !isPatient && !this.#tasks.needsEntry(command, pending.slot),
     );
   }
 
@@ -453,7 +455,7 @@ export class Dispatcher {
     const { slots } = this.#replica().keyspace;
     if (isError(request)) session.reply(request);
     else if (task.slot >= 0 && slots?.serves(task.slot) === false) return false;
-    else if (this.#tasks.isOpen(task.slot)) return false;
+    else if (this.#tasks.needsEntry(command, task.slot)) return false;
     else if (session.pending === 0 && this.#replica().applied >= session.lastWrite) {
       statistics.observer.enterNow(session, command, args);
       const reply = reads.runStale(command, request, session, isRestricted);

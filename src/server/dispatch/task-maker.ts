@@ -1,4 +1,5 @@
 import type { CommandTable } from '../../commands/command-table.ts';
+import { publish, spublish } from '../../commands/pubsub/publish.ts';
 import { slotOfCommand } from '../../commands/slots/slot-of.ts';
 import type { Args } from '../../resp/args.ts';
 import { encodeArgs } from '../../resp/command-encoder.ts';
@@ -6,6 +7,7 @@ import { type ErrorReply, isError } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { Shared } from '../node/shared.ts';
+import type { Exchange } from '../pubsub/exchange.ts';
 import { BlockReceiver, type Internal, LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
@@ -15,6 +17,7 @@ interface TaskMakerHost extends Pick<Shared, 'node'> {
   now(): number;
   readonly statistics: Pick<Shared['statistics'], 'observer'>;
   readonly table: CommandTable;
+  readonly pubsub: Pick<Exchange, 'usesLog'>;
   readonly groups: Pick<Groups, 'noteKeys' | 'crossGroup'>;
   onBug(command: string, error: unknown): ErrorReply;
 }
@@ -43,11 +46,22 @@ export class TaskMaker {
     // With an origin a message is an entry, so that the log tells whether it was published.
     const isRead = command.kind === 'read' && !waits && (remote === null || remote.header === null);
     const slot = this.#slotOf(session, command, args, db);
-    return { command, args, sent, internal, waits, isRead: isRead && !this.isOpen(slot), slot };
+    return {
+      command,
+      args,
+      sent,
+      internal,
+      waits,
+      isRead: isRead && !this.needsEntry(command, slot),
+      slot,
+    };
   }
 
-  /** In a slot that moves key by key, reads are entries too: the log decides where a key is. */
-  isOpen(slot: number): boolean {
+  /** Whether a command that changes nothing is an entry all the same. */
+  needsEntry({ name }: Task['command'], slot: number): boolean {
+    if (name === publish.name && this.#host.pubsub.usesLog('channel')) return true;
+    if (name === spublish.name && this.#host.pubsub.usesLog('shard')) return true;
+    // In a slot that moves key by key, the log decides where a key is.
     return slot >= 0 && this.#host.node.replica?.keyspace.slots?.isOpen(slot) === true;
   }
 

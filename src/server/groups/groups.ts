@@ -137,7 +137,7 @@ export class Groups implements LocalGroups {
     this.proxy.policy.allGroups = (forward, done) =>
       runInAllGroups({ host, store, sessions, timeout: calls.timeout }, forward, done);
     this.crossGroup = new Coordinator(host, this, sessions);
-    this.changes = new ChangeWatch(host, store, this.proxy, this.#usesWatches);
+    this.changes = new ChangeWatch(host, store, this.proxy, () => this.#channels.watchedPorts);
     const own = new OwnCommands(host);
     const definitions = new Definitions(host, { store, calls, requests, own });
     this.definitions = definitions;

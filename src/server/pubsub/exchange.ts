@@ -1,8 +1,22 @@
-import { asLogIndex, type LogIndex, NO_INDEX, type NodeId, previousIndex } from '../../base/ids.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import {
+  asLogIndex,
+  type LogIndex,
+  NO_INDEX,
+  NO_NODE,
+  type NodeId,
+  previousIndex,
+} from '../../base/ids.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { Config } from '../../config/config.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Message } from '../../keyspace/outbox.ts';
-import type { SubscriberReport } from '../../replica/links/published.ts';
+import type {
+  DirectMessage,
+  MessageState,
+  SubscriberReport,
+} from '../../replica/links/published.ts';
+import type { Replica } from '../../replica/replica.ts';
 import type { PubSubEvents } from '../../replica/replica-setup.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
@@ -14,21 +28,25 @@ import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
 import type { Session } from '../session/session.ts';
 import { ClusterSubscriptions } from './cluster-subscriptions.ts';
+import { DirectMessages } from './direct-messages.ts';
 import { Notifications } from './notifications.ts';
 import { KeyObservers } from './observers.ts';
 import { type SubscriberCount, Subscriptions } from './subscriptions.ts';
-import { Tracking } from './tracking.ts';
+import { hearsOnlyInvalidations, Tracking } from './tracking.ts';
 import { trackingBytesFor } from './tracking-table.ts';
 
 const MAX_INDEX: LogIndex = asLogIndex(Number.MAX_SAFE_INTEGER);
 /** With more, order matters less than memory. */
 const MAX_EARLY_MESSAGES = 10_000;
+/** Election timeouts for which subscribers wait at a node that gets no entries. */
+const STALLED_ELECTIONS = 10;
 
 interface ExchangeHost {
   now(): number;
   readonly world: World;
   readonly config: Config;
   readonly node: Node;
+  readonly logger: Logger;
   readonly statistics: { readonly observer: { readonly execution: Execution } };
   readonly clients: Clients;
   readonly access: Pick<Access, 'rights'>;
@@ -60,6 +78,19 @@ export class Exchange implements PubSubEvents {
   /** Sees the messages of each entry, and with index 0 those of reads. */
   notified: ((messages: readonly Message[], index: number, isReplayed?: boolean) => void) | null =
     null;
+  /** Hears that `notified` has not seen all messages up to this entry. */
+  notNotified: ((index: number) => void) | null = null;
+
+  readonly #direct: DirectMessages = new DirectMessages({
+    now: () => this.#server.now(),
+    hasSubscribers: () => !this.subscriptions.isEmpty,
+    missed: (why) => this.disconnect(why),
+    unseen: () => this.#unseen(),
+  });
+  /** Since when subscribers have waited at this node while it gets no entries; null: they do not. */
+  #stalledSince: number | null = null;
+  /** The entry being applied has dropped notifications. */
+  #hasOverflowed = false;
 
   /** The last entry that published something, as far as this node has applied. */
   #lastPublishing: LogIndex = NO_INDEX;
@@ -83,14 +114,31 @@ export class Exchange implements PubSubEvents {
     events.turnEnded.add(() => this.#turnEnded());
     events.readsConfirmed.add(() => this.tracking.turnEnded());
     events.memberTick.add(() => this.#sendElsewhere());
-    events.memberTick.add(({ isLeader, space, snapshots, self }) => {
-      if (!isLeader && (space.isStuck || snapshots.bound.excused.includes(self)))
-        this.tracking.stalled();
-    });
+    events.memberTick.add((replica) => this.#checkStall(replica));
+    events.memberTick.add((replica) => this.#direct.tell(replica));
+    events.leadershipChanged.add((replica) => this.#direct.leadershipChanged(replica));
     events.tick.add(() => this.tracking.tick());
     events.leadershipChanged.add(() => this.tracking.forgetAll());
     events.loaded.add(() => this.tracking.forgetAll());
     events.sessionClosed.add((session) => this.forget(session));
+  }
+
+  /**
+   * Subscribers of a node that is left behind or cut off would wait unawares, while other nodes can serve
+   * them.
+   */
+  #checkStall({ isLeader, leader, space, snapshots, self, settings }: Replica): void {
+    const isLeftBehind = !isLeader && (space.isStuck || snapshots.bound.excused.includes(self));
+    if (isLeftBehind) this.tracking.stalled();
+    if ((!isLeftBehind && leader !== NO_NODE) || this.subscriptions.isEmpty) {
+      this.#stalledSince = null;
+      return;
+    }
+    const now = this.#server.now();
+    this.#stalledSince ??= now;
+    if (now - this.#stalledSince < STALLED_ELECTIONS * settings.raftElectionTimeout) return;
+    this.#stalledSince = null;
+    this.disconnect(isLeftBehind ? 'this node cannot store entries' : 'this node has no leader');
   }
 
   /** On the main port. Such clients talk to all nodes, so none must stand in for the others. */
@@ -101,8 +149,28 @@ export class Exchange implements PubSubEvents {
 
   attach(keyspace: Keyspace): void {
     keyspace.outbox.receivers = (message) => this.inCluster.receivers(message);
+    keyspace.outbox.overflowed = () => {
+      this.#hasOverflowed = true;
+    };
     this.observers.attach(keyspace);
     this.#notifications.attach(keyspace, this.#server.config);
+  }
+
+  /** Shard messages cross only for plain clients, who may have subscribed at any node. */
+  crossesGroups(kind: Message['kind']): boolean {
+    const { raftFollowerProxy, raftStandalonePort } = this.#server.config.settings;
+    return kind === 'channel' || raftFollowerProxy || raftStandalonePort > 0;
+  }
+
+  /**
+   * Whether this leader publishes through the log, so that other nodes' subscribers cannot miss the
+   * message.
+   */
+  usesLog(kind: Message['kind']): boolean {
+    const { replica } = this.#server.node;
+    if (replica?.isLeader !== true || replica.keyspace.level < FOURTH_LEVEL) return false;
+    if (replica.space.refusal !== null) return false;
+    return (this.passOn !== null && this.crossesGroups(kind)) || this.#direct.needsLog(replica);
   }
 
   /** From commands that ran here alone: to the subscribers of all nodes. */
@@ -114,8 +182,7 @@ export class Exchange implements PubSubEvents {
 
   publishInGroup(messages: readonly Message[]): void {
     const { replica } = this.#server.node;
-    replica?.peers.publish(messages, this.#lastPublishing);
-    replica?.touch();
+    if (replica !== null) this.#direct.send(replica, messages, this.#lastPublishing);
     for (const message of messages) this.subscriptions.deliver(message);
   }
 
@@ -124,6 +191,8 @@ export class Exchange implements PubSubEvents {
     for (const message of messages) this.subscriptions.deliver(message);
     this.#lastPublishing = index;
     this.notified?.(messages, index);
+    if (this.#hasOverflowed) this.#lostUpTo(index, `entry ${index} has too many notifications`);
+    this.#hasOverflowed = false;
     if (this.passOn === null) return;
     // Only the leader that appended the entry, since a successor cannot know whether it has.
     const raft = this.#server.node.replica?.raft;
@@ -134,7 +203,44 @@ export class Exchange implements PubSubEvents {
     this.notified?.(messages, index, true);
   }
 
-  received(message: Message, after: LogIndex): void {
+  skipped(index: LogIndex): void {
+    this.#lostUpTo(index, `this node catches up by the snapshot of entry ${index}`);
+  }
+
+  #lostUpTo(index: LogIndex, why: string): void {
+    this.notNotified?.(index);
+    this.disconnect(why);
+  }
+
+  /** A direct message comes after the leader's applied entry, so it counts for the next one. */
+  #unseen(): void {
+    this.notNotified?.((this.#server.node.replica?.raft.last ?? 0) + 1);
+  }
+
+  /** Only a closed connection tells subscribers that they may have missed a message. */
+  disconnect(why: string, isAffected: (session: Session) => boolean = () => true): void {
+    const sessions = [...this.subscriptions.sessions()].filter(
+      (session) => isAffected(session) && !hearsOnlyInvalidations(session),
+    );
+    if (sessions.length === 0) return;
+    this.#server.logger.warning(
+      `Disconnected ${sessions.length} subscribers that may have missed messages: ${why}. They can subscribe again`,
+    );
+    for (const session of sessions) {
+      this.subscriptions.forget(session);
+      this.#server.clients.kill(session.id);
+    }
+  }
+
+  heardState(from: NodeId, state: MessageState): void {
+    const { replica } = this.#server.node;
+    if (replica !== null) this.#direct.heard(replica, from, state);
+  }
+
+  received(from: NodeId, { message, after, id }: DirectMessage): void {
+    const { replica } = this.#server.node;
+    if (replica === null || !this.#direct.accepts(replica, from, id)) return;
+    if (message.isForMainPort !== true && this.crossesGroups(message.kind)) this.#unseen();
     if (this.#early.length === 0 && this.#hasApplied(after)) this.subscriptions.deliver(message);
     else this.#early.push({ message, after });
     if (this.#early.length > MAX_EARLY_MESSAGES) this.#release(MAX_INDEX);
@@ -181,6 +287,7 @@ export class Exchange implements PubSubEvents {
   #tell(report: SubscriberReport): void {
     const { replica } = this.#server.node;
     replica?.peers.tellSubscribers(report);
+    if (replica !== null) this.#direct.subscribed(replica);
     replica?.touch();
   }
 

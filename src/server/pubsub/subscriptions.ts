@@ -139,6 +139,11 @@ export class Subscriptions implements LocalSubscriptions {
     this.#changed(kind, name);
   }
 
+  /** No client of this node has subscribed to anything. */
+  get isEmpty(): boolean {
+    return KINDS.every((kind) => this.#subscribers[kind].size === 0);
+  }
+
   /** This node's clients that have subscribed to anything. */
   sessions(): ReadonlySet<Session> {
     const all = KINDS.flatMap((kind) => [...this.#subscribers[kind].values()]);

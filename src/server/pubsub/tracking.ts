@@ -16,6 +16,12 @@ import { TrackingTable } from './tracking-table.ts';
 /** Where RESP2 clients hear of invalid keys. */
 const CHANNEL = '__redis__:invalidate';
 
+/** Such a subscriber misses nothing: after a gap it is told to drop all keys. */
+export function hearsOnlyInvalidations({ subscriptions }: Session): boolean {
+  if (subscriptions?.channel.has(CHANNEL) !== true) return false;
+  return subscriptions.channel.size + subscriptions.pattern.size + subscriptions.shard.size === 1;
+}
+
 /** The latest proxied writes of NOLOOP clients that a follower recognises when it applies them. */
 const MAX_PROXIED_WRITES = 10_000;
 

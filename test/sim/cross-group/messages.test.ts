@@ -30,7 +30,7 @@ for (const [victim, whose] of ['subscriber', 'publisher'].entries()) {
 }
 
 t.test('a link breaks between messages that have no entry', async (t) => {
-  const { s, connect, follower } = threeGroups(2);
+  const { s, connect, follower } = threeGroups(2, [3, 1, 1], ['--raft.max-feature-level', '3']);
   const subscriber = connect();
   const publisher = connect(s.leader(1));
   subscriber.call('PSUBSCRIBE', '*');
@@ -43,7 +43,7 @@ t.test('a link breaks between messages that have no entry', async (t) => {
   t.same(texts(subscriber), numbers(6));
 });
 
-for (const level of ['2', '3']) {
+for (const level of ['2', '3', '4']) {
   t.test(`level ${level}: subscribers of both ports hear a message once`, async (t) => {
     const { s, connect } = threeGroups(3, [3, 1, 1], ['--raft.max-feature-level', level]);
     const subscribers = s.nodes.flatMap((node) => [connect(node), connect(node, 6379)]);
@@ -155,11 +155,18 @@ t.test("messages are in flight while the subscriber's node loads a snapshot", as
   for (const n of numbers(200)) operator.call('SET', `{b}${n}`, 'x'.repeat(5000));
   operator.call('RAFT.DEBUG', 'COMPACT');
   network.healAll();
+  let again = null;
+  let first = 0;
   for (const n of numbers(1000)) {
+    if (again === null && node.server.node.replica.snapshots.received > 0) {
+      [again, first] = [connect(node), Number(n)];
+      again.call('SUBSCRIBE', 'news');
+    }
     publisher.call('PUBLISH', 'news', n);
     s.pass(5);
   }
   s.pass(1000);
   t.equal(node.server.node.replica.snapshots.received, 1);
-  t.same(texts(subscriber), numbers(1000));
+  t.ok(subscriber.isClosed);
+  t.same(texts(again), numbers(1000).slice(Math.min(first, texts(again)[0])));
 });

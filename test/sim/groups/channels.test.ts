@@ -62,7 +62,7 @@ t.test('no message comes twice or out of order when leaders die and links break'
   const numbers = texts(heard).map(Number);
   t.ok(numbers.every((number, i) => number > (numbers[i - 1] ?? -1)));
   t.equal(numbers.at(-1), 399);
-  t.ok(numbers.length > 390, `${numbers.length} of 400 arrived`);
+  t.equal(numbers.length, 400);
 });
 
 t.test('a shard channel belongs to its slot, but plain clients hear it anywhere', async (t) => {

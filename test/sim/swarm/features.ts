@@ -37,6 +37,7 @@ import { queues } from './clients/queues.ts';
 import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
+import { subscribers } from './clients/subscribers.ts';
 import { readdress } from './faults/addresses.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { damage, damageAll } from './faults/damage.ts';
@@ -53,6 +54,7 @@ export { SETTINGS } from './settings.ts';
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
   ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
+  subscribers,
 ];
 
 export const CLIENTS: readonly Feature[] = [

@@ -38,6 +38,10 @@ export const SETTINGS: readonly Setting[] = [
     draw: (random) => ({ 'raft.follower-proxy': random.chance(0.65) ? 'yes' : 'no' }),
   },
   { chance: 0.5, draw: () => ({ 'raft.follower-reads': 'yes' }) },
+  {
+    chance: ({ features }) => (features.includes('subscribers') ? 0.7 : 0),
+    draw: () => ({ 'notify-keyspace-events': 'K$' }),
+  },
   { chance: 0.2, draw: () => ({ 'raft.quorum-reads': 'lease' }) },
   { chance: 0.15, draw: () => ({ 'raft.election-hold': '0' }) },
   {

@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { standingOf } from '../../../commands/definitions/stamps.ts';
 import type { Message } from '../../../keyspace/outbox.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -9,10 +9,11 @@ import type { Session } from '../../session/session.ts';
 import type { Calls } from '../calls/calls.ts';
 import { otherGroups } from '../definitions/definitions.ts';
 import type { GroupsHost } from '../host.ts';
+import type { WatchedPorts } from '../keyspace/change-watch.ts';
 import type { Requests } from '../requests.ts';
 import { slotRefusal } from '../slot-refusal.ts';
 import type { SlotStore } from '../slot-store.ts';
-import { MessageStream } from './message-stream.ts';
+import { ALL_WATCH, MessageStream } from './message-stream.ts';
 
 const MALFORMED = new ErrorReply('ERR malformed messages');
 const MAX_SENDERS = 10_000;
@@ -39,6 +40,8 @@ export class Channels {
   readonly #places: Map<string, readonly [term: number, number: number]> = new Map();
   #seen: SlotView | null = null;
   #batches = 0;
+  /** The main port's messages were last seen to come through this group's leader. */
+  #wasRelayed = false;
 
   constructor(host: GroupsHost, parts: ChannelParts) {
     this.#host = host;
@@ -47,10 +50,22 @@ export class Channels {
     host.events.turnEnded.add(({ keyspace }) => {
       const slots = keyspace.slots ?? keyspace.formerSlots;
       if (slots !== this.#seen && slots !== null) this.#mapChanged(slots);
+      if (slots !== null) this.#checkRoute(keyspace.level);
     });
     host.events.closing.add(() => {
       for (const stream of this.#streams.values()) stream.close();
     });
+  }
+
+  /** Messages that are under way when the main port begins to watch may be lost, or come twice. */
+  #checkRoute(level: number): void {
+    const isRelayed = level < FOURTH_LEVEL;
+    if (this.#wasRelayed && !isRelayed && this.#streams.size > 0)
+      this.#host.pubsub.disconnect(
+        'the feature level has risen',
+        (session) => !session.isStandalone,
+      );
+    this.#wasRelayed = isRelayed;
   }
 
   #mapChanged(view: SlotView): void {
@@ -87,6 +102,12 @@ export class Channels {
     return definitions.isComplete || standingOf(keyspace) === 'complete';
   }
 
+  /** Which subscribers of this node get the messages of such groups in that way. */
+  get watchedPorts(): WatchedPorts {
+    if (!this.usesWatches) return 'none';
+    return (this.#host.node.replica?.keyspace.level ?? 0) >= FOURTH_LEVEL ? 'all' : 'standalone';
+  }
+
   #place(): readonly string[] {
     const { replica } = this.#host.node;
     return [
@@ -96,13 +117,11 @@ export class Channels {
     ];
   }
 
-  /** Shard messages cross only for plain clients, who may have subscribed at any node. */
   #passOn(messages: readonly Message[]): void {
     if (!this.#parts.definitions.isComplete) return;
-    const { raftFollowerProxy, raftStandalonePort } = this.#host.settings;
-    const proxies = raftFollowerProxy || raftStandalonePort > 0;
     for (const message of messages) {
-      if (message.isNotification === true || (message.kind === 'shard' && !proxies)) continue;
+      if (message.isNotification === true || !this.#host.pubsub.crossesGroups(message.kind))
+        continue;
       for (const stream of this.#streams.values()) stream.add(message);
     }
   }
@@ -113,6 +132,7 @@ export class Channels {
     if (!place.every(Number.isSafeInteger) || (args.count - HEAD_WORDS) % 3 !== 0) return MALFORMED;
     const messages: Message[] = [];
     const isForMainPort = sender.endsWith(WATCHED) && this.usesWatches;
+    if (isForMainPort && this.watchedPorts === 'all') return ALL_WATCH;
     for (let i = HEAD_WORDS; i < args.count; i += 3) {
       const kind = args.string(i);
       if (kind !== 'channel' && kind !== 'shard') return MALFORMED;

@@ -8,6 +8,8 @@ import type { GroupsHost } from '../host.ts';
 /** For one group. Further messages are dropped; a single one may be larger. */
 const MAX_QUEUED_BYTES: number = 32 * 1024 * 1024;
 const BATCH_BYTES = 512 * 1024;
+/** The answer of a group whose nodes all fetch the sender's messages themselves. */
+export const ALL_WATCH = 1;
 
 function bytesOf({ channel, text }: Message): number {
   return MESSAGE_BYTES + channel.length + text.length;
@@ -25,6 +27,7 @@ export class MessageStream {
   #bytes = 0;
   #isBusy = false;
   #isLosing = false;
+  #isNeeded = true;
 
   constructor(host: GroupsHost, calls: Calls, group: string, nextPlace: () => readonly string[]) {
     this.#host = host;
@@ -35,6 +38,7 @@ export class MessageStream {
   }
 
   add(message: Message): void {
+    if (!this.#isNeeded) return;
     if (this.#bytes > MAX_QUEUED_BYTES) {
       this.#lost(`more than ${MAX_QUEUED_BYTES} bytes are waiting`);
       return;
@@ -64,6 +68,7 @@ export class MessageStream {
     const { timeout } = this.#calls;
     const sentAt = this.#host.now();
     this.#client.call(words, { timeout, isIdempotent: false }, (reply) => {
+      if (reply === ALL_WATCH) this.#isNeeded = false;
       if (isError(reply)) this.#lost(reply.text);
       else if (this.#queue.length === 0) this.#isLosing = false;
       if (isError(reply) && this.#host.now() - sentAt >= timeout) this.#clear();

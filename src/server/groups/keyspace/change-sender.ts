@@ -21,7 +21,7 @@ import {
 } from '../proxy/frames.ts';
 import { type Position, RecentMessages } from './recent-messages.ts';
 
-/** A node that leaves more unread misses notifications, and is told that all keys have changed. */
+/** A node that leaves more unread is told that it has missed messages, and that all keys have changed. */
 const MAX_BACKLOG: number = 32 * 1024 * 1024;
 const NO_WORDS = Buffer.alloc(0);
 
@@ -29,6 +29,10 @@ interface Watcher {
   readonly prefixes: readonly string[];
   /** The sizes that it was last told; null: none yet. */
   sizes: string | null;
+  /** Of the position that it was last told. */
+  index: number;
+  /** Messages were dropped, and it has not been told yet. */
+  hasMissed: boolean;
 }
 
 /** On a leader: tells nodes of other groups what happens to the keys here, for their standalone clients. */
@@ -38,7 +42,6 @@ export class ChangeSender implements KeyObserver {
   readonly #carriesMessages: () => boolean;
   readonly #recent: RecentMessages = new RecentMessages();
   readonly #counts: CountSender;
-  readonly #warnedOf: WeakSet<ProxyServer> = new WeakSet();
   /** Counts the batches of messages that have no entry. */
   #unlogged = 0;
   /** In this turn, each with its only writer if that is another node's client with NOLOOP. */
@@ -57,7 +60,9 @@ export class ChangeSender implements KeyObserver {
     host.events.started.add(() => {
       host.pubsub.notified = (messages, index, isReplayed) =>
         this.#notify(messages, index, isReplayed);
+      host.pubsub.notNotified = (index) => this.#lacks(index);
     });
+    host.events.loaded.add(() => this.#lacks(this.#position[0]));
     host.events.memberTick.add((replica) => {
       if (this.#watchers.size > 0) this.#tick(replica);
     });
@@ -65,18 +70,30 @@ export class ChangeSender implements KeyObserver {
 
   receive(link: ProxyServer, { type, header, body }: Frame): void {
     if (type !== FRAME_WATCH) return;
-    const [serial = 0, index = 0, number = 0, age] = readNumbers(header) ?? [];
+    const [serial = 0, index = 0, number = 0, age, time] = readNumbers(header) ?? [];
     this.#sendKeys();
-    this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null });
+    const hasMissed = this.#watchers.get(link)?.hasMissed === true;
+    this.#watchers.set(link, { prefixes: wordsIn(body), sizes: null, index: 0, hasMissed: false });
     this.#observe();
     if (age !== undefined) this.#counts.add(link);
-    if (this.#recent.hasDroppedAfter([index, number])) this.#warnOfLoss(link);
-    const missed =
-      age === undefined ? [] : this.#recent.after([index, number], this.#host.now() - age);
+    const since = time ?? this.#host.now() - (age ?? 0);
+    const hasGap = hasMissed || (age !== undefined && this.#lacksAfter([index, number], since));
+    if (hasGap) send(link, FRAME_NOTIFICATIONS, [index, number, serial, 1], NO_WORDS);
+    const missed = age === undefined ? [] : this.#recent.after([index, number], since);
     for (const { position, messages } of missed)
       send(link, FRAME_NOTIFICATIONS, [...position, serial], encodeMessages(messages));
     send(link, FRAME_WATCHING, [serial, ...this.#position], NO_WORDS);
     link.flush();
+  }
+
+  #lacks(index: number): void {
+    this.#recent.lacks([index, 0], this.#host.now());
+    for (const watcher of this.#watchers.values()) watcher.hasMissed = true;
+  }
+
+  /** A position beyond this log is from before the group was restored. */
+  #lacksAfter(known: Position, since: number): boolean {
+    return known[0] > this.#position[0] || this.#recent.hasDroppedAfter(known, since);
   }
 
   changed(_db: number, key: string, how: KeyChange): void {
@@ -108,9 +125,14 @@ export class ChangeSender implements KeyObserver {
 
   #notify(all: readonly Message[], index: number, isReplayed = false): void {
     if (!this.#host.node.replica?.keyspace.slots) return;
-    const messages = this.#carriesMessages() ? all : all.filter((one) => one.isNotification);
+    const carries = this.#carriesMessages();
+    const messages = all.filter(
+      (one) => one.isNotification || (carries && this.#host.pubsub.crossesGroups(one.kind)),
+    );
     if (messages.length === 0) return;
     if (index === 0) this.#unlogged++;
+    // The time of a replayed message is unknown, so a node without a position may be owed it.
+    if (isReplayed) this.#recent.lacks([0, 0], this.#host.now());
     const position: Position = index === 0 ? this.#position : [index, 0];
     this.#recent.add({
       position,
@@ -119,19 +141,20 @@ export class ChangeSender implements KeyObserver {
     });
     if (this.#watchers.size === 0) return;
     const body = encodeMessages(messages);
-    for (const link of this.#watchers.keys())
-      if (link.socket.buffered < MAX_BACKLOG) send(link, FRAME_NOTIFICATIONS, position, body);
-      else this.#warnOfLoss(link);
+    for (const [link, watcher] of this.#watchers)
+      if (link.socket.buffered < MAX_BACKLOG) this.#sendMessages(link, watcher, position, body);
+      else watcher.hasMissed = true;
     this.#host.touch();
   }
 
-  #warnOfLoss(link: ProxyServer): void {
-    if (this.#warnedOf.has(link)) return;
-    this.#warnedOf.add(link);
-    this.#host.logger.warning(
-      `Subscribers of a node at ${link.socket.remote.host} miss messages of this group: it has fallen too far ` +
-        'behind. Check its load and its network',
-    );
+  /**
+   * Without messages it only moves the watcher's position on, so that a later leader need not go far
+   * back.
+   */
+  #sendMessages(link: ProxyServer, watcher: Watcher, position: Position, body: Buffer): void {
+    send(link, FRAME_NOTIFICATIONS, [...position, 0, Number(watcher.hasMissed)], body);
+    watcher.hasMissed = false;
+    watcher.index = position[0];
   }
 
   #sendKeys(): void {
@@ -156,13 +179,20 @@ export class ChangeSender implements KeyObserver {
     this.#isReplaced = false;
   }
 
-  #tick({ keyspace }: Replica): void {
+  #tick({ keyspace, applied }: Replica): void {
     const sizes = keyspace
       .databases()
       .flatMap((db, index) => (db.size === 0 ? [] : [index, db.servedSize, db.deadlines]))
       .map(String);
     for (const [link, watcher] of this.#watchers) {
       if (link.isClosed) this.#watchers.delete(link);
+      else if (
+        (watcher.hasMissed || watcher.index < applied) &&
+        link.socket.buffered < MAX_BACKLOG
+      ) {
+        this.#sendMessages(link, watcher, this.#position, NO_WORDS);
+        link.flush();
+      }
       if (link.isClosed || watcher.sizes === sizes.join()) continue;
       watcher.sizes = sizes.join();
       send(link, FRAME_SIZES, [], sizes.length === 0 ? NO_WORDS : encodeCommand(sizes));

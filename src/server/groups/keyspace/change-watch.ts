@@ -37,6 +37,8 @@ class Watched {
   /** The serial number of the watch that has asked for missed messages on this connection; 0: none. */
   asked = 0;
   sizes: readonly number[] = [];
+  /** When its link last worked. */
+  heardAt = 0;
 
   /**
    * A connection outlasts the loading of a snapshot, after which this node asks again. What was in flight
@@ -46,6 +48,9 @@ class Watched {
     return this.confirmed > 0 || serial === this.asked;
   }
 }
+
+/** The ports whose subscribers get other groups' messages by watching them. */
+export type WatchedPorts = 'none' | 'standalone' | 'all';
 
 interface Waiter {
   readonly serial: number;
@@ -58,40 +63,54 @@ const isStandalone = (session: Session): boolean => session.isStandalone;
 /**
  * With a standalone port, a node keeps its proxy links to all other groups open, and hears over them what its
  * clients would hear from a single server: messages, notifications, invalidations, and the numbers of keys
- * and subscribers.
+ * and subscribers. From feature level 4 on the main port's messages come this way too, so a node without
+ * a standalone port watches from its first subscriber on.
  */
 export class ChangeWatch implements LinkWatcher, RemoteChanges {
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #proxy: GroupProxy;
-  readonly #carriesMessages: () => boolean;
+  readonly #carried: () => WatchedPorts;
   readonly #groups: Map<string, Watched> = new Map();
   /** Up to where each group's messages have arrived. It outlasts the loading of a snapshot. */
   readonly #positions: Map<string, Position> = new Map();
-  /** Since when this node has had subscribers, or a current slot map. */
+  /** Since when this node has had subscribers that rely on its watches. */
   #servesSince: number;
   #seen: SlotView | null = null;
   /** At most one for each client, which waits for it. */
   #waiters: Waiter[] = [];
   #prefixes: readonly string[] = [];
   #serial = 1;
+  #refreshedAt = 0;
+  /** When this node last stood still. */
+  #pause = { from: 0, until: 0 };
+  readonly #hasStandalonePort: boolean;
 
-  constructor(
-    host: GroupsHost,
-    store: SlotStore,
-    proxy: GroupProxy,
-    carriesMessages: () => boolean,
-  ) {
-    this.#carriesMessages = carriesMessages;
+  constructor(host: GroupsHost, store: SlotStore, proxy: GroupProxy, carried: () => WatchedPorts) {
+    this.#carried = carried;
     this.#host = host;
     this.#servesSince = host.world.clock.monotonic();
     this.#store = store;
     this.#proxy = proxy;
-    if (host.settings.raftStandalonePort === 0) return;
-    proxy.watcher = this;
+    this.#hasStandalonePort = host.settings.raftStandalonePort > 0;
+    if (this.#hasStandalonePort) this.#start();
     host.events.started.add(() => {
-      host.pubsub.tracking.changes = this;
+      const { tracking, subscriptions } = host.pubsub;
+      if (this.#hasStandalonePort) tracking.changes = this;
+      else subscriptions.onChange(() => this.#subscribed());
     });
+  }
+
+  #subscribed(): void {
+    if (this.#proxy.watcher !== null || this.#host.pubsub.subscriptions.isEmpty) return;
+    this.#servesSince = this.#host.now();
+    this.#start();
+    this.#refresh();
+  }
+
+  #start(): void {
+    const host = this.#host;
+    this.#proxy.watcher = this;
     host.events.tick.add(() => this.#refresh());
     host.events.turnEnded.add(({ keyspace: { slots } }) => {
       if (slots?.state.groups !== this.#seen?.state.groups) this.#refresh();
@@ -102,6 +121,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   get #others(): string[] {
     const { view, isApart } = this.#store;
     if (view === null || isApart || this.#host.node.replica === null) return [];
+    if (!this.#hasStandalonePort && this.#carried() !== 'all') return [];
     return otherGroups(view.state).map(({ id }) => id);
   }
 
@@ -128,9 +148,20 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     this.#settle();
   }
 
+  /** This node has heard of all groups that joined before then. A pause puts that time further back. */
+  get #knownUntil(): number {
+    const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
+    const now = this.#host.now();
+    return (now - this.#pause.until < lag ? this.#pause.from : now) - lag;
+  }
+
   #refresh(): void {
-    if (!this.#store.hasCaughtUp && this.#host.pubsub.subscriptions.sessions().size === 0)
-      this.#servesSince = this.#host.now();
+    const now = this.#host.now();
+    if (now - this.#refreshedAt > this.#host.settings.raftElectionTimeout)
+      this.#pause = { from: this.#refreshedAt, until: now };
+    this.#refreshedAt = now;
+    const isRelayed = !this.#hasStandalonePort && this.#carried() === 'standalone';
+    if (isRelayed || this.#host.pubsub.subscriptions.isEmpty) this.#servesSince = this.#host.now();
     const others = this.#others;
     if (others.length + this.#groups.size === 0) return;
     const prefixes = this.#host.pubsub.tracking.standalonePrefixes();
@@ -140,15 +171,18 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     this.#prefixes = prefixes;
     if (isChanged) this.#serial++;
     const { inCluster } = this.#host.pubsub;
-    for (const group of this.#groups.keys()) {
+    const limit = this.#host.now() - COUNTED_ELECTIONS * this.#host.settings.raftElectionTimeout;
+    for (const [group, { heardAt }] of this.#groups) {
       if (others.includes(group)) continue;
+      if (heardAt < limit) this.#missed(`group ${group} has left while it was out of reach`);
       this.#groups.delete(group);
       inCluster.forget(group);
     }
-    const limit = this.#host.now() - COUNTED_ELECTIONS * this.#host.settings.raftElectionTimeout;
     for (const group of others) {
-      if (!this.#groups.has(group)) this.#groups.set(group, new Watched());
       const link = this.#proxy.linkTo(group);
+      const watched = this.#groups.get(group) ?? new Watched();
+      this.#groups.set(group, watched);
+      watched.heardAt = link.readyAt;
       if (isChanged) this.ready(group, link);
       if (!link.isReady && link.readyAt < limit) inCluster.forget(group);
     }
@@ -176,11 +210,11 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     if (watched === undefined) return;
     const body = this.#prefixes.length === 0 ? undefined : encodeCommand(this.#prefixes);
     // A new group may have published before this node heard of it.
-    const lag = ELECTIONS * this.#host.settings.raftElectionTimeout;
-    watched.since ??= Math.max(this.#servesSince, this.#host.now() - lag);
+    watched.since ??= Math.max(this.#servesSince, this.#knownUntil);
     const missing = [
       ...(this.#positions.get(group) ?? [0, 0]),
       Math.ceil(this.#host.now() - watched.since),
+      link.leaderTime(watched.since),
     ];
     link.tell(FRAME_WATCH, [this.#serial, ...(watched.asked > 0 ? [] : missing)], body);
     watched.asked = link.isReady ? watched.asked || this.#serial : 0;
@@ -190,6 +224,7 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const watched = this.#groups.get(group);
     if (watched !== undefined) Object.assign(watched, { confirmed: 0, asked: 0 });
     const { tracking } = this.#host.pubsub;
+    if (!this.#hasStandalonePort) return;
     if (hasTracked) tracking.forgetAcrossGroups();
     else if (watched !== undefined) tracking.changedElsewhere(null);
   }
@@ -202,13 +237,14 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     const { type, header, body } = frame;
     if (type === FRAME_SUBSCRIBERS) {
       const report = readSubscribers(frame);
-      if (report !== null) inCluster.heard(group, report);
+      if (report !== null && this.#hasStandalonePort) inCluster.heard(group, report);
       return;
     }
-    const [first = 0, second = 0, third = 0] = readNumbers(header) ?? [];
-    if (type === FRAME_NOTIFICATIONS && watched.accepts(third))
+    const [first = 0, second = 0, third = 0, hasGap] = readNumbers(header) ?? [];
+    if (type === FRAME_NOTIFICATIONS && watched.accepts(third)) {
+      if (hasGap === 1) this.#missed(`group ${group} no longer has all its messages for this node`);
       this.#notifications(group, [first, second], wordsIn(body));
-    else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
+    } else if (type === FRAME_SIZES) watched.sizes = wordsIn(body).map(Number);
     else if (type === FRAME_CHANGED_KEYS)
       tracking.changedElsewhere(body.length === 0 ? null : wordsIn(body), first);
     else if (type === FRAME_WATCHING && watched.accepts(first)) {
@@ -220,16 +256,21 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
     }
   }
 
+  #missed(why: string): void {
+    this.#host.pubsub.disconnect(why, this.#carried() === 'all' ? undefined : isStandalone);
+  }
+
   #notifications(group: string, position: Position, words: readonly string[]): void {
     const { subscriptions } = this.#host.pubsub;
     this.#positions.set(group, position);
+    const ports = this.#carried();
     for (let i = 0; i < words.length; i += 3) {
       const [kind, channel = '', text = ''] = words.slice(i, i + 3);
-      if (kind !== '' && !this.#carriesMessages()) continue;
-      // Cluster clients subscribe in each group, and would hear it twice.
+      if (kind !== '' && ports === 'none') continue;
+      // Cluster clients subscribe in each group, and would hear a notification twice.
       subscriptions.deliver(
         { kind: kind === 'shard' ? kind : 'channel', channel, text },
-        isStandalone,
+        kind !== '' && ports === 'all' ? undefined : isStandalone,
       );
     }
   }

@@ -1,5 +1,6 @@
 import { Queue } from '../../../base/queue.ts';
 import { MESSAGE_BYTES, type Message } from '../../../keyspace/outbox.ts';
+import { follows } from '../../pubsub/direct-messages.ts';
 
 const MAX_KEPT_BYTES: number = 4 * 1024 * 1024;
 
@@ -18,6 +19,7 @@ export class RecentMessages {
   readonly #batches: Queue<Batch> = new Queue();
   #bytes = 0;
   #lastDropped: Position = [0, 0];
+  #droppedAt: number = Number.NEGATIVE_INFINITY;
 
   add(batch: Batch): void {
     this.#batches.push(batch);
@@ -25,12 +27,19 @@ export class RecentMessages {
     while (this.#bytes > MAX_KEPT_BYTES) {
       const oldest = this.#batches.shift() as Batch;
       this.#bytes -= bytesOf(oldest);
-      this.#lastDropped = oldest.position;
+      this.lacks(oldest.position, oldest.at);
     }
   }
 
-  hasDroppedAfter(known: Position): boolean {
-    return known[0] > 0 && follows(this.#lastDropped, known);
+  /** Messages up to this position and time may be missing here. */
+  lacks(position: Position, at: number): void {
+    if (follows(position, this.#lastDropped)) this.#lastDropped = position;
+    this.#droppedAt = Math.max(this.#droppedAt, at);
+  }
+
+  /** Whether {@link after} may leave a message out. */
+  hasDroppedAfter(known: Position, since: number): boolean {
+    return known[0] === 0 ? this.#droppedAt >= since : follows(this.#lastDropped, known);
   }
 
   /** A node without a position gets those from `since` on. */
@@ -39,10 +48,6 @@ export class RecentMessages {
       .toArray()
       .filter(({ position, at }) => (known[0] === 0 ? at >= since : follows(position, known)));
   }
-}
-
-function follows(a: Position, b: Position): boolean {
-  return (a[0] - b[0] || a[1] - b[1]) > 0;
 }
 
 function bytesOf({ messages }: Batch): number {

@@ -10,11 +10,13 @@ export const FRAME_READY = 41;
 /** Header: an index. The replies of all entries up to there precede this frame. */
 export const FRAME_SETTLED = 42;
 
-// A node with a standalone port watches the other groups. Bodies are lists of words, encoded like a command.
+// A node with a standalone port or subscribers watches the other groups. Bodies are lists of words,
+// encoded like a command.
 
 /**
  * To the leader. Header: a serial number; then, if messages are missing, the position that they follow and,
- * for position 0, their greatest age in ms. Body: the prefixes of the keys whose changes are wanted.
+ * for position 0, their greatest age in ms, and that time by the leader's clock, which 0.3 ignores.
+ * Body: the prefixes of the keys whose changes are wanted.
  * It replaces the last such frame. One with a position also asks for the group's numbers of subscribers,
  * which come as between the nodes of a group.
  */
@@ -22,7 +24,8 @@ export const FRAME_WATCH = 43;
 /** Header: that serial number, and the current position. All later changes follow. */
 export const FRAME_WATCHING = 44;
 /**
- * Header: a position; for missed messages also the serial number that asked for them. Body: kind, channel and
+ * Header: a position; for missed messages also the serial number that asked for them, otherwise 0; then 1 if
+ * earlier ones are lost, which 0.3 ignores. Body: kind, channel and
  * text of each message; no kind for a keyspace notification.
  */
 export const FRAME_NOTIFICATIONS = 45;

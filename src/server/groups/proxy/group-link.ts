@@ -18,6 +18,7 @@ import {
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_COMMAND,
   FRAME_PROXY_OBSERVE,
+  FRAME_PROXY_PING,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_USER,
   type Frame,
@@ -174,6 +175,11 @@ export class GroupLink {
     this.#writer.head(FRAME_PROXY_OBSERVE, [observation, slowFrom], 0);
   }
 
+  /** What the leader's monotonic clock showed at this time of ours, or a little less. */
+  leaderTime(time: number): number {
+    return Math.max(0, Math.floor(time + this.#clockOffset));
+  }
+
   /** Sent at once, if the link is ready. */
   tell(type: number, numbers: readonly number[], body?: Buffer): void {
     if (!this.isReady) return;
@@ -290,7 +296,10 @@ export class GroupLink {
     }
     const [first = 0, applied = 0, droppedUpTo = 0] = readNumbers(header) ?? [];
     if (type === FRAME_PROXY_CLOCK) this.#clockOffset = first - this.#host.now();
-    else if (type === FRAME_SETTLED) {
+    else if (type === FRAME_PROXY_PING) {
+      this.#writer.head(FRAME_PROXY_PING, [], 0);
+      this.flush();
+    } else if (type === FRAME_SETTLED) {
       this.#acknowledged = asLogIndex(first);
       this.applied = Math.max(this.applied, first);
     } else if (type === FRAME_OUTCOME && this.unanswered.get(first) !== undefined)
