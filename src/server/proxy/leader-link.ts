@@ -14,6 +14,7 @@ import {
   FRAME_PROXY_CLOCK,
   FRAME_PROXY_EVENT,
   FRAME_PROXY_FENCE,
+  FRAME_PROXY_PING,
   FRAME_PROXY_REPLY,
   type Frame,
 } from '../../replica/links/frame.ts';
@@ -168,7 +169,10 @@ export class LeaderLink {
   #receive(link: PeerLink, frame: Frame): void {
     if (frame.type === FRAME_PROXY_REPLY) this.#events.reply(frame);
     else if (frame.type === FRAME_PROXY_EVENT) this.#observation.received(frame);
-    else if (frame.type === FRAME_PROXY_CLOCK && link === this.#link) {
+    else if (frame.type === FRAME_PROXY_PING) {
+      link.sendFrame(FRAME_PROXY_PING, []);
+      link.flush();
+    } else if (frame.type === FRAME_PROXY_CLOCK && link === this.#link) {
       const [leaderTime] = unpackNumbers(frame.header, 1) ?? [];
       if (leaderTime !== undefined) this.#heard(link, leaderTime);
     } else if (frame.type === FRAME_PROXY_FENCE && link === this.#link) {

@@ -29,6 +29,7 @@ export class ProxyLinks {
     this.#host = host;
     host.events.memberTick.add((replica) => {
       for (const link of this.#links.keys()) link.acknowledge();
+      if (replica.isLeader) for (const link of this.#links.keys()) link.interruptIfSilent(replica);
       this.#closeSilent(replica);
       this.#tellClocks(host.now());
       for (const id of this.#latest.keys()) if (replica.roster.isGone(id)) this.#latest.delete(id);
@@ -39,8 +40,9 @@ export class ProxyLinks {
   /** A node opens a new link only after it has given up the old one. */
   open(socket: Socket, from: NodeId): ProxyServer {
     const old = this.#latest.get(from);
-    if (old !== undefined) old.isReplaced = true;
     old?.close();
+    old?.requeueWithheld();
+    if (old !== undefined) old.isReplaced = true;
     const link = new ProxyServer(this.#host, socket, from, () => this.#links.delete(link));
     this.#links.set(link, from);
     this.#latest.set(from, link);

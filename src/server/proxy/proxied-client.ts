@@ -55,6 +55,7 @@ export interface ProxyLink {
   readonly isClosed: boolean;
   /** A later link of its node was told the fence. */
   readonly isReplaced: boolean;
+  readonly liveness: { withholds(session: Session): boolean };
   flush(): void;
   close(): void;
   /** Stops reading from the link until {@link ProxyLink.resume}. */
@@ -223,6 +224,7 @@ export class ProxiedClient implements Transport, RemoteClient {
 
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
   flush(session: Session): void {
+    if (session.unsent !== null && this.#link.liveness.withholds(session)) return;
     const { out } = session;
     const { writer } = this.#link;
     const { length } = out;

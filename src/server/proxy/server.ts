@@ -1,3 +1,4 @@
+import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { type LogIndex, minIndex, type NodeId } from '../../base/ids.ts';
 import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
@@ -8,6 +9,7 @@ import {
   FRAME_PROXY_COMMAND,
   FRAME_PROXY_FENCE,
   FRAME_PROXY_OBSERVE,
+  FRAME_PROXY_PING,
   FRAME_PROXY_REPLY,
   FRAME_PROXY_UNBLOCK,
   FRAME_PROXY_USER,
@@ -16,10 +18,13 @@ import {
   frameHead,
 } from '../../replica/links/frame.ts';
 import { FrameWriter } from '../../replica/links/frame-writer.ts';
+import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { parseCommand } from '../../resp/command-parser.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
+import type { PendingReply } from '../session/session.ts';
+import { LinkLiveness } from './link-liveness.ts';
 import {
   NOT_RUN,
   type ProxyCommandHead,
@@ -42,6 +47,7 @@ export class ProxyServer implements ProxyLink {
   readonly socket: Socket;
   readonly from: NodeId;
   readonly writer: FrameWriter = new FrameWriter();
+  readonly liveness: LinkLiveness;
   isClosed = false;
   isReplaced = false;
   /** Gets the frames that are not about commands. */
@@ -52,6 +58,8 @@ export class ProxyServer implements ProxyLink {
   #owesAnswer = false;
   readonly #reader = new FrameReader();
   readonly #clients: Map<number, ProxiedClient> = new Map();
+  /** Blocking commands for which {@link interruptIfSilent} has appended an entry. */
+  readonly #interrupted: WeakSet<PendingReply> = new WeakSet();
   readonly #args = new Args();
   /** See {@link FRAME_PROXY_USER}. */
   #user = '';
@@ -64,6 +72,7 @@ export class ProxyServer implements ProxyLink {
     this.socket = socket;
     this.from = from;
     this.#onClosed = onClosed;
+    this.liveness = new LinkLiveness(host, this);
     this.tellClock();
     const raft = host.node.replica?.raft;
     if (raft?.role === 'leader') {
@@ -104,6 +113,7 @@ export class ProxyServer implements ProxyLink {
 
   data(chunk: Buffer): void {
     this.#owesAnswer = true;
+    if (!this.isClosed) this.liveness.heard();
     this.#reader.push(chunk);
     this.#process();
   }
@@ -140,6 +150,7 @@ export class ProxyServer implements ProxyLink {
       else if (frame.type === FRAME_PROXY_CLOSE)
         this.#forget(unpackNumbers(frame.header, 1)?.[0] ?? 0);
       else if (frame.type === FRAME_PROXY_UNBLOCK) this.#unblock(frame.header);
+      else if (frame.type === FRAME_PROXY_PING) this.liveness.answersPings = true;
       else this.onOtherFrame?.(frame);
     }
   }
@@ -176,6 +187,27 @@ export class ProxyServer implements ProxyLink {
     else client.dispatch(unwrapped(this.#args));
   }
 
+  /** The waits of a silent node must take nothing. If it lives, it sends those commands again. */
+  interruptIfSilent(replica: Replica): void {
+    if (!this.liveness.tick(replica) || this.#paused || replica.keyspace.level === FIRST_LEVEL)
+      return;
+    for (const { session } of this.#clients.values()) {
+      const pending = session.blockedOn;
+      if (pending?.command.kind !== 'write' || !pending.isPatient || this.#interrupted.has(pending))
+        continue;
+      if (replica.blocked.end(pending.index, 'interrupted')) this.#interrupted.add(pending);
+    }
+  }
+
+  /** The link is closed: puts back the elements whose replies have waited for a sign of life. */
+  requeueWithheld(): void {
+    for (const session of this.liveness.takeWithheld()) {
+      const { unsent } = session;
+      session.unsent = null;
+      if (unsent !== null) session.host.putBack(unsent.pending, unsent.reply);
+    }
+  }
+
   /** Treats the clients that wait in blocking commands as disconnected. Others keep their replies. */
   dropBlocked(): void {
     for (const [id, { session }] of this.#clients)
@@ -210,6 +242,7 @@ export class ProxyServer implements ProxyLink {
   closed(): void {
     this.isClosed = true;
     this.#onClosed();
+    this.requeueWithheld();
     for (const { session } of this.#clients.values()) {
       session.gone = true;
       this.#host.sessionClosed(session);

@@ -1,0 +1,88 @@
+/** Workers wait at a node that freezes. */
+import t from 'tap';
+import { threeGroups } from '../cross-group/three-groups.ts';
+import { group } from '../standalone/plain-client.ts';
+
+const JOBS = Array.from({ length: 10 }, (_, i) => `job${i}`);
+const list = { push: (job) => ['RPUSH', '{a}q', job], rest: ['LRANGE', '{a}q', 0, -1] };
+const QUEUES = {
+  BLPOP: { ...list, wait: ['BLPOP', '{a}q', 0] },
+  BLMOVE: { ...list, wait: ['BLMOVE', '{a}q', '{a}taken', 'LEFT', 'LEFT', 0] },
+  BZPOPMIN: {
+    wait: ['BZPOPMIN', '{a}q', 0],
+    push: (job) => ['ZADD', '{a}q', 1, job],
+    rest: ['ZRANGE', '{a}q', 0, -1],
+  },
+  XREADGROUP: {
+    wait: ['XREADGROUP', 'GROUP', 'g', 'w', 'COUNT', 1, 'BLOCK', 0, 'STREAMS', '{a}s', '>'],
+    push: (job) => ['XADD', '{a}s', '*', 'f', job],
+    rest: ['XREADGROUP', 'GROUP', 'g', 'other', 'STREAMS', '{a}s', '>'],
+  },
+};
+
+const PLACES = {
+  'a follower'() {
+    const s = group(1);
+    return { ...s, frozen: s.followers[0], healthy: s.leader };
+  },
+  'the leader'() {
+    const s = group(2);
+    return { ...s, frozen: s.leader, healthy: s.followers[0] };
+  },
+  'a node of another group'() {
+    const { s, connect } = threeGroups(3, [1, 1, 1]);
+    return { connect, pass: (time) => s.pass(time), frozen: s.leader(0), healthy: s.leader(2) };
+  },
+};
+
+function jobsIn(replies) {
+  return JSON.stringify(replies).match(/job\d/g) ?? [];
+}
+
+function pushAfterFreeze(place, queue, delay, pause) {
+  const s = PLACES[place]();
+  const producer = s.connect(s.healthy);
+  producer.call('XGROUP', 'CREATE', '{a}s', 'g', '$', 'MKSTREAM');
+  const workers = JOBS.map(() => s.connect(s.frozen));
+  for (const worker of workers) worker.send(...queue.wait);
+  s.pass(500);
+  s.frozen.machine.pause(pause);
+  s.pass(delay);
+  for (const job of JOBS) producer.call(...queue.push(job));
+  return { ...s, producer, workers, rest: () => jobsIn(producer.call(...queue.rest)) };
+}
+
+for (const place of Object.keys(PLACES)) {
+  for (const [name, queue] of Object.entries(QUEUES)) {
+    t.test(`${name} at ${place} takes nothing while that is frozen`, async (t) => {
+      t.same(pushAfterFreeze(place, queue, name === 'BLPOP' ? 2000 : 600, 60_000).rest(), JOBS);
+    });
+  }
+
+  for (const name of ['BLPOP', 'BLMOVE', 'BZPOPMIN']) {
+    t.test(`what ${name} takes just after ${place} froze is requeued in order`, async (t) => {
+      const s = pushAfterFreeze(place, QUEUES[name], 20, 60_000);
+      s.pass(4000);
+      t.same(s.rest(), JOBS);
+    });
+  }
+
+  t.test(`when ${place} thaws, its workers get each job once`, async (t) => {
+    for (const [delay, pause] of [
+      [20, 1000],
+      [20, 5000],
+      [600, 2000],
+      [20, 20_000],
+    ]) {
+      const s = pushAfterFreeze(place, QUEUES.BLPOP, delay, pause);
+      t.same(jobsIn(s.workers.map((worker) => worker.next())).sort(), JOBS, `${pause} ms`);
+      t.same(s.rest(), []);
+    }
+  });
+}
+
+t.test('a moved element that cannot go back still reaches its worker', async (t) => {
+  const s = pushAfterFreeze('a follower', QUEUES.BLMOVE, 20, 5000);
+  s.producer.call('LPUSH', '{a}taken', 'in the way');
+  t.same(jobsIn(s.workers.map((worker) => worker.next())).sort(), JOBS);
+});
