@@ -3,7 +3,7 @@ import { isError, type PushReply, type Reply } from '../../../src/resp/reply.ts'
 import type { SimMachine } from '../machine/sim-machine.ts';
 import { plain } from '../scene.ts';
 import { type Outcome, type Place, SimClient } from '../sim-client.ts';
-import { judge, REFUSAL } from './checks/errors.ts';
+import { judge, REFUSAL, tally } from './checks/errors.ts';
 import type { Node } from './fleet.ts';
 import { pick } from './random.ts';
 import type { Run } from './run.ts';
@@ -56,6 +56,8 @@ export class Connection {
   #hasFailed = false;
   #isStandalone = false;
   #usedAt = 0;
+  /** The WATCH commands since its last EXEC. */
+  #watches: Words[] = [];
   /** Counts its connections. */
   number = 0;
 
@@ -117,11 +119,12 @@ export class Connection {
     this.#client = new SimClient({ world, addresses, timeout, followMoved: false, push });
     this.#node = node;
     this.#redirect = null;
+    this.#watches = [];
     this.number++;
     this.#usedAt = this.#run.now;
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
-    const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])]);
+    const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])], true);
     // While it was connecting, another cluster may have taken the address.
     const failed = this.isOpen
       ? results.find(({ error }) => error !== '')
@@ -141,7 +144,7 @@ export class Connection {
     return pick(this.#random, good.length > 0 ? good : this.#run.fleet.all.slice(0, 1));
   }
 
-  async #exchange(commands: readonly Words[]): Promise<Result[]> {
+  async #exchange(commands: readonly Words[], isGreeting = false): Promise<Result[]> {
     const run = this.#run;
     const [client, node, start] = [this.#client as SimClient, this.#node as Node, run.now];
     const wasVoter = node.isVoter;
@@ -165,7 +168,16 @@ export class Connection {
       usedAt: this.#usedAt,
     };
     this.#usedAt = run.now;
-    if (expects !== 'all') for (const result of results) judge(run, result, context);
+    if (expects === 'all') return results;
+    const sent = [...this.#watches];
+    for (const result of results) {
+      const ofCommand = { ...context, earlier: [...sent] };
+      judge(run, result, ofCommand);
+      if (!isGreeting) tally(run, result, ofCommand);
+      sent.push(result.words);
+    }
+    const ended = sent.findLastIndex(([name]) => /^(EXEC|DISCARD|UNWATCH)$/.test(name));
+    this.#watches = sent.slice(ended + 1).filter(([name]) => name === 'WATCH');
     return results;
   }
 }

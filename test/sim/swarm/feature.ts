@@ -58,13 +58,18 @@ export interface Feature {
   readonly chance: number;
   /** How often it is used in a scenario that has it, relative to the others. Default: 1. */
   readonly weight?: number;
+  /** The most steps of it in one scenario, if further ones would find nothing left to do. */
+  readonly maxSteps?: number;
   /** The cluster works on while it lasts, so a scenario may begin with it, for all steps to meet it. */
   readonly isBackground?: true;
   /** Default: it fits every scenario. */
   fits?(draft: Pick<Draft, 'shape' | 'settings'>): boolean;
   /** Called once, before any server starts. */
   prepare?(run: Run): unknown;
-  /** A client goes on until `run.isEnding`. A fault must be over when this returns. */
+  /**
+   * A client goes on until `run.isEnding`. A fault must be over when this returns. An action or a fault
+   * returns false if it had no effect.
+   */
   run(run: Run, random: Prng): Promise<unknown>;
   /** After the faults: what the manual tells an operator to do about what this may leave behind. */
   repair?(run: Run): Promise<unknown>;

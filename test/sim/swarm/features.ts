@@ -43,6 +43,7 @@ import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
+import { deadMinority } from './faults/minority.ts';
 import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
 import { poisonedEntry } from './faults/poison.ts';
 import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
@@ -74,7 +75,7 @@ export const ACTIONS: readonly Feature[] = [
 ];
 
 export const FAULTS: readonly Feature[] = [
-  ...[crash, absence, powerCut, relay, pause, busy],
+  ...[crash, absence, deadMinority, powerCut, relay, pause, busy],
   ...[partition, cut, lag, reset, awayAndBack],
   ...[damage, damageAll],
   ...[slowDisk, fullDisk, smallVolumes, failingSnapshots],

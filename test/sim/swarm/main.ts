@@ -1,9 +1,11 @@
 /** `make swarm`: see CONTRIBUTING.md. */
+
 import { readFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { Scenario } from './feature.ts';
-import { featureNamed } from './features.ts';
+import { FAULTS, featureNamed } from './features.ts';
 import { play } from './play.ts';
+import { Report } from './report.ts';
 import type { Problem } from './run.ts';
 import { drawScenario, scenarioText } from './scenario.ts';
 import { kindOf, shrink } from './shrink.ts';
@@ -67,6 +69,7 @@ function* scenarios(): Iterable<Scenario> {
 
 async function search(): Promise<void> {
   const counts: Record<string, number> = {};
+  const total = new Report();
   const kinds = new Map<string, number[]>();
   let [runs, virtualMs, printedAt, isStopped] = [0, 0, Date.now(), false];
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStopped = true));
@@ -77,6 +80,7 @@ async function search(): Promise<void> {
     if (values.log === 'yes') print(scenarioText(scenario));
     const verdict = await play(scenario, values.log === 'yes' ? { log: print } : {});
     runs++;
+    total.add(verdict.report);
     virtualMs += verdict.virtualMs;
     for (const [name, count] of Object.entries(verdict.counts))
       counts[name] = (counts[name] ?? 0) + count;
@@ -96,10 +100,14 @@ async function search(): Promise<void> {
       .map(([name, count]) => `${name} ${count}`)
       .join(', '),
   );
+  print(total.text);
+  // A search that is narrowed to some faults may rightly keep the cluster down.
+  const weaknesses = values.features ? [] : total.weaknesses(FAULTS.map(({ name }) => name));
+  for (const weakness of weaknesses) print(`TOO WEAK: ${weakness}`);
   for (const [kind, seeds] of kinds)
     print(`${seeds.length} × ${kind}: seeds ${seeds.slice(0, 8).join(' ')}`);
   print(progress());
-  process.exitCode = kinds.size > 0 ? 1 : 0;
+  process.exitCode = kinds.size + weaknesses.length > 0 ? 1 : 0;
 }
 
 await search();

@@ -3,6 +3,7 @@ import { recover } from './checks/recovery.ts';
 import type { Feature, Scenario, Use } from './feature.ts';
 import { featureNamed } from './features.ts';
 import { pick } from './random.ts';
+import type { Report } from './report.ts';
 import { type Problem, Run, type RunOptions, stackOf } from './run.ts';
 import { form } from './shapes.ts';
 
@@ -17,6 +18,7 @@ const END_LIMIT = 120_000;
 export interface Verdict {
   readonly problem: Problem | null;
   readonly counts: Readonly<Record<string, number>>;
+  readonly report: Report;
   readonly virtualMs: number;
   /** Equal for equal runs. */
   readonly hash: string;
@@ -40,8 +42,8 @@ export async function play(scenario: Scenario, options: RunOptions = {}): Promis
     for (const { name, slots } of run.fleet.groups)
       run.say(`${name}: ${JSON.stringify(slots?.state)}`);
   }
-  const { problem, counts, now, simulation } = run;
-  return { problem, counts, virtualMs: now, hash: simulation.traceHash() };
+  const { problem, counts, report, now, simulation } = run;
+  return { problem, counts, report, virtualMs: now, hash: simulation.traceHash() };
 }
 
 async function phases(run: Run): Promise<void> {
@@ -49,6 +51,8 @@ async function phases(run: Run): Promise<void> {
   for (const { prepare } of featuresOf([...scenario.clients, ...scenario.steps]))
     await prepare?.(run);
   await run.conditions.during('degraded', () => form(run));
+  // Groups that have just met still exchange their users, which would excuse the first commands.
+  await tasks.until(() => !run.conditions.held(['no-holder'], run.now), 500);
   run.conditions.forget(['outage', 'cold-start']);
   if (scenario.hasHome) run.home = pick(run.simulation.random, run.fleet.nodes);
   let start = run.now;
@@ -61,8 +65,7 @@ async function phases(run: Run): Promise<void> {
     run.stir();
     await run.sleep(Math.max(0, start + step.at - run.now));
     run.say(`step ${step.name}`);
-    run.count(step.name);
-    steps.start(step);
+    steps.start(step).then((result) => run.report.step(step.name, result !== false));
     if (run.now < run.quiet.until) start += await run.awaitActivity();
   }
   await tasks.until(() => steps.isIdle && run.now > start + LEAST_DURATION, LAST_STEP, 200);
@@ -93,11 +96,11 @@ class Uses {
     return this.#running.size === 0;
   }
 
-  start(use: Use): void {
+  start(use: Use): Promise<unknown> {
     this.#running.add(use);
-    this.#run.tasks
+    return this.#run.tasks
       .spawn(() => featureNamed(use.name).run(this.#run, new Prng(2, use.seed)))
-      .then(() => this.#running.delete(use));
+      .finally(() => this.#running.delete(use));
   }
 
   async end(): Promise<void> {

@@ -1,13 +1,16 @@
 import { Prng } from '../../../src/base/prng.ts';
 import type { SimMachine } from '../machine/sim-machine.ts';
 import { Simulation } from '../machine/sim-world.ts';
+import { Availability } from './checks/availability.ts';
 import { checkHolders } from './checks/holders.ts';
+import { Needs } from './checks/needs.ts';
 import { Observer } from './checks/observer.ts';
 import { Conditions } from './conditions.ts';
 import { Connection, type Result, shown } from './connection.ts';
 import type { Scenario } from './feature.ts';
 import { Fleet, type Node, type Settings } from './fleet.ts';
 import { Keys } from './keys.ts';
+import { Report } from './report.ts';
 import { clockOffset } from './shapes.ts';
 import { Tasks } from './tasks.ts';
 
@@ -45,6 +48,9 @@ export class Run {
   readonly tasks: Tasks;
   readonly fleet: Fleet;
   readonly conditions: Conditions;
+  readonly availability: Availability = new Availability(this);
+  readonly needs: Needs = new Needs(this);
+  readonly report: Report = new Report();
   readonly observer: Observer;
   readonly keys: Keys = new Keys();
   readonly clientMachine: SimMachine;

@@ -1,6 +1,6 @@
 import { Prng } from '../../../src/base/prng.ts';
 import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
-import { ACTIONS, CLIENTS, FAULTS, SETTINGS, THEMES } from './features.ts';
+import { ACTIONS, CLIENTS, FAULTS, featureNamed, SETTINGS, THEMES } from './features.ts';
 import { anyScale, between, pick } from './random.ts';
 
 const SHAPES: readonly Shape[] = [
@@ -103,7 +103,10 @@ function drawSteps(random: Prng, kinds: readonly (readonly Feature[])[]): Step[]
   const background = [...new Set(available.flat())]
     .filter(({ isBackground }) => isBackground && random.chance(0.6))
     .map(({ name }) => ({ at: START, name, seed: random.uint32() }));
-  return [...background, ...steps];
+  return [...background, ...steps].filter(({ name }, i, all) => {
+    const earlier = all.slice(0, i).filter((step) => step.name === name);
+    return earlier.length < (featureNamed(name).maxSteps ?? MAX_STEPS);
+  });
 }
 
 /** As JSON, with a line for each step. */

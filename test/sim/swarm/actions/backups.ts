@@ -135,7 +135,7 @@ export const backup: Feature = {
   fits: keepsLastingKeys,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node?.replica == null) return;
+    if (node?.replica == null) return false;
     const isSharded = node.replica.keyspace.slots !== null;
     const machine = run.newMachine('admin');
     const keys = TAGS.map((tag) => counterKey(run, tag));
@@ -145,7 +145,7 @@ export const backup: Feature = {
     const args = ['backup', ...(isSharded ? ['--all'] : []), '--from', node.at, 'backup'];
     const killAfter = random.chance(0.2) ? anyScale(random, 2, 200) : undefined;
     const ran = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
-    if (ran.status !== 0) return;
+    if (ran.status !== 0) return false;
     const end = run.now;
     const nodes = await restore(run, machine, isSharded);
     if (nodes.length > 0) await examine(run, nodes, { ...ran, end }, keys);

@@ -110,7 +110,7 @@ export const follow: Feature = {
       random,
       TAGS.filter((one) => group?.serves(slotOf(one))),
     );
-    if (group === undefined || tag === undefined || followers.has(group)) return;
+    if (group === undefined || tag === undefined || followers.has(group)) return false;
     followers.add(group);
     if (random.chance(0.4)) {
       await followRedis(run, random, group, tag);

@@ -52,7 +52,7 @@ export const importFile: Feature = {
   repair,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const machine = run.newMachine('admin');
     put(machine.world.files, 'dump.rdb', redisFile());
     const killAfter = random.chance(0.5) ? anyScale(random, 2, 40) : undefined;
@@ -72,7 +72,7 @@ export const halfImport: Feature = {
   repair,
   async run(run, random) {
     const leader = anyGroup(run, random)?.leader;
-    if (leader === undefined) return;
+    if (leader === undefined) return false;
     await run.ask(leader, 'RAFT.LOAD', 'BEGIN', `${random.uint32()}`, 'REPLACE');
     await run.hold(random.below(10_000));
     await abort(run, random);

@@ -1,7 +1,7 @@
 import type { Prng } from '../../../../src/base/prng.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import { admin } from '../admin.ts';
-import { anyGroup } from '../faults/targets.ts';
+import { anyGroup, awaitGroupOf, awaitTarget, hasSpareCopy } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { pick } from '../random.ts';
@@ -26,10 +26,18 @@ export function isSafeToLose(run: Run, nodes: readonly Node[], except?: Group): 
     const lost = nodes
       .flatMap(({ members }) => members)
       .filter((m) => m.clusterId === group.clusterId);
+    const isConcerned = group.voters.some(({ host }) => nodes.includes(run.fleet.at(host)));
+    if (nodes.length > 0 && except === undefined && lost.length === 0 && !isConcerned) return true;
     const data = group.members.filter((member) => !member.isWitness && !lost.includes(member));
     const survives = 2 * lost.length < group.voters.length && data.length > 0;
     return group.isWhole && (group === except || survives);
   });
+}
+
+/** Waits for a server whose groups all survive its loss. */
+export async function awaitSafeToLose(run: Run, random: Prng): Promise<Node | undefined> {
+  const isSafe = (node: Node): boolean => node.machine.running && isSafeToLose(run, [node]);
+  return awaitTarget(run, () => pick(random, run.fleet.nodes.filter(isSafe)));
 }
 
 /** For an action after which members may leave and exit. */
@@ -149,7 +157,7 @@ export const join: Feature = {
   repair: repairMembers,
   async run(run, random) {
     const group = anyGroup(run, random);
-    if (group === undefined || group.voters.length >= 5) return;
+    if (group === undefined || group.voters.length >= 5) return false;
     for (const node of await emptyNodes(run, 1)) await joinTo(run, node, group);
   },
 };
@@ -175,7 +183,7 @@ export const remove: Feature = {
   repair: repairMembers,
   async run(run, random) {
     const group = anyGroup(run, random);
-    if (group?.isWhole && group.voters.length >= 3) await removeAny(run, random, group);
+    return group?.isWhole === true && group.voters.length >= 3 && removeAny(run, random, group);
   },
 };
 
@@ -187,26 +195,28 @@ export const replace: Feature = {
   async run(run, random) {
     const group = anyGroup(run, random);
     const [node] = group === undefined ? [] : await emptyNodes(run, 1);
-    if (group === undefined || node === undefined) return;
+    if (group === undefined || node === undefined) return false;
     await joinTo(run, node, group);
     const isIn = (): boolean => node.group === group && node.isVoter && group.isWhole;
     const hasJoined = await run.tasks.until(isIn, 5000);
-    if (hasJoined && !run.isCalming) await removeAny(run, random, group);
+    return hasJoined && !run.isCalming && removeAny(run, random, group);
   },
 };
 
 export const transfer: Feature = {
   name: 'transfer',
   chance: 0.4,
+  fits: hasSpareCopy,
   async run(run, random) {
-    const group = anyGroup(run, random);
+    const group = await awaitGroupOf(run, random, 2);
     const { leader } = group ?? {};
-    if (group === undefined || leader === undefined) return;
+    if (group === undefined || leader === undefined) return false;
     const node = pick(random, group.nodes);
-    await run.conditions.during('outage', () =>
+    const { error } = await run.conditions.during('outage', () =>
       node !== leader && random.chance(0.3)
         ? run.ask(node, 'CLUSTER', 'FAILOVER')
         : run.ask(leader, 'RAFT.TRANSFER_LEADER'),
     );
+    return error === '';
   },
 };

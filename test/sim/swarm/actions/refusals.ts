@@ -9,13 +9,13 @@ export const clientPause: Feature = {
   chance: 0.15,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const duration = between(random, 100, 4000);
-    await run.conditions.during('outage', async () => {
-      await run.ask(node, 'CLIENT', 'PAUSE', `${duration}`, 'WRITE');
-      await run.sleep(0.8 * duration);
-      await Promise.all([status.run(run, random), run.sleep(0.2 * duration)]);
-    });
+    const end = run.availability.slowDown([node]);
+    await run.ask(node, 'CLIENT', 'PAUSE', `${duration}`, 'WRITE');
+    await run.sleep(0.8 * duration);
+    await Promise.all([status.run(run, random), run.sleep(0.2 * duration)]);
+    end();
   },
 };
 
@@ -24,7 +24,7 @@ export const minReplicas: Feature = {
   chance: 0.15,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     // Not over the network, where a delayed command could outlast the condition.
     const set = (count: number) => node.server?.config.supply('min-replicas-to-write', `${count}`);
     await run.conditions.during('min-replicas', async () => {

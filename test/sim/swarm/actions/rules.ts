@@ -15,7 +15,7 @@ export const placementRule: Feature = {
   fits: (draft) => hasStandalonePort(draft) && isAboveFirstLevel(draft),
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const old = random.chance(0.5)
       ? pick(random, node.group?.slots?.state.placement?.rules ?? [])
       : undefined;

@@ -31,8 +31,8 @@ export const configSet: Feature = {
       name.startsWith('stream') &&
       run.scenario.clients.some((use) => use.name.endsWith('modelled'))
     )
-      return;
-    if (node === undefined) return;
+      return false;
+    if (node === undefined) return false;
     const { error, kind } = await run.ask(node, 'CONFIG', 'SET', name, pick(random, values));
     if (kind === 'done' && error !== '') run.fail('error', `${error}, for CONFIG SET ${name}`);
   },
@@ -68,7 +68,7 @@ export const status: Feature = {
   chance: 0.5,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const ran = await admin(run, ['cluster', 'status', node.at]);
     if (ran.status !== 0) return;
     run.observer.look();

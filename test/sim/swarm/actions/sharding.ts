@@ -55,6 +55,7 @@ export const move: Feature = {
   weight: 3,
   fits: isAboveFirstLevel,
   async run(run, random) {
+    const before = run.counts['slots moved'];
     for (let left = pick(random, [1, 1, 3, 8]); left > 0 && !run.isCalming; left--) {
       const source = run.fleet.holder(slotOf(pick(random, TAGS)));
       const others = run.fleet.groups.filter(
@@ -63,6 +64,7 @@ export const move: Feature = {
       await moveSome(run, random, source, pick(random, others));
       await run.sleep(anyScale(random, 1, 500));
     }
+    return run.counts['slots moved'] !== before;
   },
 };
 
@@ -86,13 +88,13 @@ export const addGroup: Feature = {
   async run(run, random) {
     const source = run.fleet.holder(slotOf(pick(random, TAGS)));
     const { leader } = source ?? {};
-    if (leader === undefined || run.fleet.groups.length >= MAX_GROUPS) return;
+    if (leader === undefined || run.fleet.groups.length >= MAX_GROUPS) return false;
     const offset = run.scenario.clocks === 'groups' ? clockOffset(random) : undefined;
     const [node] = await emptyNodes(run, 1, offset);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const met = await run.ask(node, 'CLUSTER', 'MEET', leader.address.host, '6379');
     const name = await run.ask(leader, 'CLUSTER', 'MYID');
-    if (met.error !== '' || name.error !== '') return;
+    if (met.error !== '' || name.error !== '') return false;
     // The MEET may have taken so long that it has met another server at that address.
     if (!String(name.value).startsWith(source.id)) {
       await run.ask(node, 'CLUSTER', 'RESET');
@@ -115,7 +117,7 @@ export const balance: Feature = {
   repair: repairMembers,
   async run(run, random) {
     const seed = anyNode(run, random);
-    if (seed === undefined) return;
+    if (seed === undefined) return false;
     const copies = between(random, 1, 3);
     const grows = run.fleet.groups.length < MAX_GROUPS && random.chance(0.7);
     const added = grows ? await emptyNodes(run, copies) : [];
@@ -197,11 +199,12 @@ export const unshard: Feature = {
     if (last?.slots === null && others.length === 0) await shardAlone(run, random, last);
     if (random.chance(0.8)) for (const group of others) await removeOne(run, random, group);
     const node = last?.leader;
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const wasSharded = last.slots !== null;
     if (random.chance(0.5)) await run.ask(node, 'RAFT.SLOTS', 'UNSHARD');
     else await admin(run, ['cluster', 'unshard', node.at], perhapsInterrupted(random));
-    if (wasSharded && last.slots === null) run.count('ends of sharding');
+    if (!wasSharded || last.slots !== null) return false;
+    run.count('ends of sharding');
   },
 };
 

@@ -4,11 +4,12 @@ import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
 import { logBytes, logExcess } from '../../disks/bound/log-size.ts';
-import { POLL } from '../conditions.ts';
 import type { Fleet, Group, Node } from '../fleet.ts';
+import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
+import { canCall, knows } from './needs.ts';
 
 /** Of `maxmemory`. A command, or a move, may need the rest. */
 const NEARLY_FULL = 0.7;
@@ -52,6 +53,8 @@ export class Observer {
     fleet.poll();
     this.#observeConditions();
     this.#observeShortage();
+    this.#run.availability.poll();
+    this.#run.needs.poll();
     const groups = fleet.groups.filter((group) => isInCluster(fleet, group));
     const found = [...groups.flatMap(ailmentsOf), ...(this.#hasGap ? ['slots lack a group'] : [])];
     track(this.ailments, found, now);
@@ -170,15 +173,10 @@ function isInCluster({ groups }: Fleet, group: Group): boolean {
 
 /** Whether a group waits for a lost one, or does not know a living one. */
 function hasStrangers({ groups, lostGroups }: Fleet): boolean {
-  const knows = ({ slots }: Group, { id }: Group): boolean => slots?.group(id)?.status === 'active';
-  const reaches = ({ slots }: Group, other: Group): boolean =>
-    slots
-      ?.group(other.id)
-      ?.nodes.some(({ host }) => other.nodes.some(({ address }) => address.host === host)) === true;
   return groups.some(
     (group) =>
       lostGroups.some((lost) => knows(group, lost)) ||
-      groups.some((other) => other !== group && !(knows(group, other) && reaches(group, other))),
+      groups.some((other) => other !== group && !canCall(group, other)),
   );
 }
 

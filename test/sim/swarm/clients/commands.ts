@@ -34,6 +34,13 @@ export function timeoutAt(words: Words): number {
   return /^xread/i.test(words[0]) && words.includes('BLOCK') ? words.indexOf('BLOCK') + 1 : -1;
 }
 
+/** Milliseconds for which a command may block. */
+export function blockingTime(words: Words): number {
+  const at = timeoutAt(words);
+  if (at < 0) return 0;
+  return Number(words[at]) * (/^x/i.test(words[0]) ? 1 : 1000) || Number.POSITIVE_INFINITY;
+}
+
 /** Without the transactions that keep commands from blocking. These block for a moment instead. */
 export function unwrapped(commands: readonly Words[]): Words[] {
   return commands

@@ -6,7 +6,7 @@ import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { moment } from './targets.ts';
+import { awaitTarget, moment } from './targets.ts';
 
 /** Milliseconds without another fault in which the servers must have found each other. */
 const FOUND_WITHIN = 20_000;
@@ -78,16 +78,22 @@ async function introduce(run: Run, random: Prng, moved: readonly Node[]): Promis
   }
 }
 
+function mayMove(run: Run): boolean {
+  const { nodes, lostGroups } = run.fleet;
+  if (run.state(newMoves).isOpen || lostGroups.length > 0 || !isSafeToLose(run, [])) return false;
+  if (nodes.some((node) => isNamed(run, node) || !(node.isVoter || node.isWitness))) return false;
+  return areFound(run) && !run.conditions.held(['no-holder'], run.now);
+}
+
 export const readdress: Feature = {
   name: 'readdress',
+  maxSteps: 2,
   chance: 0.2,
   async run(run, random) {
     await moment(run, random);
-    const { nodes, lostGroups } = run.fleet;
+    if (!(await awaitTarget(run, () => mayMove(run) || undefined))) return false;
+    const { nodes } = run.fleet;
     const moves = run.state(newMoves);
-    if (moves.isOpen || lostGroups.length > 0 || !isSafeToLose(run, []) || !areFound(run)) return;
-    if (nodes.some((node) => isNamed(run, node) || !(node.isVoter || node.isWitness))) return;
-    if (run.conditions.held(['no-holder'], run.now)) return;
     moves.isOpen = true;
     moves.count++;
     const kind = pick(random, ['all', 'all but one', 'exchange']);
@@ -110,7 +116,7 @@ export const readdress: Feature = {
     // The servers of a group that is lost meanwhile may be kept down until this outage ends.
     const haveStarted = (): boolean =>
       nodes.every((node, i) => groups[i]?.isLost || hasStarted(node));
-    const ends = [run.conditions.begin('outage'), run.conditions.begin('no-holder')];
+    const ends = [run.availability.impair(nodes), run.conditions.begin('no-holder')];
     await naming(run, nodes, async () => {
       restartAt(run, nodes, hosts);
       let calmAt = Number.POSITIVE_INFINITY;

@@ -2,7 +2,7 @@ import { MAX_DRIFT } from '../checks/lifetimes.ts';
 import type { Feature } from '../feature.ts';
 import { pick } from '../random.ts';
 import { separate } from './network.ts';
-import { anyGroup, anyNode } from './targets.ts';
+import { anyGroup, anyNode, awaitTarget } from './targets.ts';
 
 /** Errors of a wall clock in milliseconds: seconds, hours, days. */
 const STEPS: readonly number[] = [3000, 60_000, 7_200_000, 260_000_000];
@@ -16,12 +16,13 @@ export const clockStep: Feature = {
   chance: 0.3,
   async run(run, random) {
     const node = anyNode(run, random);
+    if (node === undefined) return false;
     const step = Math.round((random.float() * 2 - 1) * pick(random, STEPS));
-    run.say(`the clock of ${node?.name} steps by ${step}`);
+    run.say(`the clock of ${node.name} steps by ${step}`);
     run.conditions.begin('wrong-clock');
-    node?.machine.stepWallClock(step);
+    node.machine.stepWallClock(step);
     await run.hold(random.chance(0.5) ? random.below(3000) : 60_000);
-    node?.machine.stepWallClock(-step);
+    node.machine.stepWallClock(-step);
   },
 };
 
@@ -33,7 +34,9 @@ export const clockDrift: Feature = {
     const drift = (random.float() * 2 - 1) * (isLarge ? LEASE_DRIFT : MAX_DRIFT);
     if (isLarge) run.conditions.begin('wrong-rate');
     if (isLarge) run.conditions.begin('wrong-clock');
-    anyNode(run, random)?.machine.setClockDrift(drift);
+    const node = anyNode(run, random);
+    node?.machine.setClockDrift(drift);
+    return node !== undefined;
   },
 };
 
@@ -42,10 +45,14 @@ export const suspend: Feature = {
   name: 'suspend',
   chance: 0.7,
   weight: 2,
+  maxSteps: 4,
   fits: ({ settings }) => settings['raft.quorum-reads'] === 'lease',
   async run(run, random) {
-    const leader = anyGroup(run, random)?.leader;
-    if (leader === undefined || leader.machine.isPaused) return;
+    const leader = await awaitTarget(run, () => {
+      const node = anyGroup(run, random)?.leader;
+      return node?.machine.isPaused ? undefined : node;
+    });
+    if (leader === undefined) return false;
     const milliseconds = 500 + random.below(4000);
     run.say(`suspend ${leader.name} for ${milliseconds}`);
     run.conditions.begin('wrong-clock');

@@ -1,11 +1,13 @@
 /** Flipped bytes, cut and zeroed tails and lost files. No operator helps. */
+
 import { checkRecordHeader } from '../../../../raftlog/index.ts';
 import { filesOf, harmAny, logFilesOf } from '../../disks/repair/harm.ts';
-import { isSafeToLose } from '../actions/members.ts';
+import { awaitSafeToLose, isSafeToLose } from '../actions/members.ts';
 import type { Feature } from '../feature.ts';
-import type { Node } from '../fleet.ts';
+import type { Group, Node } from '../fleet.ts';
+import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup, anyNode } from './targets.ts';
+import { awaitTarget, hasSpareCopy } from './targets.ts';
 
 /** Milliseconds for a pass of the scrubber and a repair, while other faults go on. */
 const REPAIR_LIMIT = 60_000;
@@ -36,11 +38,13 @@ async function restart(run: Run, nodes: readonly Node[], milliseconds: number): 
 /** Any file of one node, running or stopped. */
 export const damage: Feature = {
   name: 'damage',
+  maxSteps: 2,
+  fits: hasSpareCopy,
   chance: 0.35,
   weight: 2,
   async run(run, random) {
-    const node = anyNode(run, random);
-    if (node === undefined || !isSafeToLose(run, [node])) return;
+    const node = await awaitSafeToLose(run, random);
+    if (node === undefined) return false;
     const { disk } = node.machine;
     const isStopped = random.chance(0.6);
     // What is lost within a second of a power failure looks like a torn write.
@@ -60,15 +64,18 @@ export const damage: Feature = {
 /** Each member of a group loses another of the entries that all of them have. */
 export const damageAll: Feature = {
   name: 'damage-all',
+  maxSteps: 1,
+  fits: hasSpareCopy,
   chance: 0.2,
   async run(run, random) {
-    const group = anyGroup(run, random);
-    if (group === undefined || !isSafeToLose(run, []) || group.voters.length < 2) return;
+    const fits = ({ voters }: Group): boolean => voters.length > 1 && isSafeToLose(run, []);
+    const group = await awaitTarget(run, () => pick(random, run.fleet.groups.filter(fits)));
+    if (group === undefined) return false;
     const nodes = group.nodes.filter(({ server }) => group.members.includes(server?.node.member));
     const first = Math.max(...group.members.map(({ raft }) => raft.firstIndex));
     const last = Math.min(...group.members.flatMap(({ raft }) => [raft.commit, raft.durable]));
     const share = Math.floor((last - first + 1) / nodes.length);
-    if (share < 1) return;
+    if (share < 1) return false;
     for (const [i, node] of nodes.entries()) {
       const index = first + i * share + random.below(share);
       const { log } = node.server.node.member.store;

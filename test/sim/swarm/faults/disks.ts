@@ -2,9 +2,9 @@ import { SPACE_RETRY_INTERVAL } from '../../../../src/replica/log-space.ts';
 import { LARGE } from '../../disks/disk-fixture.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
-import { pick } from '../random.ts';
+import { between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup, anyNode, duration } from './targets.ts';
+import { anyNode, awaitGroupOf, duration } from './targets.ts';
 
 /** Syncs are slow, or hang. */
 export const slowDisk: Feature = {
@@ -12,15 +12,21 @@ export const slowDisk: Feature = {
   chance: 0.3,
   async run(run, random) {
     const node = anyNode(run, random);
-    const sync = random.chance(0.5) ? 5 + random.below(300) : 4000 + random.below(4000);
-    run.say(`syncs of ${node?.name} take ${sync}`);
-    node?.machine.disk.slowSyncs(sync);
-    const ends = [run.conditions.begin('slow-disk'), run.conditions.begin('outage')];
+    if (node === undefined) return false;
+    const hangs = random.chance(0.5);
+    const sync = hangs ? 4000 + random.below(4000) : 5 + random.below(300);
+    run.say(`syncs of ${node.name} take ${sync}`);
+    node.machine.disk.slowSyncs(sync);
+    const { conditions, availability } = run;
+    const ends = [
+      conditions.begin('slow-disk'),
+      hangs ? availability.impair([node]) : availability.slowDown([node]),
+    ];
     await run.hold(3000);
-    node?.machine.disk.slowSyncs(0);
+    node.machine.disk.slowSyncs(0);
     await run.sleep(sync);
     // A turn that has begun may wait for several syncs in a row.
-    while ((node?.machine.standsStillFor ?? 0) > sync) await run.sleep(10);
+    while (node.machine.standsStillFor > sync) await run.sleep(10);
     for (const end of ends) end();
   },
 };
@@ -37,9 +43,10 @@ export const fullDisk: Feature = {
   name: 'full-disk',
   chance: 0.25,
   async run(run, random) {
-    const group = anyGroup(run, random);
-    const all = group?.nodes ?? [];
-    const some = all.filter(() => random.chance(0.5));
+    const group = await awaitGroupOf(run, random, 1);
+    if (group === undefined) return false;
+    const all = group.nodes;
+    const some = shuffled(random, all).slice(0, between(random, 1, all.length));
     const nodes = pick(random, [all, some, all.filter(({ leads }) => leads)]);
     const room = random.chance(0.3) ? random.below(400_000) : 0;
     run.say(`${room} bytes are left on ${nodes.map(({ name }) => name)}`);
@@ -48,9 +55,13 @@ export const fullDisk: Feature = {
     // The log has room reserved ahead, which small writes would not use up.
     if (group?.leader) run.tasks.spawn(() => run.ask(group.leader, 'EVAL', 'return 1', '0', LARGE));
     await run.hold(Math.min(duration(random), 8000));
+    const isFelt = nodes.some(({ members }) =>
+      members.some(({ space }) => space.isFull || space.shortage.verdict !== 'none'),
+    );
     for (const { machine } of nodes) machine.disk.limitSpace(null);
     await retried(run, nodes);
     for (const end of ends) end();
+    return isFelt;
   },
 };
 
@@ -61,11 +72,14 @@ export const failingSnapshots: Feature = {
   chance: 0.3,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node === undefined) return;
+    if (node === undefined) return false;
     run.conditions.mark('failing-snapshots');
     await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'yes');
+    // Few runs write enough to start a snapshot by themselves.
+    const { isAnswered } = await run.ask(node, 'BGSAVE');
     await run.hold(random.chance(0.5) ? 30_000 : duration(random));
     await run.ask(node, 'CONFIG', 'SET', 'raft.snapshot-fail', 'no');
+    return isAnswered;
   },
   async repair(run) {
     for (const node of run.fleet.nodes) {

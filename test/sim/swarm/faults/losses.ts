@@ -1,13 +1,11 @@
 /** Disks that are gone for good, and addresses that other servers take over. */
-import type { Prng } from '../../../../src/base/prng.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { restoreGroup, saveGroup } from '../actions/backups.ts';
-import { isNamed, isSafeToLose, repairMembers } from '../actions/members.ts';
+import { awaitSafeToLose, isNamed, isSafeToLose, repairMembers } from '../actions/members.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
-import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup, duration, moment } from './targets.ts';
+import { anyGroup, awaitTarget, duration, hasSpareCopy, moment } from './targets.ts';
 
 /** Milliseconds in which the other groups call servers that are back. */
 const FIRST_CALL = 3000;
@@ -25,20 +23,16 @@ async function comeBack(run: Run, node: Node, milliseconds: number): Promise<voi
   if (!node.machine.running && !node.isRetired) node.restart();
 }
 
-/** One whose groups all survive its loss. */
-function victim(run: Run, random: Prng): Node | undefined {
-  const node = pick(random, run.fleet.nodes);
-  return node !== undefined && isSafeToLose(run, [node]) ? node : undefined;
-}
-
 export const lostDisk: Feature = {
   name: 'lost-disk',
+  maxSteps: 2,
+  fits: hasSpareCopy,
   chance: 0.35,
   repair: repairMembers,
   async run(run, random) {
     await moment(run, random);
-    const node = victim(run, random);
-    if (node === undefined) return;
+    const node = await awaitSafeToLose(run, random);
+    if (node === undefined) return false;
     wipe(run, node);
     run.conditions.mark('outage');
     run.count('disks lost');
@@ -50,10 +44,12 @@ export const lostDisk: Feature = {
 /** An unrelated cluster with the same passwords begins at a member's address. */
 export const reusedAddress: Feature = {
   name: 'reused-address',
+  maxSteps: 1,
+  fits: hasSpareCopy,
   chance: 0.2,
   async run(run, random) {
-    const node = victim(run, random);
-    if (node === undefined) return;
+    const node = await awaitSafeToLose(run, random);
+    if (node === undefined) return false;
     wipe(run, node);
     run.conditions.mark('outage');
     await run.hold(random.below(500));
@@ -88,18 +84,19 @@ function isAtStake({ groups }: Run['fleet'], lost: Group, slot: number): boolean
 /** All its disks. Its keys are gone; all others must be neither lost nor served twice. */
 export const lostGroup: Feature = {
   name: 'lost-group',
+  maxSteps: 1,
   chance: 0.3,
   fits: ({ shape }) => shape.groups.length > 1,
   repair: giveUpLostGroups,
   async run(run, random) {
     const { fleet } = run;
     const group = anyGroup(run, random);
-    await run.tasks.until(() => group && isSafeToLose(run, group.nodes, group), 2000, 100);
+    await awaitTarget(run, () => !group || isSafeToLose(run, group.nodes, group) || undefined);
     const saved = group && random.chance(0.4) ? await saveGroup(run, group) : null;
     const others = fleet.groups.filter((other) => other !== group && other.slots !== null);
-    if (group?.isLost !== false || others.length === 0 || fleet.lostGroups.length > 0) return;
+    if (group?.isLost !== false || others.length === 0 || fleet.lostGroups.length > 0) return false;
     const { nodes } = group;
-    if (run.isCalming || !isSafeToLose(run, nodes, group)) return;
+    if (run.isCalming || !isSafeToLose(run, nodes, group)) return false;
     run.keys.destroy((slot) => isAtStake(fleet, group, slot));
     group.isLost = true;
     for (const node of nodes) wipe(run, node);

@@ -3,7 +3,15 @@ import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { between, pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup, anyNode, duration, moment } from './targets.ts';
+import {
+  anyGroup,
+  anyNode,
+  awaitGroupOf,
+  duration,
+  hasSeveralNodes,
+  hasSpareCopy,
+  moment,
+} from './targets.ts';
 
 /** Nothing gets from one side to the other for a while. Clients still reach every node. */
 export async function separate(
@@ -11,10 +19,11 @@ export async function separate(
   side: readonly Node[],
   milliseconds: number,
   { others = run.fleet.nodes, isOneWay = false } = {},
-): Promise<void> {
+): Promise<boolean> {
   const { network } = run.simulation;
   const rest = others.filter((node) => !side.includes(node));
   const pairs = side.flatMap((a) => rest.map((b) => [a.name, b.name] as const));
+  if (pairs.length === 0) return false;
   run.say(`cut for ${milliseconds}${isOneWay ? ', one way' : ''}: ${pairs.join(' ')}`);
   for (const [a, b] of pairs) {
     network.cut(a, b);
@@ -22,33 +31,47 @@ export async function separate(
   }
   await run.conditions.during('outage', () => run.hold(milliseconds));
   for (const [a, b] of pairs) network.heal(a, b);
+  return true;
 }
 
 function anySide(run: Run, random: Prng): Node[] {
   const { nodes } = run.fleet;
-  return pick(random, [
+  const sides = [
     [anyNode(run, random) ?? []].flat(),
     anyGroup(run, random)?.nodes ?? [],
     shuffled(random, nodes).slice(0, between(random, 1, nodes.length)),
-  ]);
+  ];
+  return (
+    pick(
+      random,
+      sides.filter(({ length }) => length > 0 && length < nodes.length),
+    ) ?? []
+  );
 }
 
 export const partition: Feature = {
   name: 'partition',
+  fits: hasSeveralNodes,
   chance: 0.6,
   weight: 2,
   async run(run, random) {
     await moment(run, random);
-    await separate(run, anySide(run, random), duration(random), { isOneWay: random.chance(0.2) });
+    return separate(run, anySide(run, random), duration(random), { isOneWay: random.chance(0.2) });
   },
 };
 
 export const cut: Feature = {
   name: 'cut',
+  fits: hasSeveralNodes,
   chance: 0.4,
   async run(run, random) {
-    const [a, b] = [anyNode(run, random), anyNode(run, random)];
-    if (a === undefined || b === undefined) return;
+    const one = anyNode(run, random);
+    const other = pick(
+      random,
+      run.fleet.nodes.filter((node) => node !== one),
+    );
+    const [a, b] = shuffled(random, [one, other]);
+    if (a === undefined || b === undefined) return false;
     await separate(run, [a], duration(random), { others: [b], isOneWay: random.chance(0.5) });
   },
 };
@@ -56,6 +79,7 @@ export const cut: Feature = {
 /** Connections are reset, or a firewall forgets them. */
 export const reset: Feature = {
   name: 'reset',
+  fits: hasSeveralNodes,
   chance: 0.5,
   weight: 2,
   async run(run, random) {
@@ -64,9 +88,11 @@ export const reset: Feature = {
     const node = anyNode(run, random);
     const how = pick(random, ['both', 'both', 'half-open', 'swallow'] as const);
     const others = run.fleet.nodes.filter((other) => other !== node && random.chance(0.7));
-    if (node === undefined) return;
+    if (node === undefined || others.length === 0) return false;
     run.say(`${how}: connections of ${node.name} with ${others.map(({ name }) => name)}`);
-    for (const { name } of others) {
+    for (const other of others) {
+      const { name } = other;
+      run.availability.disconnect(node, other);
       if (how === 'swallow') network.swallowConnections(node.name, name);
       else network.breakConnections(node.name, name, how);
     }
@@ -77,12 +103,13 @@ export const reset: Feature = {
 /** A follower cannot reach the leader, which leads again once it can: messages under way are outdated. */
 export const awayAndBack: Feature = {
   name: 'away-and-back',
+  fits: ({ shape }) => shape.groups.some((size) => size > 2),
   chance: 0.2,
   async run(run, random) {
-    const group = anyGroup(run, random);
+    const group = await awaitGroupOf(run, random, 3);
     const leader = group?.leader;
     const [follower, successor] = shuffled(random, group?.nodes ?? []).filter((n) => n !== leader);
-    if (leader === undefined || successor === undefined) return;
+    if (leader === undefined || successor === undefined) return false;
     const apart = separate(run, [follower], 4000, { others: [leader], isOneWay: true });
     await run.sleep(50 + random.below(400));
     await run.ask(leader, 'RAFT.TRANSFER_LEADER', `${successor.replica?.self ?? 1}`);
@@ -99,6 +126,7 @@ const MAX_LAG = 250;
 /** For some time, what nodes send to a follower arrives late, so that it decides on old state. */
 export const lag: Feature = {
   name: 'lag',
+  fits: hasSpareCopy,
   isBackground: true,
   chance: 0.4,
   async run(run, random) {
@@ -107,7 +135,7 @@ export const lag: Feature = {
       random,
       fleet.nodes.filter(({ leads }) => !leads),
     );
-    if (node === undefined) return;
+    if (node === undefined) return false;
     const others = fleet.nodes.filter((other) => other !== node);
     const minimum = between(random, 20, MAX_LAG);
     run.say(`${node.name} lags by ${minimum}`);

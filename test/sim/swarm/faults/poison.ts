@@ -6,7 +6,7 @@ import type { Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyNode, moment } from './targets.ts';
+import { anyNode, awaitTarget, moment } from './targets.ts';
 
 const SETTING = 'raft.skip-entry';
 const newBug = () => ({ isPlanted: false });
@@ -44,6 +44,7 @@ async function restartLater(run: Run, node: Node, milliseconds: number): Promise
 
 export const poisonedEntry: Feature = {
   name: 'poisoned-entry',
+  maxSteps: 3,
   chance: 0.15,
   async run(run, random) {
     const bug = run.state(newBug);
@@ -51,9 +52,12 @@ export const poisonedEntry: Feature = {
     bug.isPlanted = true;
     await moment(run, random);
     const tag = pick(random, TAGS);
-    const node = random.chance(0.5) ? run.fleet.holder(slotOf(tag))?.leader : anyNode(run, random);
-    if (node === undefined) return;
+    const leader = await awaitTarget(run, () => run.fleet.holder(slotOf(tag))?.leader);
+    const node = leader && random.chance(0.3) ? anyNode(run, random) : leader;
+    const before = run.counts['crashes by an entry'];
+    if (node === undefined) return false;
     const { value } = await run.ask(node, 'SET', `poison{${tag}}`, '1');
     if (value === 'OK' && !node.isForeign) run.fail('history', 'a skipped write was acknowledged');
+    return run.counts['crashes by an entry'] !== before;
   },
 };

@@ -3,7 +3,7 @@ import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup, anyNode, duration, moment } from './targets.ts';
+import { anyNode, awaitGroupOf, duration, hasSpareCopy, moment } from './targets.ts';
 
 /** The death of a minority excuses errors for a moment, not for as long as it lasts. */
 async function keepDown(
@@ -11,18 +11,18 @@ async function keepDown(
   random: Prng,
   nodes: readonly Node[],
   milliseconds: number,
-): Promise<void> {
+): Promise<boolean> {
   const running = nodes.filter(({ machine }) => machine.running);
   for (const node of running) node.crash(random.chance(0.5) ? 'power' : 'kill');
   run.say(`down: ${running.map(({ name }) => name).join(' ')}`);
   run.conditions.mark('outage');
-  run.fleet.poll();
-  if (run.fleet.groups.some(({ hasMajority }) => !hasMajority)) run.conditions.mark('cold-start');
+  run.observer.look();
   const lives = running.map(({ machine }) => machine.lives);
   await run.hold(milliseconds);
   for (const [i, node] of running.entries())
     if (node.machine.lives === lives[i] && !node.isRetired) node.restart();
   run.conditions.mark('outage');
+  return running.length > 0;
 }
 
 export const crash: Feature = {
@@ -32,40 +32,47 @@ export const crash: Feature = {
   async run(run, random) {
     await moment(run, random);
     const node = anyNode(run, random);
-    if (node !== undefined) await keepDown(run, random, [node], duration(random));
+    return node !== undefined && keepDown(run, random, [node], duration(random));
   },
 };
 
 /** The group goes on without it for long, and compacts what it lacks. */
 export const absence: Feature = {
   name: 'absence',
+  fits: hasSpareCopy,
+  maxSteps: 2,
   isBackground: true,
   chance: 0.4,
   async run(run, random) {
-    const followers = anyGroup(run, random)?.nodes.filter(({ leads }) => !leads) ?? [];
-    if (followers.length > 0) await keepDown(run, random, [pick(random, followers)], 30_000);
+    const group = await awaitGroupOf(run, random, 2);
+    const followers = group?.nodes.filter(({ leads, machine }) => !leads && machine.running) ?? [];
+    return followers.length > 0 && keepDown(run, random, [pick(random, followers)], 30_000);
   },
 };
 
 export const powerCut: Feature = {
   name: 'power-cut',
+  maxSteps: 3,
   chance: 0.25,
   async run(run, random) {
     await moment(run, random);
-    const nodes = random.chance(0.5) ? run.fleet.nodes : (anyGroup(run, random)?.nodes ?? []);
-    await keepDown(run, random, nodes, random.below(3000));
+    const group = await awaitGroupOf(run, random, 1);
+    if (group === undefined) return false;
+    const nodes = random.chance(0.5) ? run.fleet.nodes : group.nodes;
+    return keepDown(run, random, nodes, random.below(3000));
   },
 };
 
 /** A member returns just as the leader fails: only a third one, perhaps a witness, has everything. */
 export const relay: Feature = {
   name: 'relay',
+  fits: hasSpareCopy,
   chance: 0.25,
   async run(run, random) {
-    const group = anyGroup(run, random);
+    const group = await awaitGroupOf(run, random, 2);
     const leader = group?.leader;
     const other = group?.nodes.find((node) => node !== leader && !node.isWitness);
-    if (leader === undefined || other === undefined) return;
+    if (leader === undefined || other === undefined) return false;
     await keepDown(run, random, [other], 100 + random.below(2500));
     await keepDown(run, random, [leader], 500 + random.below(2000));
   },
@@ -78,9 +85,10 @@ export const pause: Feature = {
   async run(run, random) {
     await moment(run, random);
     const node = anyNode(run, random);
+    if (node === undefined) return false;
     const milliseconds = Math.min(duration(random), 7000);
-    run.say(`pause ${node?.name} for ${milliseconds}`);
-    node?.machine.pause(milliseconds);
+    run.say(`pause ${node.name} for ${milliseconds}`);
+    node.machine.pause(milliseconds);
     await run.conditions.during('outage', () => run.sleep(milliseconds));
   },
 };
@@ -91,7 +99,9 @@ export const busy: Feature = {
   chance: 0.15,
   async run(run, random) {
     const milliseconds = Math.min(duration(random), 5000);
-    anyNode(run, random)?.machine.keepBusy(milliseconds);
+    const node = anyNode(run, random);
+    if (node === undefined) return false;
+    node.machine.keepBusy(milliseconds);
     await run.conditions.during('outage', () => run.sleep(milliseconds));
   },
 };

@@ -1,7 +1,33 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import type { Draft } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
 import { anyScale, pick } from '../random.ts';
 import type { Run } from '../run.ts';
+
+/** Whether some group of the scenario survives the loss of a member. */
+export function hasSpareCopy({ shape }: Pick<Draft, 'shape'>): boolean {
+  return shape.groups.some((size) => size > 1);
+}
+
+export function hasSeveralNodes(draft: Pick<Draft, 'shape'>): boolean {
+  return hasSpareCopy(draft) || draft.shape.groups.length > 1;
+}
+
+/** Waits until `find` has a target for a fault. Undefined: the faults have ended first. */
+export async function awaitTarget<T>(run: Run, find: () => T | undefined): Promise<T | undefined> {
+  for (; !run.isCalming; await run.sleep(100)) {
+    const target = find();
+    if (target !== undefined) return target;
+  }
+  return undefined;
+}
+
+/** A group with a leader, and at least this many running data members. */
+export function awaitGroupOf(run: Run, random: Prng, size: number): Promise<Group | undefined> {
+  const fits = ({ leader, nodes }: Group): boolean =>
+    leader !== undefined && nodes.filter(({ isVoter }) => isVoter).length >= size;
+  return awaitTarget(run, () => pick(random, run.fleet.groups.filter(fits)));
+}
 
 export function anyGroup(run: Run, random: Prng): Group | undefined {
   return pick(random, run.fleet.groups);

@@ -6,7 +6,7 @@ import type { Group, Node } from '../fleet.ts';
 import { slotOf, TAGS } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyGroup } from './targets.ts';
+import { awaitGroupOf } from './targets.ts';
 
 /** What a volume has besides the node's files when it gets its capacity. */
 const ROOM = 4_500_000;
@@ -25,17 +25,14 @@ const OBSTACLES: readonly Condition[] = [
   ...(['load', 'following', 'moving', 'no-holder'] as const),
 ];
 
-const inUse = (): { isBusy: boolean } => ({ isBusy: false });
-
 /** Volumes fill up with live data, or by another program. Deleting that data must free them. */
 export const smallVolumes: Feature = {
   name: 'small-volumes',
+  maxSteps: 1,
   chance: 0.08,
   async run(run, random) {
-    const group = anyGroup(run, random);
-    const state = run.state(inUse);
-    if (group === undefined || state.isBusy) return;
-    state.isBusy = true;
+    const group = await awaitGroupOf(run, random, 1);
+    if (group === undefined) return false;
     const all = group.nodes;
     const followers = all.filter(({ leads }) => !leads);
     const nodes = pick(random, [all, all, followers, all.filter(() => random.chance(0.5))]);
@@ -46,7 +43,7 @@ export const smallVolumes: Feature = {
       await fillAndFree(run, random, { group, nodes });
       for (const volume of volumes) Object.assign(volume, { capacity: null, foreign: 0 });
     });
-    state.isBusy = false;
+    return nodes.length > 0 && TAGS.some((tag) => group.serves(slotOf(tag)));
   },
 };
 

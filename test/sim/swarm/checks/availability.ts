@@ -1,0 +1,208 @@
+import type { Replica } from '../../../../src/replica/replica.ts';
+import type { Group, Node } from '../fleet.ts';
+import { Periods, POLL } from '../periods.ts';
+import type { Run } from '../run.ts';
+
+/** Milliseconds in which a node gives up a silent connection, and finds a leader that is back. */
+const RECONNECT = 1700;
+/** A process that has been in one turn for this many ms counts as hanging. */
+const HANGS = 200;
+/** Milliseconds in which an undisturbed majority must elect a leader, split votes included. */
+const ELECTION_LIMIT = 10_000;
+
+/** The time during which a client's command was under way at its node. */
+export interface Span {
+  readonly node: Node;
+  readonly start: number;
+  readonly end: number;
+}
+
+interface Quorum {
+  /** The working data members that reach a working majority. */
+  readonly candidates: readonly Node[];
+  /** The candidate that leads and takes writes. */
+  readonly leader: Node | undefined;
+}
+
+const pathOf = (node: Node, group: Group): string => `${node.name} ${group.clusterId}`;
+
+/**
+ * Records which node could be served by which group, from the true state of machines, disks and links. A
+ * group is *down* for a node from the moment that it has no majority within the node's reach, until it has
+ * a leader there again. It is in a *failover* while it only lacks that leader.
+ */
+export class Availability {
+  readonly #run: Run;
+  /** By the name of a node, and by {@link pathOf}. */
+  readonly #down: Periods;
+  readonly #failovers: Periods;
+  readonly #impaired: Node[] = [];
+  readonly #slow: Node[] = [];
+  readonly #lives: Map<Node, number> = new Map();
+  readonly #terms: Map<Group, number | undefined> = new Map();
+  readonly #elections: Map<Group, { readonly among: string; readonly since: number }> = new Map();
+
+  constructor(run: Run) {
+    const now = (): number => run.now;
+    this.#run = run;
+    this.#down = new Periods(now, () => POLL);
+    this.#failovers = new Periods(now, () => RECONNECT);
+  }
+
+  /**
+   * These nodes count as down until the returned function is called. Crashes, pauses, cut links, and full or
+   * damaged disks are noticed without it.
+   */
+  impair(nodes: readonly Node[]): () => void {
+    return this.#list(nodes, this.#impaired);
+  }
+
+  /** These nodes work, but make commands wait. That time counts like a failover of their groups. */
+  slowDown(nodes: readonly Node[]): () => void {
+    return this.#list(nodes, this.#slow);
+  }
+
+  #list(nodes: readonly Node[], list: Node[]): () => void {
+    const endOutage = this.#run.conditions.begin('outage');
+    list.push(...nodes);
+    this.poll();
+    return () => {
+      for (const node of nodes) list.splice(list.indexOf(node), 1);
+      endOutage();
+    };
+  }
+
+  /** The connections between two nodes are broken, which is like a failover to the commands on them. */
+  disconnect(a: Node, b: Node): void {
+    if (b.group?.leader === b) this.#failovers.mark(pathOf(a, b.group));
+    if (a.group?.leader === a) this.#failovers.mark(pathOf(b, a.group));
+  }
+
+  wasNodeDown({ node, start, end }: Span): boolean {
+    return this.#down.held([node.name], start, end);
+  }
+
+  wasDown(groups: readonly Group[], { node, start, end }: Span): boolean {
+    return groups.some((group) => this.#down.held([pathOf(node, group)], start, end));
+  }
+
+  /** For how many ms of the span one of the groups had no leader for its node, or had only just got one. */
+  failoverTime(groups: readonly Group[], { node, start, end }: Span): number {
+    const paths = groups.map((group) => pathOf(node, group));
+    return this.#failovers.time(paths, start, end);
+  }
+
+  /** Whether the group has a working leader that the node reaches. */
+  serves(group: Group, node: Node): boolean {
+    return !this.#failovers.isObserved(pathOf(node, group));
+  }
+
+  poll(): void {
+    const { nodes, groups, lostGroups } = this.#run.fleet;
+    const working = nodes.filter((node) => this.#works(node));
+    for (const node of nodes) {
+      const { name, machine, server } = node;
+      const member = server?.node.member;
+      const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
+      this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
+      this.#lives.set(node, machine.lives);
+    }
+    for (const group of [...groups, ...lostGroups]) {
+      const quorum = this.#quorumOf(group, working);
+      this.#observe(group, quorum, nodes);
+      this.#checkElection(group, quorum);
+    }
+  }
+
+  #works(node: Node): boolean {
+    const { running, isPaused, standsStillFor } = node.machine;
+    return running && !isPaused && standsStillFor < HANGS && !this.#impaired.includes(node);
+  }
+
+  #areLinked(a: Node, b: Node): boolean {
+    const { network } = this.#run.simulation;
+    return a === b || !(network.isCut(a.name, b.name) || network.isCut(b.name, a.name));
+  }
+
+  #quorumOf(group: Group, working: readonly Node[]): Quorum {
+    const { leader, clusterId } = group;
+    // A leader that is busy or slow still sends heartbeats, so the others need not replace it.
+    if (
+      leader &&
+      !leader.machine.isPaused &&
+      !(working.includes(leader) && isSound(leader.replica))
+    )
+      return { candidates: [], leader: undefined };
+    const hosts = new Map<number, Node>();
+    for (const node of working) {
+      for (const member of node.members)
+        if (member.clusterId === clusterId && isSound(member)) hosts.set(member.self, node);
+    }
+    const candidates = [...hosts.values()].filter((node) => {
+      if (node.replica?.clusterId !== clusterId || !node.isVoter) return false;
+      return [
+        group.voters,
+        node.replica.raft.configuration.members.filter(({ voting }) => voting),
+      ].every((voters) => {
+        const reached = voters.filter(
+          ({ id }) => hosts.has(id) && this.#areLinked(node, hosts.get(id)),
+        );
+        return 2 * reached.length > voters.length;
+      });
+    });
+    const leads =
+      candidates.includes(leader) &&
+      leader.replica.servesReads &&
+      leader.replica.raft.acceptsProposals;
+    return { candidates, leader: leads ? leader : undefined };
+  }
+
+  #observe(group: Group, { candidates, leader }: Quorum, nodes: readonly Node[]): void {
+    // A transfer of leadership can begin and end between two polls.
+    const term = leader?.replica?.raft.term;
+    const isSteady = leader !== undefined && term === this.#terms.get(group);
+    this.#terms.set(group, term);
+    const slow = this.#slow.flatMap(({ members }) => members);
+    const isSlow =
+      slow.some(({ clusterId }) => clusterId === group.clusterId) &&
+      this.#quorumOf(
+        group,
+        nodes.filter((node) => this.#works(node) && !this.#slow.includes(node)),
+      ).leader === undefined;
+    const targets = leader === undefined ? candidates : [leader];
+    for (const node of nodes) {
+      const path = pathOf(node, group);
+      const isInReach = targets.length > 0 && targets.every((one) => this.#areLinked(node, one));
+      this.#failovers.observe(
+        path,
+        !isInReach ||
+          !isSteady ||
+          isSlow ||
+          this.#slow.includes(node) ||
+          this.#down.isObserved(node.name),
+      );
+      if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
+    }
+  }
+
+  /** Without this, a group that never elects a leader would excuse its own errors. */
+  #checkElection(group: Group, { candidates, leader }: Quorum): void {
+    const { now, conditions } = this.#run;
+    const among = leader ? '' : candidates.map(({ name }) => name).join(' ');
+    const election = this.#elections.get(group);
+    if (among === '' || election?.among !== among)
+      this.#elections.set(group, { among, since: now });
+    else if (
+      now >
+      conditions.elapsed(['full-log', 'shortage', 'slow-disk'], election.since, ELECTION_LIMIT)
+    )
+      this.#run.fail(
+        'recovery',
+        `a majority elects no leader, for group ${group.name} on ${among}`,
+      );
+  }
+}
+
+function isSound({ space, storage, snapshots }: Replica): boolean {
+  return !space.isFull && storage.state === 'ok' && !snapshots.isLoading;
+}

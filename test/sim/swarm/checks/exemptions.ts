@@ -1,0 +1,180 @@
+/** The one list of reasons for which a client's command may fail or be late. */
+import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
+import { SCRIPTS } from '../clients/family-scripts.ts';
+import { slotOf, TAGS } from '../keys.ts';
+import { isAboveFirstLevel } from '../settings.ts';
+import type { Trial } from './trial.ts';
+
+export interface Exemption {
+  readonly name: string;
+  readonly reason: string;
+  /** The failures that it excuses. A missing reply reads `NO-REPLY` and its cause, and a slow one `LATE`. */
+  readonly errors: RegExp;
+  applies(trial: Trial): boolean;
+}
+
+/** All the ways in which a command that is not served can end. */
+const UNSERVED: RegExp = new RegExp(
+  `^(NO-REPLY|LATE|TIMEOUT|TRYAGAIN|CLUSTERDOWN|NOTLEADER|LOADING (?!balsa is importing)|ERR leader transfer|${LOG_HANGS.text.slice(0, 60)})`,
+);
+const LOCKED = /^TRYAGAIN a slot is locked/;
+
+export const EXEMPTIONS: readonly Exemption[] = [
+  // What no design can serve.
+  {
+    name: 'own node down',
+    reason: "The client's node was dead, hung, starting, or unable to use its disk.",
+    errors: UNSERVED,
+    applies: (trial) => trial.held('outage') && trial.run.availability.wasNodeDown(trial),
+  },
+  {
+    name: 'no member',
+    reason: "The client's node had not joined a group yet, or was removed from it.",
+    errors: /^(NO-REPLY|LATE|TIMEOUT|TRYAGAIN|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER)/,
+    applies: ({ isMember }) => !isMember,
+  },
+  {
+    name: 'no majority',
+    reason:
+      "A group that the command needs had no working majority within reach of the client's node.",
+    errors: UNSERVED,
+    applies: (trial) =>
+      trial.held('outage', 'no-holder') &&
+      trial.run.availability.wasDown(trial.needed.groups, trial),
+  },
+  {
+    name: 'long failover',
+    reason: 'The command has waited for leaders for all of `raft.election-hold`.',
+    errors: UNSERVED,
+    applies: ({ failoverTime, holdTime }) => failoverTime > 0 && failoverTime >= holdTime,
+  },
+  {
+    name: 'no holder',
+    reason: 'A slot of the command had no group, or the operator had yet to link its group.',
+    errors: UNSERVED,
+    applies: ({ needed }) => needed.lacksHolder,
+  },
+  {
+    name: 'transaction in doubt',
+    reason:
+      'A slot was locked for a write whose deciding group went down, and only that knows the outcome.',
+    errors: UNSERVED,
+    applies: (trial) => trial.held('outage', 'no-holder') && trial.needed.isInDoubt,
+  },
+  {
+    name: 'dead connection',
+    reason:
+      'A machine that loses power closes no connection, so an idle one fails at its next use.',
+    errors: /^NO-REPLY ECONNRESET/,
+    applies: ({ run, node, context, end }) =>
+      run.availability.wasNodeDown({ node, start: context.usedAt, end }),
+  },
+
+  // What the operator has chosen.
+  {
+    name: 'failover without proxying',
+    reason:
+      'Only a node that proxies, from feature level 2 on, can tell what has become of a command.',
+    errors: UNSERVED,
+    applies: ({ run, redirects, failoverTime }) =>
+      failoverTime > 0 && (redirects || !isAboveFirstLevel(run.scenario)),
+  },
+  {
+    name: 'wait ended at level 1',
+    reason: 'At the first feature level, no node can resume a wait that a new leader has ended.',
+    errors: /^UNBLOCKED force/,
+    applies: (trial) => !isAboveFirstLevel(trial.run.scenario) && trial.held('outage'),
+  },
+  {
+    name: 'redirect',
+    reason: 'A node that does not proxy names the leader.',
+    errors: /^MOVED /,
+    applies: ({ redirects }) => redirects,
+  },
+  {
+    name: 'sent to the leader',
+    reason:
+      'A former leader, or a follower after a redirect, disconnects clients so that they find the leader.',
+    errors: /^NO-REPLY connection closed/,
+    applies: ({ redirects, node, context }) =>
+      (redirects && node.hasLed && !node.leads) || context.wasRedirected,
+  },
+  {
+    name: 'across slots below level 3',
+    reason: 'Commands across groups need feature level 3.',
+    errors: /^(CROSSSLOT (Keys|commands)|ERR Script .* non local key)/,
+    applies: (trial) => trial.isStandalone && trial.held('old-level'),
+  },
+  {
+    name: 'all keys below level 3',
+    reason:
+      'A script or a transaction can use the keys of all groups only from feature level 3 on.',
+    errors: /^CROSSSLOT a (script|transaction) runs in one group/,
+    applies: (trial) => trial.isStandalone && trial.held('old-level') && trial.needed.isForAllSlots,
+  },
+  {
+    name: 'import',
+    reason: 'A group serves no data while it imports a dataset.',
+    errors: /^LOADING balsa is importing/,
+    applies: (trial) => trial.held('load'),
+  },
+  {
+    name: 'standby',
+    reason: 'A group that follows another server takes no writes.',
+    errors: /^READONLY /,
+    applies: (trial) => trial.held('following'),
+  },
+  {
+    name: 'min-replicas',
+    reason: '`min-replicas-to-write` asks for more followers than there are.',
+    errors: /^NOREPLICAS /,
+    applies: (trial) => trial.held('min-replicas'),
+  },
+
+  // Limits.
+  {
+    name: 'memory',
+    reason: 'The dataset may not grow near `maxmemory` or the disk reserve.',
+    errors: /^OOM /,
+    applies: (trial) => trial.held('memory', 'shortage'),
+  },
+  {
+    name: 'disk reserve',
+    reason: 'Writes stop while the next snapshot fails or would not fit.',
+    errors: new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`),
+    applies: (trial) => trial.held('shortage'),
+  },
+  {
+    name: 'full disk',
+    reason: 'The log has no room for the write.',
+    errors: /^MISCONF /,
+    applies: (trial) => trial.held('full-disk'),
+  },
+  {
+    name: 'SWAPDB in a transaction',
+    reason: 'docs/one-keyspace.md lists this limit.',
+    errors: /^SWAPDB cannot share a transaction/,
+    applies: ({ isStandalone }) => isStandalone,
+  },
+  {
+    name: 'undeclared key under a lock',
+    reason:
+      'On the main port a script cannot wait for a key that it has not declared (docs/one-keyspace.md).',
+    errors: LOCKED,
+    applies: ({ isStandalone, words }) => !isStandalone && SCRIPTS.includes(words[1]),
+  },
+
+  // Known faults. Each entry goes when its fault is fixed.
+  {
+    name: 'stale slot map',
+    reason:
+      'The slot map is in the log, so a group without room for it cannot learn where a slot has gone.',
+    errors: /is not available: it is being moved$/,
+    applies: (trial) => trial.held('full-disk') && isMisrouted(trial),
+  },
+];
+
+function isMisrouted({ run: { fleet }, node }: Trial): boolean {
+  const isStale = (slot: number) => node.group?.slots?.destination(slot) !== fleet.holder(slot)?.id;
+  return TAGS.map(slotOf).some(isStale);
+}

@@ -1,0 +1,137 @@
+import type { Lock } from '../../../../src/slots/commit/ledger.ts';
+import { rangeAt } from '../../../../src/slots/ranges.ts';
+import type { Words } from '../connection.ts';
+import type { Group } from '../fleet.ts';
+import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
+import { Periods } from '../periods.ts';
+import type { Run } from '../run.ts';
+import type { Span } from './availability.ts';
+
+const SLOTS: readonly number[] = TAGS.map(slotOf);
+const OF_CONNECTION = /^(PING|AUTH|HELLO|SELECT|READONLY|MULTI|EXEC|DISCARD|UNWATCH)$/i;
+/** Milliseconds in which the nodes hear of a slot's new group, or of the end of a lock. */
+const NEWS = 300;
+
+/** What some commands cannot be answered without. */
+export interface Needed {
+  readonly groups: readonly Group[];
+  /** One of them names no key. */
+  readonly isForAllSlots: boolean;
+  /** One of their slots had no group, or one that their node did not know. */
+  readonly lacksHolder: boolean;
+  /** One of their slots was locked by a transaction whose deciding group could not be asked. */
+  readonly isInDoubt: boolean;
+}
+
+/** Records on which groups each slot of the clients' keys depended. */
+export class Needs {
+  readonly #run: Run;
+  readonly #periods: Periods;
+  readonly #groups: Set<Group> = new Set();
+  /** The ids of transactions. */
+  readonly #inDoubt: Set<string> = new Set();
+  /** The slots to which placement rules have sent keys. */
+  readonly #ruleSlots: Set<number> = new Set();
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#periods = new Periods(
+      () => run.now,
+      () => NEWS,
+    );
+  }
+
+  poll(): void {
+    const { groups, lostGroups } = this.#run.fleet;
+    for (const group of groups) {
+      this.#groups.add(group);
+      for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
+    }
+    const locks = groups.flatMap((group) => this.#locksInDoubt(group));
+    const known = [
+      ...groups,
+      ...lostGroups.filter((lost) => groups.some((one) => knows(one, lost))),
+    ];
+    for (const group of this.#groups)
+      this.#periods.observe(`all ${group.clusterId}`, known.includes(group));
+    this.#periods.observe('all locked', locks.length > 0);
+    for (const slot of SLOTS) {
+      const ids = groups.flatMap((group) => partiesTo(group, slot));
+      for (const { id, clusterId } of this.#groups)
+        this.#periods.observe(`${slot} ${clusterId}`, ids.includes(id));
+      this.#periods.observe(`${slot} unserved`, !groups.some((group) => group.serves(slot)));
+      this.#periods.observe(
+        `${slot} locked`,
+        locks.some(({ slots }) => slots === 'all' || slots.includes(slot)),
+      );
+    }
+    for (const group of groups) {
+      for (const other of groups)
+        this.#periods.observe(
+          `${group.clusterId} misses ${other.clusterId}`,
+          group !== other && !canCall(group, other),
+        );
+    }
+  }
+
+  of(commands: readonly Words[], { node, start, end }: Span): Needed {
+    const slots = [...new Set(commands.flatMap((words) => this.#slotsOf(words)))];
+    const held = (name: string): boolean => this.#periods.held([name], start, end);
+    const ofSlots = (what: string): boolean => slots.some((slot) => held(`${slot} ${what}`));
+    // A node has its slot map, users and scripts from the log of its own group.
+    const groups = [...this.#groups].filter(
+      (group) => group === node.group || ofSlots(group.clusterId),
+    );
+    const isMissed = ({ clusterId }: Group): boolean =>
+      held(`${node.group?.clusterId} misses ${clusterId}`);
+    const isForAllSlots = slots.includes('all');
+    const lacksHolder =
+      this.#run.conditions.held(['no-holder'], start, end) &&
+      (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
+    return { groups, isForAllSlots, lacksHolder, isInDoubt: ofSlots('locked') };
+  }
+
+  #slotsOf(words: Words): (number | 'all')[] {
+    if (OF_CONNECTION.test(words[0])) return [];
+    const keys = words.filter(
+      (word) => word[0] === '{' && word[2] === '}' && TAGS.includes(word[1]),
+    );
+    if (keys.length === 0 || words[0].startsWith('FT.')) return ['all'];
+    const ruled = keys.some((key) => key.startsWith(spreadPrefix(key[1]))) ? this.#ruleSlots : [];
+    return [...keys.map((key) => SLOTS[TAGS.indexOf(key[1])]), ...ruled];
+  }
+
+  /** A lock stays in doubt until it ends, because its group needs some time to ask again. */
+  #locksInDoubt({ leader }: Group): Lock[] {
+    const { availability } = this.#run;
+    const locks = [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
+    for (const lock of locks) {
+      const home = [...this.#groups].findLast(({ id }) => id === lock.home);
+      if (home !== undefined && !availability.serves(home, leader)) this.#inDoubt.add(lock.id);
+    }
+    return locks.filter(({ id }) => this.#inDoubt.has(id));
+  }
+}
+
+/** The ids of the groups that a slot depends on, as far as this group has a part in that. */
+function partiesTo(group: Group, slot: number): string[] {
+  const { id, slots } = group;
+  if (slots === null) return group.holdsAll ? [id] : [];
+  const { departure } = slots.state;
+  const isLeaving = departure && rangeAt(departure.slots, slot);
+  // A group that has not heard of a move yet asks the former holder.
+  return [slots.holder(slot) ?? '', ...(isLeaving ? [departure.target] : [])];
+}
+
+export function knows({ slots }: Group, { id }: Group): boolean {
+  return slots?.group(id)?.status === 'active';
+}
+
+/** Whether a group knows another, and the address of one of its members. */
+export function canCall(group: Group, other: Group): boolean {
+  const hosts = other.nodes.map(({ address }) => address.host);
+  return (
+    knows(group, other) &&
+    group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
+  );
+}

@@ -1,0 +1,69 @@
+import type { Condition } from '../conditions.ts';
+import type { Result, Words } from '../connection.ts';
+import type { Node } from '../fleet.ts';
+import { POLL } from '../periods.ts';
+import type { Run } from '../run.ts';
+import type { Needed } from './needs.ts';
+
+/** What a connection knows about one of its commands. */
+export interface Context {
+  /** Whether its node was a voter when it was sent. */
+  readonly wasVoter: boolean;
+  /** An earlier command of its pipeline got MOVED. */
+  readonly wasRedirected: boolean;
+  /** When its connection last had a reply. */
+  readonly usedAt: number;
+  readonly expects: Pick<RegExp, 'test'> | undefined;
+  /** The commands that it depends on: those before it in its pipeline, and an earlier WATCH. */
+  readonly earlier?: readonly Words[];
+}
+
+/** One command, and the state of the cluster while it was under way. */
+export class Trial {
+  readonly run: Run;
+  readonly context: Context;
+  readonly words: Words;
+  readonly node: Node;
+  readonly start: number;
+  readonly end: number;
+  readonly isStandalone: boolean;
+  readonly needed: Needed;
+
+  constructor(run: Run, result: Result, context: Context) {
+    this.run = run;
+    this.context = context;
+    this.words = result.words;
+    this.node = result.node;
+    this.start = result.start;
+    this.end = result.end;
+    this.isStandalone = result.isStandalone;
+    this.needed = run.needs.of(this.commands, result);
+  }
+
+  get commands(): Words[] {
+    return [...(this.context.earlier ?? []), this.words];
+  }
+
+  get isMember(): boolean {
+    return this.context.wasVoter && this.node.isVoter;
+  }
+
+  get redirects(): boolean {
+    const proxies = this.isMember && this.node.server?.settings.raftFollowerProxy === true;
+    return !this.isStandalone && !proxies;
+  }
+
+  /** Milliseconds that it spent in failovers. Those that no fault or operator has caused do not count. */
+  get failoverTime(): number {
+    return this.held('outage') ? this.run.availability.failoverTime(this.needed.groups, this) : 0;
+  }
+
+  /** Milliseconds for which its node waits for a leader, less what polling may miss of them. */
+  get holdTime(): number {
+    return (this.node.server?.settings.raftElectionHold ?? 0) - POLL;
+  }
+
+  held(...conditions: Condition[]): boolean {
+    return this.run.conditions.held(conditions, this.start, this.end);
+  }
+}
