@@ -10,7 +10,7 @@ const MAX_LOCAL_STEPS = 1_000_000_000;
 export const DEFAULT_ENTRY_BYTES: number = 1024 ** 3;
 export const MIN_ENTRY_BYTES: number = 32 * 1024 ** 2;
 /** An entry may use this part of the heap; a read, which ends with its reply, four times as much. */
-const HEAP_PART = 16;
+export const HEAP_PART = 16;
 const READ_FACTOR = 4;
 
 /** Steps per element, by how it is reached; measured with millions of them. */
@@ -58,6 +58,8 @@ export function refusalOf(error: unknown): ErrorReply {
  * replicated state and the request, so that it runs out at the same point on every node.
  */
 export class Budget {
+  /** It pays for log entries, which every member runs, and not for reads. */
+  isForEntry = false;
   #steps = 0;
   #bytes = 0;
   #limit = 0;

@@ -17,6 +17,7 @@ const MAX_KEPT_BYTES: number = 4 * 1024 ** 3;
 export function beginEntry(budget: Budget, keyspace: Keyspace): void {
   const share = keyspace.entryBytes ?? DEFAULT_ENTRY_BYTES;
   const bytes = keyspace.level === FIRST_LEVEL ? share : freeBytes(share, keyspace.bytes);
+  budget.isForEntry = true;
   budget.begin(Math.min(bytes, DEFAULT_ENTRY_BYTES), bytes);
 }
 

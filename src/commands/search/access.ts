@@ -3,6 +3,7 @@ import type { RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { INDEX, resolveIndex } from './catalog.ts';
 import { indexesOf } from './contents/indexes.ts';
+import { documentLimit, indexLimit, isUnlimited, UNLIMITED } from './contents/limits.ts';
 import type { SearchIndex } from './contents/search-index.ts';
 import { refuse } from './errors.ts';
 import type { Schema } from './schema.ts';
@@ -49,8 +50,23 @@ export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | 
       );
     budget.spendSteps(size * BUILD_STEPS_PER_KEY);
   }
-  index.catchUp();
+  bringUpToDate(context, index);
   return index;
+}
+
+/** The memory guard cannot interrupt this, so it is refused for an index that no memory of this size holds. */
+export function bringUpToDate({ keyspace, budget }: RunContext, index: SearchIndex): void {
+  if (isUnlimited(keyspace, budget)) {
+    index.catchUp(UNLIMITED, UNLIMITED);
+    return;
+  }
+  const limit = documentLimit(keyspace);
+  // A read may also use a larger index that this node has found room for.
+  const most = Math.max(indexLimit(keyspace), budget.isForEntry ? 0 : index.weight + limit);
+  if (!index.catchUp(limit, most))
+    refuse(
+      `OOM the index needs more than ${most} bytes. Delete documents, or give the nodes more memory`,
+    );
 }
 
 /** A command that no coordinator has divided among the groups must not answer for only one. */

@@ -5,7 +5,7 @@ import { replyBytes } from '../../resp/encoder.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { DataCommand, RunContext } from '../command.ts';
-import { currentIndex, type IndexUse } from './access.ts';
+import { bringUpToDate, currentIndex, type IndexUse } from './access.ts';
 import { catalogVersion, resolveIndex } from './catalog.ts';
 import { indexesOf } from './contents/indexes.ts';
 import type { SearchIndex } from './contents/search-index.ts';
@@ -67,7 +67,7 @@ function answer(context: RunContext, part: IndexPart): Answer | null {
     definition: index.definition,
   };
   if (part.search === null) return { ...head, counts: countsOf(index, context.budget) };
-  const search = new Search(index, part.search, context.budget);
+  const search = new Search(index, part.search, context);
   const results = search.results();
   const { total, nearest, hits } = results;
   // Which of its nearest are on the page of another order depends on those of the other groups.
@@ -138,13 +138,11 @@ export function mergeParts(words: readonly string[], replies: readonly string[])
 }
 
 /** No entry after this one has changed the group's answer. Nodes may name different ones. */
-export function lastChangeOf(
-  { keyspace, budget }: RunContext,
-  { index: name, search }: IndexPart,
-): number {
+export function lastChangeOf(context: RunContext, { index: name, search }: IndexPart): number {
+  const { keyspace, budget } = context;
   const index = indexesOf(keyspace).find(name);
   if (index === undefined) return 0;
-  index.catchUp();
+  if (isError(replying(() => bringUpToDate(context, index)))) return keyspace.index;
   const query = search && replying(() => parseQuery(index.schema, search, budget));
   const changedAt =
     query === null || isError(query) ? index.changedAt : lastMatchingChange(index, query.filter);

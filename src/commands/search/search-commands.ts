@@ -31,7 +31,7 @@ const ftSearch: DataCommand = searchCommand({
   run(context, request) {
     requireAllKeys(context.keyspace, 'FT.SEARCH');
     const index = currentIndex(context, { command: 'ft.search', index: request.index });
-    const search = new Search(index ?? refuse(noSuchIndex(request.index)), request, context.budget);
+    const search = new Search(index ?? refuse(noSuchIndex(request.index)), request, context);
     const results = search.results();
     return searchReply(request, results.total, pageOf(request, results).map(search.load));
   },

@@ -39,12 +39,17 @@ export function wordEnd(text: string, start: number): number {
   return end;
 }
 
-export function wordsIn(text: string): string[] {
-  const words: string[] = [];
+/** Passes each word as it is written. */
+export function forEachWord(text: string, visit: (word: string) => void): void {
   for (let start = 0; start < text.length; start++) {
     const end = wordEnd(text, start);
-    if (end > start) words.push(folded(unescaped(text.slice(start, end))));
+    if (end > start) visit(text.slice(start, end));
     start = end;
   }
+}
+
+export function wordsIn(text: string): string[] {
+  const words: string[] = [];
+  forEachWord(text, (word) => words.push(folded(unescaped(word))));
   return words;
 }

@@ -6,6 +6,7 @@ import { MAX_PAGE_CHARS, PagedText } from './paged-text.ts';
 import type { JsonPath } from './path.ts';
 import { JsonReader } from './reader.ts';
 import { Selector } from './select.ts';
+import { LISTED_BYTES } from './values.ts';
 
 /** Replaces the chars of a document from `start` up to `end`. */
 export interface Edit {
@@ -55,10 +56,17 @@ export class JsonDocument implements Collection {
     return new JsonReader(this.body, meter);
   }
 
-  /** The compact text of each match. Throws `JsonError` for an unsupported regular expression. */
-  select(path: JsonPath, meter: Meter = UNMETERED): string[] {
+  /**
+   * The compact text of each match. Matches can overlap, so `memory` is charged for all but the first.
+   * Throws `JsonError` for an unsupported regular expression.
+   */
+  select(path: JsonPath, meter: Meter = UNMETERED, memory: Meter = UNMETERED): string[] {
     const reader = this.reader(meter);
-    return new Selector(reader).select(path.steps).map((node) => reader.text(node));
+    return new Selector(reader).select(path.steps).map((node, i) => {
+      const text = reader.text(node);
+      if (i > 0) memory.spendBytes(LISTED_BYTES + text.length);
+      return text;
+    });
   }
 
   /** Returns the edit that takes this one back. */

@@ -17,10 +17,16 @@ export function unquote(string: string): string {
   return string.includes('\\') ? (JSON.parse(string) as string) : string.slice(1, -1);
 }
 
-export function elementsOf(array: string): string[] {
+/** Memory of a text in a list, besides its chars. */
+export const LISTED_BYTES = 40;
+
+export function elementsOf(array: string, memory: Meter): string[] {
   const reader = JsonReader.of(array, UNMETERED);
   const elements: string[] = [];
-  reader.forEach(ROOT, (element) => elements.push(reader.text(element)));
+  reader.forEach(ROOT, (element) => {
+    memory.spendBytes(LISTED_BYTES);
+    elements.push(reader.text(element));
+  });
   return elements;
 }
 

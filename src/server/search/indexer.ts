@@ -17,6 +17,10 @@ const BUILD_MICROSECONDS = 2000;
 const SLICE_KEYS = 500;
 /** A search works off a backlog of so many keys itself. With more changed ones, writes wait. */
 const SMALL_BACKLOG = 200;
+/** The memory guard measures again when the indexes have grown by so many bytes. */
+const MEASURE_BYTES: number = 1024 * 1024;
+/** With the memory full, they may still grow by so many, for the writes that were admitted before. */
+const RESERVE_BYTES: number = 8 * 1024 * 1024;
 
 const NO_ROOM = new ErrorReply(
   'OOM the memory is too full to build the index. Delete keys, or drop the index',
@@ -24,7 +28,7 @@ const NO_ROOM = new ErrorReply(
 
 interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings'> {
   readonly backpressure: { awaitsIndexes: boolean };
-  readonly facts: { readonly memory: { readonly isExhausted: boolean } };
+  readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
 }
 
 interface Held {
@@ -54,6 +58,10 @@ export class Indexer {
   #idleAt = -1;
   /** The last entry that this leader has appended to change a definition. */
   #definedAt = 0;
+  /** Bytes of all indexes: now, when the memory was last measured, and when it last had room. */
+  #bytes = 0;
+  #measuredBytes = 0;
+  #fittingBytes = 0;
 
   constructor(host: IndexerHost) {
     this.#host = host;
@@ -95,7 +103,7 @@ export class Indexer {
     if (now >= deadline && this.#host.facts.memory.isExhausted) return NO_ROOM;
     if (now >= deadline)
       return new ErrorReply(
-        `LOADING the index is being built, with ${backlogFor(replica, calls)} keys to go. Try again later`,
+        `LOADING the index is being built, with ${backlogFor(replica, calls, 0)} keys to go. Try again later`,
       );
     this.#held.set(session, { deadline, calls, after });
     if (session.remote === null) session.transport.hold(sent);
@@ -107,8 +115,31 @@ export class Indexer {
     if (replica.applied < after) return calls.some((call) => maySearch(replica.keyspace, call));
     return (
       replica.keyspace.programs.revision !== this.#idleAt &&
-      backlogFor(replica, calls) > SMALL_BACKLOG
+      backlogFor(replica, calls, this.#isPaused ? 0 : SMALL_BACKLOG) > 0
     );
+  }
+
+  /** Refusing writes stops neither a backlog nor a replay, which could end the process after every restart. */
+  get #isPaused(): boolean {
+    return this.#host.facts.memory.isExhausted && this.#bytes > this.#fittingBytes + RESERVE_BYTES;
+  }
+
+  #noteSize(bytes: number): void {
+    const { memory } = this.#host.facts;
+    this.#bytes = bytes;
+    if (Math.abs(bytes - this.#measuredBytes) >= MEASURE_BYTES) {
+      this.#measuredBytes = bytes;
+      memory.look();
+    }
+    if (!memory.isExhausted || bytes < this.#fittingBytes) this.#fittingBytes = bytes;
+  }
+
+  #step(index: SearchIndex): boolean {
+    if (this.#isPaused) return false;
+    const others = this.#bytes - index.bytes;
+    const hasWorked = index.step();
+    this.#noteSize(others + index.bytes);
+    return hasWorked;
   }
 
   #release(replica: Replica): void {
@@ -137,13 +168,16 @@ export class Indexer {
       return;
     }
     const all = indexesOf(keyspace).all();
-    this.#slice(all, CHANGES_MICROSECONDS, (index) => index.changedKeys > 0 && index.step());
-    // Refusing writes does not stop a build, which could end the process again after every restart.
+    this.#noteSize(indexesOf(keyspace).bytes);
+    this.#slice(all, CHANGES_MICROSECONDS, (index) => index.changedKeys > 0 && this.#step(index));
+    // The reserve is not for builds.
     const mayStep = (index: SearchIndex): boolean =>
       index.changedKeys > 0 || !(index.isBuilding && facts.memory.isExhausted);
-    if (this.#slice(all, BUILD_MICROSECONDS, (index) => mayStep(index) && index.step()))
+    if (this.#slice(all, BUILD_MICROSECONDS, (index) => mayStep(index) && this.#step(index)))
       turns.request();
-    backpressure.awaitsIndexes = all.some((index) => index.changedKeys > SMALL_BACKLOG);
+    // Deletions must pass while it is paused.
+    backpressure.awaitsIndexes =
+      !this.#isPaused && all.some((index) => index.changedKeys > SMALL_BACKLOG);
   }
 
   /** Takes turns among the indexes. Returns whether work is left. */
@@ -179,19 +213,19 @@ function shorterWait(ms: number, { command, request }: Call): number {
     : ms;
 }
 
-/** The most keys that an index of these commands has yet to look at. A script may use any index. */
-function backlogFor({ keyspace, clock }: Replica, calls: readonly Call[]): number {
+/** The most keys that an index of these commands has yet to look at, or 0 if at most `few`. A script may use any index. */
+function backlogFor({ keyspace, clock }: Replica, calls: readonly Call[], few: number): number {
   const indexes = indexesOf(keyspace);
   const backlog = (index: SearchIndex | undefined): number => index?.backlogAt(clock.read()) ?? 0;
   let most = 0;
   for (const call of calls) {
     if (call.command.runsOthers === true) {
       const largest = Math.max(0, ...indexes.all().map(backlog));
-      if (largest > Math.max(most, SMALL_BACKLOG) && maySearch(keyspace, call)) most = largest;
+      if (largest > Math.max(most, few) && maySearch(keyspace, call)) most = largest;
     } else if (maySearch(keyspace, call))
       most = Math.max(most, backlog(indexes.find((call.request as IndexRequest).index)));
   }
-  return most;
+  return most > few ? most : 0;
 }
 
 /** Whether a follower leaves a read to its leader, because it would have to build an index first. */

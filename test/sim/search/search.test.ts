@@ -34,9 +34,9 @@ t.test('a search waits for the build, in the order of its pipeline', async (t) =
   const { catchUp } = prototype;
   let largest = 0;
   t.teardown(() => Object.assign(prototype, { catchUp }));
-  prototype.catchUp = function () {
+  prototype.catchUp = function (...limits) {
     largest = Math.max(largest, this.backlogAt(0));
-    catchUp.call(this);
+    return catchUp.apply(this, limits);
   };
   connect().call(...fill(3000));
   for (const client of [connect(), connect(cluster.leader())]) {
@@ -222,3 +222,25 @@ t.test('writes wait while an index lags behind them, and then go on', async (t) 
   cluster.until('writes wait', () => backpressure.isOn);
   t.same(pipeline(connect(), [words('DEL d:1'), COUNT]), [1, [1499]]);
 });
+
+t.test(
+  'indexing of written keys pauses while the memory is full, and deletions pass',
+  async (t) => {
+    const { cluster, connect } = oneGroup(10);
+    const { facts, node } = cluster.leader().server;
+    const client = connect();
+    client.call(...words('FT.CREATE i SCHEMA t TAG'));
+    Object.defineProperty(facts.memory, 'isExhausted', { value: true, configurable: true });
+    client.call(
+      'EVAL',
+      "for i = 1, 600 do redis.call('HSET', i, 't', 'x,' .. i .. ARGV[1]) end",
+      0,
+      'y'.repeat(30_000),
+    );
+    t.match(text(client.call(...COUNT, 'TIMEOUT', 50)), /OOM .* to build the index/);
+    t.ok(indexesOf(node.replica.keyspace).bytes < 10 * 2 ** 20);
+    t.equal(client.call('DEL', 1), 1);
+    Reflect.deleteProperty(facts.memory, 'isExhausted');
+    t.same(client.call(...COUNT), [599]);
+  },
+);

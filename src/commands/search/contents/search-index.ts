@@ -1,15 +1,24 @@
 import { fail } from '../../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../../base/feature-level.ts';
 import { HashValue } from '../../../keyspace/hash/value.ts';
 import type { Database, Keyspace } from '../../../keyspace/keyspace.ts';
 import { isSamePlacement, type Placement } from '../../../slots/placement.ts';
+import { MIN_ENTRY_BYTES } from '../../budget.ts';
 import { type Field, readSchema, type Schema } from '../schema.ts';
 import { Column, type Meter, NONE } from '../tables/column.ts';
 import { Dictionary } from '../tables/dictionary.ts';
 import { retain } from '../tables/id-sets.ts';
 import { Postings } from '../tables/postings.ts';
-import { type Document, documentOf, isComplete } from './extract.ts';
+import {
+  type Document,
+  documentAllowance,
+  documentOf,
+  type FieldValues,
+  isComplete,
+} from './extract.ts';
 import { FieldIndex } from './fields.ts';
 import { LargeFields } from './large-fields.ts';
+import { documentLimit, UNLIMITED } from './limits.ts';
 
 /** With more changed keys waiting, the index is built anew. */
 const MAX_CHANGED_KEYS = 250_000;
@@ -18,6 +27,8 @@ const FEW_DOCUMENTS = 100;
 const MANY_DOCUMENTS = 10_000;
 /** Added to the state of a document with a value that does not fit its field. No query finds it. */
 const FAILED = 0x8000;
+/** Bytes in the tables for each document, besides its key and values. */
+const DOCUMENT_WEIGHT = 50;
 
 /**
  * The contents of one index on this node. They are derived from database 0, and never stored. A write only
@@ -26,6 +37,8 @@ const FAILED = 0x8000;
  */
 export class SearchIndex implements Meter {
   bytes = 0;
+  /** An estimate of {@link bytes} that is the same on all nodes that are up to date. */
+  weight = 0;
   readonly definition: string;
   readonly schema: Schema;
   readonly db: Database;
@@ -36,6 +49,11 @@ export class SearchIndex implements Meter {
   readonly #largeFields: LargeFields = new LargeFields(this);
   /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
   readonly #states: Column = new Column(this);
+  readonly #weights: Column = new Column(this);
+  /** The keys of documents that the smallest limit would keep out, each with the limit that it was read under. */
+  readonly #costly: Map<string, number> = new Map();
+  #limit = 0;
+  #level = 0;
   /** The number of documents by state. */
   readonly #counts: Map<number, number> = new Map();
   /** When a document or one of its fields expires. That may be long before an entry deletes it. */
@@ -107,19 +125,48 @@ export class SearchIndex implements Meter {
   }
 
   /** Looks at one key. False: nothing is left to do. */
-  step(): boolean {
+  step(limit: number = documentLimit(this.#keyspace)): boolean {
+    this.#adopt(limit);
     const key = this.#nextKey();
     if (key !== undefined && this.#covers(key)) this.#update(key);
     return key !== undefined;
   }
 
-  /** Takes all steps that are left. */
-  catchUp(): void {
+  /**
+   * Takes all steps that are left. False: the whole index would weigh more than `maxWeight`, and it has
+   * stopped there. That answer does not depend on how far this node had come.
+   */
+  catchUp(limit: number, maxWeight: number): boolean {
+    this.#adopt(limit);
     // The commit of a transaction across groups runs at an earlier time, when less had expired.
     if (this.db.goneBy < this.#latestClock)
       for (const key of this.db.keysDueBy(this.#latestClock))
         if (this.#covers(key)) this.#update(key);
-    while (this.step());
+    if (this.#stepsUpTo(maxWeight)) return true;
+    // Documents that have changed may weigh less by now.
+    for (const key of this.#queue) this.#setWeight(this.keys.find(key), 0);
+    while (this.#nextDue !== NONE) this.#update(this.keys.text(this.#nextDue));
+    return this.#stepsUpTo(maxWeight);
+  }
+
+  #stepsUpTo(maxWeight: number): boolean {
+    while (this.weight <= maxWeight) if (!this.step(this.#limit)) return true;
+    return false;
+  }
+
+  /** A new leader may grant another limit, under which other documents fail. */
+  #adopt(limit: number): void {
+    const { level, index } = this.#keyspace;
+    if (limit === this.#limit && level === this.#level) return;
+    this.#limit = limit;
+    this.#level = level;
+    for (const [key, used] of this.#costly) {
+      // Below level 4 the next entry would need the document again.
+      const isStale = level < FOURTH_LEVEL ? used < limit : used !== limit;
+      if (!isStale || this.#changed.has(key)) continue;
+      this.#changed.set(key, index);
+      this.#queue.push(key);
+    }
   }
 
   /** Whether queries may find the document: it is intact, and in a slot that this group serves. */
@@ -187,7 +234,12 @@ export class SearchIndex implements Meter {
     if (id === NONE) return;
     this.changedAt = this.#keyspace.index;
     const isReadable = document !== undefined && (!db.isForeign(key) || isComplete(document));
-    const values = this.#largeFields.extract(schema, id, isReadable ? document : null);
+    if (this.#costly.size > 0) this.#costly.delete(key);
+    if (!isReadable) this.#largeFields.forget(id);
+    const values = isReadable ? this.#read(key, id, document) : null;
+    let weight = document === undefined ? 0 : DOCUMENT_WEIGHT + key.length;
+    for (const field of values ?? []) weight += field.weight ?? 0;
+    this.#setWeight(id, weight);
     let i = 0;
     for (const field of this.#fields.values()) field.set(id, values?.[i++] ?? {}, this.changedAt);
     this.#deadlines.set(id, document === undefined ? [] : deadlineOf(db, key, document));
@@ -195,6 +247,23 @@ export class SearchIndex implements Meter {
       this.#setState(id, 0);
       this.keys.remove(id);
     } else this.#setState(id, db.slotOf(key) + 1 + (values === null ? FAILED : 0));
+  }
+
+  #read(key: string, id: number, document: Document): FieldValues[] | null {
+    const allowance = documentAllowance(documentLimit(this.#keyspace));
+    const values = this.#largeFields.extract(this.schema, id, document, allowance);
+    if (allowance.budget.commandBytes <= MIN_ENTRY_BYTES) return values;
+    this.#costly.set(key, this.#limit);
+    if (values !== null || this.#limit !== UNLIMITED) return values;
+    const all = this.#largeFields.extract(this.schema, id, document, documentAllowance(UNLIMITED));
+    // It would remember charges that are too low for a later reading under a limit.
+    this.#largeFields.forget(id);
+    return all;
+  }
+
+  #setWeight(document: number, weight: number): void {
+    this.weight += weight - this.#weights.get(document);
+    this.#weights.set(document, weight);
   }
 
   #setState(document: number, state: number): void {

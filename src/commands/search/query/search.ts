@@ -3,7 +3,15 @@ import { unquote } from '../../../keyspace/json/values.ts';
 import { formatDouble } from '../../../resp/numbers.ts';
 import { SLOTS } from '../../../slots/key-slot.ts';
 import type { Budget } from '../../budget.ts';
-import { type Document, extract, textsAt } from '../contents/extract.ts';
+import type { RunContext } from '../../command.ts';
+import {
+  type Allowance,
+  type Document,
+  documentAllowance,
+  extract,
+  textsAt,
+} from '../contents/extract.ts';
+import { documentLimit, isUnlimited, UNLIMITED } from '../contents/limits.ts';
 import type { SearchIndex } from '../contents/search-index.ts';
 import { excerpt, refuse, unsupported } from '../errors.ts';
 import type { SearchRequest } from '../request.ts';
@@ -25,12 +33,14 @@ export class Search {
   readonly #index: SearchIndex;
   readonly #request: SearchRequest;
   readonly #budget: Budget;
+  readonly #documentLimit: number;
   readonly #query: Query;
   readonly #matcher: Matcher;
   readonly #sortBy: Field | 'distance' | null;
   readonly #returned: readonly (readonly [name: string, Source | 'distance'])[];
 
-  constructor(index: SearchIndex, request: SearchRequest, budget: Budget) {
+  constructor(index: SearchIndex, request: SearchRequest, { keyspace, budget }: RunContext) {
+    this.#documentLimit = isUnlimited(keyspace, budget) ? UNLIMITED : documentLimit(keyspace);
     this.#index = index;
     this.#request = request;
     this.#budget = budget;
@@ -94,8 +104,13 @@ export class Search {
     return { total, nearest: null, hits: this.#hits(keys.firstWhere(offset + limit, isVisible)) };
   }
 
+  /** What reading one document takes is free again before the next. */
+  #allowance(): Allowance {
+    return { budget: this.#budget, memory: documentAllowance(this.#documentLimit).memory };
+  }
+
   #valueAt(document: Document, source: Source): string | undefined {
-    const texts = textsAt(document, source, this.#budget);
+    const texts = textsAt(document, source, this.#allowance());
     const [first] = texts;
     if (first === undefined || source.path === null) return first;
     if (this.#request.dialect > 2) return `[${texts.join(',')}]`;
@@ -176,7 +191,7 @@ export class Search {
     const index = this.#index;
     const { postings } = index.field(field);
     if (hasNumbers(field)) return postings.has(document) ? postings.firstOf(document) : null;
-    const values = extract(index.schema, field, index.document(key), this.#budget);
+    const values = extract(index.schema, field, index.document(key), this.#allowance());
     this.#budget.spendBytes(values?.sortText?.length ?? 0);
     return values?.sortText ?? values?.numbers?.[0] ?? null;
   }
