@@ -3,12 +3,14 @@ import { Worker } from 'node:worker_threads';
 import { Logger } from './base/logger.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import type { ConfigChanges, FromServer, HoldProblem, ServerStart, ToServer } from './threads.ts';
+import { addressSpaceProblem } from './world/address-space.ts';
 import type { HttpOrder } from './world/http/bridge.ts';
-import { LogOutput } from './world/log-output.ts';
+import { LogOutput, STANDARD_ERROR, writeText } from './world/log-output.ts';
 import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES } from './world/memory-limits.ts';
 import { isDaemon, isOwned, reportToParent, startDaemon } from './world/service/daemon.ts';
 import { setHeapFlags } from './world/service/heap-flags.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
+import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
 
@@ -233,7 +235,16 @@ function lastWords(error: Error & { readonly code?: string }): string {
     : `Internal error: ${error.stack ?? error.message}`;
 }
 
+function run(input: LaunchInput): void {
+  const problem = addressSpaceProblem();
+  if (problem !== null) {
+    writeText(STANDARD_ERROR, `Cannot start: ${problem}\n`);
+    process.exit(1);
+  }
+  new MainThread(input);
+}
+
 // Files a node writes are for its owner alone: data, log and backups.
 process.umask(0o077);
-if (isDaemon()) process.once('message', (input: LaunchInput) => new MainThread(input));
-else new MainThread(ownLaunchInput());
+if (isDaemon()) process.once('message', run);
+else if (!relaunchIfNeeded()) run(ownLaunchInput());

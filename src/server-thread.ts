@@ -31,7 +31,7 @@ import type {
   ToServer,
 } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
-import { loadLuaFiles, sharedScripts } from './world/lua-scripts.ts';
+import { claimLuaMemory, loadLuaFiles, sharedScripts } from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
@@ -221,10 +221,11 @@ function checkLogFile(file: string): void {
   }
 }
 
-/** Lua starts with the first script, which is too late to learn that its binary is the wrong one. */
+/** Lua starts with the first script, which is too late to learn that its binary is the wrong one, or does not fit. */
 function checkLuaProgram(): void {
   try {
     loadLuaFiles();
+    claimLuaMemory();
   } catch (error) {
     writeText(STANDARD_ERROR, `Cannot start: ${error instanceof Error ? error.message : error}\n`);
     process.exit(1);

@@ -4,6 +4,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
+import { addressSpaceOptions } from '../../src/world/address-space.ts';
 import { MALLOC_SETTINGS } from '../../src/world/service/malloc.ts';
 import { RespClient } from './resp-client.ts';
 
@@ -88,7 +89,7 @@ export class LocalNode {
     mkdirSync(this.folder, { recursive: true });
     const log = openSync(this.log, 'a');
     // A process group of its own: Ctrl-C in the terminal must reach only the parent process.
-    const child = spawn(process.execPath, [SERVER, ...this.#options], {
+    const child = spawn(process.execPath, [...addressSpaceOptions(), SERVER, ...this.#options], {
       stdio: ['ignore', log, log],
       detached: true,
       env: { ...MALLOC_SETTINGS, ...process.env },

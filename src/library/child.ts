@@ -1,6 +1,7 @@
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
+import { addressSpaceOptions } from '../world/address-space.ts';
 import type { Exit } from './api.ts';
 
 /** Variables by which debuggers, loaders, test runners and systemd address the host's process. */
@@ -33,7 +34,7 @@ export class Child {
       {
         stdio,
         cwd,
-        execArgv: [],
+        execArgv: addressSpaceOptions(),
         // Node.js passes NODE_V8_COVERAGE on unless it is named.
         env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
         // Ctrl-C must reach only the host, which may still need the server while it shuts down.

@@ -62,6 +62,18 @@ export const LONG_JUMP: object = { name: 'longjmp' };
 /** Lua gets no more memory than this, the same on every node. */
 const MAX_MEMORY_BYTES: number = 256 * 1024 * 1024;
 const PAGE_BYTES = 65_536;
+export const MAX_MEMORY_PAGES: number = MAX_MEMORY_BYTES / PAGE_BYTES;
+
+/** A `RangeError` would become the script's reply, on this node alone. */
+function grow(memory: WebAssembly.Memory, bytes: number): void {
+  try {
+    memory.grow(Math.ceil((bytes - memory.buffer.byteLength) / PAGE_BYTES));
+  } catch (cause) {
+    throw new Error(`the system has refused ${bytes} bytes for Lua. Restart with more memory`, {
+      cause,
+    });
+  }
+}
 
 /**
  * Starts the program. Lua's libraries for files and the operating system are never opened, so most
@@ -96,7 +108,7 @@ export function instantiate(
       const { memory } = lua;
       // Growing is slow, and pages cost nothing until they are used.
       const ample = Math.min(2 * bytes, MAX_MEMORY_BYTES);
-      memory.grow(Math.ceil((ample - memory.buffer.byteLength) / PAGE_BYTES));
+      grow(memory, ample);
       grown(memory.buffer);
       return 1;
     },

@@ -2,11 +2,15 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type FeatureLevel, FIRST_LEVEL, NEWEST_LEVEL } from '../base/feature-level.ts';
+import { messageOf } from '../base/message-of.ts';
 import { sha1 } from '../base/sha1.ts';
 import { FILE_SHA256, type LuaFile } from '../lua/binary/layout.ts';
+import { WasmModule } from '../lua/binary/module.ts';
 import { Level1Machine } from '../lua/level-1/machine.ts';
 import { MeteredMachine } from '../lua/metered-machine.ts';
 import { Scripts } from '../lua/scripts.ts';
+import { MAX_MEMORY_PAGES } from '../lua/wasm.ts';
+import { ADDRESS_SPACE_REMEDY, addressSpaceLimit } from './address-space.ts';
 
 const REMEDY = 'Reinstall balsa, or in a clone run `make clean programs`';
 
@@ -15,14 +19,16 @@ const byLevel: Map<FeatureLevel, Scripts> = new Map();
 
 /** This process's Lua for a level, started when it is first needed. Simulated nodes share it. */
 export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
-  let scripts = byLevel.get(level);
+  // All later levels have the same Lua.
+  const key = level === FIRST_LEVEL ? level : NEWEST_LEVEL;
+  let scripts = byLevel.get(key);
   if (scripts === undefined) {
     scripts = new Scripts(
       level === FIRST_LEVEL
-        ? new Level1Machine(luaFile('stock.wasm'), luaFile('stock.image'))
-        : new MeteredMachine(luaFile('metered.wasm'), sha1, luaFile('metered.image')),
+        ? new Level1Machine(program('stock.wasm'), luaFile('stock.image'))
+        : new MeteredMachine(program('metered.wasm'), sha1, luaFile('metered.image')),
     );
-    byLevel.set(level, scripts);
+    byLevel.set(key, scripts);
   }
   return scripts;
 }
@@ -30,6 +36,27 @@ export function sharedScripts(level: FeatureLevel = NEWEST_LEVEL): Scripts {
 /** Reads and checks what the build has written, and keeps it: an upgrade may replace the files. */
 export function loadLuaFiles(): void {
   for (const name of Object.keys(FILE_SHA256)) luaFile(name as LuaFile);
+}
+
+/** Where addresses are limited, Lua takes its own now: an entry that found none would end the node at every start. */
+export function claimLuaMemory(): void {
+  if (addressSpaceLimit() === null) return;
+  try {
+    for (const level of [FIRST_LEVEL, NEWEST_LEVEL]) sharedScripts(level);
+  } catch (cause) {
+    throw new Error(
+      `Lua does not fit into the limited address space (${messageOf(cause)}). ${ADDRESS_SPACE_REMEDY}, or use Node.js 20.15 or newer`,
+      { cause },
+    );
+  }
+}
+
+/** The binaries declare 2 GB, of which Lua gets only a part. */
+function program(name: LuaFile): Uint8Array {
+  if (addressSpaceLimit() === null) return luaFile(name);
+  const module = new WasmModule(luaFile(name));
+  module.limitMemory(MAX_MEMORY_PAGES);
+  return module.encode();
 }
 
 function luaFile(name: LuaFile): Uint8Array {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { addressSpaceForData } from './address-space.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Fraction of the memory that the heap may take. Key tables and all buffers are outside it. */
@@ -17,9 +18,14 @@ export const SMALLEST_HEAP: number = (80 + 3 * SEMI_SPACE_MEGABYTES) * MEGABYTE;
 /** The least that a node chooses by itself for old objects. */
 const SMALLEST_CHOSEN_HEAP = 128 * MEGABYTE;
 
-/** Memory of this machine, or of the container if that has less, in bytes. */
+/** Memory of this machine, or of the container or address space if that has less, in bytes. */
 export function availableMemory(): number {
-  return Math.min(smallerOf(totalmem(), process.constrainedMemory()), cgroupLimit(readOrEmpty));
+  const addresses = Math.max(addressSpaceForData(), SMALLEST_CHOSEN_HEAP);
+  return Math.min(
+    addresses,
+    smallerOf(totalmem(), process.constrainedMemory()),
+    cgroupLimit(readOrEmpty),
+  );
 }
 
 /**

@@ -104,6 +104,15 @@ export class WasmModule {
     return new WasmModule(join(Buffer.from('\0asm'), [1, 0, 0, 0], ...parts));
   }
 
+  /** V8 reserves addresses for the largest size that a memory declares. */
+  limitMemory(maxPages: number): void {
+    const memories = this.#section(MEMORIES).list((reader) => {
+      reader.at++;
+      return join([1], unsigned(reader.number()), unsigned(maxPages));
+    });
+    this.#sections.set(MEMORIES, list(memories));
+  }
+
   #section(id: number): Reader {
     return new Reader(this.#sections.get(id) ?? fail(`the module has section ${id}`));
   }

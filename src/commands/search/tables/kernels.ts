@@ -9,6 +9,9 @@ export const OFFSETS_AT: number = STREAMS * REGISTER_BYTES;
 export const QUERY_AT = 256;
 export const PAGE_BYTES = 65_536;
 export const MAX_SEGMENT_BYTES: number = 256 * 1024 ** 2;
+/** A memory reserves addresses for its largest size. So a segment moves to larger ones as it grows. */
+const FIRST_MAX_PAGES = 16;
+const MAX_PAGES_FACTOR = 4;
 
 export interface KernelKind {
   readonly bits: 32 | 64;
@@ -45,11 +48,11 @@ function kernelCode({ bits, sums }: KernelKind): string {
 
 const compiled: Map<string, WebAssembly.Module> = new Map();
 
-function moduleFor(kind: KernelKind): WebAssembly.Module {
-  const name = kind.sums + kind.bits;
+function moduleFor(kind: KernelKind, maxPages: number): WebAssembly.Module {
+  const name = `${kind.sums} ${kind.bits} ${maxPages}`;
   const known = compiled.get(name);
   if (known !== undefined) return known;
-  const source = WasmModule.empty(MAX_SEGMENT_BYTES / PAGE_BYTES);
+  const source = WasmModule.empty(maxPages);
   const index = source.define(
     'i32 ->',
     kernelCode(kind),
@@ -66,12 +69,20 @@ function numbersIn({ bits }: KernelKind, buffer: ArrayBuffer): Segment['numbers'
 }
 
 /** With WebAssembly's vector instructions. */
-export function vectorSegment(kind: KernelKind): Segment {
-  const { exports } = new WebAssembly.Instance(moduleFor(kind), {});
+export function vectorSegment(kind: KernelKind, maxPages: number = FIRST_MAX_PAGES): Segment {
+  const { exports } = new WebAssembly.Instance(moduleFor(kind, maxPages), {});
   const memory = exports['memory'] as WebAssembly.Memory;
   return {
     numbers: numbersIn(kind, memory.buffer),
     grow(pages) {
+      const total = this.numbers.byteLength / PAGE_BYTES + pages;
+      if (total > maxPages) {
+        const larger = newSegment(kind, maxPages * MAX_PAGES_FACTOR);
+        larger.grow(total - 1);
+        larger.numbers.set(this.numbers);
+        Object.assign(this, larger);
+        return;
+      }
       memory.grow(pages);
       this.numbers = numbersIn(kind, memory.buffer);
     },
@@ -107,9 +118,9 @@ export function plainSegment(kind: KernelKind): Segment {
 }
 
 /** It has one page. */
-export function newSegment(kind: KernelKind): Segment {
+export function newSegment(kind: KernelKind, maxPages?: number): Segment {
   try {
-    return vectorSegment(kind);
+    return vectorSegment(kind, maxPages);
   } catch {
     // The processor has no vector instructions, or the address space is too small for WebAssembly.
     return plainSegment(kind);

@@ -3,6 +3,7 @@ import { Prng } from '../../../../src/base/prng.ts';
 import {
   OFFSETS_AT,
   plainSegment,
+  QUERY_AT,
   STREAMS,
   vectorSegment,
 } from '../../../../src/commands/search/tables/kernels.ts';
@@ -30,4 +31,13 @@ t.test('the kernels in WebAssembly and in JavaScript give the same bits', async 
       t.same(fast, plain);
     }
   }
+});
+
+t.test('a segment keeps its numbers when it outgrows its memory', async (t) => {
+  const segment = vectorSegment({ bits: 32, sums: 'products' });
+  segment.numbers.fill(3, QUERY_AT / 4);
+  for (const pages of [20, 1, 300]) segment.grow(pages);
+  new Int32Array(segment.numbers.buffer, OFFSETS_AT, STREAMS).fill(1024);
+  segment.sum(16);
+  t.same([segment.numbers[0], segment.numbers.byteLength], [9, 322 * 65_536]);
 });
