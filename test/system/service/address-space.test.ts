@@ -26,7 +26,7 @@ for (const [bytes, ...launch] of [
     const port = await freePort();
     const options = ['--standalone', '--port', `${port}`, '--dir', t.testdir()];
     const server = spawn('prlimit', [`--as=${bytes}`, ...launch, ...options], { stdio: 'ignore' });
-    const client = new Redis(port, '127.0.0.1').on('error', () => {});
+    const client = new Redis(port, '127.0.0.1', { protocol: 2 }).on('error', () => {});
     t.teardown(() => {
       client.disconnect();
       server.kill('SIGKILL');
