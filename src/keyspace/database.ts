@@ -8,7 +8,7 @@ import type { History } from './history.ts';
 import { KeyPages } from './key-pages.ts';
 import type { KeyChange } from './observer.ts';
 import { ReadableDatabase } from './readable-database.ts';
-import type { SavedEntry } from './saved.ts';
+import type { SavedDatabase, SavedEntry } from './saved.ts';
 import { Restoring } from './snapshot/restoring.ts';
 import { TEXTS_APART_LEVEL } from './snapshot/text-parts.ts';
 import type { SharedState } from './state.ts';
@@ -53,6 +53,23 @@ export class Database extends ReadableDatabase {
     super(index, state, hash);
     this.#pages = this.#newPages(pagesId);
     this.#unpacked = new UnpackedValues(state, this.entries);
+  }
+
+  /** An empty one, for the keys of a snapshot. */
+  static toRestore(
+    saved: SavedDatabase,
+    index: number,
+    state: SharedState,
+    hash: KeyHash,
+  ): Database {
+    const database = new Database(index, state, hash, saved.id);
+    database.history.clearedAt = saved.clearedAt;
+    database.history.swappedAt = saved.swappedAt;
+    return database;
+  }
+
+  get bytes(): number {
+    return this.#weight * WEIGHT_UNIT;
   }
 
   #newPages(id?: number): KeyPages {

@@ -13,6 +13,7 @@ import { both, type FeedRecorder, type FeedState, type SavedWithFeed } from './f
 import type { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Outbox } from './outbox.ts';
+import { ReplacedDatabases } from './replaced.ts';
 import type { SavedDatabase } from './saved.ts';
 import type { Changes } from './snapshot/changes.ts';
 import type { SlotPages } from './snapshot/slot-pages.ts';
@@ -56,6 +57,7 @@ export class Keyspace {
    * replicated, saved and compared like all other keys.
    */
   programs: Database;
+  readonly replaced: ReplacedDatabases;
   /** Grows when users change, which live among the programs. */
   usersVersion = 0;
   /** One name for each step of that since this node has looked. If some are missing, any may have changed. */
@@ -80,6 +82,7 @@ export class Keyspace {
 
   constructor(databases: number = DEFAULT_DATABASES, seed: HashSeed = { high: 0, low: 0 }) {
     this.#hash = new KeyHash(seed);
+    this.replaced = new ReplacedDatabases(this.#state, this.#hash, this.#databases);
     this.programs = new Database(PROGRAMS_INDEX, this.#state, this.#hash);
     this.crossGroup.open(this.programs, NO_INDEX);
     this.resize(databases);
@@ -241,6 +244,7 @@ export class Keyspace {
   get cellBytes(): number {
     let bytes = this.programs.cellBytes;
     for (const database of this.#databases) bytes += database.cellBytes;
+    for (const database of this.replaced.databases) bytes += database.cellBytes;
     return bytes;
   }
 
@@ -351,6 +355,7 @@ export class Keyspace {
         entryBytes: this.entryBytes,
         databases: this.#databases.map(savedFacts),
         programs: savedFacts(this.programs),
+        ...(this.replaced.areKept && { replaced: this.replaced.databases.map(savedFacts) }),
         streamLimits: this.streamLimits,
         ...(this.level > FIRST_LEVEL && { level: this.level, checksum: state.checksum.value }),
         ...(this.feed !== null && { feed: { ...this.feed } }),
@@ -360,8 +365,8 @@ export class Keyspace {
 
   /** The snapshot on disk is lost: the next one is written from scratch. */
   snapshotIsLost(): void {
-    const tables = [...this.#databases, this.programs].map(({ pages }) => pages);
-    this.changes.startOver([...tables, this.deletions]);
+    const tables = [...this.#databases, ...this.replaced.databases, this.programs];
+    this.changes.startOver([...tables.map(({ pages }) => pages), this.deletions]);
   }
 
   /** Changes that snapshots do not have yet. */
@@ -384,12 +389,9 @@ export class Keyspace {
     this.recorder = null;
     this.streamLimits = saved.streamLimits ?? DEFAULT_STREAM_LIMITS;
     this.#databases.length = 0;
-    saved.databases.forEach(({ id, clearedAt, swappedAt }, index) => {
-      const database = new Database(index, state, this.#hash, id);
-      database.history.clearedAt = clearedAt;
-      database.history.swappedAt = swappedAt;
-      this.#databases.push(database);
-    });
+    for (const [index, one] of saved.databases.entries())
+      this.#databases.push(Database.toRestore(one, index, state, this.#hash));
+    this.replaced.reset(saved.replaced);
     this.programs = new Database(PROGRAMS_INDEX, state, this.#hash, saved.programs?.id);
     this.usersVersion++;
     this.crossGroup.open(this.programs, saved.index);

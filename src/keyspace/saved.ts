@@ -23,6 +23,8 @@ export interface SavedKeyspace {
   /** As {@link Keyspace.entryBytes}; missing in snapshots of earlier versions. */
   readonly entryBytes?: number | undefined;
   readonly databases: readonly SavedDatabase[];
+  /** From level 4 on, while an import keeps the databases that it replaces. */
+  readonly replaced?: readonly SavedDatabase[];
   /** Missing in snapshots of earlier versions. */
   readonly programs?: SavedDatabase | undefined;
   /** Missing in snapshots of earlier versions. */

@@ -69,6 +69,9 @@ export class SnapshotLoading {
     saved.databases.forEach(({ id, keys }, index) => {
       this.#targets.set(id, { database: keyspace.database(index), keys });
     });
+    saved.replaced?.forEach(({ id, keys }, index) => {
+      this.#targets.set(id, { database: keyspace.replaced.databases[index] as Database, keys });
+    });
     const { programs } = saved;
     if (programs !== undefined) {
       this.#targets.set(programs.id, { database: keyspace.programs, keys: programs.keys });

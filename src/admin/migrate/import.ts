@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { Renames } from '../../commands/policy/renames.ts';
 import type { Contents } from '../../redis-files/check.ts';
@@ -24,7 +24,9 @@ import { wholeDatasets } from './datasets.ts';
 import { groupsWithoutSlots, type Layout, readLayout } from './layout.ts';
 import { LoadLink } from './load-link.ts';
 import { Meter, percentText } from './meter.ts';
-import { failedImport, INCOMPLETE, loadInOnePass, UNCHANGED } from './one-pass.ts';
+import { failedImport, loadInOnePass, UNCHANGED } from './one-pass.ts';
+import { planUndo } from './undo-plan.ts';
+import { abortImport, completeDecided, FOLLOWS } from './unfinished.ts';
 
 const HELP = `balsa-admin import --to HOST:PORT [options] PATH...
 balsa-admin import --to HOST:PORT --abort
@@ -35,16 +37,23 @@ give one for each master. All is checked before any data is deleted. While it lo
 get a LOADING error.
 
   --to HOST:PORT        any node of the cluster
-  --replace             delete the keys and functions that the cluster has; users stay
+  --replace             replace the keys and functions that the cluster has; users stay. The nodes
+                        keep the old data until the end. If they lack the room, a file in the
+                        working directory does
+  --no-undo             with --replace: delete the old data at once, and keep no copy
   --skip-unsupported    list and leave out what balsa lacks, such as time series and vector sets
   --until TIME          leave out the writes after this second: 2026-03-01T12:00:00Z, or Unix time.
                         Needs an archive, or an append-only file with timestamps
   --renamed OLD=NEW,... the rename-command lines of the server that wrote an append-only file
-  --abort               end an interrupted import, and leave the cluster empty
+  --abort               end an interrupted import, and bring back the data that the nodes have kept
 ${LOGIN_HELP}
 
 An append-only file is replayed in this program first, which takes the memory of its dataset.
 `;
+
+const IN_DOUBT: string =
+  'All keys were sent, and the import may have taken effect. Run it with --abort, which completes it in ' +
+  'that case, and undoes it otherwise';
 
 export const importCommand: AdminCommand = {
   name: 'import',
@@ -52,7 +61,7 @@ export const importCommand: AdminCommand = {
   run: async (args, tools) => {
     const options = readOptions(args, {
       values: ['to', 'until', 'renamed', ...LOGIN_OPTIONS],
-      flags: ['replace', 'skip-unsupported', 'abort', 'tls'],
+      flags: ['replace', 'no-undo', 'skip-unsupported', 'abort', 'tls'],
     });
     const to = addressOption(options, 'to');
     const aborts = options.values.has('abort');
@@ -61,6 +70,8 @@ export const importCommand: AdminCommand = {
     if (aborts && options.values.has('replace')) {
       throw new UsageError('--abort and --replace exclude each other');
     }
+    if (options.values.has('no-undo') && !options.values.has('replace'))
+      throw new UsageError('--no-undo needs --replace');
     const until = untilOption(options);
     if (aborts && until !== undefined)
       throw new UsageError('--abort and --until exclude each other');
@@ -78,7 +89,7 @@ export const importCommand: AdminCommand = {
         throw new AdminError('no group of the cluster holds any slots yet');
       const groups = [...layout.groups, ...(aborts ? await groupsWithoutSlots(login, to) : [])];
       links.push(...groups.map((nodes) => new LoadLink(login, nodes)));
-      if (aborts) await abort(tools, links);
+      if (aborts) tools.out((await abortImport(links)).join('\n'));
       else await new ImportRun({ tools, options, layout, links, until, renames }).run(inputs);
       return DONE;
     } finally {
@@ -110,12 +121,22 @@ function open({ world }: AdminTools, path: string, until: number | undefined): I
   return { path, files: openInput(world.files, base?.path ?? path), nextBase: base?.next ?? null };
 }
 
-async function abort(tools: AdminTools, links: readonly LoadLink[]): Promise<void> {
-  let aborted = 0;
-  for (const link of links) aborted += Number(await link.ask(['ABORT']));
-  tools.out(
-    aborted === 0 ? 'No import is under way' : 'Import aborted: what it had loaded is deleted',
-  );
+/** What the groups say before an import. */
+interface ClusterFacts {
+  readonly databases: number;
+  /** The feature level of each group. */
+  readonly levels: readonly number[];
+  readonly isEmpty: boolean;
+  readonly hasOldData: boolean;
+}
+
+/** The words of RAFT.LOAD that ask a group whether its part fits. */
+function fitsWords(contents: readonly Contents[], group: number): string[] {
+  const sizes = contents.flatMap((one) => one.sizes[group] ?? []);
+  const bytes = sum(sizes.map((size) => size.bytes));
+  const heapBytes = sum(sizes.map((size) => size.heapBytes));
+  const pieceBytes = Math.max(...sizes.map((size) => size.pieceBytes));
+  return ['FITS', ...[bytes, heapBytes, pieceBytes].map(String)];
 }
 
 interface Source {
@@ -148,11 +169,12 @@ class ImportRun {
 
   async run(inputs: readonly Input[]): Promise<void> {
     const { tools, options, layout, until, renames } = this.#setup;
-    const { databases, level, isEmpty } = await this.#lookAtCluster();
+    const cluster = await this.#lookAtCluster();
+    const { databases, levels, isEmpty } = cluster;
     const setup: ImportSetup = {
       routing: layout.routing,
       databases,
-      level,
+      level: Math.min(...levels),
       now: tools.world.clock.wall(),
       scripts: tools.world.scripts,
       skipsUnsupported: options.values.has('skip-unsupported'),
@@ -168,7 +190,7 @@ class ImportRun {
     }));
     const quick = isEmpty && until === undefined ? await this.#inOnePass(sources) : null;
     const contents = quick === null ? await this.#check(sources) : [quick.contents];
-    const keys = quick?.keys ?? (await this.#load(sources));
+    const keys = quick?.keys ?? (await this.#load(sources, contents, cluster));
     const expired = sum(contents.map((one) => one.expired));
     const repeated = sum(contents.map((one) => one.keys)) - keys;
     const libraries = Math.max(...contents.map((one) => one.libraries));
@@ -193,7 +215,7 @@ class ImportRun {
     return loadInOnePass(links[0], randomDigits(tools.world.random, 2), data, show);
   }
 
-  async #lookAtCluster(): Promise<{ databases: number; level: number; isEmpty: boolean }> {
+  async #lookAtCluster(): Promise<ClusterFacts> {
     const { links, options } = this.#setup;
     const groups = await Promise.all(
       links.map(async (link) => fieldsOf(await link.ask(['STATUS']))),
@@ -202,7 +224,7 @@ class ImportRun {
     const keys = sum(numbers('keys'));
     const libraries = Math.max(...numbers('libraries'));
     if (groups.some((group) => group.get('state') === 'following')) {
-      throw new AdminError('the cluster follows a Redis: end that with REPLICAOF NO ONE');
+      throw new AdminError(FOLLOWS);
     }
     if (groups.some((group) => group.get('state') === 'moving')) {
       throw new AdminError('slots are being moved: import when that has ended');
@@ -223,8 +245,11 @@ class ImportRun {
     const isEmpty =
       keys + libraries === 0 && groups.every((group) => group.get('state') === 'none');
     // Release 0.2 does not tell it.
-    const level = Math.min(...groups.map((group) => Number(group.get('level') ?? SECOND_LEVEL)));
-    return { databases: Math.min(...numbers('databases')), level, isEmpty };
+    const levels = groups.map((group) => Number(group.get('level') ?? SECOND_LEVEL));
+    const hasOldData =
+      !isEmpty &&
+      groups.every((group) => group.get('state') === 'none' || group.get('undoable') === 1);
+    return { databases: Math.min(...numbers('databases')), levels, isEmpty, hasOldData };
   }
 
   async #check(sources: readonly Source[]): Promise<Contents[]> {
@@ -236,13 +261,8 @@ class ImportRun {
           until === undefined ? null : checkSpan(path, { ...data.span, nextBase }, until);
         if (doubt !== null) this.#meter.warn(doubt);
       }
-      for (const [group, link] of this.#setup.links.entries()) {
-        const sizes = contents.flatMap((one) => one.sizes[group] ?? []);
-        const bytes = sum(sizes.map((size) => size.bytes));
-        const heapBytes = sum(sizes.map((size) => size.heapBytes));
-        const pieceBytes = Math.max(...sizes.map((size) => size.pieceBytes));
-        await link.ask(['FITS', ...[bytes, heapBytes, pieceBytes].map(String)]);
-      }
+      for (const [group, link] of this.#setup.links.entries())
+        await link.ask(fitsWords(contents, group));
       return contents;
     } catch (error) {
       if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
@@ -260,14 +280,41 @@ class ImportRun {
     }
   }
 
+  async #fitsBeside(contents: readonly Contents[]): Promise<boolean> {
+    for (const [group, link] of this.#setup.links.entries())
+      if ((await link.ask([...fitsWords(contents, group), 'BESIDE'])) !== 1) return false;
+    return true;
+  }
+
+  async #begin(id: string, levels: readonly number[], keepsOldData: boolean): Promise<void> {
+    const { options, links } = this.#setup;
+    for (const [group, link] of links.entries()) {
+      const how = keepsOldData || (levels[group] ?? 0) < FOURTH_LEVEL ? 'REPLACE' : 'DISCARD';
+      await link.ask(['BEGIN', id, ...(options.values.has('replace') ? [how] : [])]);
+      // Otherwise the groups could keep different datasets. From here on no earlier import can be decided.
+      if (group === 0 && links.length > 1) await completeDecided(links);
+    }
+  }
+
   /** Returns the number of keys. No group serves before all have everything. */
-  async #load(sources: readonly Source[]): Promise<number> {
+  async #load(
+    sources: readonly Source[],
+    contents: readonly Contents[],
+    { levels, hasOldData }: ClusterFacts,
+  ): Promise<number> {
     const { tools, options, links } = this.#setup;
     const id = randomDigits(tools.world.random, 2);
-    const begin = ['BEGIN', id, ...(options.values.has('replace') ? ['REPLACE'] : [])];
+    const fitsBeside = (): Promise<boolean> => this.#fitsBeside(contents);
+    const undo = await planUndo(tools, options, {
+      id,
+      level: Math.min(...levels),
+      hasOldData,
+      fitsBeside,
+    });
+    let { advice } = undo;
     const counts = links.map(() => 0);
     try {
-      for (const link of links) await link.ask(begin);
+      await this.#begin(id, levels, undo.isKept);
       for (const { path, data } of sources) {
         for (const { group, version, bytes } of data.pieces()) {
           const number = counts[group] ?? 0;
@@ -277,13 +324,15 @@ class ImportRun {
         }
       }
       for (const link of links) await link.ask(['STATUS']);
+      advice = undo.file === undefined ? IN_DOUBT : advice;
       let keys = 0;
       for (const [i, link] of links.entries())
         keys += Number(await link.ask(['END', id, `${counts[i]}`]));
+      if (undo.file !== undefined) tools.world.files.remove(undo.file);
       return keys;
     } catch (error) {
       if (!(error instanceof FileProblem || error instanceof AdminError)) throw error;
-      throw failedImport(messageOf(error), INCOMPLETE);
+      throw failedImport(messageOf(error), advice);
     }
   }
 }

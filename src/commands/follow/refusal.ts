@@ -22,7 +22,7 @@ export function entryRefusal(
   command: DataCommand,
   request: unknown,
 ): ErrorReply | null {
-  const loading = keyspace.isImporting ? loadingRefusal(command) : null;
+  const loading = keyspace.isImporting ? loadingRefusal(command, keyspace.replaced.areKept) : null;
   if (loading !== null || !keyspace.isFollowing) return loading;
   return writes(command, request) ? READ_ONLY : null;
 }

@@ -1,18 +1,20 @@
 import { unreachable } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, MapReply, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import { refusalOf } from '../budget.ts';
 import { type CommandLookup, type DataCommand, dataCommand, type RunContext } from '../command.ts';
-import { FLUSH_LIBRARIES, noteFlush } from '../definitions/stamps.ts';
+import { FLUSH_LIBRARIES, noteChange, noteFlush } from '../definitions/stamps.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import { dropLibraries, listLibraries } from '../scripting/libraries.ts';
+import { dropLibraries, keepLibrary, LIBRARY, listLibraries } from '../scripting/libraries.ts';
 import { entryExclusion } from './exclusions.ts';
 import { type Piece, PieceLoader } from './piece.ts';
+import { takeStagedLibraries } from './staged-libraries.ts';
 import {
-  isLoadDone,
   type LoadState,
+  lastLoadDone,
   loadState,
   noteLoadDone,
   PARTIAL_KEY,
@@ -22,8 +24,11 @@ import {
 export const LOAD_STEP = 'raft.load-step';
 export const LOAD_STATUS = 'raft.load-status';
 
-/** `empty`: only into a cluster without data. `founder`: only if the cluster waits for that node. */
-type Condition = 'empty' | 'replace' | { readonly founder: number };
+/**
+ * `empty`: only into a cluster without data. `founder`: only if the cluster waits for that node.
+ * From level 4 on, `replace` keeps the old data until the end, and `discard` deletes it at once.
+ */
+type Condition = 'empty' | 'replace' | 'discard' | { readonly founder: number };
 
 type Step =
   | { readonly kind: 'begin'; readonly id: string; readonly condition: Condition }
@@ -56,6 +61,7 @@ function parseStep(args: Args): Step | ErrorReply {
 function parseBegin(args: Args, id: string): Step | ErrorReply {
   if (args.count === 3) return { kind: 'begin', id, condition: 'empty' };
   if (args.count === 4 && args.is(3, 'REPLACE')) return { kind: 'begin', id, condition: 'replace' };
+  if (args.count === 4 && args.is(3, 'DISCARD')) return { kind: 'begin', id, condition: 'discard' };
   const founder = args.count === 5 && args.is(3, 'FOUNDER') ? readNumber(args, 4) : SYNTAX_ERROR;
   return isError(founder) ? founder : { kind: 'begin', id, condition: { founder } };
 }
@@ -66,11 +72,14 @@ function runStep(context: RunContext, table: CommandLookup, step: Step): Reply {
   const state = loadState(keyspace);
   if (step.kind === 'abort') {
     if (state === null || (step.id !== null && step.id !== state.id)) return 0;
-    emptyDataset(context);
+    if (keyspace.replaced.areKept) {
+      dropLoaded(keyspace);
+      keyspace.replaced.putBack();
+    } else emptyDataset(context);
     setLoadState(keyspace, null);
     return 1;
   }
-  if (isLoadDone(keyspace, step.id) && state === null)
+  if (lastLoadDone(keyspace) === step.id && state === null)
     return step.kind === 'end' ? servedKeys(keyspace) : OK;
   if (step.kind === 'begin') return state?.id === step.id ? OK : begin(context, state, step);
   if (state?.id !== step.id) return SUPERSEDED;
@@ -82,6 +91,7 @@ function runStep(context: RunContext, table: CommandLookup, step: Step): Reply {
         : loadPiece(context, table, state, step.piece);
     case 'end':
       if (step.pieces !== state.next) return missing(state);
+      if (keyspace.replaced.areKept) dropReplaced(context);
       keyspace.programs.delete(PARTIAL_KEY, 0);
       setLoadState(keyspace, null);
       noteLoadDone(keyspace, step.id);
@@ -107,9 +117,37 @@ function begin(
   if (condition === 'empty' && state !== null) return BUSY;
   if (condition === 'empty' && servedKeys(context.keyspace) + libraries(context) > 0)
     return NOT_EMPTY;
-  emptyDataset(context);
+  makeWay(context, condition === 'replace' && context.keyspace.level >= FOURTH_LEVEL);
   setLoadState(context.keyspace, { id, next: 0, founder });
   return OK;
+}
+
+/** What an unfinished load has brought is never kept, but what that one has kept is. */
+function makeWay(context: RunContext, keeps: boolean): void {
+  const { keyspace } = context;
+  const { replaced } = keyspace;
+  if (keeps && replaced.areKept) dropLoaded(keyspace);
+  else if (keeps && !keyspace.isImporting) replaced.keep();
+  else {
+    emptyDataset(context);
+    takeStagedLibraries(keyspace);
+    replaced.drop();
+  }
+}
+
+function dropLoaded(keyspace: Keyspace): void {
+  emptyDatabases(keyspace);
+  takeStagedLibraries(keyspace);
+}
+
+function dropReplaced({ keyspace, budget }: RunContext): void {
+  dropLibraries(keyspace, null, budget);
+  noteFlush(keyspace, FLUSH_LIBRARIES);
+  for (const library of takeStagedLibraries(keyspace)) {
+    keepLibrary(keyspace, library);
+    noteChange(keyspace, LIBRARY + library.name);
+  }
+  keyspace.replaced.drop();
 }
 
 export function loadPiece(
@@ -169,7 +207,7 @@ export function loadCommands(table: CommandLookup): readonly DataCommand[] {
       summary: 'One step of replacing the dataset with the records of an RDB file.',
       complexity: 'O(N) with N bytes of the piece',
       syntax:
-        '<BEGIN id [REPLACE | FOUNDER node] | PIECE id n version bytes | END id n | ABORT [id]>',
+        '<BEGIN id [REPLACE | DISCARD | FOUNDER node] | PIECE id n version bytes | END id n | ABORT [id]>',
       effect: null,
       parse: parseStep,
       run: (context, step) => runStep(context, table, step),
@@ -191,6 +229,10 @@ export function loadCommands(table: CommandLookup): readonly DataCommand[] {
           ['libraries', libraries(context)],
           ['databases', context.keyspace.count],
           ['level', context.keyspace.level],
+          ['id', loadState(context.keyspace)?.id ?? ''],
+          ['pieces', loadState(context.keyspace)?.next ?? 0],
+          ['undoable', Number(context.keyspace.replaced.areKept)],
+          ['completed', lastLoadDone(context.keyspace) ?? ''],
         ]),
     }),
   ];

@@ -23,6 +23,8 @@ export type FieldDeadlineForm = 'redis' | 'valkey' | 'drop';
 export interface LocalReplication {
   /** Why this node could not take such a load; null: it could. */
   whyTooLarge(size: LoadSize): string | null;
+  /** Whether it could also keep the data that the load replaces. */
+  fitsBesideData(size: LoadSize): boolean;
   readonly following: LocalFollowing;
   readonly replicas: LocalReplicas;
   readonly growthRefusal: ErrorReply | null;

@@ -218,7 +218,11 @@ export class PieceLoader {
 export function loadLibrary(context: RunContext, table: CommandLookup, code: string): void {
   const command = table.get('function|load');
   demand(command?.kind === 'write', 'a function library, and there is no Lua here');
-  const request: LoadRequest = { code, replaces: true };
+  const request: LoadRequest = {
+    code,
+    replaces: true,
+    isStaged: context.keyspace.replaced.areKept,
+  };
   const reply = command.run(context, request);
   if (isError(reply)) throw new Malformed(`a function library that is refused: ${reply.text}`);
 }

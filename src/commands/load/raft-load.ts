@@ -1,4 +1,4 @@
-import { FIRST_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
+import { FIRST_LEVEL, FOURTH_LEVEL, SECOND_LEVEL } from '../../base/feature-level.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
@@ -18,6 +18,9 @@ const NEEDS_LEVEL_2: ErrorReply = new ErrorReply(
   'ERR an import needs feature level 2, and the cluster is at level 1. Upgrade all nodes, and check ' +
     'raft.max-feature-level',
 );
+const NEEDS_LEVEL_4: ErrorReply = new ErrorReply(
+  'TRYAGAIN DISCARD needs feature level 4, which this node has not reached. Below it, REPLACE does the same',
+);
 
 export const raftLoad: LocalCommand = raftCommand({
   name: 'raft.load',
@@ -27,7 +30,7 @@ export const raftLoad: LocalCommand = raftCommand({
   summary: 'Replaces the dataset with the records of an RDB file; used by balsa-admin import.',
   complexity: 'PIECE: O(N) with N bytes; otherwise O(1).',
   syntax:
-    '<STATUS | FITS bytes heap-bytes piece-bytes | BEGIN id [REPLACE] | ' +
+    '<STATUS | FITS bytes heap-bytes piece-bytes [BESIDE] | BEGIN id [REPLACE | DISCARD] | ' +
     'PIECE id n version records | END id n | ABORT [id]>',
   run(context, args) {
     if (args.count === 1) return WRONG_ARITY;
@@ -40,6 +43,8 @@ export const raftLoad: LocalCommand = raftCommand({
     if (word === 'FITS') return fits(context, args);
     if (word === 'STATUS')
       return args.count === 2 ? context.internal(Args.of([LOAD_STATUS])) : WRONG_ARITY;
+    const discards = word === 'BEGIN' && args.count === 4 && args.is(3, 'DISCARD');
+    if (discards && (context.node.keyspace?.level ?? 0) < FOURTH_LEVEL) return NEEDS_LEVEL_4;
     return (word === 'BEGIN' ? refusalAtLevel2(context) : null) ?? step(context, args, word);
   },
 });
@@ -52,11 +57,13 @@ function refusalAtLevel2({ node: { keyspace } }: LocalContext): ErrorReply | nul
 }
 
 function fits({ node }: LocalContext, args: Args): Reply {
-  if (args.count !== 5) return WRONG_ARITY;
+  const isBeside = args.count === 6 && args.is(5, 'BESIDE');
+  if (args.count !== 5 && !isBeside) return WRONG_ARITY;
   const [bytes = 0, heapBytes = 0, pieceBytes = 0] = [2, 3, 4].map((i) => readNumber(args, i));
   if (isError(bytes)) return bytes;
   if (isError(heapBytes)) return heapBytes;
   if (isError(pieceBytes)) return pieceBytes;
+  if (isBeside) return Number(node.replication.fitsBesideData({ bytes, heapBytes, pieceBytes }));
   const why = node.replication.whyTooLarge({ bytes, heapBytes, pieceBytes });
   return why === null ? OK : new ErrorReply(`ERR ${why}`);
 }

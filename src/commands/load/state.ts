@@ -29,6 +29,11 @@ const LOADING: ErrorReply = new ErrorReply(
     'with --replace or --abort',
 );
 
+/** The same while the old data is kept, which needs level 4. */
+const LOADING_UNDOABLE: ErrorReply = new ErrorReply(
+  `${LOADING.text}. The latter brings the old data back`,
+);
+
 export function loadState({ programs }: Keyspace): LoadState | null {
   const text = programs.peek(LOAD_STATE_KEY);
   return typeof text === 'string' ? (JSON.parse(text) as LoadState) : null;
@@ -43,8 +48,10 @@ export function setLoadState(keyspace: Keyspace, state: LoadState | null): void 
   else programs.set(LOAD_STATE_KEY, JSON.stringify(state), 0);
 }
 
-export function isLoadDone({ programs }: Keyspace, id: string): boolean {
-  return programs.peek(DONE_KEY) === id;
+/** The id of the last load that was completed, or null. */
+export function lastLoadDone({ programs }: Keyspace): string | null {
+  const id = programs.peek(DONE_KEY);
+  return typeof id === 'string' ? id : null;
 }
 
 export function noteLoadDone({ programs }: Keyspace, id: string): void {
@@ -61,12 +68,13 @@ export function awaitImporter(
 }
 
 /** While {@link Keyspace.isImporting}: the reply to a command that could see or change half a dataset. */
-export function loadingRefusal(command: DataCommand): ErrorReply | null {
+export function loadingRefusal(command: DataCommand, isUndoable = false): ErrorReply | null {
   const { name, keys, runsOthers, flags } = command;
   if (flags.includes('loading')) return null;
   // The other internal commands keep users and settings, which a load does not replace.
   const usesData = name.startsWith('raft.')
     ? OF_CLIENTS.has(name)
     : flags.includes('write') || flags.includes('readonly');
-  return usesData || keys !== undefined || runsOthers === true ? LOADING : null;
+  if (!usesData && keys === undefined && runsOthers !== true) return null;
+  return isUndoable ? LOADING_UNDOABLE : LOADING;
 }

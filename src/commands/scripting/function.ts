@@ -29,6 +29,7 @@ import {
 } from '../definitions/stamps.ts';
 import { Glob } from '../glob.ts';
 import { helpCommand } from '../help.ts';
+import { stageLibrary } from '../load/staged-libraries.ts';
 import { readLibrary } from './function-code.ts';
 import { readFunctions, writeFunctions } from './function-payload.ts';
 import {
@@ -111,6 +112,8 @@ function addLibraries(
 export interface LoadRequest {
   readonly code: string;
   readonly replaces: boolean;
+  /** For an import: the library takes effect when that ends. */
+  readonly isStaged?: boolean;
 }
 
 function load(engine: ScriptEngine): DataCommand {
@@ -134,13 +137,14 @@ function load(engine: ScriptEngine): DataCommand {
       }
       return { code: args.string(last), replaces: last > 2 };
     },
-    run(context, { code, replaces }): Reply {
+    run(context, { code, replaces, isStaged }): Reply {
       const isTaken = (name: string): boolean =>
         !replaces &&
         hasLibrary(context.keyspace, name) &&
         !hasArrived(context.keyspace, name, code);
       const library = readLibrary(engine, context, code, isTaken);
       if (isError(library)) return library;
+      if (isStaged === true) return stageLibrary(context, library) ?? library.name;
       return addLibraries(context, [library], replaces ? 'replace' : 'append') ?? library.name;
     },
   });

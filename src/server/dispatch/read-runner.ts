@@ -98,7 +98,9 @@ export class ReadRunner {
     const context = this.#context;
     const { keyspace } = context;
     if (db >= keyspace.count) return DATABASE_OUT_OF_RANGE;
-    const refusal = keyspace.isImporting ? loadingRefusal(command) : null;
+    const refusal = keyspace.isImporting
+      ? loadingRefusal(command, keyspace.replaced.areKept)
+      : null;
     if (refusal !== null) return refusal;
     context.db = keyspace.database(db);
     context.now = laterOf(time, keyspace.clock);

@@ -42,7 +42,10 @@ export class Evictor {
 
   /** What counts against `maxmemory`: the dataset. */
   get used(): number {
-    return this.#host.node.replica?.keyspace.bytes ?? EMPTY_BYTES;
+    const keyspace = this.#host.node.replica?.keyspace;
+    if (keyspace === undefined) return EMPTY_BYTES;
+    // What an import replaces must not make it evict what it loads.
+    return keyspace.isImporting ? keyspace.bytes - keyspace.replaced.bytes : keyspace.bytes;
   }
 
   get peak(): number {
@@ -94,7 +97,7 @@ export class Evictor {
     const { replica } = node;
     if (replica?.servesReads !== true || !replica.raft.acceptsProposals) return false;
     if (replica.keyspace.isFollowing) return false;
-    const coming = replica.keyspace.bytes + replica.unappliedBytes;
+    const coming = this.used + replica.unappliedBytes;
     return coming > limit * (1 + TOLERATED_PART) && (this.used <= limit || this.canEvict);
   }
 

@@ -12,7 +12,7 @@ import { NO_CLUSTER } from '../errors.ts';
 import type { Connection } from '../session/connection.ts';
 import type { FeedHost } from './feed/feed-entries.ts';
 import { NOT_IDLE, Replicas } from './feed/replicas.ts';
-import { whyTooLarge } from './files/capacity.ts';
+import { fitsBesideData, whyTooLarge } from './files/capacity.ts';
 import { type ExportFacts, type ExportForm, ExportRun } from './files/export-run.ts';
 import { FoundingLoad, type FoundingLoadHost } from './files/founding-load.ts';
 import { SyncSender } from './files/sync-sender.ts';
@@ -63,11 +63,17 @@ export class Replication implements LocalReplication {
     return whyTooLarge(size, settings, world.process.limits) ?? this.#whyNoDiskSpace(size);
   }
 
+  fitsBesideData(size: LoadSize): boolean {
+    const { node, world } = this.#server;
+    return node.replica !== null && fitsBesideData(size, node.replica, world.process);
+  }
+
   /** The estimate may be too high for the disk, so a load that has no data to lose just tries. */
   #whyNoDiskSpace({ bytes }: LoadSize): string | null {
     const { replica } = this.#server.node;
-    if (replica === null || replica.keyspace.size === 0 || replica.keyspace.isImporting)
-      return null;
+    if (replica === null) return null;
+    const { isImporting, replaced, size } = replica.keyspace;
+    if (isImporting ? replaced.bytes === 0 : size === 0) return null;
     const { capacity } = replica.snapshots.reserve;
     if (bytes <= capacity) return null;
     return (

@@ -76,3 +76,19 @@ t.test('while loading, all commands that see or change keys are refused', async 
     t.ok(loadingRefusal(table.internal(name)), name);
   }
 });
+
+t.test('ABORT brings back what REPLACE has replaced, from level 4 on', async (t) => {
+  for (const [level, how, left] of [
+    [3, 'REPLACE', null],
+    [4, 'REPLACE', 'old'],
+    [4, 'DISCARD', null],
+  ]) {
+    const harness = new Harness();
+    const load = loader(harness);
+    harness.keyspace.level = level;
+    harness.call('SET', 'a', 'old');
+    load('BEGIN', 'x', how);
+    load('PIECE', 'x', '0', '10', piece('a', 'p') + piece('b', 'q'));
+    t.same([load('ABORT'), harness.call('MGET', 'a', 'b')], [1, [left, null]]);
+  }
+});

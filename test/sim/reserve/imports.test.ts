@@ -1,33 +1,22 @@
 /** An import that reaches the disk reserve says so, and can be repeated once there is space. */
+
 import t from 'tap';
-import { runAdmin } from '../../../src/admin/cli.ts';
+import { DISK_LOW } from '../../../src/replica/log-space.ts';
 import { put } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
+import { adminOn } from '../data/sim-admin.ts';
 import { askNode, leaderOf } from '../disks/disk-fixture.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pass } from '../scene.ts';
 import { SimCluster } from '../sim-cluster.ts';
-import { toolsOn } from '../swarm/admin.ts';
 import { CAPACITY, KEYS_PER_MB, onSmallVolume, RESERVE, rdbOf } from './small-volume.ts';
 
 /** Runs `balsa-admin import` with a file, and resolves to its status and output. */
 function importer(cluster: SimCluster, file: Buffer): (...options: string[]) => Promise<string> {
-  const machine = cluster.simulation.machine('admin');
+  const { machine, run } = adminOn(cluster);
   const { host, port } = cluster.node(0).address;
   put(machine.world.files, 'dump.rdb', file);
-  return async (...options) => {
-    const lines: string[] = [];
-    const args = ['import', '--to', `${host}:${port}`, ...options, 'dump.rdb'];
-    let status: number | null = null;
-    void runAdmin(args, toolsOn(machine, lines)).then((result) => {
-      status = result;
-    });
-    for (let waited = 0; status === null && waited < 60_000; waited++) {
-      pass(cluster, 1);
-      await new Promise(setImmediate);
-    }
-    return `${status} ${lines.join('\n')}`;
-  };
+  return (...options) => run('import', '--to', `${host}:${port}`, ...options, 'dump.rdb');
 }
 
 t.test('an empty cluster is empty again, and takes writes', async (t) => {
@@ -78,4 +67,24 @@ t.test('a founder stops at the reserve, and loads its file at a start with space
   node.restart();
   cluster.until('it has loaded', () => /Loaded \d+ keys/.test(log.at(-1) ?? ''));
   t.equal(askNode(cluster, leaderOf(cluster), ['DBSIZE']), String(3 * KEYS_PER_MB));
+});
+
+t.test('without room for both datasets, a file has the old one until the end', async (t) => {
+  const { cluster, ask } = onSmallVolume();
+  const { machine, run } = adminOn(cluster);
+  const { files } = machine.world;
+  const load = (file) => run('import', '--to', 'node1:6379', '--replace', file);
+  const { server } = cluster.node(0);
+  put(files, 'dump.rdb', rdbOf(1));
+  ask('SETRANGE', 'old', '2100000', 'data');
+  pass(cluster, 2000);
+  Object.defineProperty(server.facts, 'growthRefusal', { value: DISK_LOW, configurable: true });
+  const [, file] = /^1 .*old data back, run .* --replace (\S+)$/s.exec(await load('dump.rdb'));
+  Reflect.deleteProperty(server.facts, 'growthRefusal');
+  pass(cluster, 5000);
+  t.match(await load(file), /^0 /);
+  t.equal(ask('GETRANGE', 'old', '-4', '-1'), 'data');
+  pass(cluster, 5000);
+  const [, second] = /^0 .*so (\S+) has it/.exec(await load('dump.rdb'));
+  t.notOk(files.exists(second));
 });

@@ -96,9 +96,13 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
   return bytes;
 }
 
-/** What level 2 adds. Fields that are not needed at the end are left out. */
-function laterFields({ keyspace: { checksum, feed }, outcomes = [] }: SnapshotMeta): unknown[] {
+/** What later levels add. Fields that are not needed at the end are left out. */
+function laterFields({
+  keyspace: { checksum, feed, replaced },
+  outcomes = [],
+}: SnapshotMeta): unknown[] {
   const fields = [checksum ?? 0, outcomes.map(packOutcomes)];
+  if (replaced !== undefined) return [...fields, feed ?? null, replaced.map(packDatabase)];
   if (feed !== undefined) return [...fields, feed];
   return fields.slice(0, outcomes.length > 0 ? 2 : Number(checksum !== undefined));
 }
@@ -135,6 +139,7 @@ function unpackStored(bytes: Buffer): StoredMeta {
     checksum = 0,
     outcomes = [],
     feed,
+    replaced,
   ] = unpackr.unpack(bytes.subarray(4)) as Packed;
   if (!(level >= FIRST_LEVEL && level <= NEWEST_LEVEL)) {
     throw new SnapshotError('SNAPSHOT_FORMAT', unsupportedLevel('the snapshot', level));
@@ -160,7 +165,8 @@ function unpackStored(bytes: Buffer): StoredMeta {
         streamLimits: streamLimits ? unpackLimits(streamLimits) : undefined,
         programs: programs ? unpackDatabase(programs) : undefined,
         ...(level > FIRST_LEVEL && { level, checksum }),
-        ...(feed !== undefined && { feed }),
+        ...(feed && { feed }),
+        ...(replaced && { replaced: replaced.map(unpackDatabase) }),
       },
       facts: {
         snapshot: facts[0],
@@ -238,7 +244,9 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
   if (typeof meta.clusterId !== 'string' || meta.clusterId.length > 32) return 'its cluster id';
   if (!usedIds.every((id) => Number.isInteger(id) && id > 0)) return 'a node id';
   if (databases.length > MAX_DATABASES) return `${databases.length} databases`;
-  const keysAreRight = databases.every(({ keys }) => Number.isInteger(keys) && keys >= 0);
+  const keysAreRight = [...databases, ...(keyspace.replaced ?? [])].every(
+    ({ keys }) => Number.isInteger(keys) && keys >= 0,
+  );
   if (!keysAreRight) return 'its number of keys';
   if (meta.outcomes?.every(areSound) === false) return 'the outcome of a command';
   const waitersAreRight = waiters.every(
@@ -267,5 +275,6 @@ type Packed = [
   (PackedDatabase | null)?,
   number?,
   PackedOutcomes[]?,
-  FeedState?,
+  (FeedState | null)?,
+  PackedDatabase[]?,
 ];

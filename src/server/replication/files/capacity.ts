@@ -1,6 +1,7 @@
 import type { LoadSize } from '../../../commands/load/local-replication.ts';
 import type { Settings } from '../../../config/settings.ts';
-import type { MemoryLimits } from '../../../world/world.ts';
+import type { Replica } from '../../../replica/replica.ts';
+import type { MemoryLimits, ProcessFacts } from '../../../world/world.ts';
 import { heapForData } from '../../memory-guard.ts';
 
 type Limits = Pick<Settings, 'maxmemory' | 'protoMaxBulkLen' | 'clientQueryBufferLimit'>;
@@ -25,5 +26,25 @@ export function whyTooLarge(size: LoadSize, settings: Limits, memory: MemoryLimi
   return (
     `the largest element needs a command of ${pieceBytes} bytes: raise proto-max-bulk-len and ` +
     'client-query-buffer-limit'
+  );
+}
+
+/** Sizes are estimates, and the program, its log cache and its indexes need memory too. */
+const PLANNED_PART = 0.75;
+
+/** Whether memory and disk hold a load together with the data that it replaces. */
+export function fitsBesideData(
+  size: LoadSize,
+  { keyspace, snapshots }: Replica,
+  process: ProcessFacts,
+): boolean {
+  const { replaced, isImporting, cellBytes } = keyspace;
+  if (isImporting ? !replaced.areKept : keyspace.size === 0) return true;
+  const old = isImporting ? replaced.bytes : keyspace.bytes;
+  const oldHeap = Math.min(old, process.memory().heap + cellBytes);
+  const { usable, heap } = process.limits;
+  return (
+    old + size.bytes <= PLANNED_PART * Math.min(usable, snapshots.reserve.capacity) &&
+    oldHeap + size.heapBytes <= PLANNED_PART * heapForData(heap)
   );
 }
