@@ -9,7 +9,7 @@ const MEGABYTE = 1024 * 1024;
 /** Bytes of the heap that V8 keeps for new objects. */
 const YOUNG_GENERATION = 24 * MEGABYTE;
 /** Most bytes beyond a limit that may be used until it is known how much is garbage. */
-const MOST_DOUBT = 48 * MEGABYTE;
+export const MOST_DOUBT: number = 48 * MEGABYTE;
 /** Safe part of the rest, for old objects. */
 const SAFE_PART = 0.78;
 /** Heap pages are never quite full. */
@@ -231,7 +231,7 @@ export function heapForData(heap: number): number {
 }
 
 /** With more than this alive, V8 may give up after several collections in a row that found no garbage. */
-function safeHeap(heap: number): number {
+export function safeHeap(heap: number): number {
   return (heap - YOUNG_GENERATION) * SAFE_PART;
 }
 

@@ -27,6 +27,8 @@ export class EffectWriter {
   hasFieldDeadlines = false;
   /** What has happened cannot be told, so the feed must end. */
   isLost = false;
+  /** At most {@link MAX_EFFECT_BYTES}, and the same on every node. */
+  limit: number = MAX_EFFECT_BYTES;
   #db = 0;
   readonly #copier: ByteCopier = new ByteCopier();
 
@@ -71,6 +73,7 @@ export class EffectWriter {
 
   reset(): void {
     if (this.buffer.length > USUAL_BYTES) this.buffer = Buffer.allocUnsafe(USUAL_BYTES);
+    this.limit = MAX_EFFECT_BYTES;
     this.length = 0;
     this.count = 0;
     this.hasFieldDeadlines = false;
@@ -97,10 +100,10 @@ export class EffectWriter {
 
   #makeRoom(bytes: number): boolean {
     const needed = this.length + bytes;
-    if (needed > MAX_EFFECT_BYTES) this.isLost = true;
+    if (needed > this.limit) this.isLost = true;
     if (this.isLost) return false;
     if (needed <= this.buffer.length) return true;
-    const size = Math.min(MAX_EFFECT_BYTES, Math.max(needed, 2 * this.buffer.length));
+    const size = Math.min(this.limit, Math.max(needed, 2 * this.buffer.length));
     const larger = Buffer.allocUnsafe(size);
     this.buffer.copy(larger, 0, 0, this.length);
     this.buffer = larger;

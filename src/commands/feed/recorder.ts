@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { FeedRecorder } from '../../keyspace/feed.ts';
 import { type Database, type Keyspace, PROGRAMS_INDEX } from '../../keyspace/keyspace.ts';
 import type { KeyChange } from '../../keyspace/observer.ts';
@@ -11,13 +12,15 @@ import type { Call, DataCommand, RunContext } from '../command.ts';
 import { LIBRARY } from '../scripting/libraries.ts';
 import { keysOfCommand } from '../slots/keys-of.ts';
 import { unwrapped } from '../transactions/wrappers.ts';
-import { EffectWriter, type Word } from './effect-writer.ts';
+import { EffectWriter, MAX_EFFECT_BYTES, type Word } from './effect-writer.ts';
 import { sendKey } from './key-effects.ts';
 
 /** A command's arguments, or where they are among those of its transaction. Null: it is the entry. */
 export type Words = { readonly source?: Args | number; readonly words?: number } | null;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
+/** Beyond its own size, the effects of a command may take so many times the memory that an entry is granted. */
+const EFFECT_SHARES = 2;
 
 /** Runs a command, and records its effect if there is a feed. */
 export function runRecorded(
@@ -66,6 +69,9 @@ export class Recorder implements FeedRecorder, Call {
     this.#start = start;
     this.#end = end;
     this.#parsed = null;
+    const { level, entryBytes = MAX_EFFECT_BYTES } = this.keyspace;
+    if (level >= FOURTH_LEVEL)
+      this.out.limit = Math.min(MAX_EFFECT_BYTES, end - start + EFFECT_SHARES * entryBytes);
   }
 
   reset(): void {

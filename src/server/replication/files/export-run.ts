@@ -12,6 +12,7 @@ import { ALL_SLOTS } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
+import { CopyGuard } from './copy-guard.ts';
 import { FreshSnapshot, IDLE_MS } from './fresh-snapshot.ts';
 import { NotExportable, Translation } from './translation.ts';
 
@@ -20,10 +21,14 @@ const READ_ENTRIES = 1000;
 const READ_BYTES: number = 512 * 1024;
 /** Translating holds the turn for about this long. */
 const SLICE_MICROSECONDS = 2000;
+const COLLECTION_POLL_MS = 100;
 
 const ENDED = new ErrorReply('ERR the export was ended');
 const IDLE = new ErrorReply(`ERR the export was ended: nothing was read for ${IDLE_MS / 1000} s`);
 const STORE_GONE = new ErrorReply('ERR the snapshot store was reopened: restart the export');
+const NO_MEMORY = new ErrorReply(
+  'OOM cannot export: the memory has no room for a copy of a large value. Give the node more memory, or take a backup instead',
+);
 const TOO_EAGER = new ErrorReply('ERR the export has not begun, or a request is pending');
 
 /** `whole`: for another balsa, which loses nothing. */
@@ -59,6 +64,8 @@ interface ExportSetup {
 export class ExportRun {
   readonly #setup: ExportSetup;
   readonly #fresh: FreshSnapshot;
+  readonly #guard: CopyGuard;
+  #translation: Translation | null = null;
   #hasFieldDeadlines: boolean;
   #open: { readonly source: SnapshotSource; readonly view: StoreView } | null = null;
   #startKeys: (() => Translating<number>) | null = null;
@@ -72,6 +79,7 @@ export class ExportRun {
   constructor(setup: ExportSetup) {
     const { replica, world, begun } = setup;
     this.#setup = setup;
+    this.#guard = new CopyGuard(world.process);
     this.#fail = begun;
     this.#lastUse = world.clock.monotonic();
     this.#hasFieldDeadlines = this.#seesFieldDeadlines();
@@ -133,6 +141,7 @@ export class ExportRun {
     const hasFieldDeadlines = this.#hasFieldDeadlines || this.#seesFieldDeadlines();
     const version = form === 'whole' ? RDB_VERSION_7_4 : versionFor(form, hasFieldDeadlines);
     const translation = new Translation(source.stored, replica.keyspace.hash);
+    this.#translation = translation;
     const { index, keyspace } = source.stored.meta;
     const { isComplete, hasLeader } = this.#fresh;
     const facts = { index, time: keyspace.clock, feed: keyspace.feed, version, hasFieldDeadlines };
@@ -153,7 +162,7 @@ export class ExportRun {
     const { clock, timers } = this.#setup.world;
     this.#fail = output;
     const resume = (entries: readonly SnapshotEntry[]): void => {
-      if (this.ending !== null) return;
+      if (this.ending !== null || !this.#hasRoom(() => resume(entries))) return;
       const until = clock.microseconds() + SLICE_MICROSECONDS;
       let step = this.#step(work, entries);
       while (step?.done === false && step.value === null && clock.microseconds() < until) {
@@ -173,6 +182,14 @@ export class ExportRun {
       }
     };
     timers.turnEnd(() => resume([]));
+  }
+
+  /** If not, the export has ended, or `retry` is called later. */
+  #hasRoom(retry: () => void): boolean {
+    const verdict = this.#guard.check(this.#translation?.heldBytes ?? 0);
+    if (verdict === 'wait') this.#setup.world.timers.after(COLLECTION_POLL_MS, retry);
+    else if (verdict === 'full') this.end(NO_MEMORY);
+    return verdict === 'fits';
   }
 
   /** Null: it has failed, and the export is over. */

@@ -43,6 +43,8 @@ type Visit = (saved: Saved<KeyRecord['value']>) => Translating<void> | null;
 
 /** A further scan costs about as much as passing over this many ids. */
 const MAX_ID_GAP = 256;
+/** Memory of the note of a large value that is still to come. */
+const NOTE_BYTES = 300;
 
 /**
  * Turns a snapshot into the records of an RDB file. Keys with small values come first; then each large
@@ -55,6 +57,8 @@ export class Translation {
   readonly #small: LoadContext;
   /** Known after {@link libraries}. Keys of other slots are on their way to or from another group. */
   slots: SlotView | null = null;
+  /** Bytes of what it is gathering now: the list of large values, or the records of one of them. */
+  heldBytes = 0;
 
   constructor(stored: StoredMeta, hash: KeyHash) {
     this.#stored = stored;
@@ -130,8 +134,10 @@ export class Translation {
           else if (value instanceof TextReference) texts.want(value, saved.deadline);
           else yield* visit(saved as Saved<Value>) ?? NOTHING;
         }
+        this.heldBytes = large.size * NOTE_BYTES;
         yield null;
       }
+      this.heldBytes = 0;
       yield* texts.walk(
         (textsId) => this.#records(textsId, textsId),
         (saved) => visit({ db, ...saved }),
@@ -166,8 +172,10 @@ export class Translation {
         );
         for (; record !== null && record.id <= id; record = yield* records.next()) {
           if (record.id === id) loader.part(record.part, new ByteReader(record.payload));
+          this.heldBytes += record.payload.length;
           yield null;
         }
+        this.heldBytes = 0;
         yield* visit({ ...saved, value: loader.finish() }) ?? NOTHING;
       }
     }
