@@ -48,12 +48,18 @@ export class BackupWriter {
     this.#entries += entries;
   }
 
-  /** Once this returns, the file is complete and durable. */
-  finish(): void {
+  /** Completes the file under its temporary name, and returns that. */
+  seal(): string {
     this.#write(encodeTrailer(this.#entries, this.#sum));
     this.#file.sync();
     this.#isOpen = false;
     this.#file.close();
+    return this.#partial;
+  }
+
+  /** Once this returns, the file is complete and durable. */
+  finish(): void {
+    if (this.#isOpen) this.seal();
     this.#files.rename(this.#partial, this.#path);
     this.#files.syncDirectory(folderOf(this.#path));
   }

@@ -4,7 +4,9 @@ import { NO_TIMEOUT } from '../client/connection.ts';
 import { splitEntries } from '../replica/snapshot/transfer/frames.ts';
 import { isError, type Reply } from '../resp/reply.ts';
 import { SLOTS } from '../slots/key-slot.ts';
+import type { SlotState } from '../slots/state.ts';
 import { type BackupHead, decodeMeta } from './backup-format.ts';
+import { proveBackup } from './backup-proof.ts';
 import { BackupWriter } from './backup-writer.ts';
 import { backUpAll } from './cluster/backup-all.ts';
 import { Nodes } from './cluster/nodes.ts';
@@ -27,7 +29,7 @@ A sharded cluster needs --all, which saves the leader of each group to a file in
   --all                 save all groups, so that every slot is in exactly one of the files
 ${LOGIN_HELP}
 
-The backup is written to FILE.partial and renamed once it is verified and synced.
+The backup is written to FILE.partial and renamed once it is synced and has passed a trial load.
 On failure the partial file is removed.
 `;
 
@@ -74,10 +76,13 @@ interface Job {
   readonly from: string;
   /** For one of all groups: called when the snapshot is taken. */
   readonly begun?: (index: number) => Promise<void>;
+  /** The same with the slot map in the file, once that has been loaded. */
+  readonly loaded?: (map: SlotState | null) => void;
 }
 
 class BackupRun {
   readonly #begun: Job['begun'];
+  readonly #loaded: Job['loaded'];
   readonly #tools: AdminTools;
   readonly #path: string;
   /** The node's name in errors. */
@@ -85,7 +90,8 @@ class BackupRun {
   readonly #startedAt: number;
   #toldAt = 0;
 
-  constructor(tools: AdminTools, { path, from, begun }: Job) {
+  constructor(tools: AdminTools, { path, from, begun, loaded }: Job) {
+    this.#loaded = loaded;
     this.#begun = begun;
     this.#tools = tools;
     this.#path = path;
@@ -112,6 +118,8 @@ class BackupRun {
     const writer = this.#open(facts.head);
     try {
       await this.#copy(client, facts.head, writer);
+      const map = await proveBackup(this.#tools, writer.seal(), this.#from);
+      this.#loaded?.(map);
       writer.finish();
     } catch (error) {
       writer.abort();

@@ -1,6 +1,7 @@
 import { type FollowState, followState } from '../commands/follow/state.ts';
 import { digest } from '../keyspace/digest.ts';
 import { Keyspace } from '../keyspace/keyspace.ts';
+import type { Trial } from '../keyspace/snapshot/trial.ts';
 import { SnapshotDisk } from '../replica/snapshot/store/disk.ts';
 import { SnapshotLoader } from '../replica/snapshot/store/loader.ts';
 import type { SlotState } from '../slots/state.ts';
@@ -37,17 +38,21 @@ export async function openDisk(store: SnapshotStore, path: string): Promise<Snap
   return disk;
 }
 
-/** Loads a snapshot into memory, as a server would, and reports what is in it. Rejects if that fails. */
+/**
+ * Loads a snapshot into memory, as a server would, and reports what is in it. Rejects if that fails.
+ * After a `trial`, the report has no keys.
+ */
 export async function readDataset(
   tools: AdminTools,
   disk: SnapshotDisk,
+  trial?: Trial,
 ): Promise<DatasetFacts | null> {
   const { stored } = disk;
   if (stored === null) return null;
   const keyspace = new Keyspace();
   const { world } = tools;
   await finished((done) => {
-    new SnapshotLoader({ world, disk, stored, keyspace, log: tools.progress, done });
+    new SnapshotLoader({ world, disk, stored, keyspace, trial, log: tools.progress, done });
   });
   tools.progress('');
   const databases = keyspace

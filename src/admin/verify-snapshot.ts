@@ -1,4 +1,5 @@
 import { messageOf } from '../base/message-of.ts';
+import type { Trial } from '../keyspace/snapshot/trial.ts';
 import type { SnapshotDisk } from '../replica/snapshot/store/disk.ts';
 import { INCOMING_KEY, type StoredMeta } from '../replica/snapshot/store/meta.ts';
 import { readPiece, recordRange } from '../replica/snapshot/store/record.ts';
@@ -153,7 +154,11 @@ class SnapshotVerifier {
 }
 
 /** Checks a backup file. Throws if it cannot be read at all. */
-export async function verifyBackup(tools: AdminTools, path: string): Promise<VerifiedBackup> {
+export async function verifyBackup(
+  tools: AdminTools,
+  path: string,
+  trial?: Trial,
+): Promise<VerifiedBackup> {
   const found = checkBackup(tools.look, path, (bytes, of) =>
     tools.progress(`checking: ${sizeText(bytes)} of ${sizeText(of)}`),
   );
@@ -167,7 +172,7 @@ export async function verifyBackup(tools: AdminTools, path: string): Promise<Ver
   if (damages.length === 0) {
     const store = new BackupStore({ files: tools.look, path, timers, stored, places });
     try {
-      dataset = await readDataset(tools, await openDisk(store, path));
+      dataset = await readDataset(tools, await openDisk(store, path), trial);
     } catch (error) {
       damages.push({ file: path, what: messageOf(error) });
     } finally {

@@ -1,4 +1,4 @@
-import { textIn } from '../base/bytes.ts';
+import { type Span, textIn } from '../base/bytes.ts';
 import type { LogIndex } from '../base/ids.ts';
 import { type KeyPages, PAGE_BITS, PAGE_KEYS } from './key-pages.ts';
 import { type Database, FOLLOW_STATE_KEY, type Keyspace, LOAD_STATE_KEY } from './keyspace.ts';
@@ -8,6 +8,8 @@ import { Changes, type SnapshotTotals } from './snapshot/changes.ts';
 import type { Parts } from './snapshot/parts.ts';
 import type { Restoring } from './snapshot/restoring.ts';
 import type { TextParts } from './snapshot/text-parts.ts';
+import { TextReference } from './snapshot/text-reference.ts';
+import { type Trial, TrialTexts } from './snapshot/trial.ts';
 import type { LoadContext, ValueLoader } from './snapshot/value-form.ts';
 import type { RecordPlace } from './snapshot/writing.ts';
 import type { Value } from './value.ts';
@@ -23,11 +25,16 @@ export interface SnapshotFacts {
   readonly totals: SnapshotTotals;
 }
 
+/** Memory of an {@link Owner}. */
+const OWNER_BYTES = 300;
+
 /** A database that is being filled. */
 interface Target {
   readonly database: Database;
   /** Keys it must have in the end. */
   readonly keys: number;
+  /** Keys that a trial has read and dropped. */
+  dropped?: number;
 }
 
 /** Where a large value belongs. */
@@ -51,6 +58,8 @@ export class SnapshotLoading {
   readonly #owners: Map<number, Owner> = new Map();
   /** The long texts of databases, by their ids. */
   readonly #texts: Map<number, TextParts> = new Map();
+  readonly #trial: Trial | undefined;
+  readonly #trialTexts: Map<number, TrialTexts> = new Map();
   #value: { readonly id: number; readonly owner: Owner; readonly loader: ValueLoader } | null =
     null;
   #records = 0;
@@ -58,7 +67,8 @@ export class SnapshotLoading {
   /** Keys restored so far. */
   keys = 0;
 
-  constructor(keyspace: Keyspace, saved: SavedKeyspace, facts: SnapshotFacts) {
+  constructor(keyspace: Keyspace, saved: SavedKeyspace, facts: SnapshotFacts, trial?: Trial) {
+    this.#trial = trial;
     this.#keyspace = keyspace;
     this.#saved = saved;
     this.#facts = facts;
@@ -76,7 +86,13 @@ export class SnapshotLoading {
     if (programs !== undefined) {
       this.#targets.set(programs.id, { database: keyspace.programs, keys: programs.keys });
     }
-    for (const { database, keys } of this.#targets.values()) database.reserve(keys);
+    for (const { database, keys } of this.#targets.values())
+      if (this.#keeps(database)) database.reserve(keys);
+  }
+
+  /** A trial keeps only the system keyspace. */
+  #keeps(database: Database): boolean {
+    return this.#trial === undefined || database === this.#keyspace.programs;
   }
 
   /** Ids whose records come first. */
@@ -92,15 +108,18 @@ export class SnapshotLoading {
   /** Loads one record. Returns false if nothing refers to it, so that it can be deleted. */
   record(place: RecordPlace, sum: number, payload: Buffer): boolean {
     const from = new ByteReader(payload);
-    const parts = this.#partsFor(place, from);
-    if (parts === null) return false;
-    parts.wrote(place.part, { snapshot: place.snapshot, sum, bytes: payload.length });
+    if (this.#trialTexts.get(place.id)?.load(place.part, from) !== true) {
+      const parts = this.#partsFor(place, from, payload.length);
+      if (parts === null) return false;
+      if (this.#trial === undefined)
+        parts.wrote(place.part, { snapshot: place.snapshot, sum, bytes: payload.length });
+    }
     this.#records++;
     this.#sum += sum;
     return true;
   }
 
-  #partsFor(place: RecordPlace, from: ByteReader): Parts | null {
+  #partsFor(place: RecordPlace, from: ByteReader, bytes: number): Parts | null {
     const { id, part } = place;
     const target = this.#targets.get(id);
     if (target !== undefined) return this.#page(target, part, from);
@@ -111,18 +130,34 @@ export class SnapshotLoading {
     const texts = this.#texts.get(id);
     if (texts !== undefined) return texts.load(part, from) ? texts : null;
     if (this.#value?.id !== id) this.#nextValue(id);
+    if (this.#trial !== undefined) this.#skipIfTooLarge(this.#trial, bytes);
     const { loader } = this.#value ?? { loader: null };
     return loader?.part(part, from) === true ? loader.parts : null;
   }
 
-  #page({ database, keys }: Target, page: number, from: ByteReader): KeyPages | null {
+  #skipIfTooLarge(trial: Trial, bytes: number): void {
+    const value = this.#value;
+    if (value !== null && !this.#keeps(value.owner.database) && !trial.admits(bytes)) {
+      this.#owners.delete(value.id);
+      this.#value = null;
+    }
+    if (this.#value === null && trial.skippedValues > 0) trial.unreadRecords++;
+  }
+
+  #page(target: Target, page: number, from: ByteReader): KeyPages | null {
+    const { database, keys } = target;
+    const size = target.dropped ?? database.size;
     if (page << PAGE_BITS >= keys) return null;
-    if (database.size !== page << PAGE_BITS)
-      throw new Malformed(`keys are missing before page ${page}`);
-    const count = Math.min(PAGE_KEYS, keys - database.size);
-    database.restoreWith((restoring) => {
+    if (size !== page << PAGE_BITS) throw new Malformed(`keys are missing before page ${page}`);
+    const count = Math.min(PAGE_KEYS, keys - size);
+    const read = (restoring: Restoring | null): void => {
       for (let i = 0; i < count; i++) this.#key(database, restoring, from);
-    });
+    };
+    if (this.#keeps(database)) database.restoreWith(read);
+    else {
+      read(null);
+      target.dropped = size + count;
+    }
     from.end();
     const { texts } = database.pages;
     if (texts !== null) this.#texts.set(texts.id, texts);
@@ -130,10 +165,14 @@ export class SnapshotLoading {
     return database.pages;
   }
 
-  #key(database: Database, restoring: Restoring, from: ByteReader): void {
+  #key(database: Database, restoring: Restoring | null, from: ByteReader): void {
     const name = from.span();
     const version = from.varint() as LogIndex;
     const deadline = from.byte() === 0 ? undefined : from.double();
+    if (restoring === null) {
+      this.#tryValue(database, name, from);
+      return;
+    }
     let entry = restoring.bytes(name, from);
     if (entry === -1) {
       const value = decodeValue(from, this.#context);
@@ -144,19 +183,35 @@ export class SnapshotLoading {
     restoring.date(entry, version, deadline);
   }
 
+  #tryValue(database: Database, name: Span, from: ByteReader): void {
+    const value = TextReference.read(from) ?? decodeValue(from, this.#context);
+    if (value instanceof TextReference) {
+      const texts = this.#trialTexts.get(value.id) ?? new TrialTexts(value.id);
+      this.#trialTexts.set(value.id, texts);
+      texts.expect(name, value);
+    } else if (value instanceof Reference && this.#trial?.admits(OWNER_BYTES) === true)
+      this.#owners.set(value.id, { database, entry: -1, reference: value });
+  }
+
   #nextValue(id: number): void {
     this.#finishValue();
     const owner = this.#owners.get(id);
     if (owner === undefined) return;
-    this.#value = { id, owner, loader: owner.reference.loader(this.#context) };
+    // The changes of the keyspace would keep a value alive.
+    const context = this.#keeps(owner.database)
+      ? this.#context
+      : { ...this.#context, changes: new Changes() };
+    this.#value = { id, owner, loader: owner.reference.loader(context) };
   }
 
   #finishValue(): void {
     if (this.#value === null) return;
     const { id, owner, loader } = this.#value;
     this.#value = null;
-    this.#put(owner, loader.finish());
+    const value = loader.finish();
     this.#owners.delete(id);
+    if (!this.#keeps(owner.database)) return;
+    this.#put(owner, value);
     this.#context.changes.met(loader.parts, owner.database.pages);
   }
 
@@ -172,15 +227,18 @@ export class SnapshotLoading {
       this.#value = { id, owner, loader: owner.reference.loader(this.#context) };
       this.#finishValue();
     }
-    for (const texts of this.#texts.values()) texts.loaded();
+    for (const texts of [...this.#texts.values(), ...this.#trialTexts.values()]) texts.loaded();
     const { records, sum } = this.#facts.totals;
-    if (this.#records !== records || this.#sum !== sum) {
+    const missing = records - this.#records;
+    const mayBeUnread = missing > 0 && missing <= (this.#trial?.unreadRecords ?? 0);
+    if (!mayBeUnread && (missing !== 0 || this.#sum !== sum)) {
       throw new Malformed(
         `the snapshot has ${this.#records} records of ${records}, or other ones than were written`,
       );
     }
-    for (const { database, keys } of this.#targets.values()) {
-      const { index, size } = database;
+    for (const { database, keys, dropped } of this.#targets.values()) {
+      const { index } = database;
+      const size = dropped ?? database.size;
       if (size !== keys) throw new Malformed(`database ${index} has ${size} keys of ${keys}`);
     }
     this.#context.changes.totals = this.#facts.totals;

@@ -1,4 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
+import type { SlotState } from '../../slots/state.ts';
+import { Unrestorable } from '../backup-proof.ts';
 import { countText } from '../sizes.ts';
 import { AdminError, type AdminTools, DONE, folderOf } from '../tools.ts';
 import { GROUP_FILE, groupFile, groupFiles, misfit } from './backup-set.ts';
@@ -12,7 +14,12 @@ const MAX_ATTEMPTS = 10;
 /** Saves one node to a file. It calls `begun` when the snapshot is taken, and resolves to its exit status. */
 export type SaveNode = (
   tools: AdminTools,
-  job: { readonly from: string; readonly path: string; begun(index: number): Promise<void> },
+  job: {
+    readonly from: string;
+    readonly path: string;
+    begun(index: number): Promise<void>;
+    loaded(map: SlotState | null): void;
+  },
 ) => Promise<number>;
 
 /** Saves all groups into a directory. If their snapshots do not fit together, all are taken again. */
@@ -36,9 +43,17 @@ export async function backUpAll(
     };
     empty(tools, partial);
     tools.world.files.makeDirectory(partial);
+    const maps: (SlotState | null)[] = [];
+    let isFinal = attempt === MAX_ATTEMPTS;
     const why = await takeAll(nodes, cluster, (i, from, begun) =>
-      save(quiet, { from, path: groupFile(partial, i), begun }),
-    ).catch(messageOfRefusal);
+      save(quiet, { from, path: groupFile(partial, i), begun, loaded: (map) => maps.push(map) }),
+    ).then(
+      (problem) => problem ?? misfit(maps),
+      (error: unknown) => {
+        isFinal ||= error instanceof Unrestorable;
+        return messageOfRefusal(error);
+      },
+    );
     if (why === null) {
       publish(tools, partial, path);
       for (const line of lines.sort()) tools.out(line);
@@ -46,7 +61,7 @@ export async function backUpAll(
       return DONE;
     }
     empty(tools, partial);
-    if (attempt === MAX_ATTEMPTS || /cannot be written|cannot make a backup|NOPERM/.test(why))
+    if (isFinal || /cannot be written|cannot make a backup|NOPERM/.test(why))
       throw new AdminError(why);
     tools.error(`balsa-admin: note: starting over: ${why}`);
     await nodes.pause(attempt * 100);
@@ -73,7 +88,7 @@ async function takeAll(
     if (result.status === 'rejected') throw result.reason;
     if (result.value !== DONE) return `${leaders[i]} has lost its leader`;
   }
-  return taken.misfit ?? misfit(taken.maps);
+  return taken.misfit;
 }
 
 function requireOnlyBackups(tools: AdminTools, directory: string): readonly string[] {

@@ -10,7 +10,6 @@ export interface Standstill<T> {
   readonly result: T;
   /** Why the snapshots do not fit together; null: they do. */
   readonly misfit: string | null;
-  readonly maps: readonly (SlotState | null)[];
 }
 
 interface Groups {
@@ -55,7 +54,6 @@ export async function atStandstill<T>(
     return {
       result,
       misfit: changes.find(Boolean) ?? null,
-      maps: [...after.values()].map(({ state }) => state),
     };
   } finally {
     watched.clear();

@@ -1,4 +1,5 @@
 import type { Keyspace } from '../../../keyspace/keyspace.ts';
+import type { Trial } from '../../../keyspace/snapshot/trial.ts';
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import { SnapshotLoading } from '../../../keyspace/snapshot-loading.ts';
 import type { SnapshotEntry, SnapshotRange, StoreView } from '../../../world/snapshot-store.ts';
@@ -45,6 +46,7 @@ export class SnapshotLoader {
   readonly #log: (text: string) => void;
   #told = 0;
   readonly #isSoleUser: boolean;
+  readonly #listsGarbage: boolean;
   #view: StoreView | null = null;
   #candidate: Candidate | null = null;
   readonly #garbage: string[] = [];
@@ -65,15 +67,17 @@ export class SnapshotLoader {
     readonly done: LoadDone;
     /** Nobody else needs the store, so it is closed and scanned, and opened again after a success. */
     readonly isSoleUser?: boolean;
+    readonly trial?: Trial | undefined;
   }) {
     this.#world = setup.world;
     this.#disk = setup.disk;
     this.#stored = setup.stored;
     this.#done = setup.done;
+    this.#listsGarbage = setup.trial === undefined;
     this.#log = setup.log;
     this.startedAt = setup.world.clock.wall();
     const { meta, generation } = setup.stored;
-    this.#loading = new SnapshotLoading(setup.keyspace, meta.keyspace, meta.facts);
+    this.#loading = new SnapshotLoading(setup.keyspace, meta.keyspace, meta.facts, setup.trial);
     this.#ranges = rangesOf(generation, this.#loading.keyIds);
     this.#isSoleUser = setup.isSoleUser === true && setup.disk.canScan;
     if (this.#isSoleUser) setup.disk.scan((error, view) => this.#begin(error, view));
@@ -234,7 +238,7 @@ export class SnapshotLoader {
   }
 
   #discard(keys: readonly Buffer[]): void {
-    for (const key of keys) this.#garbage.push(key.latin1Slice());
+    if (this.#listsGarbage) for (const key of keys) this.#garbage.push(key.latin1Slice());
   }
 
   #finish(): void {
