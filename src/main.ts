@@ -247,4 +247,4 @@ function run(input: LaunchInput): void {
 // Files a node writes are for its owner alone: data, log and backups.
 process.umask(0o077);
 if (isDaemon()) process.once('message', run);
-else if (!relaunchIfNeeded()) run(ownLaunchInput());
+else if (!relaunchIfNeeded(endSurely)) run(ownLaunchInput());

@@ -19,12 +19,10 @@ export async function proveBackup(
   path: string,
   from: string,
 ): Promise<SlotState | null> {
-  const { process } = tools.world;
+  const facts = tools.world.process;
   const trial = new Trial(() => {
-    const { heap, total } = process.memory();
-    return (
-      heap < MEMORY_PART * process.limits.heap && total < 2 * MEMORY_PART * process.limits.usable
-    );
+    const { heap, total } = facts.memory();
+    return heap < MEMORY_PART * facts.limits.heap && total < 2 * MEMORY_PART * facts.limits.usable;
   });
   const { damages, report } = await verifyBackup(tools, path, trial);
   if (damages[0] !== undefined)

@@ -8,8 +8,8 @@ const MARK = 'BALSA_RELAUNCHED';
  * If this process lacks an option that its address space needs, runs the program again as a child, and
  * returns true. The caller must then do nothing more: this process passes on signals and the exit status.
  */
-export function relaunchIfNeeded(): boolean {
-  if (process.env[MARK] !== undefined) endWithParent();
+export function relaunchIfNeeded(exit: (code: number) => void): boolean {
+  if (process.env[MARK] !== undefined) endWithParent(exit);
   const given = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
   const missing = addressSpaceOptions().filter((option) => !given.includes(option));
   if (missing.length === 0) return false;
@@ -23,15 +23,15 @@ export function relaunchIfNeeded(): boolean {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1'] as const)
     process.on(signal, () => child.kill(signal));
   child.on('exit', (code, signal) =>
-    process.exit(signal === null ? code : 128 + constants.signals[signal]),
+    exit(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
   );
   return true;
 }
 
-function endWithParent(): void {
+function endWithParent(exit: (code: number) => void): void {
   // A daemon that this process starts must outlive it.
   delete process.env[MARK];
-  const end = (): void => void process.kill(process.pid, 'SIGKILL');
+  const end = (): void => exit(1);
   if (!process.connected) end();
   process.on('disconnect', end).channel?.unref();
 }

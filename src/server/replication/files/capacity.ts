@@ -36,13 +36,13 @@ const PLANNED_PART = 0.75;
 export function fitsBesideData(
   size: LoadSize,
   { keyspace, snapshots }: Replica,
-  process: ProcessFacts,
+  facts: ProcessFacts,
 ): boolean {
   const { replaced, isImporting, cellBytes } = keyspace;
   if (isImporting ? !replaced.areKept : keyspace.size === 0) return true;
   const old = isImporting ? replaced.bytes : keyspace.bytes;
-  const oldHeap = Math.min(old, process.memory().heap + cellBytes);
-  const { usable, heap } = process.limits;
+  const oldHeap = Math.min(old, facts.memory().heap + cellBytes);
+  const { usable, heap } = facts.limits;
   return (
     old + size.bytes <= PLANNED_PART * Math.min(usable, snapshots.reserve.capacity) &&
     oldHeap + size.heapBytes <= PLANNED_PART * heapForData(heap)

@@ -10,8 +10,8 @@ export class CopyGuard {
   /** The number of garbage collections when the memory was found full; null: it was not. */
   #fullAt: number | null = null;
 
-  constructor(process: ProcessFacts) {
-    this.#process = process;
+  constructor(facts: ProcessFacts) {
+    this.#process = facts;
   }
 
   /** `wait`: a garbage collection has to tell. Ask again later. */
