@@ -43,7 +43,7 @@ persistence:
   labels: {}
   annotations: {}
 persistentVolumeClaimRetentionPolicy:
-  whenDeleted: Retain  # Delete: a group's claims go with its StatefulSet, as in `helm uninstall`.
+  whenDeleted: Retain  # Delete: a group's claims go with `helm uninstall`, or once it has given its slots away.
   whenScaled: Retain  # The only choice, so that a mistaken `kubectl scale` can be undone.
 
 # A node sizes its heap to the memory limit: allow twice the dataset.

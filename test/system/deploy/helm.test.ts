@@ -179,3 +179,23 @@ t.test(
     });
   },
 );
+
+t.test('only a hook deletes the claims of a group that can be dropped', { skip }, async (t) => {
+  const { out } = await render(
+    'groups=3,replicas=1,persistentVolumeClaimRetentionPolicy.whenDeleted=Delete',
+  );
+  const all = parseAllDocuments(out).map((document) => document.toJS());
+  const ofKind = (kind) => all.filter((one) => one?.kind === kind);
+  t.same(
+    ofKind('StatefulSet').map(({ spec }) => spec.persistentVolumeClaimRetentionPolicy?.whenDeleted),
+    ['Delete', undefined, undefined],
+  );
+  t.same(
+    ofKind('Role').map(({ metadata, rules }) => [
+      metadata.annotations['helm.sh/hook'],
+      ...rules[0].resourceNames,
+    ]),
+    [['post-delete', 'data-shop-balsa-g1-0', 'data-shop-balsa-g2-0']],
+  );
+  t.equal(await first('Role', 'groups=3'), undefined);
+});

@@ -1,26 +1,5 @@
 # Enlarges the volume claims CLAIMS to SIZE. Kubernetes cannot change the claim template of a StatefulSet, so
 # this then deletes the STATEFUL_SETS without their pods. The upgrade creates them again, and they adopt the pods.
-set -eu
-account=/var/run/secrets/kubernetes.io/serviceaccount
-namespace=$(cat $account/namespace)
-server=$KUBERNETES_SERVICE_HOST
-case $server in *:*) server="[$server]" ;; esac
-
-# api METHOD PATH [OPTION...] prints the status, and leaves the body in /tmp/reply.
-api() {
-  method=$1 path=$2
-  shift 2
-  echo "Authorization: Bearer $(cat $account/token)" |
-    curl -sS -m 30 --noproxy '*' --cacert $account/ca.crt -H @- -X "$method" -o /tmp/reply -w '%{http_code}' "$@" \
-      "https://$server:$KUBERNETES_SERVICE_PORT/$path"
-}
-
-fail() {
-  grep -s '"message"' /tmp/reply >&2 || true
-  echo "balsa: $*" >&2
-  exit 1
-}
-
 for query in '?dryRun=All' ''; do
   for claim in $CLAIMS; do
     [ "$(api PATCH "api/v1/namespaces/$namespace/persistentvolumeclaims/$claim$query" \

@@ -117,6 +117,12 @@
 {{- end }}
 {{- end }}
 
+{{- /* Charts before 0.4 gave every group this policy, and a template cannot tell whether the hooks will run. */}}
+{{- $dropped := lookup "apps/v1" "StatefulSet" $namespace (printf "%s-g%d" $name (int .Values.groups)) }}
+{{- if eq (dig "spec" "persistentVolumeClaimRetentionPolicy" "whenDeleted" "" $dropped) "Delete" }}
+{{- fail (printf "Kubernetes would delete the claims of %s, even if it still has data. First upgrade to this chart with the present number of groups" $dropped.metadata.name) }}
+{{- end }}
+
 {{- if has (printf "%s-g%d-0" $name (int .Values.groups)) $ready }}
 {{- range (lookup "batch/v1" "Job" $namespace "").items }}
 {{- if and (hasPrefix (print $name "-groups-") .metadata.name) .status.active }}

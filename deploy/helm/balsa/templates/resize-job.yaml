@@ -64,7 +64,7 @@ spec:
             - { name: CLAIMS, value: {{ join " " $job.claims | quote }} }
             - { name: STATEFUL_SETS, value: {{ join " " $job.sets | quote }} }
             - { name: REPLACE_STEPS, value: {{ quote $steps }} }
-          args: {{- include "balsa.script" (list . "resize") | nindent 12 }}
+          args: {{- include "balsa.script" (list . "api" "resize") | nindent 12 }}
           resources: {{ include "balsa.jobResources" . }}
           volumeMounts:
             - { name: tmp, mountPath: /tmp }

@@ -16,7 +16,8 @@ spec:
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template: {{- $pod | nindent 4 }}
-  {{- if eq ((.Values.persistentVolumeClaimRetentionPolicy).whenDeleted | toString) "Delete" }}
+  {{- /* The claims of the other groups are deleted by claims-job.yaml. */}}
+  {{- if and (eq $group 0) (eq ((.Values.persistentVolumeClaimRetentionPolicy).whenDeleted | toString) "Delete") }}
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Delete }
   {{- end }}
   volumeClaimTemplates:
