@@ -194,10 +194,14 @@ async function peerAddress(nodes: Nodes, address: string): Promise<string> {
 /** Shows a command as one could type it, and sends it. Repeats it while an election is in the way. */
 export async function type(nodes: Nodes, address: string, ...words: string[]): Promise<void> {
   nodes.tools.out(`  ${address}> ${words.join(' ')}`);
+  let doubt = '';
   await nodes.until(`${address} to accept ${words.join(' ')}`, async () => {
+    const earlier = doubt;
+    // None of these commands takes effect twice, but the second attempt may be refused because of the first.
+    doubt = ' (an earlier attempt may have taken effect: repeat this command)';
     const reply = await nodes.call(address, words, ACT_MS);
     if (!isError(reply)) return true;
-    const text = `${address} refused ${words.join(' ')}: ${reply.text}`;
+    const text = `${address} refused ${words.join(' ')}${earlier}: ${reply.text}`;
     throw outcomeOf(reply) === 'not-run' ? new Unreachable(text) : new AdminError(text);
   });
 }

@@ -1,3 +1,4 @@
+import { isTransient } from '../../client/errors.ts';
 import { ONE_GROUP, type Routing } from '../../redis-files/pieces.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
@@ -33,7 +34,8 @@ export async function readLayout(
     .finally(() => connection.close());
   const entrance: NodePlace = { address: given, id: null };
   if (isError(reply)) {
-    if (/^(NOAUTH|NOCLUSTER|NOPERM|DENIED)/.test(reply.text)) connection.believe(reply);
+    // A server that cannot answer now may well have other groups, which the caller would leave out.
+    if (!reply.text.startsWith('ERR ') || isTransient(reply)) connection.believe(reply);
     return { groups: [[entrance]], routing: ONE_GROUP };
   }
   const groups: NodePlace[][] = [];

@@ -3,6 +3,7 @@ import type { Import } from '../../redis-files/import.ts';
 import { FileProblem } from '../../redis-files/problem.ts';
 import { AdminError } from '../tools.ts';
 import type { LoadLink } from './load-link.ts';
+import { loadStatus } from './unfinished.ts';
 
 export const UNCHANGED = 'The cluster is unchanged';
 export const INCOMPLETE: string =
@@ -54,17 +55,20 @@ export async function loadInOnePass(
     link.close();
     // Perhaps --replace allows what a client has written.
     if (!hasBegun && /: NOTEMPTY /.test(error.message)) return null;
-    const isUndone =
-      (!hasBegun && error instanceof FileProblem) || (await undo(link, id, hasBegun));
-    throw failedImport(error.message, isUndone ? UNCHANGED : INCOMPLETE);
+    const isUntouched = !hasBegun && error instanceof FileProblem;
+    throw failedImport(error.message, isUntouched ? UNCHANGED : await undo(link, id, hasBegun));
   }
 }
 
-async function undo(link: LoadLink, id: string, hasBegun: boolean): Promise<boolean> {
+/** Returns the state that the group is left in. A step that got an error may have run, also the last. */
+async function undo(link: LoadLink, id: string, hasBegun: boolean): Promise<string> {
   try {
-    return (await link.ask(['ABORT', id])) === 1 || !hasBegun;
+    if ((await link.ask(['ABORT', id])) === 1 || !hasBegun) return UNCHANGED;
+    return (await loadStatus(link)).completed === id
+      ? 'The import is complete all the same'
+      : INCOMPLETE;
   } catch (error) {
-    if (error instanceof AdminError) return false;
+    if (error instanceof AdminError) return INCOMPLETE;
     throw error;
   }
 }

@@ -1,5 +1,7 @@
 /** An interrupted import leaves either all of the old data or all of the new. */
+
 import t from 'tap';
+import { ErrorReply } from '../../../src/resp/reply.ts';
 import { Dataset, everyType, put } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { adminOn } from '../data/sim-admin.ts';
@@ -88,4 +90,16 @@ t.test('an import that ends frees the old data', async (t) => {
     );
     t.equal(s.leader(0).server.node.replica.keyspace.replaced.areKept, false);
   }
+});
+
+t.test('a node that cannot list the groups is not taken for the only one', async (t) => {
+  const { s, admin, contents } = interrupted([1, 1]);
+  const { dispatcher } = s.leader(0).server;
+  const dispatch = dispatcher.dispatch.bind(dispatcher);
+  dispatcher.dispatch = (session, args) =>
+    args.is(0, 'CLUSTER')
+      ? session.reply(new ErrorReply('LOADING not yet'))
+      : dispatch(session, args);
+  t.match(await admin('--abort'), /^1 .*not yet/);
+  t.match(contents(), /^-LOADING/);
 });

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { ErrorReply } from '../../../src/resp/reply.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { Pending, pipeline } from '../scene.ts';
 import { ShardedCluster, sharded } from './sharded-cluster.ts';
@@ -123,3 +124,20 @@ t.test('in a sharded cluster it goes by the slot of its keys', async (t) => {
   t.equal(s.call(b, ...words('{b}2')), 'OK');
   t.same([s.call(a, 'DBSIZE'), there('MGET', '{b}1', '{b}2')], [0, ['1', '2']]);
 });
+
+t.test(
+  'a refusal after the keys were sent does not pass for a MIGRATE that has not run',
+  async (t) => {
+    const { s, words, here, there } = unsharded(3);
+    here('SET', 'a', 1);
+    const { space } = s.groups[0].leader().server.node.replica;
+    Object.defineProperty(space, 'refusal', {
+      get: () =>
+        s.groups[1].leader().server.node.replica.keyspace.size > 0
+          ? new ErrorReply('MISCONF full')
+          : null,
+    });
+    t.match(here(...words('a')), /^-IOERR .*MISCONF.*with REPLACE/);
+    t.same([here('GET', 'a'), there('GET', 'a')], ['1', '1']);
+  },
+);

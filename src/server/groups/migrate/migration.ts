@@ -17,6 +17,13 @@ const KEEPS_CHANGING = new ErrorReply(
     'has an older copy. Stop its writers, and repeat MIGRATE with REPLACE',
 );
 
+/** A redirect or TRYAGAIN would tell the client that nothing has happened. */
+function afterSending({ text }: ErrorReply): ErrorReply {
+  return new ErrorReply(
+    `IOERR the target has got keys that may still be here (${text}). Repeat MIGRATE with REPLACE`,
+  );
+}
+
 /** A key as it was read. */
 interface Migrant {
   readonly key: string;
@@ -173,7 +180,9 @@ export class Migration {
 
   #run(words: Words, then: (replies: readonly Reply[]) => void): void {
     this.#setup.run(words, (reply) =>
-      isError(reply) ? this.#setup.done(reply) : then(listIn(reply)),
+      isError(reply)
+        ? this.#setup.done(this.#round === 0 ? reply : afterSending(reply))
+        : then(listIn(reply)),
     );
   }
 
