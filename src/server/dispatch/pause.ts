@@ -23,6 +23,7 @@ export class Pause implements LocalPause {
   readonly #world: Pick<World, 'timers' | 'clock'>;
   readonly #holders: Set<Holder> = new Set();
   #timer: Timer | null = null;
+  #drainTimer: Timer | null = null;
   #endsAt = 0;
   #holdsReads = false;
   #holdsProxied = false;
@@ -38,7 +39,7 @@ export class Pause implements LocalPause {
     const endsAt = clock.monotonic() + milliseconds;
     this.#holdsReads ||= holdsReads;
     this.#holdsProxied ||= !this.#isSparing;
-    if (this.isOn && endsAt <= this.#endsAt) return;
+    if (this.#timer !== null && endsAt <= this.#endsAt) return;
     this.#endsAt = endsAt;
     this.#timer?.cancel();
     this.#timer = timers.after(Math.min(milliseconds, MAX_MILLISECONDS), () => this.end());
@@ -62,18 +63,30 @@ export class Pause implements LocalPause {
     this.#timer = null;
     this.#holdsReads = false;
     this.#holdsProxied = false;
+    this.#release();
+  }
+
+  /** Holds the data commands of this node's own clients, because it is about to be removed. 0 ends that. */
+  drain(milliseconds: number): void {
+    this.#drainTimer?.cancel();
+    this.#drainTimer =
+      milliseconds === 0 ? null : this.#world.timers.after(milliseconds, () => this.drain(0));
+    if (milliseconds === 0) this.#release();
+  }
+
+  #release(): void {
     const holders = [...this.#holders];
     this.#holders.clear();
     for (const holder of holders) holder.release();
   }
 
   get isOn(): boolean {
-    return this.#timer !== null;
+    return this.#timer !== null || this.#drainTimer !== null;
   }
 
   get status(): AdmissionStatus['pause'] {
     const remainingMs = Math.max(0, this.#endsAt - this.#world.clock.monotonic());
-    return this.isOn ? { holdsReads: this.#holdsReads, remainingMs } : null;
+    return this.#timer !== null ? { holdsReads: this.#holdsReads, remainingMs } : null;
   }
 
   /** Clients whose commands wait. */
@@ -88,7 +101,9 @@ export class Pause implements LocalPause {
 
   /** True if the command waits, and is kept. */
   holds(holder: Transport, command: DataCommand | LocalCommand, args: Args): boolean {
-    if (!this.stops(holder, command)) return false;
+    const isDrained =
+      this.#drainTimer !== null && holder.kind === 'socket' && command.kind !== 'local';
+    if (!isDrained && !this.stops(holder, command)) return false;
     holder.hold(args);
     this.#holders.add(holder);
     return true;

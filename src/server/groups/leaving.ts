@@ -1,3 +1,4 @@
+import { asNodeId, type NodeId } from '../../base/ids.ts';
 import { isTransient } from '../../client/errors.ts';
 import { exclusion } from '../../commands/load/exclusions.ts';
 import type { Config } from '../../config/config.ts';
@@ -13,6 +14,9 @@ import type { SlotStore } from './slot-store.ts';
 import type { Waits } from './waits.ts';
 
 const BUSY = new ErrorReply('TRYAGAIN another member is being removed');
+const OTHER_NODE = new ErrorReply('ERR expected the id of this node, and BEGIN or END');
+/** Election timeouts for which a member holds commands if its removal neither comes nor is called off. */
+const DRAIN_ELECTIONS = 3;
 export const GIVE_UP_SLOTS = 'GIVE-UP-EMPTY-SLOTS';
 const BAD_ID = new ErrorReply(`ERR expected a node id, and optionally ${GIVE_UP_SLOTS}`);
 const LAST_MEMBER = new ErrorReply(
@@ -58,6 +62,12 @@ export class Leaving {
   constructor(host: GroupsHost, parts: LeavingParts) {
     this.#host = host;
     this.#parts = parts;
+    parts.requests.add('DRAIN', 'leader', 2, (args, done) => {
+      const begins = args.is(1, 'BEGIN');
+      if (args.string(0) !== `${host.node.replica?.self}` || !(begins || args.is(1, 'END')))
+        done(OTHER_NODE);
+      else this.#drainHere(begins, () => done(OK));
+    });
     parts.requests.add('LEAVE', 'operator', -1, (args, done) => {
       const { replica } = host.node;
       const givesUp = args.count === 2 && args.is(1, GIVE_UP_SLOTS);
@@ -79,9 +89,43 @@ export class Leaving {
     const members = dataMembers(replica.raft.configuration);
     const mustStay = (): boolean => this.#hasSlots && !(givesUp && isEmpty(replica));
     if (!members.some((member) => member.id === id)) done(OK);
-    else if (members.length > 1) this.#host.admin.removeNode(id, false, done);
+    else if (members.length > 1) this.#drainAndRemove(replica, asNodeId(id), done);
     else if (mustStay()) done(LAST_MEMBER);
     else this.#dissolve(replica, mustStay, done);
+  }
+
+  /** A removed node stops at once, and could not tell its clients the outcome of commands under way. */
+  #drainAndRemove(replica: Replica, id: NodeId, done: Done): void {
+    this.#drain(replica, id, true, () =>
+      this.#host.admin.removeNode(id, false, (reply) => {
+        if (isError(reply)) this.#drain(replica, id, false, () => {});
+        done(reply);
+      }),
+    );
+  }
+
+  /** A member that is down, or of an older release, is removed without. */
+  #drain(replica: Replica, id: NodeId, begins: boolean, done: () => void): void {
+    const member = replica.member(id);
+    if (id === replica.self) this.#drainHere(begins, done);
+    else if (member === undefined || !replica.peers.link(id)) done();
+    else {
+      const { calls } = this.#parts;
+      const words = ['RAFT.SLOTS', 'DRAIN', `${id}`, begins ? 'BEGIN' : 'END'];
+      calls.once(() => [member], words, { timeout: 1, group: calls.ownGroup }, done);
+    }
+  }
+
+  #drainHere(begins: boolean, done: () => void): void {
+    const { dispatcher, clients, settings } = this.#host;
+    dispatcher.pause.drain(begins ? DRAIN_ELECTIONS * settings.raftElectionTimeout : 0);
+    // Those who have asked for the removal wait for it.
+    const isIdle = (): boolean =>
+      [...clients.all()].every(
+        ({ session }) =>
+          session.unanswered === 0 || /^(raft\.slots|cluster)/.test(session.lastCommand),
+      );
+    this.#parts.waits.until(() => !begins || isIdle(), settings.raftElectionTimeout, done);
   }
 
   get #hasSlots(): boolean {
@@ -93,8 +137,10 @@ export class Leaving {
     const { waits, calls } = this.#parts;
     const hasNoWitness = (): boolean =>
       !witnessesOf(raft.committedConfiguration).some(({ isHosted }) => isHosted === true);
-    const finish = (told: Reply): void => {
+    const finish = (told: Reply): void => this.#drainHere(true, () => stop(told));
+    const stop = (told: Reply): void => {
       if (mustStay()) {
+        this.#host.dispatcher.pause.drain(0);
         done(LAST_MEMBER);
         return;
       }

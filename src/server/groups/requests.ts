@@ -60,8 +60,11 @@ export interface RequestParts {
 export interface Handler {
   /** Negative: at least so many. */
   readonly arity: number;
-  /** Who sends it. A `group` names the receiver's id first, in case another one has its address now. */
-  readonly from: 'operator' | 'stranger' | 'group';
+  /**
+   * Who sends it. A `group` names the receiver's id first, in case another one has its address now.
+   * What a `leader` sends is served by any member.
+   */
+  readonly from: 'operator' | 'stranger' | 'group' | 'leader';
   /** `session`: absent for this node's own requests. */
   run(args: Args, done: Done, session?: Session): void;
 }
@@ -147,7 +150,7 @@ export class Requests {
       return name === 'CALLER' ? OK : wrongGroup(args.string(2));
     }
     const refusal =
-      this.#notLeading(session.isSecure) ??
+      (from === 'leader' ? null : this.#notLeading(session.isSecure)) ??
       (from === 'group' ? this.#notFor(args.string(2), isMember) : null);
     if (refusal !== null) return refusal;
     if (handler === undefined) return this.#acceptLink(session, args);
