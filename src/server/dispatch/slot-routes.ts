@@ -89,9 +89,20 @@ export function routeBySlot(
       return toImporter(replica, session, slot);
     if (groups.proxy.policy.asksLeader(session, slot))
       return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
-    return { kind: 'refuse', reply: movedTo(slots, slot, session.isSecure) };
+    return { kind: 'refuse', reply: redirection(groups, slots, slot, session) };
   }
   return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
+}
+
+/** The former holder may have left the cluster. A hint of this group itself would send the client in circles. */
+function redirection(
+  { store }: Groups,
+  slots: SlotView,
+  slot: number,
+  { isSecure }: Session,
+): ErrorReply {
+  const routes = store.routes ?? slots;
+  return movedTo(routes.destination(slot) === slots.state.self ? slots : routes, slot, isSecure);
 }
 
 /** Whether another node may go by other placement rules. The first rule comes under a lock on all slots. */
@@ -189,5 +200,5 @@ export function refuseQueued(
     groups.proxy.policy.asksLeader(session, slot);
   return mayStay || groups.shardGroups.admits(slots, session, slot, false)
     ? null
-    : movedTo(slots, slot, session.isSecure);
+    : redirection(groups, slots, slot, session);
 }

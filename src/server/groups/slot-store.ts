@@ -49,6 +49,7 @@ export class SlotStore {
   readonly #host: GroupsHost;
   #guest: Guest | null = null;
   #guestView: SlotView | null = null;
+  #hinted: { readonly base: SlotView | null; readonly view: SlotView } | null = null;
   #isMember = false;
   /** When to write the member's mark again; null: no attempt has failed. */
   #markAt: number | null = null;
@@ -78,6 +79,16 @@ export class SlotStore {
   /** The same, or else the map with which the group stopped being sharded: for what has begun before that. */
   get lastView(): SlotView | null {
     return this.view ?? this.#host.node.replica?.keyspace.formerSlots ?? null;
+  }
+
+  /** Where commands are sent: {@link lastView}, with what `RouteHints` has learned since that changed. */
+  get routes(): SlotView | null {
+    const view = this.lastView;
+    return this.#hinted?.base === view ? this.#hinted.view : view;
+  }
+
+  hint(view: SlotView | null): void {
+    this.#hinted = view && { base: this.view, view };
   }
 
   /**

@@ -1,8 +1,10 @@
 /** A follower that has not applied its group's latest slot map gets a command. */
+
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
 import { pipeline } from '../scene.ts';
-import { ShardedCluster } from './sharded-cluster.ts';
+import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
+import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 const SMALL_APPENDS = ['--raft.append-req-max-count', '2', '--raft.append-req-max-size', '300'];
 const OPTIONS = [...SMALL_APPENDS, '--raft.follower-proxy', 'yes'];
@@ -79,3 +81,19 @@ for (const { holder, commands, replies } of WITHOUT_PROXYING) {
     t.strictSame(pipeline(s.groups[0], s.client(follower), ...words), replies);
   });
 }
+
+t.test('nodes whose disks are full find slots that other groups have moved', async (t) => {
+  const s = sharded(1, [3, 1, 1], STANDALONE);
+  const { nodes } = s.groups[0];
+  for (const { machine } of nodes) machine.disk.volume.capacity = 0;
+  new PlainClient(s.simulation, s.leader(0)).send('DEL', `{b}${'x'.repeat(400_000)}`);
+  s.pass(500);
+  t.equal(s.move(2, 1, 15495), 'OK');
+  for (const [i, node] of nodes.entries()) {
+    const client = new PlainClient(s.simulation, node);
+    t.equal(client.call('INCR', 'a'), i + 1);
+    t.equal(client.call('MSET', '{a}x', 1, 'd', 1), 'OK');
+    t.equal(s.call(node, 'GET', 'a'), `-MOVED 15495 ${addressOf(s.leader(1))}`);
+    t.equal(s.view(node).holder(15495), s.id(2), 'its own map is the old one');
+  }
+});

@@ -70,7 +70,7 @@ export class Calls {
 
   /** The nodes of a group, its leader first. */
   addresses(group: string): readonly HostPort[] {
-    const view = this.#store.lastView;
+    const view = this.#store.routes;
     if (group === view?.state.self) return this.ownAddresses();
     // Just after a restore, the map still has the addresses of the original cluster.
     const cluster = this.#host.node.replica?.clusterId;

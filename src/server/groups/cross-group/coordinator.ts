@@ -87,7 +87,7 @@ export class Coordinator implements Cluster, Coordinating {
   }
 
   get view(): SlotView {
-    return this.#others.store.lastView ?? this.#lastView ?? fail('a transaction has a slot map');
+    return this.#others.store.routes ?? this.#lastView ?? fail('a transaction has a slot map');
   }
 
   get electionTimeout(): number {

@@ -93,7 +93,7 @@ class AllGroupsCommand {
   }
 
   #scan(slot: number, step: Step): void {
-    const group = this.#parts.store.lastView?.destination(slot);
+    const group = this.#parts.store.routes?.destination(slot);
     const retry = (): void =>
       this.#retry([{ first: slot, last: slot }], () => this.#scan(slot, step));
     if (group === undefined) retry();
@@ -151,7 +151,7 @@ class AllGroupsCommand {
   }
 
   #holders(slots: readonly SlotRange[]): string[] {
-    const state = this.#parts.store.lastView?.state;
+    const state = this.#parts.store.routes?.state;
     const groups = within(state?.ranges ?? [], slots).map(({ group }) => group);
     const departure = state?.departure ?? null;
     if (departure !== null && within(departure.slots, slots).length > 0)

@@ -38,8 +38,11 @@ import {
 import { GroupLink, type Recovery } from './group-link.ts';
 import { ForwardingPolicy } from './policy.ts';
 import { NOT_SENT, resultsOf, UNKNOWN } from './recovery.ts';
+import { RouteHints } from './route-hints.ts';
 
 const MAX_BACKOFF = 20;
+/** Milliseconds that a command waits for a group before the others are asked where its slot is. */
+const HINT_DELAY = 500;
 /** Election timeouts that another group gets on top of the hold time, split votes included. */
 const ELECTION_GRACE = 4;
 /** Milliseconds after which an unused link is closed. */
@@ -63,6 +66,7 @@ export class GroupProxy {
   readonly #links: Map<string, GroupLink> = new Map();
   /** Lanes with commands that wait to be sent. */
   readonly #lanes: Set<GroupLane> = new Set();
+  readonly #hints: RouteHints;
   readonly policy: ForwardingPolicy;
   /** What the leader of this node's group had applied when it sent its last reply. */
   leaderApplied = 0;
@@ -79,6 +83,7 @@ export class GroupProxy {
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
+    this.#hints = new RouteHints(host, store, calls);
     this.policy = new ForwardingPolicy(host, store);
     host.events.tick.add(() => this.#tick());
     host.events.sessionClosed.add((session) => this.#sessionClosed(session));
@@ -134,7 +139,7 @@ export class GroupProxy {
   /** Sends or answers the first waiting command of its lane. False: it must wait. */
   #dispose(forward: Forward): boolean {
     const { pending, lane } = forward;
-    const view = this.#store.lastView;
+    const view = this.#store.routes;
     if (view === null || lane.isBackingOff) return false;
     if (pending.rulesVersion !== view.rulesVersion && pending.slot >= 0)
       this.policy.findSlot(pending, forward.body, view);
@@ -399,9 +404,11 @@ export class GroupProxy {
     if (lane.sent > 0 && !lane.isRefused) {
       for (const forward of waiting) forward.waitsSince = this.#host.now();
     }
+    if (waiting[0] !== undefined && waiting[0].waitsSince < this.#host.now() - HINT_DELAY)
+      this.#hints.refresh();
     while (lane.sent === 0 && waiting[0] !== undefined && waiting[0].waitsSince <= limit) {
       const forward = waiting.shift() as Forward;
-      const group = forward.group ?? this.#store.lastView?.destination(forward.pending.slot);
+      const group = forward.group ?? this.#store.routes?.destination(forward.pending.slot);
       const link = this.#links.get(group ?? '');
       const why = link?.isReady === false ? link.failure : 'it is being moved';
       const what =
