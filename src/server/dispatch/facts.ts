@@ -1,3 +1,5 @@
+import { keysOfCommand } from '../../commands/slots/keys-of.ts';
+import type { Args } from '../../resp/args.ts';
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -73,6 +75,13 @@ export class NodeFacts implements GateFacts {
         if (this.#canSave) server.node.replica?.snapshots.checkpoints.ask('snapshot');
       },
     });
+  }
+
+  isForOtherGroups(command: Command, session: Session, args: Args): boolean {
+    const slots = this.#server.node.replica?.keyspace.slots;
+    if (!slots || command.kind !== 'write' || session.transport.kind !== 'socket') return false;
+    const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);
+    return keys.length > 0 && !keys.some(({ db, key }) => slots.serves(slots.slotOf(db, key)));
   }
 
   get #canSave(): boolean {

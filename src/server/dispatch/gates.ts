@@ -5,7 +5,7 @@ import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { forBookkeeping } from '../../replica/log-space.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
-import { MAX_CLIENTS, NOAUTH } from '../errors.ts';
+import { MAX_CLIENTS, MEMORY_FULL, NOAUTH } from '../errors.ts';
 import type { Session } from '../session/session.ts';
 
 const CLUSTER_DISABLED = new ErrorReply('ERR This instance has cluster support disabled');
@@ -22,6 +22,8 @@ export interface GateFacts {
   readonly lacksReplicas: boolean;
   readonly scriptPolicy: { refusal(canWait: boolean): ErrorReply | null };
   isInternal(command: Command): boolean;
+  /** Whether a client's command has keys, and other groups hold all of them. */
+  isForOtherGroups(command: Command, session: Session, args: Args): boolean;
   readonly access: {
     /** Why the client's user may not run this; null: it may. */
     refuse(session: Session, command: Command, args: Args): ErrorReply | null;
@@ -114,7 +116,7 @@ export function allGates(
   return (
     mayEnter(command, session) ??
     facts.access.refuse(session, command, args) ??
-    canBeServed(command, session, facts)
+    canBeServed(command, session, facts, args)
   );
 }
 
@@ -131,13 +133,20 @@ function mayEnter(command: Command, session: Session): ErrorReply | null {
   return enoughRoom(command, session) ?? authenticated(command, session);
 }
 
-function canBeServed(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+/** What this group lacks does not concern a command that only passes through its node. */
+function mayWrite(command: Command, session: Session, facts: GateFacts, args?: Args): ErrorReply | null {
+  const refusal = enoughMemory(command, facts) ?? enoughDisk(command, facts);
+  if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
+  return facts.isForOtherGroups(command, session, args) ? null : refusal;
+}
+
+function canBeServed(command: Command, session: Session, facts: GateFacts, args?: Args): ErrorReply | null {
   return (
     notListening(command, session) ??
     servesSubscribers(command, session) ??
     clusterEnabled(command, session) ??
     obeysRenames(command, session, facts) ??
-    (command.kind === 'read' ? null : (enoughMemory(command, facts) ?? enoughDisk(command, facts)))
+    (command.kind === 'read' ? null : mayWrite(command, session, facts, args))
   );
 }
 
