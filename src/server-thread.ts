@@ -221,7 +221,10 @@ function checkLogFile(file: string): void {
   }
 }
 
-/** Lua starts with the first script, which is too late to learn that its binary is the wrong one, or does not fit. */
+/**
+ * Lua starts with the first script, which is too late to learn that its binary is the wrong one, or does
+ * not fit.
+ */
 function checkLuaProgram(): void {
   try {
     loadLuaFiles();

@@ -8,7 +8,7 @@
 export const LONG: readonly string[] = [
   'admin/backup-reader',
   'admin/recover',
-  'commands/search/limits',
+  'commands/search/contents/limits',
   'commands/stream/node-limits',
   'conformance/changes',
   'conformance/script-library-cases',

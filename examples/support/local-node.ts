@@ -4,7 +4,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
-import { addressSpaceOptions } from '../../src/world/address-space.ts';
+import { addressSpaceOptions } from '../../src/world/service/address-space.ts';
 import { MALLOC_SETTINGS } from '../../src/world/service/malloc.ts';
 import { RespClient } from './resp-client.ts';
 

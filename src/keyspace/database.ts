@@ -8,7 +8,7 @@ import type { History } from './history.ts';
 import { KeyPages } from './key-pages.ts';
 import type { KeyChange } from './observer.ts';
 import { ReadableDatabase } from './readable-database.ts';
-import type { SavedDatabase, SavedEntry } from './saved.ts';
+import type { SavedEntry } from './saved.ts';
 import { Restoring } from './snapshot/restoring.ts';
 import { TEXTS_APART_LEVEL } from './snapshot/text-parts.ts';
 import type { SharedState } from './state.ts';
@@ -43,7 +43,7 @@ export class Database extends ReadableDatabase {
   #pages: KeyPages;
   #unpacked: UnpackedValues;
   /** Its part of the state's weight. */
-  #weight = 0;
+  weight = 0;
   #journal: Journal | undefined = undefined;
   /** Created by the first change under a journal. */
   #keyJournal: KeyJournal | undefined = undefined;
@@ -53,23 +53,6 @@ export class Database extends ReadableDatabase {
     super(index, state, hash);
     this.#pages = this.#newPages(pagesId);
     this.#unpacked = new UnpackedValues(state, this.entries);
-  }
-
-  /** An empty one, for the keys of a snapshot. */
-  static toRestore(
-    saved: SavedDatabase,
-    index: number,
-    state: SharedState,
-    hash: KeyHash,
-  ): Database {
-    const database = new Database(index, state, hash, saved.id);
-    database.history.clearedAt = saved.clearedAt;
-    database.history.swappedAt = saved.swappedAt;
-    return database;
-  }
-
-  get bytes(): number {
-    return this.#weight * WEIGHT_UNIT;
   }
 
   #newPages(id?: number): KeyPages {
@@ -202,8 +185,8 @@ export class Database extends ReadableDatabase {
     if (this.#journal === undefined) this.state.changes.emptied(this.#pages);
     else this.#recordClear(this.#journal);
     this.#noteAllGone();
-    this.state.weight -= this.#weight;
-    this.#weight = 0;
+    this.state.weight -= this.weight;
+    this.weight = 0;
     this.entries = this.newEntries();
     this.table = new KeyTable(this.hash, this.entries);
     this.expiry = new Expiry(this.state, this.entries);
@@ -403,7 +386,7 @@ export class Database extends ReadableDatabase {
     const more = weight - this.entries.word(id, WEIGHT);
     if (more === 0) return;
     this.entries.setWord(id, WEIGHT, weight);
-    this.#weight += more;
+    this.weight += more;
     this.state.weight += more;
   }
 
@@ -488,15 +471,15 @@ export class Database extends ReadableDatabase {
 
   #recordClear(journal: Journal): void {
     const { state, entries, table, expiry, pages } = this;
-    const weight = this.#weight;
+    const weight = this.weight;
     const unpacked = this.#unpacked;
     this.#keyJournal?.beforeClear();
     this.#recordCounters(journal);
     journal.defer(() => state.changes.emptied(pages));
     journal.record(EMPTY_TABLES_BYTES + weight * WEIGHT_UNIT, () => {
       state.changes.emptied(this.#pages);
-      state.weight += weight - this.#weight;
-      this.#weight = weight;
+      state.weight += weight - this.weight;
+      this.weight = weight;
       this.revision++;
       this.#pages = pages;
       this.#unpacked = unpacked;

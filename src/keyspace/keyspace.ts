@@ -13,7 +13,7 @@ import { both, type FeedRecorder, type FeedState, type SavedWithFeed } from './f
 import type { Interests } from './interests.ts';
 import type { CommandObserver, KeyObserver } from './observer.ts';
 import { Outbox } from './outbox.ts';
-import { ReplacedDatabases } from './replaced.ts';
+import { databaseFor, ReplacedDatabases } from './replaced.ts';
 import type { SavedDatabase } from './saved.ts';
 import type { Changes } from './snapshot/changes.ts';
 import type { SlotPages } from './snapshot/slot-pages.ts';
@@ -390,7 +390,7 @@ export class Keyspace {
     this.streamLimits = saved.streamLimits ?? DEFAULT_STREAM_LIMITS;
     this.#databases.length = 0;
     for (const [index, one] of saved.databases.entries())
-      this.#databases.push(Database.toRestore(one, index, state, this.#hash));
+      this.#databases.push(databaseFor(one, index, state, this.#hash));
     this.replaced.reset(saved.replaced);
     this.programs = new Database(PROGRAMS_INDEX, state, this.#hash, saved.programs?.id);
     this.usersVersion++;

@@ -1,3 +1,4 @@
+import { WEIGHT_UNIT } from './candidates.ts';
 import { Database } from './database.ts';
 import type { SavedDatabase } from './saved.ts';
 import type { SharedState } from './state.ts';
@@ -17,7 +18,7 @@ export class ReplacedDatabases {
   /** Their part of the keyspace's bytes. */
   get bytes(): number {
     let bytes = 0;
-    for (const database of this.databases) bytes += database.bytes;
+    for (const database of this.databases) bytes += database.weight * WEIGHT_UNIT;
     return bytes;
   }
 
@@ -49,9 +50,7 @@ export class ReplacedDatabases {
 
   /** Prepares to be filled from a snapshot. */
   reset(saved: readonly SavedDatabase[] = []): void {
-    this.databases = saved.map((one, index) =>
-      Database.toRestore(one, index, this.#state, this.#hash),
-    );
+    this.databases = saved.map((one, index) => databaseFor(one, index, this.#state, this.#hash));
   }
 
   #exchange(): void {
@@ -64,4 +63,17 @@ export class ReplacedDatabases {
       return going;
     });
   }
+}
+
+/** An empty database, to be filled from a snapshot. */
+export function databaseFor(
+  saved: SavedDatabase,
+  index: number,
+  state: SharedState,
+  hash: KeyHash,
+): Database {
+  const database = new Database(index, state, hash, saved.id);
+  database.history.clearedAt = saved.clearedAt;
+  database.history.swappedAt = saved.swappedAt;
+  return database;
 }

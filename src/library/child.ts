@@ -1,7 +1,7 @@
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { addressSpaceOptions } from '../world/address-space.ts';
+import { addressSpaceOptions } from '../world/service/address-space.ts';
 import type { Exit } from './api.ts';
 
 /** Variables by which debuggers, loaders, test runners and systemd address the host's process. */

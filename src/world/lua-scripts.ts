@@ -10,7 +10,7 @@ import { Level1Machine } from '../lua/level-1/machine.ts';
 import { MeteredMachine } from '../lua/metered-machine.ts';
 import { Scripts } from '../lua/scripts.ts';
 import { MAX_MEMORY_PAGES } from '../lua/wasm.ts';
-import { ADDRESS_SPACE_REMEDY, addressSpaceLimit } from './address-space.ts';
+import { ADDRESS_SPACE_REMEDY, addressSpaceLimit } from './service/address-space.ts';
 
 const REMEDY = 'Reinstall balsa, or in a clone run `make clean programs`';
 
@@ -38,7 +38,10 @@ export function loadLuaFiles(): void {
   for (const name of Object.keys(FILE_SHA256)) luaFile(name as LuaFile);
 }
 
-/** Where addresses are limited, Lua takes its own now: an entry that found none would end the node at every start. */
+/**
+ * Where addresses are limited, Lua takes its own now: an entry that found none would end the node at
+ * every start.
+ */
 export function claimLuaMemory(): void {
   if (addressSpaceLimit() === null) return;
   try {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
-import { addressSpaceForData } from './address-space.ts';
+import { addressSpaceForData } from './service/address-space.ts';
 
 const MEGABYTE = 1024 * 1024;
 /** Fraction of the memory that the heap may take. Key tables and all buffers are outside it. */

@@ -1,6 +1,7 @@
 /**
- * Ends imports that were interrupted. An import ends in the first group first, and only once all groups have
- * all their keys. So that group decides: what it has completed is completed everywhere, and the rest is undone.
+ * Ends imports that were interrupted. An import ends in the first group first, and only once all groups
+ * have all their keys. So that group decides: what it has completed is completed everywhere, and the rest
+ * is undone.
  */
 import { fieldsOf } from '../connection.ts';
 import { AdminError } from '../tools.ts';

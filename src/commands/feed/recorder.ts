@@ -19,7 +19,10 @@ import { sendKey } from './key-effects.ts';
 export type Words = { readonly source?: Args | number; readonly words?: number } | null;
 
 const NO_BYTES: Buffer = Buffer.alloc(0);
-/** Beyond its own size, the effects of a command may take so many times the memory that an entry is granted. */
+/**
+ * Beyond its own size, the effects of a command may take so many times the memory that an entry is
+ * granted.
+ */
 const EFFECT_SHARES = 2;
 
 /** Runs a command, and records its effect if there is a feed. */

@@ -54,7 +54,10 @@ export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | 
   return index;
 }
 
-/** The memory guard cannot interrupt this, so it is refused for an index that no memory of this size holds. */
+/**
+ * The memory guard cannot interrupt this, so it is refused for an index that no memory of this size
+ * holds.
+ */
 export function bringUpToDate({ keyspace, budget }: RunContext, index: SearchIndex): void {
   if (isUnlimited(keyspace, budget)) {
     index.catchUp(UNLIMITED, UNLIMITED);

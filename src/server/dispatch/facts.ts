@@ -1,9 +1,9 @@
-import { keysOfCommand } from '../../commands/slots/keys-of.ts';
-import type { Args } from '../../resp/args.ts';
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
 import { indexesOf } from '../../commands/search/contents/indexes.ts';
+import { keysOfCommand } from '../../commands/slots/keys-of.ts';
+import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { Evictor } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';

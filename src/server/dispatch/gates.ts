@@ -134,13 +134,23 @@ function mayEnter(command: Command, session: Session): ErrorReply | null {
 }
 
 /** What this group lacks does not concern a command that only passes through its node. */
-function mayWrite(command: Command, session: Session, facts: GateFacts, args?: Args): ErrorReply | null {
+function mayWrite(
+  command: Command,
+  session: Session,
+  facts: GateFacts,
+  args?: Args,
+): ErrorReply | null {
   const refusal = enoughMemory(command, facts) ?? enoughDisk(command, facts);
   if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
   return facts.isForOtherGroups(command, session, args) ? null : refusal;
 }
 
-function canBeServed(command: Command, session: Session, facts: GateFacts, args?: Args): ErrorReply | null {
+function canBeServed(
+  command: Command,
+  session: Session,
+  facts: GateFacts,
+  args?: Args,
+): ErrorReply | null {
   return (
     notListening(command, session) ??
     servesSubscribers(command, session) ??

@@ -94,7 +94,10 @@ export function routeBySlot(
   return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
 }
 
-/** The former holder may have left the cluster. A hint of this group itself would send the client in circles. */
+/**
+ * The former holder may have left the cluster. A hint of this group itself would send the client in
+ * circles.
+ */
 function redirection(
   { store }: Groups,
   slots: SlotView,

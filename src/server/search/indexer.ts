@@ -119,7 +119,10 @@ export class Indexer {
     );
   }
 
-  /** Refusing writes stops neither a backlog nor a replay, which could end the process after every restart. */
+  /**
+   * Refusing writes stops neither a backlog nor a replay, which could end the process after every
+   * restart.
+   */
   get #isPaused(): boolean {
     return this.#host.facts.memory.isExhausted && this.#bytes > this.#fittingBytes + RESERVE_BYTES;
   }
@@ -213,7 +216,10 @@ function shorterWait(ms: number, { command, request }: Call): number {
     : ms;
 }
 
-/** The most keys that an index of these commands has yet to look at, or 0 if at most `few`. A script may use any index. */
+/**
+ * The most keys that an index of these commands has yet to look at, or 0 if at most `few`. A script may
+ * use any index.
+ */
 function backlogFor({ keyspace, clock }: Replica, calls: readonly Call[], few: number): number {
   const indexes = indexesOf(keyspace);
   const backlog = (index: SearchIndex | undefined): number => index?.backlogAt(clock.read()) ?? 0;

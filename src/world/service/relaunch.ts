@@ -1,6 +1,6 @@
 import { fork } from 'node:child_process';
 import { constants } from 'node:os';
-import { addressSpaceOptions } from '../address-space.ts';
+import { addressSpaceOptions } from './address-space.ts';
 
 const MARK = 'BALSA_RELAUNCHED';
 

@@ -16,6 +16,7 @@ const FINE: GateFacts = {
   logRefusal: null,
   lacksReplicas: false,
   isInternal: () => false,
+  isForOtherGroups: () => false,
   scriptPolicy: { refusal: () => null },
   access: { refuse: () => null },
 };

@@ -24,7 +24,10 @@ const STEPS_PER_CHAR = 60;
 const TERM_BYTES = 100;
 const NUMBER_BYTES = 24;
 const ELEMENT_BYTES = 12;
-/** A replacement lists all its matches first. That counts for long texts with escapes or other letters than ASCII. */
+/**
+ * A replacement lists all its matches first. That counts for long texts with escapes or other letters
+ * than ASCII.
+ */
 const LONG_CHARS: number = 64 * 1024;
 const REPLACED_CHAR_BYTES = 24;
 /** Bytes in the tables of an index: per value, and per term besides its text, which others may share. */

@@ -50,7 +50,10 @@ export class SearchIndex implements Meter {
   /** A document's slot plus 1, and perhaps {@link FAILED}. 0: the id is free. */
   readonly #states: Column = new Column(this);
   readonly #weights: Column = new Column(this);
-  /** The keys of documents that the smallest limit would keep out, each with the limit that it was read under. */
+  /**
+   * The keys of documents that the smallest limit would keep out, each with the limit that it was read
+   * under.
+   */
   readonly #costly: Map<string, number> = new Map();
   #limit = 0;
   #level = 0;

@@ -1,7 +1,7 @@
 import t from 'tap';
-import { MIN_ENTRY_BYTES } from '../../../src/commands/budget.ts';
-import { indexesOf } from '../../../src/commands/search/contents/indexes.ts';
-import { Harness } from '../harness.ts';
+import { MIN_ENTRY_BYTES } from '../../../../src/commands/budget.ts';
+import { indexesOf } from '../../../../src/commands/search/contents/indexes.ts';
+import { Harness } from '../../harness.ts';
 
 const list = (count, item) => `{"t":[${`${item},`.repeat(count - 1)}${item}]}`;
 const distinct = (count) => Array.from({ length: count }, (_, i) => `w${i}`).join();
