@@ -49,7 +49,7 @@ violation, or 3 if one proved nothing.
   EVERY=10             seconds from one fault to the next; without it as chance has it
   HOSTS=auto           namespaces (root, Linux) or proxies
   PROXY=some           every other node proxies; all; reads: all, and followers answer reads
-  STANDALONE=no        yes: clients use the standalone ports, and appends and banks span slots
+  STANDALONE=no        yes: clients use the standalone ports, and appends, banks and leases span slots
   LOG=small            1 MB, so that every run has snapshots; default: the server's own limit
   SERVERS=host:port,…  tests servers that run already; faults are up to you
   SYSTEM=balsa         redis: a primary with replicas, and a promotion

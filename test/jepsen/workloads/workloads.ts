@@ -4,6 +4,7 @@ import { Appends } from './appends.ts';
 import { Banks } from './banks.ts';
 import { Counters, Ids } from './counters.ts';
 import { Deadlines } from './deadlines.ts';
+import { Leases } from './leases.ts';
 import { Messages } from './messages.ts';
 import { Queues } from './queues.ts';
 import { Registers } from './registers.ts';
@@ -28,6 +29,7 @@ const MAKERS: Readonly<Record<string, Maker>> = {
   queues: () => erased(new Queues()),
   banks: (_, isSpread) => erased(new Banks(isSpread)),
   deadlines: () => erased(new Deadlines()),
+  leases: (_, isSpread) => erased(new Leases(isSpread)),
   messages: (addresses) => erased(new Messages(addresses)),
 };
 
