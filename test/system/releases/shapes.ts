@@ -215,7 +215,8 @@ const transaction: Shape = {
     await locks(0);
     await sleep(SETTLE_MS);
     await home.call('CONFIG', 'SET', 'raft.log-delay-apply', '1000000');
-    standalone('MSET a new b new').catch(() => {});
+    // The group with most of a script's keys decides.
+    standalone("EVAL redis.call('mset','a','new','b','new') 3 a b {b}").catch(() => {});
     await locks(1);
     await other.call('RAFT.DEBUG', 'COMPACT');
     await locks(1);
