@@ -36,7 +36,7 @@ t.test("a restored cluster at its original's address takes none of its writes", 
   t.match(await statusAt(s, copies[0]), /two claimants of its own address.*exit 1/s);
   t.match(await statusAt(s, a), /exit 1/);
   b.restart();
-  s.pass(3000);
+  s.pass(8000);
   t.equal(s.call(a, 'SET', '{a}k', 'original'), 'OK');
   t.same([s.call(b, 'GET', '{a}k'), s.call(copies[0], 'GET', '{a}k')], ['original', null]);
 });

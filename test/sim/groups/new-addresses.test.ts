@@ -62,7 +62,7 @@ t.test('so do two lone servers, each of which knows the other at its own address
   const s = sharded(6, [1, 1]);
   s.pass(200);
   restartAt(s, hostsOf(s).reverse());
-  s.pass(3000);
+  s.pass(DELAY + 3000);
   t.equal(s.move(0, 1, 7), 'OK');
 });
 
@@ -76,7 +76,7 @@ t.test('so do servers that have only just heard of each other', async (t) => {
   );
   s.must(s.nodes[2], 'CLUSTER', 'SETSLOT', 0, 'IMPORTING', s.call(s.nodes[0], 'CLUSTER', 'MYID'));
   restartAt(s, newHosts(s, 1).with(2, host));
-  s.pass(5000);
+  s.pass(DELAY + 5000);
   t.equal(s.move(0, 1, 7), 'OK');
 });
 

@@ -63,12 +63,14 @@ export class CopyGuard {
   /** Decides whether this server may run as the member whose files it has opened. */
   check(stored: StoredMember, done: (mayStart: boolean) => void): void {
     const { node, logger, settings } = this.#host;
-    const recorded = stored.members.find(({ id }) => id === stored.id);
+    const listed = stored.members.find(({ id }) => id === stored.id);
+    // A node that is still catching up is not in its own log. The members then say where it was.
+    const recorded = listed ?? this.#host.address();
     this.#stored = stored;
     if (node.markers.has('copied')) {
       this.#refuse(stored, 'an earlier start has found that');
       done(false);
-    } else if (recorded === undefined || this.#isAlone(stored) || this.#listensAt(recorded))
+    } else if (this.#isAlone(stored) || (listed !== undefined && this.#listensAt(listed)))
       done(true);
     else {
       if (!this.#announces(recorded))
@@ -95,9 +97,11 @@ export class CopyGuard {
   }
 
   /** A copy of a lone server knows nobody whom it could harm. */
-  #isAlone({ members }: StoredMember): boolean {
+  #isAlone({ members, id }: StoredMember): boolean {
     const { files, path } = this.#host.node.markers.groupsFile;
-    return members.length === 1 && !files.exists(path);
+    return (
+      members.length === 0 || (members.every((member) => member.id === id) && !files.exists(path))
+    );
   }
 
   #announces(address: HostPort): boolean {
@@ -119,8 +123,9 @@ export class CopyGuard {
     const { settings, world } = this.#host;
     const hasMoved = !this.#announces(recorded);
     const isSoleVoter = stored.members.every(({ id, voting }) => id === stored.id || !voting);
+    const isListed = stored.members.some(({ id }) => id === stored.id);
     const askedAt = this.#host.now();
-    this.#ask(stored, hasMoved ? this.#places(stored) : [recorded], (findings) => {
+    this.#ask(stored, hasMoved || !isListed ? this.#places(stored) : [recorded], (findings) => {
       const times = { elapsed: askedAt - since, delay: settings.raftAddressChangeDelay };
       const verdict = judge({
         own: this.#host.address(),
@@ -223,12 +228,13 @@ export class CopyGuard {
     const { member, state } = this.#host.node;
     const id = helloNode(hello);
     const secret = member?.keys().secret ?? this.#stored?.secret;
-    if (secret === undefined) return { kind: state === 'loading' ? 'busy' : 'other' };
+    if (secret === undefined) return { kind: state === 'loading' ? 'busy' : 'absent' };
     const isOfGroup =
       hello.clusterId === (member ?? this.#stored)?.clusterId && isProven(hello, inquiry, secret);
-    if (!isOfGroup || inquiry.runId === this.#host.runId) return { kind: 'other' };
+    if (!isOfGroup) return { kind: 'absent' };
+    if (inquiry.runId === this.#host.runId) return { kind: 'self' };
     if (this.refusal !== null) return { kind: 'copy' };
-    if (member === null) return { kind: id === this.#stored?.id ? 'busy' : 'other' };
+    if (member === null) return { kind: id === this.#stored?.id ? 'busy' : 'absent' };
     // Nobody asks a witness for its status, so its leader reports for it.
     const isForWitness =
       inquiry.state === 'refused' && member.isLeader && member.roster.isWitness(id);
@@ -237,6 +243,6 @@ export class CopyGuard {
     if (id === member.self) return { kind: 'twin' };
     if (member.roster.isGone(id)) return { kind: 'removed' };
     const knownAt = member.member(id);
-    return knownAt === undefined ? { kind: 'other' } : { kind: 'member', knownAt };
+    return knownAt === undefined ? { kind: 'absent' } : { kind: 'member', knownAt };
   }
 }

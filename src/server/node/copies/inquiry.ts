@@ -26,14 +26,14 @@ export interface Inquiry {
 /**
  * - `twin`: another process runs there as this node.
  * - `busy`: a process is there that cannot tell yet, because it hangs or is opening its files.
- * - `other`: another server has that address.
+ * - `self`: the address leads to the process that asks.
  * - `copy`: a refused copy of a member of the same group is there.
  * - `removed`: a member of the group is there, and knows that this node has left it.
  * - `member`: a member of the group is there, and knows this node at `knownAt`.
- * - `absent`: nothing is there, or nothing that understands the question.
+ * - `absent`: nothing is there, or an unrelated server.
  */
 export type Finding =
-  | { readonly kind: 'twin' | 'busy' | 'other' | 'copy' | 'removed' | 'absent' }
+  | { readonly kind: 'twin' | 'busy' | 'self' | 'copy' | 'removed' | 'absent' }
   | { readonly kind: 'member'; readonly knownAt: HostPort };
 
 export function inquire(
@@ -83,9 +83,9 @@ function readFinding(reply: Reply, text: string, secret: string): Finding {
   const [kind, value = '', proof = ''] = reply instanceof SimpleString ? reply.text.split(' ') : [];
   if (kind === 'CHALLENGE') {
     const isTwin = isProofOfCalled(secret, { text, challenge: value, binding: '' }, proof);
-    return { kind: isTwin ? 'twin' : 'other' };
+    return { kind: isTwin ? 'twin' : 'absent' };
   }
-  if (kind === 'busy' || kind === 'other' || kind === 'copy' || kind === 'removed') return { kind };
+  if (kind === 'busy' || kind === 'self' || kind === 'copy' || kind === 'removed') return { kind };
   const knownAt = kind === 'member' ? splitAddress(value) : undefined;
   return knownAt === undefined ? { kind: 'absent' } : { kind: 'member', knownAt };
 }

@@ -46,15 +46,12 @@ export function judge({
   const former = known.length > 0 ? known : [addressText(recorded)];
   if (former.includes(addressText(own))) return { kind: 'start' };
   const kinds = former.map((address) => findings.get(address)?.kind);
+  if (kinds.includes('self')) return { kind: 'start' };
   if (kinds.includes(undefined)) return { kind: 'wait' };
   // It was set up together with a refused copy, and its own original happens to be down.
   const sibling = peers.map(addressText).find((address) => findings.get(address)?.kind === 'copy');
   if (sibling !== undefined) return refuse(`raft.peers lists ${sibling}, which is a copy too`);
-  const patience = kinds.includes('busy')
-    ? BUSY_DELAYS * delay
-    : kinds.includes('absent')
-      ? delay
-      : 0;
+  const patience = kinds.includes('busy') ? BUSY_DELAYS * delay : delay;
   return { kind: elapsed < patience ? 'wait' : 'start' };
 }
 
