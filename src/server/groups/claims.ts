@@ -116,11 +116,11 @@ export class Claims {
   }
 
   /** Another group's map has come, and perhaps its claim. The answer is this group's map. */
-  heard({ claim, ranges, groups, placement }: NewsMessage, done: Done): void {
+  heard({ claim, ...news }: NewsMessage, done: Done): void {
     const answer = (fenced: Reply): void => {
-      const refusal = isError(fenced) ? fenced : claim && this.#objection(claim, placement);
+      const refusal = isError(fenced) ? fenced : claim && this.#objection(claim, news.placement);
       if (isError(refusal)) done(refusal);
-      else this.#gossip.heard({ ranges, groups, placement }, done);
+      else this.#gossip.heard(news, done);
     };
     // The entry shows that no later leader has a claim of which this one knows nothing.
     if (claim === undefined || this.#store.leader === null) answer(OK);

@@ -20,6 +20,7 @@ import { wholeState } from '../../slots/unsharding.ts';
 import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
 import type { CallOptions, Calls } from './calls/calls.ts';
 import type { Originals } from './discovery/originals.ts';
+import { Passwords } from './discovery/passwords.ts';
 import type { Founding } from './founding.ts';
 import type { Done, GroupsHost } from './host.ts';
 import { type LeaderReport, type NewsMessage, newsText, readNews } from './messages.ts';
@@ -55,6 +56,7 @@ interface Contact {
  * changed and at intervals; the answer is the other's map. Safety does not depend on any of it.
  */
 export class Gossip {
+  readonly passwords: Passwords;
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #calls: Calls;
@@ -74,6 +76,7 @@ export class Gossip {
     founding: Founding,
     originals: Originals,
   ) {
+    this.passwords = new Passwords(host);
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
@@ -183,7 +186,8 @@ export class Gossip {
     });
   }
 
-  #tellAll({ self, groups }: SlotState): void {
+  #tellAll(state: SlotState): void {
+    const { self, groups } = state;
     if (this.#store.isExternal) return;
     const now = this.#host.now();
     for (const { id, status, nodes } of groups) {
@@ -207,7 +211,7 @@ export class Gossip {
         now >= contact.toldAt + RECALL_INTERVAL;
       if (!contact.isBusy) {
         if (contact.known !== this.#text || now >= contact.dueAt || isMissed)
-          this.#tell(id, contact);
+          this.#tell(id, contact, state);
       } else if (isMissed && contact.wouldClaim) this.#callEachNode(id, contact);
     }
   }
@@ -225,13 +229,14 @@ export class Gossip {
       );
   }
 
-  #tell(id: string, contact: Contact): void {
+  #tell(id: string, contact: Contact, state: SlotState): void {
     const { settings, logger } = this.#host;
     contact.isBusy = true;
     contact.askedAt = this.#host.now();
     contact.toldAt = this.#host.now();
     contact.known = this.#text;
-    this.#calls.toGroup(id, ['RAFT.SLOTS', 'NEWS', id, this.#text], (reply) => {
+    const text = newsText(state, { passwords: this.passwords.proofs(state.self) });
+    this.#calls.toGroup(id, ['RAFT.SLOTS', 'NEWS', id, text], (reply) => {
       const news = newsIn(reply);
       const failure = isError(news) ? news.text : null;
       const isWatched = this.#store.decides && this.#store.view?.group(id)?.status === 'active';
@@ -239,6 +244,7 @@ export class Gossip {
         if (failure === null) logger.notice(`Group ${id} answers again`);
         else logger.warning(`Cannot exchange the slot map with group ${id}: ${failure}`);
       }
+      if (isWatched && failure !== null) this.passwords.callFailed(id, failure);
       contact.failure = failure;
       const finish = (): void => {
         contact.isBusy = false;
@@ -309,7 +315,10 @@ export class Gossip {
   }
 
   /** Another group's map has come. The answer is this group's. */
-  heard(news: News, done: Done): void {
+  heard(news: NewsMessage, done: Done): void {
+    const { passwords } = news;
+    if (passwords && this.#store.view?.group(passwords.group)?.status === 'active')
+      this.passwords.compare(passwords);
     this.#takeIn(news, (reply) => {
       const { view } = this.#store;
       if (isError(reply) || view === null) done(reply);

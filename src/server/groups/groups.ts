@@ -162,6 +162,7 @@ export class Groups implements LocalGroups {
     return [
       ...alarm('quarantined', this.quarantine.problem),
       ...alarm('slots-disputed', this.#gossip.dispute),
+      ...this.#gossip.passwords.alarms,
       ...alarm('slots-locked', stuckLock(this.#host)),
     ];
   }

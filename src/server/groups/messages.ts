@@ -24,7 +24,16 @@ export interface LeaderReport {
   readonly progress?: Progress | undefined;
 }
 
+/** Lets another group find out whether it has the same `raft.cluster-password` and `requirepass`. */
+export interface PasswordProofs {
+  readonly group: string;
+  readonly ofNodes: string;
+  readonly ofClients: string;
+}
+
 export interface NewsMessage extends News, LeaderReport {
+  /** Only in a request. */
+  readonly passwords?: PasswordProofs;
   /** 0.2 ignores it. */
   readonly claim?: Claim;
 }
@@ -79,6 +88,9 @@ export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<Pie
   ({ piece }) => [piece.slots],
 );
 
-export function newsText({ ranges, groups, placement }: News, report: LeaderReport = {}): string {
-  return JSON.stringify({ ranges, groups, placement, ...report });
+export function newsText(
+  { ranges, groups, placement }: News,
+  more: Omit<NewsMessage, keyof News> = {},
+): string {
+  return JSON.stringify({ ranges, groups, placement, ...more });
 }

@@ -78,6 +78,7 @@ const NEWS = object(
     claim: object({ group: GROUP, slots: list(object({ first: SLOT, last: SLOT }), SLOTS) }),
     placement: PLACEMENT,
     wouldClaim: { type: 'boolean' },
+    passwords: object({ group: GROUP, ofNodes: { type: 'string' }, ofClients: { type: 'string' } }),
     progress: object({ ...PROCESS, commit: COUNT }),
   },
 );
@@ -119,7 +120,7 @@ const REPORT = {
   anyOf: [
     object(
       { state: { const: 'empty' }, ...MEMBER, peers: STRING, level: ID, objection: STRING },
-      { isWitness: { const: true }, redisData: STRING },
+      { isWitness: { const: true }, awaitsInit: { const: true }, redisData: STRING },
     ),
     object(
       { state: { const: 'member' }, id: ID, clusterId: STRING, members: MEMBERS, index: COUNT },

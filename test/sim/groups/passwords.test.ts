@@ -2,10 +2,11 @@ import { setImmediate } from 'node:timers/promises';
 import t from 'tap';
 import { runAdmin } from '../../../src/admin/cli.ts';
 import { toByteString } from '../../../src/config/words.ts';
+import { nodeProblems } from '../../../src/status/node-problems.ts';
 import { Simulation } from '../machine/sim-world.ts';
 import { pipeline } from '../scene.ts';
 import { toolsOn } from '../swarm/admin.ts';
-import { addressOf, ShardedCluster } from './sharded-cluster.ts';
+import { addressOf, ShardedCluster, sharded } from './sharded-cluster.ts';
 
 const PASSWORD = 'pässwörd€';
 
@@ -85,3 +86,29 @@ t.test('an ACL user creates and grows a cluster whose default user is off', asyn
   t.match(await cluster('create', ...addresses.slice(0, 4)), { status: 0, text: /2 groups/ });
   t.match(await cluster('balance', ...addresses.slice(3)), { status: 0, text: /3 groups/ });
 });
+
+for (const name of ['requirepass', 'raft.cluster-password']) {
+  t.test(`the status names a ${name} that differs only between groups`, async (t) => {
+    const two = sharded(2, [1, 1], ['--raft.cluster-password', 'nodes']);
+    const [a, b] = two.nodes;
+    const problems = () =>
+      nodeProblems(a.server.status.read()).filter(({ code }) => code === 'settings-differ');
+    const named = [
+      { text: `that ${name} differs between its group and group ${two.id(1).slice(0, 8)}` },
+    ];
+    const restart = () => {
+      b.crash('kill');
+      b.restart();
+      two.pass(17_000);
+    };
+    two.must(b, 'CONFIG', 'SET', name, 'other');
+    two.pass(6000);
+    t.match(problems(), named, 'while the old connections last');
+    b.options.push(`--${name}`, 'other');
+    restart();
+    t.match(problems(), named);
+    b.options.splice(-2);
+    restart();
+    t.same(problems(), []);
+  });
+}
