@@ -1,8 +1,9 @@
 import { addressText } from '../../base/address.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
-import { normalized, type SlotRange, without } from '../../slots/ranges.ts';
+import { formatRanges, normalized, type SlotRange, within, without } from '../../slots/ranges.ts';
+import { served } from '../../slots/state.ts';
 import { type GroupSurvey, type Health, judgeCluster } from '../../status/cluster-health.ts';
-import type { Problem } from '../../status/problems.ts';
+import { type Problem, problem } from '../../status/problems.ts';
 import { type Cluster, type Group, type Server, serversOf, shortId } from './survey.ts';
 
 export interface Witness {
@@ -38,7 +39,26 @@ export function awaitsWitness(group: Group): boolean {
 export function healthOf({ groups }: Cluster): Health {
   const held = normalized(groups.flatMap(({ slots }) => slots));
   const unassigned = pairs(without([{ first: 0, last: SLOTS - 1 }], held));
-  return judgeCluster({ groups: groups.map(surveyOf), unassigned });
+  const health = judgeCluster({ groups: groups.map(surveyOf), unassigned });
+  return { ...health, problems: [...health.problems, ...externalDisputes(groups)] };
+}
+
+/** Groups whose maps an orchestrator makes do not talk to each other, so no leader can find these. */
+function externalDisputes(groups: readonly Group[]): Problem[] {
+  const holders = groups.flatMap(({ id, leader }) => {
+    const state = leader?.state;
+    if (state?.external === undefined) return [];
+    return [{ id, slots: without(served(state), state.external.migrating) }];
+  });
+  return holders.flatMap((one, i) =>
+    holders.slice(i + 1).flatMap((other) => {
+      const both = formatRanges(within(one.slots, other.slots));
+      const text =
+        `groups ${shortId(one.id)} and ${shortId(other.id)} both serve slots ${both}. Correct their ` +
+        'maps with RAFT.SHARDGROUP REPLACE';
+      return both === '' ? [] : [problem('slots-disputed', text)];
+    }),
+  );
 }
 
 function pairs(ranges: readonly SlotRange[]): GroupSurvey['slots'] {
