@@ -28,6 +28,7 @@ export const LONG: readonly string[] = [
   'replica/log-space',
   'resp/fuzz',
   'server/hostile-input',
+  'sim/bootstrap/explicit-founding',
   'sim/bootstrap/first-starts',
   'sim/bootstrap/peers',
   'sim/copies/clones',

@@ -34,6 +34,13 @@ export const RAFT_PARAMETERS: {
     change: 'launch',
     text: 'Create a cluster of this one node if it belongs to none. For a single node only: use `raft.peers` for more.',
   },
+  raftAutoInit: {
+    name: 'raft.auto-init',
+    type: 'bool',
+    default: true,
+    change: 'any-time',
+    text: 'With `no`, empty nodes create a cluster only on `RAFT.CLUSTER INIT`, whatever `raft.peers` and `raft.init` say, so a cluster that has lost all its volumes does not come back empty. Nodes with `raft.peers` still join by themselves. See [operating.md](operating.md#found-it-only-once).',
+  },
   raftFoundingDelay: {
     name: 'raft.founding-delay',
     type: 'int',

@@ -76,6 +76,7 @@ export interface Settings
   readonly raftAddr: string;
   readonly raftInit: boolean;
   readonly raftFoundingDelay: number;
+  raftAutoInit: boolean;
   raftAddressChangeDelay: number;
   readonly raftWitness: boolean;
   /** Addresses separated by commas; see {@link parsePeers}. */

@@ -80,7 +80,8 @@ export class Admin implements RaftAdmin {
   }
 
   init(clusterId: string | null, done: (reply: Reply) => void, nodeId?: number): void {
-    this.#members.init(clusterId, done, nodeId);
+    if (nodeId === undefined) this.bootstrap.init(clusterId, done);
+    else this.#members.init(clusterId, done, nodeId);
   }
 
   join(addresses: readonly HostPort[], done: (reply: Reply) => void, clusterId?: string): void {

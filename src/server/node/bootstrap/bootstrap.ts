@@ -6,7 +6,7 @@ import type { ProbeRequest } from '../../../commands/local.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { maxDatabases } from '../../../keyspace/database-count.ts';
 import { newSecret } from '../../../replica/links/handshake.ts';
-import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { ErrorReply, isError, type Reply, SimpleString } from '../../../resp/reply.ts';
 import { JOINING, LOADING } from '../../errors.ts';
 import { type Members, type MembersHost, NODES_ONLY, WITNESS_IS_OPEN } from '../members.ts';
 import { peerSetup } from '../peer-setup.ts';
@@ -23,6 +23,20 @@ const NO_PEERS = new ErrorReply('NOCLUSTER No Raft Cluster, and raft.peers is no
 const PROBE_INTERVAL = 200;
 const SEARCH_INTERVAL = 2000;
 const REMINDER_INTERVAL = 30_000;
+/** Milliseconds for which RAFT.CLUSTER INIT waits for the peers, besides `raft.founding-delay`. */
+const INIT_TIMEOUT = 5000;
+const AWAITS_INIT: string =
+  'raft.auto-init is no. For a new cluster, send RAFT.CLUSTER INIT to one node. If there was one, restore its backup';
+const INIT_RUNS = new ErrorReply('ERR another RAFT.CLUSTER INIT is waiting for the peers');
+
+/** A RAFT.CLUSTER INIT that waits for the peers. */
+interface InitRequest {
+  readonly clusterId: string | null;
+  readonly until: number;
+  readonly done: (reply: Reply) => void;
+  /** What it has last waited for. */
+  obstacle: string;
+}
 
 export interface BootstrapHost extends MembersHost {
   readonly held: { retry(): void };
@@ -46,6 +60,7 @@ export class Bootstrap {
   #id: NodeId = NO_NODE;
   #nextAt = 0;
   #isProbing = false;
+  #request: InitRequest | null = null;
   /** Confirmations given to other nodes. */
   #confirmations = 0;
   #logged: { readonly why: string; readonly at: number } = { why: '', at: 0 };
@@ -66,8 +81,24 @@ export class Bootstrap {
     if (!foundsByItself(settings))
       logger.warning(`This node is in no cluster, and ${remedy(settings)}`);
     if (!settings.raftInit) return;
-    if (settings.raftPeers === '') node.isAboutToInit = true;
-    else logger.warning('raft.init is ignored, because raft.peers is set. Remove raft.init');
+    if (settings.raftPeers !== '')
+      logger.warning('raft.init is ignored, because raft.peers is set. Remove raft.init');
+    else if (settings.raftAutoInit) node.isAboutToInit = true;
+    else this.#wait(AWAITS_INIT);
+  }
+
+  /** RAFT.CLUSTER INIT. Peers that wait for it found their cluster together, with the usual checks. */
+  init(clusterId: string | null, done: (reply: Reply) => void): void {
+    const { raftPeers, raftAutoInit, raftWitness, raftFoundingDelay } = this.#server.settings;
+    const until = this.#server.now() + raftFoundingDelay + INIT_TIMEOUT;
+    if (raftPeers === '' || raftAutoInit || raftWitness) this.#members.init(clusterId, done);
+    else if (this.#request !== null) done(INIT_RUNS);
+    else this.#request = { clusterId, until, done, obstacle: 'the peers have not answered' };
+  }
+
+  #refuseInit(why: string): void {
+    this.#request?.done(new ErrorReply(`ERR no cluster was created: ${why}`));
+    this.#request = null;
   }
 
   /** Periodic work. */
@@ -76,6 +107,8 @@ export class Bootstrap {
     if (node.isAboutToInit && this.guard.hasListened) this.#init();
     if (node.member !== null) this.guard.turn();
     const now = this.#server.now();
+    if (this.#request !== null && now >= this.#request.until)
+      this.#refuseInit(this.#request.obstacle);
     if (settings.raftPeers === '' || now < this.#nextAt || this.#isProbing) return;
     if (node.member !== null) {
       this.#nextAt = now + SEARCH_INTERVAL;
@@ -141,7 +174,9 @@ export class Bootstrap {
   #report(): EmptyReport {
     const isReady = this.#server.node.state === 'uninitialized' && this.guard.hasListened;
     const objection = this.guard.objection ?? (isReady ? '' : 'it is starting');
-    return emptyReport(this.#server, this.#id, objection);
+    const report = emptyReport(this.#server, this.#id, objection);
+    if (objection !== '' || this.#server.settings.raftAutoInit) return report;
+    return { ...report, objection: AWAITS_INIT, awaitsInit: true };
   }
 
   /** `expected`: the founders that the first round has found, if this is the second. */
@@ -156,12 +191,17 @@ export class Bootstrap {
       this.#isProbing = false;
       this.#nextAt = this.#server.now() + PROBE_INTERVAL;
       const isVoid = confirmations !== this.#confirmations || raftPeers !== settings.raftPeers;
+      // Rivals that try again in step would void each other's answers for ever.
+      if (isVoid && this.#request !== null)
+        this.#nextAt += this.#server.world.random.uint32() % (2 * PROBE_INTERVAL);
       if (isVoid || node.state !== 'uninitialized' || this.#server.isStopping) return;
-      this.#act(decide(this.#report(), answers), expected);
+      this.#act(decide(this.#report(), answers, this.#request !== null), expected);
     });
   }
 
   #act(decision: Decision, expected: readonly EmptyReport[] | null): void {
+    if (decision.kind === 'accept' || decision.kind === 'join')
+      this.#refuseInit('the peers have one, which this node joins');
     if (decision.kind === 'wait') this.#wait(decision.why);
     else if (decision.kind === 'accept') this.#accept(decision.clusterId, decision.invitation);
     else if (decision.kind === 'join') this.#join(decision);
@@ -194,10 +234,19 @@ export class Bootstrap {
       },
     }).toString('base64');
     const secret = newSecret(world.random);
-    this.#accept(node.newClusterId(), { secret, level, records, commit: 0, isOpen: true });
+    const request = this.#request;
+    const clusterId = request?.clusterId ?? node.newClusterId();
+    this.#request = null;
+    this.#accept(clusterId, { secret, level, records, commit: 0, isOpen: true }, () =>
+      request?.done(new SimpleString(`OK ${clusterId}`)),
+    );
   }
 
-  #accept(clusterId: string, { secret, level, records, commit, isOpen }: Invitation): void {
+  #accept(
+    clusterId: string,
+    { secret, level, records, commit, isOpen }: Invitation,
+    stored: () => void = () => {},
+  ): void {
     const { node, access, logger, settings } = this.#server;
     if (settings.raftWitness && !isOpen && access.isOpen && access.isForAll) {
       this.#wait(WITNESS_IS_OPEN.text);
@@ -205,9 +254,10 @@ export class Bootstrap {
     }
     const identity = { clusterId, secret, nodeId: this.#id, contentVersion: level };
     const done = (error: unknown): void => {
-      if (error === null)
+      if (error === null) {
         logger.notice(`Founding member of cluster ${clusterId}: node ${this.#id}`);
-      else this.#server.unfit(`Cannot create the Raft log: ${messageOf(error)}`);
+        stored();
+      } else this.#server.unfit(`Cannot create the Raft log: ${messageOf(error)}`);
     };
     try {
       requireSupported('the cluster', level);
@@ -240,6 +290,7 @@ export class Bootstrap {
   }
 
   #wait(why: string): void {
+    if (this.#request !== null) this.#request.obstacle = why;
     const at = this.#server.now();
     const interval = why === this.#logged.why ? REMINDER_INTERVAL : SEARCH_INTERVAL;
     if (this.#logged.why !== '' && at < this.#logged.at + interval) return;

@@ -5,7 +5,7 @@ import type { Answer, EmptyReport, Invitation, MemberReport } from './probe.ts';
 
 export type Decision =
   | { readonly kind: 'wait'; readonly why: string }
-  /** All peers are empty, and this node has the lowest id of those that are no witnesses. */
+  /** All peers are empty, and this node is told to found, or is the data node with the lowest id. */
   | { readonly kind: 'found'; readonly founders: readonly EmptyReport[] }
   /** Another node has founded a cluster with this one among its voters. */
   | { readonly kind: 'accept'; readonly clusterId: string; readonly invitation: Invitation }
@@ -14,11 +14,14 @@ export type Decision =
 
 const wait = (why: string): Decision => ({ kind: 'wait', why });
 
-/** What an empty node does, given the answers of all addresses in `raft.peers`. */
-export function decide(self: EmptyReport, answers: readonly Answer[]): Decision {
+/**
+ * What an empty node does, given the answers of all addresses in `raft.peers`. `isTold`: it has got
+ * RAFT.CLUSTER INIT.
+ */
+export function decide(self: EmptyReport, answers: readonly Answer[], isTold = false): Decision {
   const members = answers.filter((answer) => answer.state === 'member');
   const [newest] = members.toSorted((a, b) => b.index - a.index);
-  if (newest === undefined) return decideFounding(self, answers);
+  if (newest === undefined) return decideFounding(self, answers, isTold);
   const { clusterId } = newest;
   const other = members.find((member) => member.clusterId !== clusterId);
   if (other !== undefined) {
@@ -34,11 +37,12 @@ export function decide(self: EmptyReport, answers: readonly Answer[]): Decision 
 }
 
 /** Takes every peer, not a majority: the one that is silent may be the one with the data. */
-function decideFounding(self: EmptyReport, answers: readonly Answer[]): Decision {
+function decideFounding(self: EmptyReport, answers: readonly Answer[], isTold: boolean): Decision {
   const founders = answers.filter((answer) => answer.state === 'empty');
   if (founders.length < answers.length) return wait(silent(answers));
-  for (const { address, objection, peers } of founders) {
-    if (objection !== '') return wait(`${addressText(address)}: ${objection}`);
+  for (const { address, objection, awaitsInit, peers } of founders) {
+    if (objection !== '' && !(awaitsInit && isTold))
+      return wait(`${addressText(address)}: ${objection}`);
     if (peers !== self.peers) return wait(`${addressText(address)} has other raft.peers: ${peers}`);
   }
   const ids = founders.map(({ id }) => id);
@@ -59,7 +63,9 @@ function decideFounding(self: EmptyReport, answers: readonly Answer[]): Decision
     return wait('a witness needs feature level 2. Check raft.max-feature-level on all nodes');
   }
   const lowest = Math.min(...dataIds);
-  return lowest === self.id ? { kind: 'found', founders } : wait(`node ${lowest} creates it`);
+  return isTold || lowest === self.id
+    ? { kind: 'found', founders }
+    : wait(`node ${lowest} creates it`);
 }
 
 /** The member that this node was before it lost its disk; 0: none; null: not known yet. */

@@ -13,16 +13,16 @@ const WARNING_INTERVAL = 60_000;
 const GROUP_DIGITS = 32;
 const WOULD_CLAIM_SLOTS: string =
   'would take slots anew if its group lost all files while the other groups are down. Set ' +
-  'raft.slot-config "" in its configuration, and restart it';
+  'raft.slot-config "" or raft.auto-init no in its configuration, and restart it';
 
-/** Whether a node with these settings creates a cluster without a command, once it is empty. */
+/** Whether a node with these settings creates a cluster once it is empty, if `raft.auto-init` lets it. */
 export function foundsByItself({ raftPeers, raftInit }: Settings): boolean {
   return raftPeers !== '' || raftInit;
 }
 
 /** Whether such a cluster also takes slots without a command. */
 export function foundsWithSlots(settings: Settings): boolean {
-  return foundsByItself(settings) && settings.raftSlotConfig !== '';
+  return foundsByItself(settings) && settings.raftAutoInit && settings.raftSlotConfig !== '';
 }
 
 /** Evidence that an empty node is a member that has lost its files, and must not found a cluster. */
@@ -81,7 +81,7 @@ export class FoundingGuard {
   get #riskOfFoundingAlone(): string | null {
     const { node, settings } = this.#server;
     const { member } = node;
-    if (member === null || !foundsByItself(settings)) return null;
+    if (member === null || !foundsByItself(settings) || !settings.raftAutoInit) return null;
     const others = member.raft.configuration.members
       .filter(({ id, isHosted }) => id !== member.self && isHosted !== true)
       .map(addressText);

@@ -17,6 +17,8 @@ export interface EmptyReport extends HostPort {
   readonly level: number;
   /** Why it takes no part in a new cluster; empty: it does. */
   readonly objection: string;
+  /** Its only objection is `raft.auto-init no`, which RAFT.CLUSTER INIT on any peer overrules. */
+  readonly awaitsInit?: true;
   readonly isWitness?: true;
   /** Tells the Redis files in its `dir` from others; empty or absent: it has none. */
   readonly redisData?: string;
