@@ -7,7 +7,7 @@ export interface Shape {
   /** The only group has one more server, with `raft.witness yes`. */
   readonly witness?: true;
   /**
-   * The servers form their groups by `raft.peers`. `grown`: the first group takes all slots by itself,
+   * The servers form their groups by `raft.peers`. `grown`: the first group is told to take all slots,
    * as one that was sharded later does. `chart`: none takes any, as in the Helm chart.
    */
   readonly peers?: 'grown' | 'chart';

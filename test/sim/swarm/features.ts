@@ -40,6 +40,7 @@ import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/s
 import { subscribers } from './clients/subscribers.ts';
 import { readdress } from './faults/addresses.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
+import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
@@ -80,7 +81,7 @@ export const FAULTS: readonly Feature[] = [
   ...[damage, damageAll],
   ...[slowDisk, fullDisk, smallVolumes, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
-  ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress],
+  ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress, clone],
 ];
 
 /** Features that work on the same state. Most seeds favour one of these sets. */
@@ -134,7 +135,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
       unshard,
       status,
     ],
-    ...[lag, lostDisk, reusedAddress, lostGroup, readdress],
+    ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone],
   ],
 };
 

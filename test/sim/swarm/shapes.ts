@@ -28,6 +28,7 @@ export async function form(run: Run): Promise<void> {
   if (!shape.peers) {
     for (const [i, team] of teams.entries()) await found(run, [...team, ...witnesses], i);
   }
+  if (shape.peers === 'grown') await insist(run, teams[0][0], 'RAFT.CLUSTER', 'INIT');
   await must(run, 'the groups form', () => run.fleet.nodes.every((node) => node.group?.isWhole));
   const [[first], ...others] = teams;
   for (const [node] of others)
@@ -48,6 +49,7 @@ function usePeers(teams: readonly (readonly Node[])[], firstHasSlots: boolean): 
     for (const { settings } of team) {
       settings['raft.peers'] = team.map(({ at }) => at).join(',');
       if (i > 0 || !firstHasSlots) settings['raft.slot-config'] = '';
+      else settings['raft.auto-init'] = 'no';
     }
   }
 }

@@ -7,11 +7,6 @@ import type { Group, Node } from '../fleet.ts';
 import type { Run } from '../run.ts';
 import { anyGroup, awaitTarget, duration, hasSpareCopy, moment } from './targets.ts';
 
-/** Milliseconds in which the other groups call servers that are back. */
-const FIRST_CALL = 3000;
-/** Milliseconds for which an operator waits for an outage to end, before such servers start. */
-const CALM_LIMIT = 40_000;
-
 function wipe(run: Run, node: Node): void {
   run.say(`${node.name} loses its disk`);
   if (node.machine.running) node.crash('power');
@@ -101,41 +96,13 @@ export const lostGroup: Feature = {
     group.isLost = true;
     for (const node of nodes) wipe(run, node);
     run.count('groups lost');
-    const mayClaim = nodes.some(
-      ({ settings }) => settings['raft.peers'] && !('raft.slot-config' in settings),
-    );
     await run.hold(duration(random));
-    const isCalm = (): boolean => !run.conditions.held(['outage'], run.now);
-    if (mayClaim) await run.tasks.until(isCalm, CALM_LIMIT, 100);
-    const returns = nodes.map((node) => comeBack(run, node, random.below(200)));
-    if (mayClaim) await fence(run, group, nodes);
-    await Promise.all(returns);
+    await Promise.all(nodes.map((node) => comeBack(run, node, random.below(200))));
     // A backup is of use only if no slot has moved to or from the group since.
     const isCurrent = group.slots?.state === saved?.state && !group.slots?.isMoving;
     if (saved !== null && isCurrent) await restoreGroup(run, saved);
   },
 };
-
-/**
- * Empty servers that are set to take all slots can know better only from the calls of other groups.
- * While those may not get through, it takes an operator to keep such servers down.
- */
-async function fence(run: Run, { id }: Group, nodes: readonly Node[]): Promise<void> {
-  const recorded = run.fleet.groups.flatMap(({ slots }) => slots?.group(id)?.nodes ?? []);
-  const isAddressUnknown = !nodes.some(({ address }) =>
-    recorded.some(({ host }) => host === address.host),
-  );
-  let since = run.now;
-  while (run.now < since + FIRST_CALL) {
-    if (nodes.some(({ machine }) => !machine.running)) since = run.now;
-    if (isAddressUnknown || run.conditions.held(['outage'], run.now)) {
-      for (const node of nodes) node.isRetired = true;
-      for (const node of nodes) node.crash('kill');
-      return;
-    }
-    await run.sleep(10);
-  }
-}
 
 /** A restored group, or one that servers with `raft.peers` have formed anew, can call no other. */
 async function linkGroups(run: Run): Promise<void> {
