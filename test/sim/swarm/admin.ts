@@ -18,19 +18,22 @@ export interface AdminOptions {
   readonly machine?: SimMachine;
   /** Milliseconds after which it is killed. */
   readonly killAfter?: number;
+  /** It is also killed when this resolves. */
+  readonly killed?: Promise<void>;
 }
 
 /** Runs the real `balsa-admin` on a simulated machine. */
 export async function admin(
   run: Run,
   args: readonly string[],
-  { machine = run.newMachine('admin'), killAfter = TIMEOUT }: AdminOptions = {},
+  { machine = run.newMachine('admin'), killAfter = TIMEOUT, killed }: AdminOptions = {},
 ): Promise<Ran> {
   const start = run.now;
   const lines: string[] = [];
   const unwatch = run.tasks.watch(machine);
   const tools = toolsOn(machine, lines, run.scenario.settings['requirepass']);
-  const status = await Promise.race([runAdmin(args, tools), run.sleep(killAfter).then(() => null)]);
+  const end = Promise.race([run.sleep(killAfter), ...(killed ? [killed] : [])]);
+  const status = await Promise.race([runAdmin(args, tools), end.then(() => null)]);
   unwatch();
   const text = lines.join('\n');
   machine.crash({ kind: 'kill' });

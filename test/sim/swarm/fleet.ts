@@ -95,6 +95,7 @@ export class Group {
   /** The same, or the map with which it stopped being sharded. */
   lastSlots: SlotView | null = null;
   isImporting = false;
+  keepsOldData = false;
   /** All its disks are gone. */
   isLost = false;
   /** Its last member has left. */
@@ -177,6 +178,8 @@ export class Group {
 interface FleetEvents {
   slotsChanged(group: Group): void;
   loadBegan(group: Group): void;
+  /** A load has deleted the old data for good. One that is undone loses nothing. */
+  dataReplaced(group: Group): void;
   followingBegan(): void;
   diverged(report: string): void;
 }
@@ -270,13 +273,25 @@ export class Fleet {
       if (group.isNews(keyspace)) group.slots = null;
     };
     let { isImporting } = keyspace;
+    let undoneAt = 0;
     const set = (value: boolean): void => {
       isImporting = value;
-      if (value === group.isImporting || !group.isNews(keyspace)) return;
-      group.isImporting = value;
+      const keeps = keyspace.replaced.areKept;
+      if ((value === group.isImporting && keeps === group.keepsOldData) || !group.isNews(keyspace))
+        return;
+      if (value ? !keeps : group.keepsOldData && undoneAt !== keyspace.index)
+        this.#events.dataReplaced(group);
       if (value) this.#events.loadBegan(group);
+      group.isImporting = value;
+      group.keepsOldData = keeps;
     };
     Object.defineProperty(keyspace, 'isImporting', { get: () => isImporting, set });
+    const { replaced } = keyspace;
+    const putBack = replaced.putBack.bind(replaced);
+    replaced.putBack = () => {
+      undoneAt = keyspace.index;
+      putBack();
+    };
     // Following can begin and end between two polls.
     const plain = Object.getPrototypeOf(keyspace);
     Object.defineProperty(keyspace, 'isFollowing', {

@@ -102,10 +102,8 @@ export class Run {
     this.clientMachine = this.simulation.machine('clients');
     this.fleet = new Fleet(this.simulation, {
       slotsChanged: (group) => checkHolders(this, group),
-      loadBegan: (group) => {
-        this.conditions.mark('load');
-        this.keys.destroy((slot) => group.serves(slot));
-      },
+      loadBegan: () => this.conditions.mark('load'),
+      dataReplaced: (group) => this.keys.destroy((slot) => group.serves(slot)),
       followingBegan: () => this.conditions.mark('following'),
       diverged: (report) => this.fail('divergence', report),
     });

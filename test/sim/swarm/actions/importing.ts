@@ -20,7 +20,11 @@ function redisFile(): Buffer {
 
 async function abort(run: Run, random: Prng): Promise<void> {
   const node = anyNode(run, random);
-  if (node !== undefined) await admin(run, ['import', '--to', node.at, '--abort']);
+  if (node === undefined) return;
+  const { status, text } = await admin(run, ['import', '--to', node.at, '--abort']);
+  // The clients go on with their old keys, and so check that all of them are back.
+  if (status === 0 && text.includes('are back')) await examine(run, 'undone');
+  else if (status === 0 && text.includes('now complete')) await examine(run, 'completed');
 }
 
 /** As the LOADING error advises. */
@@ -31,18 +35,27 @@ async function repair(run: Run): Promise<void> {
   if (stuck?.leader) await admin(run, ['import', '--to', stuck.leader.at, '--abort']);
 }
 
-/** An import that says it is done has loaded everything. Other loads and losses may have replaced that. */
-async function examine(run: Run): Promise<void> {
-  run.count('imports');
+/** All groups have all of an import, or none of it. Other loads and losses may have changed that. */
+async function examine(run: Run, outcome: 'completed' | 'undone'): Promise<void> {
+  run.count(outcome === 'undone' ? 'undone imports' : 'imports');
   if (run.scenario.steps.filter(({ name }) => /import|follow|lost-group/.test(name)).length > 1)
     return;
   const connection = new Connection(run, run.simulation.random);
   for (let i = 0; i < KEYS; i += 7) {
     const { value, error } = await connection.call('GET', `imported:${i}`);
-    if (error === '' && value !== `${i}`)
-      run.fail('history', `imported:${i} is ${value} after an import that succeeded`);
+    if (error === '' && value !== (outcome === 'undone' ? null : `${i}`))
+      run.fail('history', `imported:${i} is ${value} after an import that was ${outcome}`);
   }
   connection.close();
+}
+
+/** Resolves soon after the first group has begun to load, or just when the first has ended. */
+async function midway(run: Run, random: Prng, isRunning: () => boolean): Promise<void> {
+  const loading = () => run.fleet.groups.find(({ isImporting }) => isImporting);
+  while (isRunning() && loading() === undefined) await run.sleep(1);
+  const first = loading();
+  if (random.chance(0.6)) await run.sleep(anyScale(random, 1, 10));
+  else while (isRunning() && first?.isImporting) await run.sleep(0.5);
 }
 
 export const importFile: Feature = {
@@ -55,10 +68,13 @@ export const importFile: Feature = {
     if (node === undefined) return false;
     const machine = run.newMachine('admin');
     put(machine.world.files, 'dump.rdb', redisFile());
-    const killAfter = random.chance(0.5) ? anyScale(random, 2, 40) : undefined;
     const args = ['import', '--to', node.at, '--replace', 'dump.rdb'];
-    const { status } = await admin(run, args, { machine, ...(killAfter && { killAfter }) });
-    if (status === 0) await examine(run);
+    if (random.chance(0.15)) args.push('--no-undo');
+    let isRunning = true;
+    const killed = random.chance(0.7) ? midway(run, random, () => isRunning) : undefined;
+    const { status } = await admin(run, args, { machine, killed });
+    isRunning = false;
+    if (status === 0) await examine(run, 'completed');
     else if (random.chance(0.7)) await run.hold(duration(random)).then(() => abort(run, random));
   },
 };
