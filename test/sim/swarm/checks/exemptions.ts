@@ -1,7 +1,6 @@
 /** The one list of reasons for which a client's command may fail or be late. */
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
-import { slotOf, TAGS } from '../keys.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import type { Trial } from './trial.ts';
 
@@ -165,16 +164,4 @@ export const EXEMPTIONS: readonly Exemption[] = [
   },
 
   // Known faults. Each entry goes when its fault is fixed.
-  {
-    name: 'stale slot map',
-    reason:
-      'The slot map is in the log, so a group without room for it cannot learn where a slot has gone.',
-    errors: /is not available: it is being moved$/,
-    applies: (trial) => trial.held('full-disk') && isMisrouted(trial),
-  },
 ];
-
-function isMisrouted({ run: { fleet }, node }: Trial): boolean {
-  const isStale = (slot: number) => node.group?.slots?.destination(slot) !== fleet.holder(slot)?.id;
-  return TAGS.map(slotOf).some(isStale);
-}
