@@ -8,6 +8,7 @@ import { Periods } from './periods.ts';
  * - `lag`: messages take long.
  * - `full-disk`, `slow-disk`, `memory`: a node lacks space, or waits for its disk.
  * - `full-log`: writes wait for room in a node's log.
+ * - `full-ledger`: a group has as many locks or decisions of transactions as it may.
  * - `failing-snapshots`: a node's snapshots fail.
  * - `shortage`: after such a fault, a node is at its disk reserve or cannot compact its full log.
  * - `load`, `following`: a group loads a dataset, or is a replica of another server.
@@ -27,6 +28,7 @@ export type Condition =
   | 'full-log'
   | 'failing-snapshots'
   | 'shortage'
+  | 'full-ledger'
   | 'memory'
   | 'load'
   | 'following'

@@ -4,6 +4,8 @@ import type { SimMachine } from '../machine/sim-machine.ts';
 import { plain } from '../scene.ts';
 import { type Outcome, type Place, SimClient } from '../sim-client.ts';
 import { judge, REFUSAL, tally } from './checks/errors.ts';
+import { REPLY_LOST } from './checks/exemptions.ts';
+import type { Expected } from './checks/trial.ts';
 import type { Node } from './fleet.ts';
 import { pick } from './random.ts';
 import type { Run } from './run.ts';
@@ -41,7 +43,7 @@ export interface ConnectionOptions {
   /** Sent on each new connection, after the login. */
   readonly greeting?: () => readonly Words[];
   /** Errors that belong to its commands. `all`: the caller judges them. */
-  readonly expects?: Pick<RegExp, 'test'> | 'all';
+  readonly expects?: Expected | 'all';
 }
 
 /** A client that changes its node after a redirect or a failure, and has every error judged. */
@@ -193,7 +195,13 @@ function read(outcome: Outcome): Pick<Result, 'kind' | 'reply' | 'value' | 'erro
   }
   const { reply } = outcome;
   const error = isError(reply) ? reply.text : '';
-  const kind = error.startsWith('TIMEOUT') ? 'unknown' : REFUSAL.test(error) ? 'refused' : 'done';
+  // Most clients can make nothing of a write without its reply.
+  const kind =
+    error.startsWith('TIMEOUT') || REPLY_LOST.test(error)
+      ? 'unknown'
+      : REFUSAL.test(error)
+        ? 'refused'
+        : 'done';
   return { kind, reply, value: plain(reply), error, isAnswered: true };
 }
 

@@ -1,4 +1,5 @@
 import type { Prng } from '../../../src/base/prng.ts';
+import type { SmallLimits } from './limits.ts';
 import type { Run } from './run.ts';
 
 export interface Shape {
@@ -36,6 +37,7 @@ export interface Scenario {
   readonly hasHome: boolean;
   /** Of every server. */
   readonly settings: Readonly<Record<string, string>>;
+  readonly limits?: SmallLimits;
   readonly clients: readonly Use[];
   readonly steps: readonly Step[];
 }

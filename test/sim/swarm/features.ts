@@ -22,11 +22,14 @@ import { pipelines, readers, sweep, transactions, watchers } from './clients/cou
 import { crossBank } from './clients/cross-group/bank.ts';
 import { crossBatches, crossFlushes } from './clients/cross-group/batches.ts';
 import { crossDeadlines } from './clients/cross-group/deadlines.ts';
+import { crossLeases } from './clients/cross-group/leases.ts';
 import { crossMessages } from './clients/cross-group/messages.ts';
 import { crossPipelines } from './clients/cross-group/pipelines.ts';
 import { crossQueues } from './clients/cross-group/queues.ts';
+import { crossReplies } from './clients/cross-group/replies.ts';
 import { crossSearch } from './clients/cross-group/search.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
+import { crossVisitors } from './clients/cross-group/visitors.ts';
 import { DOCUMENTS } from './clients/documents.ts';
 import { crossFamilies, families } from './clients/families.ts';
 import { flood } from './clients/flood.ts';
@@ -44,10 +47,11 @@ import { clone } from './faults/clones.ts';
 import { damage, damageAll } from './faults/damage.ts';
 import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
+import { fullMemory } from './faults/memory.ts';
 import { deadMinority } from './faults/minority.ts';
 import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
 import { poisonedEntry } from './faults/poison.ts';
-import { absence, busy, crash, pause, powerCut, relay } from './faults/processes.ts';
+import { absence, busy, crash, hungGroup, pause, powerCut, relay } from './faults/processes.ts';
 import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
 
@@ -56,6 +60,7 @@ export { SETTINGS } from './settings.ts';
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
   ...[crossPipelines, crossMessages, crossDeadlines, crossFamilies, crossModelled],
+  ...[crossReplies, crossLeases, crossVisitors],
   subscribers,
 ];
 
@@ -76,10 +81,10 @@ export const ACTIONS: readonly Feature[] = [
 ];
 
 export const FAULTS: readonly Feature[] = [
-  ...[crash, absence, deadMinority, powerCut, relay, pause, busy],
+  ...[crash, absence, deadMinority, powerCut, relay, pause, hungGroup, busy],
   ...[partition, cut, lag, reset, awayAndBack],
   ...[damage, damageAll],
-  ...[slowDisk, fullDisk, smallVolumes, failingSnapshots],
+  ...[slowDisk, fullMemory, fullDisk, smallVolumes, failingSnapshots],
   ...[clockStep, clockDrift, suspend],
   ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress, clone],
 ];
@@ -107,7 +112,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
   crossGroup: [
     ...CROSS_GROUP,
     ...[replicas, move, addGroup, removeGroup, placementRule, backup, raiseLevel],
-    ...[crash, pause, lag, reset, partition],
+    ...[crash, pause, hungGroup, fullMemory, slowDisk, lag, reset, partition],
   ],
   migration: [
     readers,

@@ -2,13 +2,11 @@
 
 import { readFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { CALM_FLAGS, setCompilerFlags } from '../../../src/world/service/compiler-flags.ts';
 import type { Scenario } from './feature.ts';
-import { FAULTS, featureNamed } from './features.ts';
-import { play } from './play.ts';
+import { plant } from './planted/loader.ts';
 import { Report } from './report.ts';
 import type { Problem } from './run.ts';
-import { drawScenario, scenarioText } from './scenario.ts';
-import { kindOf, shrink } from './shrink.ts';
 
 /** Milliseconds between two lines of progress. */
 const PROGRESS = 60_000;
@@ -20,11 +18,21 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: 'Infinity' },
     features: { type: 'string' },
     scenario: { type: 'string' },
+    planted: { type: 'string' },
     log: { type: 'string', default: 'no' },
     shrink: { type: 'string', default: 'yes' },
     'keep-going': { type: 'string', default: 'no' },
   },
 });
+
+// Each seed runs other code, so V8 would spend a third of the time on optimizing.
+setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+// A bug must be planted before the server is loaded.
+if (values.planted !== undefined) plant(values.planted);
+const { FAULTS, featureNamed } = await import('./features.ts');
+const { play } = await import('./play.ts');
+const { drawScenario, scenarioText } = await import('./scenario.ts');
+const { kindOf, shrink } = await import('./shrink.ts');
 
 function print(text: string): void {
   console.log(text);
@@ -47,12 +55,15 @@ async function report(scenario: Scenario, problem: Problem): Promise<void> {
   print(`FAILED seed ${scenario.seed} ${when}\n  ${problem.check}: ${problem.text}`);
   if (values.shrink !== 'yes') return;
   const features = values.features === undefined ? '' : ` FEATURES=${values.features}`;
+  const planted = values.planted === undefined ? '' : ` PLANTED=${values.planted}`;
   print(
-    `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features} LOG=yes SHRINK=no\nShrinking ...`,
+    `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features}${planted} LOG=yes SHRINK=no\nShrinking ...`,
   );
   const short = await shrink(scenario, problem, async (one) => (await play(one)).problem);
   print(`  ${short.problem.check}: ${short.problem.text.split('\n')[0]}`);
-  print(`Save this as a file, and run make swarm SCENARIO=file:\n${scenarioText(short.scenario)}`);
+  print(
+    `Save this as a file, and run make swarm SCENARIO=file${planted}:\n${scenarioText(short.scenario)}`,
+  );
 }
 
 function* scenarios(): Iterable<Scenario> {

@@ -2,6 +2,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { recover } from './checks/recovery.ts';
 import type { Feature, Scenario, Use } from './feature.ts';
 import { featureNamed } from './features.ts';
+import { lowerLimits } from './limits.ts';
 import { pick } from './random.ts';
 import type { Report } from './report.ts';
 import { type Problem, Run, type RunOptions, stackOf } from './run.ts';
@@ -27,6 +28,7 @@ export interface Verdict {
 /** Runs a scenario: clients, actions and faults, then the recovery and the checks. */
 export async function play(scenario: Scenario, options: RunOptions = {}): Promise<Verdict> {
   const run = new Run(scenario, options);
+  run.cleanups.push(lowerLimits(scenario.limits), run.needs.locks.watchAttempts());
   let isOver = false;
   run.tasks.spawn(async () => {
     await phases(run);

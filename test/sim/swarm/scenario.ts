@@ -1,6 +1,7 @@
 import { Prng } from '../../../src/base/prng.ts';
 import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
 import { ACTIONS, CLIENTS, FAULTS, featureNamed, SETTINGS, THEMES } from './features.ts';
+import { drawLimits } from './limits.ts';
 import { anyScale, between, pick } from './random.ts';
 
 const SHAPES: readonly Shape[] = [
@@ -38,6 +39,7 @@ export interface Focus {
   /** These features, and no others. */
   readonly features?: readonly string[];
   readonly shape?: Shape;
+  /** These settings, and the usual limits. */
   readonly settings?: Scenario['settings'];
 }
 
@@ -75,6 +77,12 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
     settings,
     clients: weighted(clients).map(({ name }) => ({ name, seed: random.uint32() })),
     steps: drawSteps(random, [actions, faults].map(weighted)),
+    limits: focus.settings
+      ? {}
+      : drawLimits(
+          random,
+          clients.map(({ name }) => name),
+        ),
   };
 }
 

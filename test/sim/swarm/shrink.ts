@@ -25,6 +25,8 @@ function* simpler(scenario: Scenario): Iterable<Scenario> {
   for (const clients of shorter(scenario.clients)) yield { ...scenario, clients };
   for (const settings of shorter(Object.entries(scenario.settings)))
     yield { ...scenario, settings: Object.fromEntries(settings) };
+  for (const limits of shorter(Object.entries(scenario.limits ?? {})))
+    yield { ...scenario, limits: Object.fromEntries(limits) };
   if (scenario.clocks !== 'right') yield { ...scenario, clocks: 'right' };
 }
 
@@ -34,7 +36,7 @@ function isCoherent(scenario: Scenario): boolean {
 }
 
 /**
- * Leaves out steps, clients and settings for as long as the same kind of problem remains, or until
+ * Leaves out steps, clients, settings and limits for as long as the same kind of problem remains, or until
  * `tries` runs are used up. Any change shifts the timing of the rest, so a race may keep more than it needs.
  */
 export async function shrink(

@@ -93,6 +93,7 @@ t.test('a failure shrinks to what it needs', async (t) => {
     steps: needed,
     clients: [],
     settings: {},
+    limits: {},
     clocks: 'right',
   });
 });

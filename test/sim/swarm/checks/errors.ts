@@ -20,7 +20,7 @@ const LATE = 4000;
 
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
-  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|CROSSSLOT (Keys|commands)|ERR leader transfer)/;
+  /^(MOVED|CLUSTERDOWN|NOTLEADER|LOADING|NOCLUSTER|READONLY|OOM|NOREPLICAS|MISCONF|TRYAGAIN|EXECABORT|CROSSSLOT (Keys|commands)|ERR leader transfer|ERR the (reply would need|command (would copy|has not run)|script has used undeclared))/;
 
 /** The exemptions under which a command may be left without an outcome. */
 const BLANKET = EXEMPTIONS.filter(({ errors }) =>
@@ -74,5 +74,5 @@ function isExcused(trial: Trial, text: string): boolean {
   if (isStandalone && OF_OLD_LEVELS.test(text) && !trial.held('old-level')) return false;
   const exemption = EXEMPTIONS.find(({ errors, applies }) => errors.test(text) && applies(trial));
   if (exemption !== undefined) run.report.failure(exemption.name);
-  return exemption !== undefined || context.expects?.test(text) === true;
+  return exemption !== undefined || context.expects?.test(text, trial) === true;
 }

@@ -17,6 +17,9 @@ const UNSERVED: RegExp = new RegExp(
   `^(NO-REPLY|LATE|TIMEOUT|TRYAGAIN|CLUSTERDOWN|NOTLEADER|LOADING (?!balsa is importing)|ERR leader transfer|${LOG_HANGS.text.slice(0, 60)})`,
 );
 const LOCKED = /^TRYAGAIN a slot is locked/;
+/** A write has taken effect, and this stands for its reply. */
+export const REPLY_LOST: RegExp =
+  /^ERR the command has run, but its reply would need too much memory/;
 
 export const EXEMPTIONS: readonly Exemption[] = [
   // What no design can serve.
@@ -112,6 +115,12 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.isStandalone && trial.held('old-level') && trial.needed.isForAllSlots,
   },
   {
+    name: 'SWAPDB when sharded',
+    reason: 'Only the standalone port swaps the databases of all groups, from feature level 3 on.',
+    errors: /^(ERR )?SWAPDB is not allowed in cluster mode/,
+    applies: (trial) => !trial.isStandalone || trial.held('old-level'),
+  },
+  {
     name: 'import',
     reason: 'A group serves no data while it imports a dataset.',
     errors: /^LOADING balsa is importing/,
@@ -131,6 +140,41 @@ export const EXEMPTIONS: readonly Exemption[] = [
   },
 
   // Limits.
+  {
+    name: 'reply room',
+    reason: 'A large reply, or a value for another group, does not fit in the memory for clients.',
+    errors:
+      /^ERR the (.*reply would need too much|command has not run: a group has too little) memory/,
+    applies: ({ limits }) => 'replyRoom' in limits,
+  },
+  {
+    name: 'copied bytes',
+    reason: 'A command may copy only so much between groups.',
+    errors: /^(ERR )?the command would copy at least/,
+    applies: ({ limits }) => 'lentBytes' in limits,
+  },
+  {
+    name: 'reruns',
+    reason: 'A script may run again only so often to get keys that it has not declared.',
+    errors: /^(ERR )?the script has used undeclared keys of other groups/,
+    applies: ({ limits }) => 'reruns' in limits,
+  },
+  {
+    name: 'full lock queue',
+    reason: 'Only so many commands may wait for locks.',
+    errors: LOCKED,
+    applies: ({ limits }) => 'lockWaiters' in limits,
+  },
+  {
+    name: 'full ledger',
+    reason: 'A transaction waits while a group has no room for its lock or its decision.',
+    errors: /^(NO-REPLY timeout|LATE|TRYAGAIN)/,
+    applies: (trial) =>
+      trial.isStandalone &&
+      trial.needed.spansGroups &&
+      trial.held('full-ledger') &&
+      trial.held('outage', 'no-holder', 'lag'),
+  },
   {
     name: 'memory',
     reason: 'The dataset may not grow near `maxmemory` or the disk reserve.',

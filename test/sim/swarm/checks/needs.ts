@@ -1,20 +1,31 @@
-import type { Lock } from '../../../../src/slots/commit/ledger.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
-import type { Words } from '../connection.ts';
+import type { Result, Words } from '../connection.ts';
 import type { Group } from '../fleet.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
 import { Periods } from '../periods.ts';
 import type { Run } from '../run.ts';
-import type { Span } from './availability.ts';
+import { Locks } from './locks.ts';
 
 const SLOTS: readonly number[] = TAGS.map(slotOf);
 const OF_CONNECTION = /^(PING|AUTH|HELLO|SELECT|READONLY|MULTI|EXEC|DISCARD|UNWATCH)$/i;
+/** On the main port, a node answers these even without its own group. */
+const OF_NODE =
+  /^(CLUSTER|INFO|RAFT.INFO|(RAFT.)?CONFIG|ROLE|HELLO|CLIENT|TIME|LASTSAVE|\w+LOG|MODULE|LATENCY)$/;
+const NOTHING: Needed = {
+  groups: [],
+  spansGroups: false,
+  isForAllSlots: false,
+  lacksHolder: false,
+  isInDoubt: false,
+};
 /** Milliseconds in which the nodes hear of a slot's new group, or of the end of a lock. */
 const NEWS = 300;
 
 /** What some commands cannot be answered without. */
 export interface Needed {
   readonly groups: readonly Group[];
+  /** Their slots were in several groups. */
+  readonly spansGroups: boolean;
   /** One of them names no key. */
   readonly isForAllSlots: boolean;
   /** One of their slots had no group, or one that their node did not know. */
@@ -28,13 +39,13 @@ export class Needs {
   readonly #run: Run;
   readonly #periods: Periods;
   readonly #groups: Set<Group> = new Set();
-  /** The ids of transactions. */
-  readonly #inDoubt: Set<string> = new Set();
+  readonly locks: Locks;
   /** The slots to which placement rules have sent keys. */
   readonly #ruleSlots: Set<number> = new Set();
 
   constructor(run: Run) {
     this.#run = run;
+    this.locks = new Locks(run);
     this.#periods = new Periods(
       () => run.now,
       () => NEWS,
@@ -47,7 +58,7 @@ export class Needs {
       this.#groups.add(group);
       for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
     }
-    const locks = groups.flatMap((group) => this.#locksInDoubt(group));
+    const locks = this.locks.poll();
     const known = [
       ...groups,
       ...lostGroups.filter((lost) => groups.some((one) => knows(one, lost))),
@@ -74,7 +85,12 @@ export class Needs {
     }
   }
 
-  of(commands: readonly Words[], { node, start, end }: Span): Needed {
+  of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
+    if (
+      !isStandalone &&
+      commands.every(([name, what]) => OF_NODE.test(name) && !/KEYSINSLOT/.test(what))
+    )
+      return NOTHING;
     const slots = [...new Set(commands.flatMap((words) => this.#slotsOf(words)))];
     const held = (name: string): boolean => this.#periods.held([name], start, end);
     const ofSlots = (what: string): boolean => slots.some((slot) => held(`${slot} ${what}`));
@@ -88,7 +104,8 @@ export class Needs {
     const lacksHolder =
       this.#run.conditions.held(['no-holder'], start, end) &&
       (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
-    return { groups, isForAllSlots, lacksHolder, isInDoubt: ofSlots('locked') };
+    const spansGroups = groups.filter(({ clusterId }) => ofSlots(clusterId)).length > 1;
+    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt: ofSlots('locked') };
   }
 
   #slotsOf(words: Words): (number | 'all')[] {
@@ -99,17 +116,6 @@ export class Needs {
     if (keys.length === 0 || words[0].startsWith('FT.')) return ['all'];
     const ruled = keys.some((key) => key.startsWith(spreadPrefix(key[1]))) ? this.#ruleSlots : [];
     return [...keys.map((key) => SLOTS[TAGS.indexOf(key[1])]), ...ruled];
-  }
-
-  /** A lock stays in doubt until it ends, because its group needs some time to ask again. */
-  #locksInDoubt({ leader }: Group): Lock[] {
-    const { availability } = this.#run;
-    const locks = [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
-    for (const lock of locks) {
-      const home = [...this.#groups].findLast(({ id }) => id === lock.home);
-      if (home !== undefined && !availability.serves(home, leader)) this.#inDoubt.add(lock.id);
-    }
-    return locks.filter(({ id }) => this.#inDoubt.has(id));
   }
 }
 

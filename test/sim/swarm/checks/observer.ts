@@ -1,4 +1,5 @@
 import type { Log } from '../../../../raftlog/index.ts';
+import { LIMITS } from '../../../../src/base/limits.ts';
 import type { Shortage } from '../../../../src/replica/space/shortage.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
@@ -141,6 +142,7 @@ export class Observer {
     );
     const isOld = lacksMajority || replicas.some(({ keyspace }) => keyspace.level < 3);
     conditions.observe('old-level', isOld && levelOf(this.#run.scenario) < 3);
+    conditions.observe('full-ledger', groups.some(hasFullLedger));
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(
       'full-log',
@@ -195,6 +197,11 @@ function largestEntry(log: Log): number {
     largest = Math.max(largest, from - log.bytesAfter(index));
   }
   return largest;
+}
+
+function hasFullLedger({ leader }: Group): boolean {
+  const ledger = leader?.replica?.keyspace.crossGroup.ledger;
+  return ledger?.locks.size >= LIMITS.locks || ledger?.decisions.size >= LIMITS.decisions;
 }
 
 function isNearlyFull({ replica, server }: Node): boolean {

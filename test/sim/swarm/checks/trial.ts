@@ -1,9 +1,15 @@
 import type { Condition } from '../conditions.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Node } from '../fleet.ts';
+import type { SmallLimits } from '../limits.ts';
 import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import type { Needed } from './needs.ts';
+
+/** Recognizes the errors that belong to a client's commands. A regular expression will do. */
+export interface Expected {
+  test(error: string, trial: Trial): boolean;
+}
 
 /** What a connection knows about one of its commands. */
 export interface Context {
@@ -13,7 +19,7 @@ export interface Context {
   readonly wasRedirected: boolean;
   /** When its connection last had a reply. */
   readonly usedAt: number;
-  readonly expects: Pick<RegExp, 'test'> | undefined;
+  readonly expects: Expected | undefined;
   /** The commands that it depends on: those before it in its pipeline, and an earlier WATCH. */
   readonly earlier?: readonly Words[];
 }
@@ -42,6 +48,10 @@ export class Trial {
 
   get commands(): Words[] {
     return [...(this.context.earlier ?? []), this.words];
+  }
+
+  get limits(): SmallLimits {
+    return this.run.scenario.limits ?? {};
   }
 
   get isMember(): boolean {

@@ -93,6 +93,24 @@ export const pause: Feature = {
   },
 };
 
+/** All servers of a group stand still for longer than a client waits. The other groups must go on. */
+export const hungGroup: Feature = {
+  name: 'hung-group',
+  chance: 0.3,
+  maxSteps: 1,
+  fits: ({ shape }) => shape.groups.length > 1,
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 1);
+    if (group === undefined) return false;
+    // Sometimes after the burst of commands that a step begins with, so that none is under way.
+    await run.sleep(pick(random, [0, 400]));
+    const milliseconds = 8000 + random.below(4000);
+    run.say(`pause ${group.nodes.map(({ name }) => name)} for ${milliseconds}`);
+    for (const { machine } of group.nodes) machine.pause(milliseconds);
+    await run.conditions.during('outage', () => run.sleep(milliseconds));
+  },
+};
+
 /** One long command, during which the keepalive thread answers for the node. */
 export const busy: Feature = {
   name: 'busy',

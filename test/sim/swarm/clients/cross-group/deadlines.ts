@@ -2,15 +2,21 @@ import type { Prng } from '../../../../../src/base/prng.ts';
 import { earliestEnd, latestEnd } from '../../checks/lifetimes.ts';
 import type { Connection } from '../../connection.ts';
 import { pick, shuffled } from '../../random.ts';
-import { keepsAllKeys } from '../../settings.ts';
+import { keepsAllKeys, levelOf } from '../../settings.ts';
 import { inTransaction } from '../commands.ts';
 import { described, hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
 
 /** Milliseconds. Between groups whose clocks differ by less, a value keeps its deadline and not its TTL. */
 const SAME_TIME = 1000;
 const SET_SECOND = "return redis.call('SET', KEYS[2], 1, 'PX', ARGV[1])";
+const SET_BOTH = `
+  redis.call('SET', KEYS[1], 1, 'PX', ARGV[1])
+  return redis.call('SET', KEYS[2], 1, 'PXAT', redis.call('PEXPIRETIME', KEYS[1]))`;
 
-/** A key gets its TTL from a command across groups, or takes it along. It expires on time. */
+/**
+ * A key gets its TTL from a command across groups, or takes it along. It expires on time, and together with
+ * another that has the same deadline.
+ */
 class Deadlines extends Spread {
   #rounds = 0;
 
@@ -22,15 +28,20 @@ class Deadlines extends Spread {
     const set = (name: string) => ['SET', name, '1', 'PX', `${ttl}`];
     const [slack, commands] = pick(random, [
       [0, inTransaction(shuffled(random, [set(other), set(key)]))],
+      [SAME_TIME, [['EVAL', SET_BOTH, '2', other, key, `${ttl}`]]],
       [SAME_TIME, [set(other), [pick(random, ['RENAME', 'COPY']), other, key]]],
       [SAME_TIME, [['EVAL', SET_SECOND, '2', other, key, `${ttl}`]]],
     ] as const);
+    const maps = this.#maps;
     const result = await lastOf(connection, commands);
     if (!hasSucceeded(result) || result.value === 0) return;
     const what = `${key}, with ${ttl} ms from ${described(result)}`;
+    const areTwins = result.words[0] !== 'RENAME' && result.words[1] !== SET_SECOND;
     while (!run.isEnding) {
       const read = await connection.call('MGET', key, other);
       if (!hasSucceeded(read) || !this.isCurrent) return;
+      if (areTwins && read.value[0] !== read.value[1] && this.#haveOneTime(maps))
+        run.fail('ttl', `keys with one deadline do not vanish together, for ${what} and ${other}`);
       if (read.value[0] === null) {
         if (read.end + slack < earliestEnd(run, { ttl, result }, read.end))
           run.fail('ttl', `${what} is gone`);
@@ -38,8 +49,24 @@ class Deadlines extends Spread {
       }
       if (read.start > latestEnd(run, { ttl: ttl + slack, result }))
         run.fail('ttl', `${what} is still there`);
-      await run.sleep(random.below(300));
+      // The reads gather around the deadline.
+      await run.sleep(random.float() * Math.min(300, 2 + Math.abs(result.start + ttl - run.now)));
     }
+  }
+
+  get #maps(): string {
+    return JSON.stringify(
+      this.run.fleet.groups.map(({ slots }) => [slots?.state.ranges, slots?.rulesVersion]),
+    );
+  }
+
+  /**
+   * A move, and a copy between groups whose clocks differ by much, keep a key's TTL instead of its
+   * deadline.
+   */
+  #haveOneTime(maps: string): boolean {
+    const { scenario, conditions } = this.run;
+    return levelOf(scenario) > 3 && maps === this.#maps && !conditions.held(['wrong-clock'], 0);
   }
 }
 

@@ -1,7 +1,13 @@
 /** What the clients share whose commands have keys of several groups. */
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { errorsIn } from '../../checks/errors.ts';
-import { Connection, type Result, shown, type Words } from '../../connection.ts';
+import {
+  Connection,
+  type ConnectionOptions,
+  type Result,
+  shown,
+  type Words,
+} from '../../connection.ts';
 import type { Feature } from '../../feature.ts';
 import { spreadPrefix, TAGS } from '../../keys.ts';
 import { between, shuffled } from '../../random.ts';
@@ -10,7 +16,7 @@ import { hasStandalonePort, keepsLastingKeys } from '../../settings.ts';
 import { inTransaction } from '../commands.ts';
 import { finalRead, repeat } from '../pace.ts';
 
-/** No other client uses it, or the next two. */
+/** No other client uses it, the one before it, or the next two. */
 export const SPREAD_DATABASE = 11;
 
 /** Keys of several slots with an invariant. Any loss of data ends it, and clients go on with new keys. */
@@ -81,6 +87,10 @@ export function described({ words, node, start }: Result): string {
   return `${shown(words)}, sent to ${node.name} at ${start.toFixed(0)} ms,`;
 }
 
+export function optionsFor({ db }: Spread, expects?: RegExp): ConnectionOptions {
+  return { isStandalone: true, greeting: () => [['SELECT', `${db}`]], expects };
+}
+
 interface Workload {
   readonly clients: number;
   /** Milliseconds between a client's rounds. */
@@ -94,11 +104,6 @@ export function spreadFeature(
   Kind: new (run: Run, random: Prng) => Spread,
   { clients, pause, expects, fits = keepsLastingKeys }: Workload,
 ): Feature {
-  const optionsFor = ({ db }: Spread) => ({
-    isStandalone: true,
-    greeting: () => [['SELECT', `${db}`]],
-    expects,
-  });
   return {
     name,
     chance: 0.15,
@@ -106,7 +111,7 @@ export function spreadFeature(
     run(run, random) {
       let spread = new Kind(run, random);
       const work = async (client: number): Promise<void> => {
-        const connection = new Connection(run, random, optionsFor(spread));
+        const connection = new Connection(run, random, optionsFor(spread, expects));
         await repeat(run, random, pause, () => {
           if (!spread.isCurrent) spread = new Kind(run, random);
           return spread.round(connection, random, client);
@@ -120,7 +125,7 @@ export function spreadFeature(
         if (spread.constructor !== Kind || !spread.isCurrent || !spread.isReady) continue;
         const results: Result[] = [];
         for (const words of spread.reads)
-          results.push(await finalRead(run, words, optionsFor(spread)));
+          results.push(await finalRead(run, words, optionsFor(spread, expects)));
         const values = results.map(({ value }) => value);
         spread.judge('the last read', values);
         spread.finish(results);

@@ -1,0 +1,68 @@
+import { Attempt } from '../../../../src/slots/commit/attempt.ts';
+import type { Lock } from '../../../../src/slots/commit/ledger.ts';
+import type { Group } from '../fleet.ts';
+import type { Run } from '../run.ts';
+
+/** Milliseconds in which a coordinator may still trust the last answer of a group that has stopped. */
+const TRUST = 500;
+
+/** Tells the locks that no design could end from those that should not be there. */
+export class Locks {
+  readonly #run: Run;
+  /** Since when a group has had no running majority, by its id. */
+  readonly #stoppedAt: Map<string, number> = new Map();
+  /** The ids of transactions that began long after their deciding group had stopped. */
+  readonly #hopeless: Set<string> = new Set();
+  readonly #inDoubt: Set<string> = new Set();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  /** Notes the first call of each transaction, until the returned function is called. */
+  watchAttempts(): () => void {
+    const { prepare } = Attempt.prototype;
+    const begun = new WeakSet<object>();
+    const begins = ({ id, home }: Pick<Lock, 'id' | 'home'>): void => {
+      const { now } = this.#run;
+      if (now > (this.#stoppedAt.get(home) ?? now) + TRUST) this.#hopeless.add(id);
+    };
+    Attempt.prototype.prepare = function* (parts) {
+      const flow = prepare.call(this, parts);
+      let step = flow.next();
+      if (!step.done && !begun.has(this)) begins(step.value[0]);
+      begun.add(this);
+      while (!step.done) step = flow.next(yield step.value);
+      return step.value;
+    };
+    return () => {
+      Attempt.prototype.prepare = prepare;
+    };
+  }
+
+  /** Returns the locks of writes that were under way when their deciding group went out of reach. */
+  poll(): Lock[] {
+    const { fleet, now } = this.#run;
+    const running = fleet.nodes.flatMap(({ machine, members }) =>
+      machine.isPaused ? [] : members,
+    );
+    for (const { id, clusterId, voters } of fleet.groups) {
+      const { length } = running.filter((member) => member.clusterId === clusterId);
+      if (2 * length > voters.length) this.#stoppedAt.delete(id);
+      else if (!this.#stoppedAt.has(id)) this.#stoppedAt.set(id, now);
+    }
+    return fleet.groups.flatMap((group) => this.#inDoubtAt(group));
+  }
+
+  /** A lock stays in doubt until it ends, because its group needs some time to ask again. */
+  #inDoubtAt({ leader }: Group): Lock[] {
+    const { availability, fleet } = this.#run;
+    const locks = [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
+    for (const { id, home, isRead } of locks) {
+      const decider = fleet.groups.find((group) => group.id === home);
+      const isInReach = decider !== undefined && availability.serves(decider, leader);
+      if (!isInReach && !isRead && !this.#hopeless.has(id)) this.#inDoubt.add(id);
+    }
+    return locks.filter(({ id }) => this.#inDoubt.has(id));
+  }
+}

@@ -1,0 +1,39 @@
+/** Tells the errors that belong to a random command from those of the cluster. */
+import { BalsaSide } from '../../../conformance/balsa-side.ts';
+import { errorsIn } from '../checks/errors.ts';
+import type { Words } from '../connection.ts';
+
+/**
+ * The errors that depend on a key's value, and those for arguments that are checked only if the key exists.
+ */
+const ABOUT_VALUES = new RegExp(
+  `^(WRONGTYPE|NOGROUP|BUSYGROUP|BUSYKEY|INVALIDOBJ|ERR (${[
+    '(hash )?value (is not|is out of range|cannot be|for ENTRIESREAD)',
+    '(applied )?increment .*would',
+    'resulting score is not a number',
+    'index out of range',
+    "One or more scores can't be converted",
+    'could not decode requested zset member',
+    'Key should be of string type',
+    'The specified keys must contain string values',
+    'An LFU maxmemory policy is not selected',
+    'The (. )?ID ',
+    'The entries_added ',
+    'The stream has exhausted',
+    'Invalid stream ID',
+    '.*(XCLAIM|XNACK|XINFO|PFDEBUG|HLL|numids)',
+    'invalid expire time',
+    '(need numeric|unsupported unit|radius cannot|height or width cannot)',
+    'syntax error',
+  ].join('|')}))`,
+);
+/** A command or an option that is newer than the group's feature level. */
+const TOO_NEW = /^ERR .*(needs feature level|Unknown Redis command called from script)/;
+
+/** Whether the error is about a value, or one of the commands also gets it from an empty dataset. */
+export function isErrorOfCommand(error: string, commands: readonly Words[], now: number): boolean {
+  if (ABOUT_VALUES.test(error) || TOO_NEW.test(error)) return true;
+  const isWrong = (words: Words): boolean =>
+    errorsIn(new BalsaSide(2, now).call(words)).includes(error);
+  return commands.toReversed().some(isWrong);
+}

@@ -1,0 +1,46 @@
+import { LIMITS, type Limits } from '../../../src/base/limits.ts';
+import type { Prng } from '../../../src/base/prng.ts';
+import { MemoryGuard } from '../../../src/server/memory-guard.ts';
+import { pick } from './random.ts';
+
+/**
+ * `replyRoom`: bytes that all clients of a node may hold in large replies. A server derives it from its
+ * memory.
+ */
+export type SmallLimits = Partial<Limits & { readonly replyRoom: number }>;
+
+/** The encoder asks for no room below this. */
+const LEAST_UNMEASURED = 64 * 1024;
+
+const SMALL: Readonly<Partial<Record<keyof Limits, readonly number[]>>> = {
+  locks: [1, 2, 4],
+  decisions: [2, 8, 30],
+  lockWaiters: [0, 1, 3],
+  recoveries: [1],
+  lentBytes: [700, 3000, 50_000],
+  reruns: [1, 3],
+  proxiedCommands: [1, 4],
+  proxiedBytes: [1, 200],
+};
+
+/** Half of the scenarios lower some limits. The room for replies matters only to a client with large ones. */
+export function drawLimits(random: Prng, clients: readonly string[]): SmallLimits {
+  const chance = pick(random, [0, 0, 0.25, 0.6]);
+  const some = Object.entries(SMALL).filter(() => random.chance(chance));
+  const limits = Object.fromEntries(some.map(([name, values]) => [name, pick(random, values)]));
+  if (!clients.includes('cross-replies') || random.chance(0.15)) return limits;
+  const replyRoom = pick(random, [70_000, 150_000]);
+  return { ...limits, replyRoom, unmeasuredReplyBytes: LEAST_UNMEASURED };
+}
+
+/** Sets the limits of all simulated servers. Returns a function that restores them. */
+export function lowerLimits({ replyRoom, ...limits }: SmallLimits = {}): () => void {
+  const before = { ...LIMITS };
+  const { replyBytes } = MemoryGuard.prototype;
+  Object.assign(LIMITS, limits);
+  if (replyRoom !== undefined) MemoryGuard.prototype.replyBytes = () => replyRoom;
+  return () => {
+    Object.assign(LIMITS, before);
+    MemoryGuard.prototype.replyBytes = replyBytes;
+  };
+}
