@@ -62,6 +62,8 @@ export interface Feature {
   readonly weight?: number;
   /** The most steps of it in one scenario, if further ones would find nothing left to do. */
   readonly maxSteps?: number;
+  /** Its steps are left out after a step of one of these, which would mostly have taken their target away. */
+  readonly notAfter?: readonly string[];
   /** The cluster works on while it lasts, so a scenario may begin with it, for all steps to meet it. */
   readonly isBackground?: true;
   /** Default: it fits every scenario. */

@@ -112,8 +112,10 @@ function drawSteps(random: Prng, kinds: readonly (readonly Feature[])[]): Step[]
     .filter(({ isBackground }) => isBackground && random.chance(0.6))
     .map(({ name }) => ({ at: START, name, seed: random.uint32() }));
   return [...background, ...steps].filter(({ name }, i, all) => {
-    const earlier = all.slice(0, i).filter((step) => step.name === name);
-    return earlier.length < (featureNamed(name).maxSteps ?? MAX_STEPS);
+    const { maxSteps = MAX_STEPS, notAfter = [] } = featureNamed(name);
+    const earlier = all.slice(0, i).map((step) => step.name);
+    const isTooLate = notAfter.some((other) => earlier.includes(other));
+    return !isTooLate && earlier.filter((other) => other === name).length < maxSteps;
   });
 }
 

@@ -47,7 +47,8 @@ export async function removing<T>(run: Run, task: () => Promise<T>): Promise<T> 
   removals.running++;
   const result = await run.conditions.during('outage', task);
   removals.running--;
-  removals.endedAt = run.now;
+  // After a reply or an exit status of success, nothing of it is left to happen.
+  if (result?.value !== 'OK' && result?.status !== 0) removals.endedAt = run.now;
   return result;
 }
 

@@ -162,8 +162,8 @@ async function removeOne(run: Run, random: Prng, group: Group | undefined): Prom
   if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return;
   const args = ['cluster', 'remove', seed.at, `${group?.id}`];
   await removing(run, async () => {
-    const { status } = await admin(run, args, perhapsInterrupted(random));
-    if (status === null) await admin(run, args);
+    const ran = await admin(run, args, perhapsInterrupted(random));
+    return ran.status === null ? admin(run, args) : ran;
   });
 }
 

@@ -27,7 +27,13 @@ export const EXEMPTIONS: readonly Exemption[] = [
     name: 'own node down',
     reason: "The client's node was dead, hung, starting, or unable to use its disk.",
     errors: UNSERVED,
-    applies: (trial) => trial.held('outage') && trial.run.availability.wasNodeDown(trial),
+    applies: (trial) => trial.run.availability.wasNodeDown(trial),
+  },
+  {
+    name: 'starting',
+    reason: 'A node that has started needs a leader to tell it how much of its log is committed.',
+    errors: /^LOADING this node has not/,
+    applies: (trial) => trial.run.availability.failoverTime([trial.node.group], trial) > 0,
   },
   {
     name: 'no member',
@@ -115,9 +121,10 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.isStandalone && trial.held('old-level') && trial.needed.isForAllSlots,
   },
   {
-    name: 'SWAPDB when sharded',
-    reason: 'Only the standalone port swaps the databases of all groups, from feature level 3 on.',
-    errors: /^(ERR )?SWAPDB is not allowed in cluster mode/,
+    name: 'cluster mode',
+    reason:
+      'Only the standalone port swaps databases and sorts by keys of all groups, from feature level 3 on.',
+    errors: /^(ERR )?(SWAPDB is not allowed in c|\w+ option of SORT denied in C)luster mode/,
     applies: (trial) => !trial.isStandalone || trial.held('old-level'),
   },
   {

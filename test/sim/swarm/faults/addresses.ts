@@ -87,6 +87,7 @@ function mayMove(run: Run): boolean {
 
 export const readdress: Feature = {
   name: 'readdress',
+  notAfter: ['dead-minority', 'lost-group', 'reused-address'],
   maxSteps: 2,
   chance: 0.2,
   async run(run, random) {

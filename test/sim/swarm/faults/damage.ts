@@ -38,6 +38,7 @@ async function restart(run: Run, nodes: readonly Node[], milliseconds: number): 
 /** Any file of one node, running or stopped. */
 export const damage: Feature = {
   name: 'damage',
+  notAfter: ['dead-minority'],
   maxSteps: 2,
   fits: hasSpareCopy,
   chance: 0.35,
@@ -64,6 +65,7 @@ export const damage: Feature = {
 /** Each member of a group loses another of the entries that all of them have. */
 export const damageAll: Feature = {
   name: 'damage-all',
+  notAfter: ['dead-minority'],
   maxSteps: 1,
   fits: hasSpareCopy,
   chance: 0.2,

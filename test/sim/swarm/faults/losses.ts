@@ -20,6 +20,7 @@ async function comeBack(run: Run, node: Node, milliseconds: number): Promise<voi
 
 export const lostDisk: Feature = {
   name: 'lost-disk',
+  notAfter: ['dead-minority'],
   maxSteps: 2,
   fits: hasSpareCopy,
   chance: 0.35,
@@ -39,6 +40,7 @@ export const lostDisk: Feature = {
 /** An unrelated cluster with the same passwords begins at a member's address. */
 export const reusedAddress: Feature = {
   name: 'reused-address',
+  notAfter: ['dead-minority'],
   maxSteps: 1,
   fits: hasSpareCopy,
   chance: 0.2,
@@ -79,6 +81,7 @@ function isAtStake({ groups }: Run['fleet'], lost: Group, slot: number): boolean
 /** All its disks. Its keys are gone; all others must be neither lost nor served twice. */
 export const lostGroup: Feature = {
   name: 'lost-group',
+  notAfter: ['dead-minority', 'unshard', 'remove-group'],
   maxSteps: 1,
   chance: 0.3,
   fits: ({ shape }) => shape.groups.length > 1,

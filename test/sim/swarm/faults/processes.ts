@@ -3,7 +3,7 @@ import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { anyNode, awaitGroupOf, duration, hasSpareCopy, moment } from './targets.ts';
+import { anyNode, awaitGroupOf, duration, hasSpareCopy, holdOrGiveWay, moment } from './targets.ts';
 
 /** The death of a minority excuses errors for a moment, not for as long as it lasts. */
 async function keepDown(
@@ -18,7 +18,7 @@ async function keepDown(
   run.conditions.mark('outage');
   run.observer.look();
   const lives = running.map(({ machine }) => machine.lives);
-  await run.hold(milliseconds);
+  await holdOrGiveWay(run, milliseconds);
   for (const [i, node] of running.entries())
     if (node.machine.lives === lives[i] && !node.isRetired) node.restart();
   run.conditions.mark('outage');

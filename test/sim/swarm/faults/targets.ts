@@ -13,11 +13,23 @@ export function hasSeveralNodes(draft: Pick<Draft, 'shape'>): boolean {
   return hasSpareCopy(draft) || draft.shape.groups.length > 1;
 }
 
+/** Milliseconds that a fault waits for its target before dead servers are started for it. */
+const GIVE_WAY_AFTER = 4000;
+const newDemand = (): { at: number } => ({ at: 0 });
+
+/** Like `run.hold`, but it also ends when another fault has long been waiting for a target. */
+export async function holdOrGiveWay(run: Run, milliseconds: number): Promise<void> {
+  const [start, end] = [run.now, run.now + milliseconds];
+  while (run.now < end && !run.isCalming && run.state(newDemand).at < start + GIVE_WAY_AFTER)
+    await run.hold(Math.min(250, end - run.now));
+}
+
 /** Waits until `find` has a target for a fault. Undefined: the faults have ended first. */
 export async function awaitTarget<T>(run: Run, find: () => T | undefined): Promise<T | undefined> {
-  for (; !run.isCalming; await run.sleep(100)) {
+  for (const since = run.now; !run.isCalming; await run.sleep(100)) {
     const target = find();
     if (target !== undefined) return target;
+    if (run.now > since + GIVE_WAY_AFTER) run.state(newDemand).at = run.now;
   }
   return undefined;
 }
