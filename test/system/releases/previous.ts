@@ -12,6 +12,9 @@ export const skip: string | false =
 export const skipUnlessSharding: string | false =
   skip || (!existsSync(path.join(PREVIOUS ?? '', 'src/slots')) && 'that release has no sharding');
 
+/** That release has commands across groups. */
+export const crossesGroups: boolean = existsSync(path.join(PREVIOUS ?? '', 'src/slots/commit'));
+
 /** Release 0.1 does not report its level. */
 export async function levelOf(node: RealNode): Promise<number> {
   return Number((await node.info('raft'))['raft_feature_level'] ?? 1);

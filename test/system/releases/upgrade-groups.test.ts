@@ -1,10 +1,18 @@
 /** A rolling upgrade of a sharded cluster from the previous release (`make upgrade`). */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { NEWEST_LEVEL } from '../../../src/base/feature-level.ts';
-import { eventually, RealCluster, type RealNode, SERVER } from '../../support/real-cluster.ts';
+import {
+  eventually,
+  OWN_STANDALONE_PORT,
+  RealCluster,
+  type RealNode,
+  SERVER,
+} from '../../support/real-cluster.ts';
+import { RespClient } from '../../support/resp-client.ts';
 import { RealGroups } from '../sharding/real-groups.ts';
-import { levelOf, OLD, restart, skipUnlessSharding as skip } from './previous.ts';
+import { crossesGroups, levelOf, OLD, restart, skipUnlessSharding as skip } from './previous.ts';
 
 const KEYS = Array.from({ length: 64 }, (_, i) => `list:${i}`);
 const PATIENCE = 60_000;
@@ -27,6 +35,7 @@ async function formOld(all: RealGroups): Promise<number> {
     all.groups.push(group);
     for (let i = 0; i < size; i++) {
       const node = await group.newcomer([
+        ...(crossesGroups ? [OWN_STANDALONE_PORT] : []),
         '--raft.follower-proxy',
         'yes',
         '--raft.slot-config',
@@ -52,6 +61,22 @@ async function witnessed({ groups }: RealGroups): Promise<void> {
     await until('a witness', await group.leader(), 'raft_witness_status', 'ok');
 }
 
+/** Appends to a list and to its twin in another slot, with a time to live, in a transaction or a script. */
+async function appendTwice(node: RealNode, key: string, element: string, kind: number) {
+  const keys = [key, `twin:${key}`];
+  const steps = keys.flatMap((one) => [
+    ['RPUSH', one, element],
+    ['EXPIRE', one, '3600'],
+  ]);
+  const commands = [
+    [['MULTI'], ...steps, ['EXEC']],
+    [['MULTI'], ...steps, ['TTL', key], ['EXEC']],
+    [['EVAL', "for i = 1, 2 do redis.call('RPUSH', KEYS[i], ARGV[1]) end", '2', ...keys, element]],
+  ][kind % 3];
+  const client = await RespClient.connect(node.standalonePort);
+  await Promise.all(commands.map((words) => client.ok(...words))).finally(() => client.close());
+}
+
 /** Appends unique elements through every node until the returned function is called. */
 function write(nodes: readonly RealNode[], restarting: ReadonlySet<RealNode>) {
   const acknowledged: string[] = [];
@@ -59,10 +84,12 @@ function write(nodes: readonly RealNode[], restarting: ReadonlySet<RealNode>) {
   let isOver = false;
   const loops = nodes.map(async (node) => {
     for (let i = 0; !isOver; i++) {
-      const element = `${node.port}:${i}`;
+      const hasTwin = crossesGroups && i % 5 === 0;
+      const element = `${node.port}:${i}${hasTwin ? ':twin' : ''}`;
       const { process } = node;
       try {
-        await node.call('RPUSH', KEYS[i % KEYS.length], element);
+        if (hasTwin) await appendTwice(node, KEYS[i % KEYS.length], element, i);
+        else await node.call('RPUSH', KEYS[i % KEYS.length], element);
         acknowledged.push(element);
       } catch (error) {
         // Only the clients of a node that restarts may notice.
@@ -123,7 +150,11 @@ t.test(
     await moveAround();
 
     const { acknowledged, errors } = await finish();
-    const lists = await Promise.all(KEYS.map((key) => all.nodes[0].call('LRANGE', key, '0', '-1')));
+    const read = (prefix) =>
+      Promise.all(KEYS.map((key) => all.nodes[0].call('LRANGE', prefix + key, '0', '-1')));
+    const lists = await read('');
+    const twins = lists.map((list) => list.filter((element) => element.endsWith(':twin')));
+    t.same(await read('twin:'), twins, 'transactions are whole, and in one order');
     const found = new Set(lists.flat());
     t.comment(`${acknowledged.length} acknowledged writes`);
     t.ok(acknowledged.length > 10 * KEYS.length);
