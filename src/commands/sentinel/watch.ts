@@ -11,6 +11,8 @@ export interface LocalSentinel {
   knows(name: string): boolean;
   /** A program asks for this name: from now on subscribers hear of the leader under it, too. */
   note(name: string): void;
+  /** A client is told that this node is the master. If that is or becomes wrong, subscribers hear of it. */
+  noteMaster(id: NodeId): void;
   /** The last leader that is known here. */
   readonly lastLeader: NodeId;
   /** Milliseconds without a leader after which another one is elected. */
@@ -32,15 +34,14 @@ export interface Watched {
 }
 
 /** Null: this node is in no cluster. */
-export function watched(
-  { node, session }: LocalContext,
-  { lastLeader }: LocalSentinel,
-): Watched | null {
+export function watched({ node, session }: LocalContext, sentinel: LocalSentinel): Watched | null {
+  const { lastLeader } = sentinel;
   const { nodes } = node.cluster(session.isSecure);
   const leader = nodes.find((each) => each.leader);
   const last = lastLeader === NO_NODE ? undefined : nodes.find(({ id }) => id === lastLeader);
   const master = leader ?? last ?? nodes[0];
   if (master === undefined) return null;
+  sentinel.noteMaster(master.id);
   return {
     master,
     isDown: leader === undefined,

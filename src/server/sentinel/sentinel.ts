@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
@@ -53,6 +54,8 @@ export class Sentinel implements LocalSentinel, PortHandler {
   /** The last leader that subscribers were told, and where it was. */
   lastLeader: NodeId = NO_NODE;
   #lastPlace: Places | null = null;
+  /** Another node that a reply has named as the master since then, such as a guess after a restart. */
+  #otherPlace: Places | null = null;
   #isLed = true;
   #reachable: ReadonlySet<NodeId> = new Set();
 
@@ -101,6 +104,12 @@ export class Sentinel implements LocalSentinel, PortHandler {
     if (oldest !== undefined && this.asked.size > MAX_ASKED_NAMES) this.asked.delete(oldest);
   }
 
+  noteMaster(id: NodeId): void {
+    const { replica } = this.#host.node;
+    if (replica !== null && id !== this.lastLeader)
+      this.#otherPlace ??= placesOf(this.#host, replica, id);
+  }
+
   get patienceMs(): number {
     return this.#host.settings.raftElectionTimeout;
   }
@@ -144,7 +153,21 @@ export class Sentinel implements LocalSentinel, PortHandler {
     const to = this.#lastPlace;
     if (before !== null && to !== null) {
       this.#tell((name, via) => switched({ name, from: before[via], to: to[via] }));
+      this.#otherPlace = null;
     }
+  }
+
+  /** Corrects clients that have a wrong address without a change of leader: a guess, or the leader's old one. */
+  #correct(replica: Replica, master: Places): void {
+    const to = placesOf(this.#host, replica, replica.leader);
+    if (to === null) return;
+    const told = [master, this.#otherPlace ?? master];
+    this.#lastPlace = to;
+    this.#otherPlace = null;
+    this.#tell((name, via) => {
+      const from = told.find((places) => addressText(places[via]) !== addressText(to[via]));
+      return from === undefined ? [] : switched({ name, from: from[via], to: to[via] });
+    });
   }
 
   /** Called periodically: tells which followers have come and gone. */
@@ -158,6 +181,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
       this.#tell((name, via) => masterChanged(name, isLed, master[via]));
     }
     this.#isLed = isLed;
+    if (isLed && !isOther) this.#correct(replica, master);
     const before = this.#reachable;
     const now = new Set<NodeId>();
     for (const { id, connected } of replica.peers.all()) if (connected) now.add(id);

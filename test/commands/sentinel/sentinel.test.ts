@@ -17,6 +17,8 @@ class FakeSentinel implements LocalSentinel {
     return true;
   }
 
+  noteMaster(): void {}
+
   note(name: string): void {
     this.asked.push(name);
   }

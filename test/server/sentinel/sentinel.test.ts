@@ -2,7 +2,7 @@ import t from 'tap';
 import { NULL_ARRAY } from '../../../src/resp/reply.ts';
 import { Simulation } from '../../sim/machine/sim-world.ts';
 import type { SimClient } from '../../sim/sim-client.ts';
-import { SimCluster } from '../../sim/sim-cluster.ts';
+import { SimCluster, type SimNode } from '../../sim/sim-cluster.ts';
 import { formed, send } from '../../support/sent.ts';
 
 const SENTINEL_PORT = 26379;
@@ -120,4 +120,48 @@ t.test('with raft.sentinel-names set, other names are unknown', async (t) => {
   for (const word of ['MASTER', 'REPLICAS', 'SENTINELS', 'CKQUORUM', 'FAILOVER']) {
     t.throws(() => ask(word, 'other'), /ERR No such master with that name/);
   }
+});
+
+/** Asks a node for the master, and collects the `+switch-master` messages that follow. */
+function listen(cluster: SimCluster, { address }: SimNode) {
+  const at = [{ ...address, port: SENTINEL_PORT }];
+  const heard: unknown[] = [];
+  const subscriber = cluster.client(at, 0, false, [['HELLO', '3']], ({ items }) => {
+    if (items[0] === 'message') heard.push(items[2]);
+  });
+  subscriber.send(['SUBSCRIBE', '+switch-master'], () => {});
+  const [host] = cluster.ask(cluster.client(at), [
+    'SENTINEL',
+    'GET-MASTER-ADDR-BY-NAME',
+    'mymaster',
+  ]);
+  return { host, heard };
+}
+
+t.test(
+  'a restarted node corrects the master that it has named before it knew the leader',
+  async (t) => {
+    const { simulation, cluster, leader, followers } = formed(5, 3, [
+      '--raft.sentinel-port',
+      `${SENTINEL_PORT}`,
+    ]);
+    leader.crash('kill');
+    cluster.until('another node leads', () => followers.some((node) => node.leads));
+    simulation.network.isolate(leader.machine.name);
+    leader.restart();
+    simulation.run(simulation.now + 100);
+    const { host, heard } = listen(cluster, leader);
+    simulation.network.healAll();
+    simulation.run(simulation.now + 5000);
+    t.equal(host, leader.address.host);
+    t.same(heard, [`mymaster ${host} 6379 ${cluster.leader().address.host} 6379`]);
+  },
+);
+
+t.test('subscribers hear of a new address of the same leader', async (t) => {
+  const { simulation, cluster } = start();
+  const { host, heard } = listen(cluster, cluster.node(0));
+  cluster.ask(cluster.client(), ['CONFIG', 'SET', 'replica-announce-ip', 'front']);
+  simulation.run(simulation.now + 2000);
+  t.same(heard, [`mymaster ${host} 6379 front 6379`]);
 });
