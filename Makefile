@@ -127,8 +127,9 @@ test-engines: build  ## changes the chart under writes, on a throw-away Kubernet
 	@node --enable-source-maps dist/test/engines/main.js --from '$(FROM)' \
 	  $(if $(filter command%,$(origin CONTEXT)),--context='$(CONTEXT)') $(call flags,IMAGE OLD_IMAGE ONLY KEEP)
 
-swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= SCENARIO= PLANTED= LOG=no SHRINK=yes)
-	@node --enable-source-maps dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES SCENARIO PLANTED LOG SHRINK KEEP_GOING)
+swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= SCENARIO= PLANTED= LOG=no SHRINK=yes SHIPPED=no)
+	@node --enable-source-maps $(if $(filter yes,$(SHIPPED)),--import ./dist/test/sim/shipped/rewrite.js) \
+	  dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES SCENARIO PLANTED LOG SHRINK KEEP_GOING)
 
 sim: build  ## the random simulations of single parts, by seed (SEED=1 ROUNDS=100)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),100) $(SUITE) -t 0 $(SIMULATIONS:%=dist/test/%.test.js)

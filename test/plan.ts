@@ -64,6 +64,7 @@ export const LONG: readonly string[] = [
   'sim/scenes/tracking',
   'sim/scenes/walks',
   'sim/scripts/determinism',
+  'sim/shipped/',
   'sim/swarm/',
   'sim/upgrades/skipped-entries',
   'sim/witness/placement-runs',

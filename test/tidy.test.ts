@@ -135,6 +135,7 @@ const ENTRY_POINTS: readonly string[] = [
   'raftlog/index.ts',
   'test/engines/main.ts',
   'test/jepsen/main.ts',
+  'test/sim/shipped/rewrite.ts',
   'test/sim/swarm/main.ts',
   'test/conformance/json/main.ts',
   'test/jepsen/matrix.ts',

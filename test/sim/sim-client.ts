@@ -3,6 +3,7 @@ import { isError, PushReply, type Reply } from '../../src/resp/reply.ts';
 import { ReplyParser } from '../../src/resp/reply-parser.ts';
 import type { Address, Socket, Timer, World } from '../../src/world/world.ts';
 import { SimSocket } from './machine/sim-socket.ts';
+import { SimTlsSocket } from './machine/tls/sim-tls.ts';
 
 /**
  * The outcome of a command. `unknown`: it was sent, but the connection ended or the time was up
@@ -275,6 +276,7 @@ export class SimClient {
 
 function simulated(socket: Socket | null): SimSocket | null {
   if (socket === null || socket instanceof SimSocket) return socket;
+  if (socket instanceof SimTlsSocket) return socket.raw;
   throw new Error('only a simulated socket can do that');
 }
 

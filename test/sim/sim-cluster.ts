@@ -1,10 +1,8 @@
-import { Logger } from '../../src/base/logger.ts';
-import { launch } from '../../src/config/launch.ts';
-import { ProofOfLife } from '../../src/replica/proof-of-life.ts';
+import { encryptsLinks } from '../../src/replica/links/peer-link.ts';
 import { isError, type PushReply, type Reply } from '../../src/resp/reply.ts';
-import { HttpPort } from '../../src/server/http/http-port.ts';
-import { Server } from '../../src/server/server.ts';
+import type { Server } from '../../src/server/server.ts';
 import type { World } from '../../src/world/world.ts';
+import { type Build, THIS_BUILD } from './builds.ts';
 import { SimHttp } from './machine/sim-http.ts';
 import type { SimMachine } from './machine/sim-machine.ts';
 import type { Simulation } from './machine/sim-world.ts';
@@ -22,8 +20,12 @@ export class SimNode {
   /** Listens with `--http-port`. */
   http: SimHttp | null = null;
   exitCode: number | null = null;
+  /** What its next process runs. */
+  build: Build = THIS_BUILD;
   /** Changes the world that later processes see, for tests that plant a bug. */
   view: (world: World) => World = (world) => world;
+  /** Called when its process ends itself, with {@link exitCode} set. */
+  onExit: () => void = () => {};
   /** Gets the log lines that report a divergence. */
   onDivergence: (report: string) => void = () => {};
 
@@ -39,11 +41,14 @@ export class SimNode {
   boot(): void {
     this.exitCode = null;
     this.machine.call((world) => {
-      this.server = this.#serve(this.view(world));
+      this.server = this.#serve(
+        this.view(Object.assign(world, { scripts: this.build.sharedScripts })),
+      );
     });
   }
 
   #serve(world: World): Server {
+    const { launch, Logger, ProofOfLife, Server, HttpPort } = this.build;
     const { host } = this.address;
     const asked = launch(
       ['--port', String(PORT), '--bind', host, '--raft.addr', `${host}:${PORT}`, ...this.options],
@@ -60,11 +65,16 @@ export class SimNode {
     const exited = (code: number): void => {
       this.exitCode = code;
       this.server = null;
+      this.onExit();
       this.machine.exit();
     };
     const server = new Server({
       world: this.http === null ? world : { ...world, http: this.http },
-      vouch: (orders) => this.machine.tellSecond(() => life.follow(orders)),
+      vouch: (orders) =>
+        this.machine.tellSecond(() => {
+          if (encryptsLinks(orders)) second.network.useTls(orders.tls, () => {});
+          life.follow(orders);
+        }),
       config: asked.config,
       logger: new Logger({
         pid: world.process.pid,

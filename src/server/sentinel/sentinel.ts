@@ -157,7 +157,7 @@ export class Sentinel implements LocalSentinel, PortHandler {
     }
   }
 
-  /** Corrects clients that have a wrong address without a change of leader: a guess, or the leader's old one. */
+  /** Tells subscribers if a guess was wrong, or if the same leader has a new address. */
   #correct(replica: Replica, master: Places): void {
     const to = placesOf(this.#host, replica, replica.leader);
     if (to === null) return;

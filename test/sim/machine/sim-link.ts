@@ -10,6 +10,7 @@ export interface Waiting {
 
 /** One direction between two machines. What it cannot carry now is resent later, as in TCP. */
 export class SimLink {
+  extraDelay = 0;
   readonly #kernel: SimKernel;
   readonly #random: Prng;
   #latency: Delay;
@@ -37,7 +38,7 @@ export class SimLink {
 
   /** A fresh one-way delay. */
   delay(): number {
-    return drawDelay(this.#random, this.#latency);
+    return this.extraDelay + drawDelay(this.#random, this.#latency);
   }
 
   /** `held` is notified once when the link opens again. */

@@ -1,5 +1,6 @@
 import { assert } from '../../../src/base/assert.ts';
 import type { Prng } from '../../../src/base/prng.ts';
+import type { Endpoint } from '../../../src/world/world.ts';
 import { SimEvent } from './event-queue.ts';
 import type { SimKernel } from './sim-kernel.ts';
 import { SimLink } from './sim-link.ts';
@@ -32,6 +33,8 @@ export class SimNetwork {
   readonly random: Prng;
   /** When connections were last swallowed. */
   swallowedAt: number = Number.NEGATIVE_INFINITY;
+  /** Sees each connection that a process asks for, and may change it. */
+  dial: (from: ProcessNetwork, to: Endpoint) => Endpoint = (_from, to) => to;
   readonly #kernel: SimKernel;
   readonly #hosts: Map<string, NetworkHost> = new Map();
   readonly #links: Map<number, SimLink> = new Map();
@@ -111,6 +114,11 @@ export class SimNetwork {
   clog(from: string, to: string, milliseconds: number): void {
     this.#note(`clog ${from} to ${to}`);
     this.#link(from, to).clog(milliseconds);
+  }
+
+  /** Milliseconds that each message takes on top of the latency. */
+  setExtraDelay(from: string, to: string, milliseconds: number): void {
+    this.#link(from, to).extraDelay = milliseconds;
   }
 
   setLatency(from: string, to: string, latency: Delay): void {

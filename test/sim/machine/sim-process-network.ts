@@ -1,6 +1,11 @@
 import type { Prng } from '../../../src/base/prng.ts';
+import {
+  NO_CERTIFICATES,
+  type TlsSettings,
+  tlsSettingsOf,
+} from '../../../src/base/tls-settings.ts';
 import type {
-  Address,
+  Endpoint,
   Listener,
   ListenerEvents,
   Network,
@@ -11,6 +16,7 @@ import type { NetworkHost, SimNetwork } from './sim-network.ts';
 import { type NetworkOptions, SimSystemError } from './sim-options.ts';
 import type { SimProcess } from './sim-process.ts';
 import { SimSocket, type SocketHost } from './sim-socket.ts';
+import { SimTlsSocket } from './tls/sim-tls.ts';
 
 const FIRST_EPHEMERAL_PORT = 40_000;
 const EPHEMERAL_PORTS = 20_000;
@@ -19,6 +25,7 @@ const EPHEMERAL_PORTS = 20_000;
 export class ProcessNetwork implements Network, SocketHost {
   readonly host: NetworkHost;
   readonly process: SimProcess;
+  tls: TlsSettings = NO_CERTIFICATES;
   readonly #net: SimNetwork;
   readonly #listeners: Map<number, SimListener> = new Map();
   #connections = 0;
@@ -41,10 +48,10 @@ export class ProcessNetwork implements Network, SocketHost {
     return this.host.answers;
   }
 
-  listen(at: Address, events: ListenerEvents): Listener {
+  listen(at: Endpoint, events: ListenerEvents): Listener {
     this.process.enter(0);
     const reach = this.#net.listensFor(at.host, this.host);
-    const listener = new SimListener(this, at.port, { reach, events });
+    const listener = new SimListener(this, at.port, { reach, events, needsTls: at.tls === true });
     if (reach === null) listener.fail('EADDRNOTAVAIL');
     else if (this.#listeners.has(at.port)) listener.fail('EADDRINUSE');
     else {
@@ -54,8 +61,9 @@ export class ProcessNetwork implements Network, SocketHost {
     return listener;
   }
 
-  connect(to: Address, events: SocketEvents): Socket {
+  connect(asked: Endpoint, events: SocketEvents): Socket {
     this.process.enter(0);
+    const to = this.#net.dial(this, asked);
     const target = this.#net.resolve(to.host, this.host);
     const ends = {
       local: { host: this.host.address, port: this.#ephemeralPort() },
@@ -65,11 +73,12 @@ export class ProcessNetwork implements Network, SocketHost {
     socket.listenTo(events);
     if (target === null) socket.abort('ENOTFOUND', `no machine is called ${to.host}`);
     else this.#net.connect(socket, this.host, target, to.port);
-    return socket;
+    return to.tls ? new SimTlsSocket(socket, this.tls).connect(events) : socket;
   }
 
-  /** Here nobody listens in. */
-  useTls(): void {}
+  useTls(settings: TlsSettings): void {
+    this.tls = tlsSettingsOf(settings);
+  }
 
   localAddresses(): readonly string[] {
     return [this.host.address];
@@ -107,6 +116,7 @@ export class ProcessNetwork implements Network, SocketHost {
 
 interface ListenerOptions {
   readonly reach: 'all' | 'self' | null;
+  readonly needsTls: boolean;
   readonly events: ListenerEvents;
 }
 
@@ -115,12 +125,14 @@ class SimListener implements Listener {
   readonly reach: 'all' | 'self' | null;
   readonly #network: ProcessNetwork;
   readonly #events: ListenerEvents;
+  readonly #needsTls: boolean;
   #closed = false;
 
   constructor(network: ProcessNetwork, port: number, options: ListenerOptions) {
     this.#network = network;
     this.port = port;
     this.reach = options.reach;
+    this.#needsTls = options.needsTls;
     this.#events = options.events;
   }
 
@@ -149,7 +161,10 @@ class SimListener implements Listener {
     });
     socket.stand();
     process.tell('accepted', socket.remote.port, () => {
+      const { tls } = this.#network;
       if (this.#closed) socket.destroy();
+      else if (tls.tlsCertFile !== '')
+        new SimTlsSocket(socket, tls).accept(this.#events, this.#needsTls);
       else socket.listenTo(this.#events.accepted(socket));
     });
     return socket;

@@ -33,7 +33,10 @@ export async function admin(
   const unwatch = run.tasks.watch(machine);
   const tools = toolsOn(machine, lines, run.scenario.settings['requirepass']);
   const end = Promise.race([run.sleep(killAfter), ...(killed ? [killed] : [])]);
-  const status = await Promise.race([runAdmin(args, tools), end.then(() => null)]);
+  const status = await Promise.race([
+    runAdmin([...args, ...tlsOptions(run, args)], tools),
+    end.then(() => null),
+  ]);
   unwatch();
   const text = lines.join('\n');
   machine.crash({ kind: 'kill' });
@@ -41,6 +44,14 @@ export async function admin(
   run.say(`balsa-admin ${args.join(' ')}: ${status ?? 'interrupted'}\n${text}`.trimEnd());
   if (/\n\s+at /.test(text)) run.fail('exit', `balsa-admin ${args.join(' ')} crashed: ${text}`);
   return { status, text, start };
+}
+
+function tlsOptions({ scenario }: Run, [command]: readonly string[]): string[] {
+  const isNeeded =
+    'tls-port' in scenario.settings && !['restore', 'recover', 'verify'].includes(command);
+  return isNeeded
+    ? '--tls --cacert ca/ca.crt --cert ca/admin.crt --key ca/admin.key'.split(' ')
+    : [];
 }
 
 export function toolsOn(
@@ -51,7 +62,14 @@ export function toolsOn(
   return {
     world,
     look: world.files,
-    view: (path, done) => done(new Error(`${path}: a simulated store has no read-only view`), null),
+    // A simulated store has no read-only view, so this opens the store itself.
+    view: (path, done) =>
+      world.snapshots.open(path, (error, store) =>
+        done(
+          error,
+          store && { store, spell: (text) => text, close: (closed) => store.close(closed) },
+        ),
+      ),
     removeDirectory: (path) =>
       disk.names.change([{ ...disk.names.place(path, 'remove'), node: null }]),
     out: (text) => lines.push(text),

@@ -29,6 +29,7 @@ import { crossQueues } from './clients/cross-group/queues.ts';
 import { crossReplies } from './clients/cross-group/replies.ts';
 import { crossSearch } from './clients/cross-group/search.ts';
 import { crossTokens } from './clients/cross-group/tokens.ts';
+import { crossVectors } from './clients/cross-group/vectors.ts';
 import { crossVisitors } from './clients/cross-group/visitors.ts';
 import { DOCUMENTS } from './clients/documents.ts';
 import { crossFamilies, families } from './clients/families.ts';
@@ -41,6 +42,7 @@ import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
 import { subscribers } from './clients/subscribers.ts';
+import { DEPLOYMENTS } from './deployments/features.ts';
 import { readdress } from './faults/addresses.ts';
 import { clockDrift, clockStep, suspend } from './faults/clocks.ts';
 import { clone } from './faults/clones.ts';
@@ -54,8 +56,9 @@ import { poisonedEntry } from './faults/poison.ts';
 import { absence, busy, crash, hungGroup, pause, powerCut, relay } from './faults/processes.ts';
 import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
+import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 
-export { SETTINGS } from './settings.ts';
+export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings];
 
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
@@ -69,6 +72,8 @@ export const CLIENTS: readonly Feature[] = [
   ...[locks, queues, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
+  crossVectors,
+  ...DEPLOYMENTS.clients,
   ...BLOOM,
   ...DOCUMENTS,
 ];
@@ -78,6 +83,7 @@ export const ACTIONS: readonly Feature[] = [
   ...[move, cancel, addGroup, balance, removeGroup, claim, unshard, placementRule],
   ...[importFile, halfImport, follow, backup],
   ...[configSet, raiseLevel, snapshot, status, clientPause, minReplicas],
+  ...DEPLOYMENTS.actions,
 ];
 
 export const FAULTS: readonly Feature[] = [
@@ -85,6 +91,7 @@ export const FAULTS: readonly Feature[] = [
   ...[partition, cut, lag, reset, awayAndBack],
   ...[damage, damageAll],
   ...[slowDisk, fullMemory, fullDisk, smallVolumes, failingSnapshots],
+  ...DEPLOYMENTS.faults,
   ...[clockStep, clockDrift, suspend],
   ...[lostDisk, reusedAddress, lostGroup, poisonedEntry, readdress, clone],
 ];

@@ -276,7 +276,7 @@ export class Fleet {
     let undoneAt = 0;
     const set = (value: boolean): void => {
       isImporting = value;
-      const keeps = keyspace.replaced.areKept;
+      const keeps = keyspace.replaced?.areKept === true;
       if ((value === group.isImporting && keeps === group.keepsOldData) || !group.isNews(keyspace))
         return;
       if (value ? !keeps : group.keepsOldData && undoneAt !== keyspace.index)
@@ -286,7 +286,8 @@ export class Fleet {
       group.keepsOldData = keeps;
     };
     Object.defineProperty(keyspace, 'isImporting', { get: () => isImporting, set });
-    const { replaced } = keyspace;
+    // A server of release 0.3 cannot undo an import.
+    const { replaced = { putBack() {} } } = keyspace;
     const putBack = replaced.putBack.bind(replaced);
     replaced.putBack = () => {
       undoneAt = keyspace.index;

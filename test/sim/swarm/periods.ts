@@ -52,6 +52,11 @@ export class Periods<Name extends string = string> {
     this.#polled.delete(name);
   }
 
+  /** How often they have begun. */
+  count(names: readonly Name[]): number {
+    return names.reduce((sum, name) => sum + (this.#periods.get(name)?.length ?? 0), 0);
+  }
+
   /** They excuse nothing from now on, until they hold again. */
   forget(names: readonly Name[]): void {
     for (const name of names) {

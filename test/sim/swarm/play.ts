@@ -77,7 +77,7 @@ async function phases(run: Run): Promise<void> {
   await recover(run, featuresOf(scenario.steps));
   run.isEnding = true;
   await clients.end();
-  for (const { check } of featuresOf(scenario.clients)) await check?.(run);
+  for (const { check } of featuresOf([...scenario.clients, ...scenario.steps])) await check?.(run);
   await recover(run, []);
 }
 

@@ -1,4 +1,5 @@
 import { Prng } from '../../../src/base/prng.ts';
+import { suitsSharding } from './clients/orchestrator.ts';
 import type { Draft, Feature, Scenario, Shape, Step } from './feature.ts';
 import { ACTIONS, CLIENTS, FAULTS, featureNamed, SETTINGS, THEMES } from './features.ts';
 import { drawLimits } from './limits.ts';
@@ -67,7 +68,9 @@ export function drawScenario(seed: number, focus: Focus = {}): Scenario {
   ];
   const settings = focus.settings ?? drawSettings(random, shape, chosen.flat());
   const [clients, actions, faults] = chosen.map((features) =>
-    features.filter(({ fits }) => fits?.({ shape, settings }) ?? true),
+    features
+      .filter(({ fits }) => fits?.({ shape, settings }) ?? true)
+      .filter((feature) => suitsSharding(feature, { settings })),
   );
   return {
     seed,

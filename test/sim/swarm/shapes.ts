@@ -2,6 +2,7 @@ import type { Prng } from '../../../src/base/prng.ts';
 import { SLOTS } from '../../../src/slots/key-slot.ts';
 import { without } from '../../../src/slots/ranges.ts';
 import { admin } from './admin.ts';
+import { isExternal, publishFirstMap } from './clients/orchestrator.ts';
 import type { Node } from './fleet.ts';
 import { GAP } from './keys.ts';
 import { pick } from './random.ts';
@@ -30,6 +31,7 @@ export async function form(run: Run): Promise<void> {
   }
   if (shape.peers === 'grown') await insist(run, teams[0][0], 'RAFT.CLUSTER', 'INIT');
   await must(run, 'the groups form', () => run.fleet.nodes.every((node) => node.group?.isWhole));
+  if (isExternal(run.scenario)) return publishFirstMap(run);
   const [[first], ...others] = teams;
   for (const [node] of others)
     await insist(run, node, 'CLUSTER', 'MEET', first.address.host, '6379');
@@ -59,7 +61,8 @@ async function found(run: Run, [first, ...others]: readonly Node[], i: number): 
   const bound = (n: number): number => Math.round((n * SLOTS) / groups.length);
   const slots = without([{ first: bound(i), last: bound(i + 1) - 1 }], gap ? [GAP] : []);
   const bounds = slots.flatMap((range) => [`${range.first}`, `${range.last}`]);
-  if (groups.length === 1) await insist(run, first, 'RAFT.CLUSTER', 'INIT');
+  if (groups.length === 1 || isExternal(run.scenario))
+    await insist(run, first, 'RAFT.CLUSTER', 'INIT');
   else await insist(run, first, 'CLUSTER', 'ADDSLOTSRANGE', ...bounds);
   for (const node of others) await insist(run, node, 'RAFT.CLUSTER', 'JOIN', first.at);
 }

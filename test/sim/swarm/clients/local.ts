@@ -97,6 +97,7 @@ export const local: Feature = {
         run.tasks.spawn(() => visit(node));
       }
       await run.sleep(LOOK);
+      await run.awaitActivity();
     }
   },
 };

@@ -1,0 +1,48 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import t from 'tap';
+import { drawScenario } from '../swarm/scenario.ts';
+
+const url = (path: string): string => new URL(path, import.meta.url).href;
+
+/** What reaches the wire, the disk and the status is where an enumerable field would show. */
+const WIDE = drawScenario(1, {
+  features: [
+    'cross-bank',
+    'cross-families',
+    'cross-search',
+    'documents',
+    'local',
+    'move',
+    'backup',
+    'status',
+    'crash',
+  ],
+  shape: { groups: [3, 1] },
+  settings: { 'raft.standalone-port': '6400' },
+});
+const SCENARIOS = [{ ...WIDE, steps: WIDE.steps.slice(0, 8) }, drawScenario(101)];
+
+const PROGRAM = `
+  import { Logger } from '${url('../../../src/base/logger.js')}';
+  import { play } from '${url('../swarm/play.js')}';
+  const verdicts = [];
+  for (const scenario of JSON.parse(process.argv[1])) {
+    const { problem, hash } = await play(scenario);
+    verdicts.push({ problem, hash });
+  }
+  console.log(JSON.stringify({ source: String(Logger), verdicts }));`;
+
+/** In a process of its own, because INFO shows the memory of Lua, which all runs of a process share. */
+async function playAll(scenarios: readonly object[], ...flags: string[]) {
+  const args = [...flags, '--input-type=module', '-e', PROGRAM, JSON.stringify(scenarios)];
+  return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout);
+}
+
+t.test('rewritten code keeps the guarantees, and sends the same bytes as its source', async (t) => {
+  t.setTimeout(0);
+  const { source, verdicts } = await playAll(SCENARIOS, '--import', url('./rewrite.js'));
+  t.match(source, /this\.\$\w/, 'private members are rewritten');
+  for (const { problem } of verdicts) t.equal(problem, null);
+  t.same(verdicts[0], (await playAll(SCENARIOS.slice(0, 1))).verdicts[0]);
+});

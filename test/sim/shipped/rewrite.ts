@@ -1,0 +1,18 @@
+/**
+ * With `node --import` of this file, the classes of the product are rewritten as they load, in the same
+ * way as for the server's bundle. Simulations then run the code that is shipped.
+ */
+import { type LoadHook, register } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+
+const DIST = new URL('../../../', import.meta.url);
+const { plainMembers } = await import(new URL('../tools/plain-members.js', DIST).href);
+
+export const load: LoadHook = async (url, context, next) => {
+  const loaded = await next(url, context);
+  const isProduct = url.startsWith(`${DIST}src/`) || url.startsWith(`${DIST}raftlog/`);
+  return isProduct ? { ...loaded, source: plainMembers(String(loaded.source)) } : loaded;
+};
+
+// Node.js loads this file again in the thread that runs the hook.
+if (isMainThread) register(import.meta.url);

@@ -1,0 +1,83 @@
+/** docs/backup.md, "Make a cluster of the last node". */
+import { copyFolder } from '../actions/backups.ts';
+import { isSafeToLose } from '../actions/members.ts';
+import { admin } from '../admin.ts';
+import type { Feature } from '../feature.ts';
+import type { Group, Node } from '../fleet.ts';
+import type { Run } from '../run.ts';
+import { lostGroup } from './losses.ts';
+import { anyGroup, moment } from './targets.ts';
+
+/** Milliseconds for which the fault waits for a healthy group, and in which the new node must serve. */
+const WAIT = 8000;
+const START = 20_000;
+
+/** The data member whose log has all that was acknowledged, because no other log ends later. */
+function newestOf({ nodes, members }: Group): Node | undefined {
+  const last = Math.max(...members.map(({ store }) => store.log.lastIndex));
+  const newest = nodes.filter(
+    ({ isVoter, replica }) => isVoter && replica.store.log.lastIndex === last,
+  );
+  return newest.find(({ leads }) => !leads) ?? newest[0];
+}
+
+async function recoverFrom(run: Run, survivor: Node): Promise<Node | null> {
+  const node = run.addNode();
+  // While it replays the log, its slot maps are history, which the checks must not take for news.
+  node.isForeign = true;
+  node.settings['raft.skip-entry'] = survivor.settings['raft.skip-entry'] ?? '';
+  const { machine } = survivor;
+  machine.restart();
+  const args = ['recover', '--from', '.', '--dir', 'new', '--addr', node.at];
+  const { status, text } = await admin(run, args, { machine });
+  if (status !== 0) {
+    run.fail('recovery', `the files of ${survivor.name} cannot be recovered: ${text}`);
+    return null;
+  }
+  copyFolder(machine, 'new', node.machine.world.files, '');
+  survivor.crash('kill');
+  node.boot();
+  if (await run.tasks.until(() => node.replica?.servesReads, START, 1)) return node;
+  run.fail('recovery', 'a recovered node does not start');
+  return null;
+}
+
+/**
+ * A group's servers fail for good under load, and the one with the newest log becomes a new group in its
+ * place. So no acknowledged write may be lost, and the clients go on with their keys.
+ */
+export const lostMajority: Feature = {
+  name: 'recover',
+  chance: 0.2,
+  maxSteps: 1,
+  repair: lostGroup.repair,
+  async run(run, random) {
+    const { fleet } = run;
+    await moment(run, random);
+    let group: Group | undefined;
+    const isReady = (): boolean => {
+      group = anyGroup(run, random);
+      if (!group?.isWhole || fleet.lostGroups.length > 0) return false;
+      return isSafeToLose(run, group.nodes, group) && newestOf(group) !== undefined;
+    };
+    if (!(await run.tasks.until(isReady, WAIT, 100)) || !isReady() || run.isCalming) return false;
+    const survivor = newestOf(group);
+    for (const node of group.nodes) {
+      node.crash('kill');
+      node.isRetired = true;
+    }
+    group.isLost = true;
+    const ends = (['outage', 'cold-start'] as const).map((name) => run.conditions.begin(name));
+    const node = await recoverFrom(run, survivor);
+    if (node === null) return false;
+    node.isForeign = false;
+    node.onReplica(node.replica);
+    const { slots, isImporting } = node.replica.keyspace;
+    Object.assign(node.group, { slots, lastSlots: slots ?? group.lastSlots, isImporting });
+    const live = fleet.groups.find((other) => other !== node.group && other.slots)?.leader;
+    if (live !== undefined) await admin(run, ['cluster', 'create', live.at, node.at]);
+    for (const end of ends) end();
+    run.count('groups recovered');
+    return true;
+  },
+};
