@@ -26,9 +26,16 @@ export const OLD_LEVEL_SETTING: Setting = {
   draw: () => ({ [LIMIT]: `${OLD_LEVEL}` }),
 };
 
-/** The last release is known to fail under these faults, and lacks the `raft.auto-init` of `grown` groups. */
-function suitsPrevious({ shape, steps }: Scenario): boolean {
-  return shape.peers !== 'grown' && !steps.some(({ name }) => /^(clone|roll|full-disk)/.test(name));
+/** These meet known faults of the last release, or change a class of this build. */
+const NEEDS_THIS_BUILD =
+  /^(clone|roll|full-disk|hung-group|cross-replies|cross-visitors|poisoned-entry)/;
+
+/** A `grown` group needs `raft.auto-init`, which the last release lacks. */
+function suitsPrevious({ shape, clients, steps }: Scenario): boolean {
+  return (
+    shape.peers !== 'grown' &&
+    ![...clients, ...steps].some(({ name }) => NEEDS_THIS_BUILD.test(name))
+  );
 }
 
 const isHeld = (node: Node): boolean => node.build !== THIS_BUILD || node.settings[LIMIT] !== '0';
@@ -88,7 +95,7 @@ export const upgrade: Feature = {
     if (PREVIOUS === null || !suitsPrevious(run.scenario)) return;
     // Servers that are added later have the new release.
     run.beforeStart.push((node) => {
-      if (run.fleet.groups.length === 0) node.build = PREVIOUS;
+      if (run.now === 0) node.build = PREVIOUS;
     });
   },
   async run(run, random) {
