@@ -26,10 +26,27 @@ export function highest(positions: readonly (Position | null)[]): Position | nul
   return positions.reduce((a, b) => (a === null || (b !== null && reaches(b, a)) ? b : a), null);
 }
 
-/** Whether a candidate's log has all that this node has, or had (D2). */
+/** Whether a candidate's log has all that this node has, had (D2), or knows to be committed (D8). */
 export function isElectable(raft: RaftState, index: LogIndex, term: Term): boolean {
-  const { log, floor } = raft;
-  return log.isUpToDate(index, term) && (floor === null || reaches({ index, term }, floor));
+  const least = highest([raft.floor, raft.knownCommit]);
+  return raft.log.isUpToDate(index, term) && (least === null || reaches({ index, term }, least));
+}
+
+/** A leader knows that this node has acknowledged this entry (D7). */
+export function raiseFloor(raft: RaftState, acknowledged: Position): void {
+  raft.floor = highest([raft.floor, acknowledged]);
+  releaseFloor(raft);
+  if (raft.floor !== null) stepDown(raft);
+}
+
+/** D8. */
+export function setKnownCommit(raft: RaftState, commit: Position | null): void {
+  raft.knownCommit = commit;
+  if (raft.lacksKnownCommit) stepDown(raft);
+}
+
+function stepDown(raft: RaftState): void {
+  if (raft.role !== 'follower') becomeFollower(raft, raft.term, NO_NODE, 'its log lacks entries');
 }
 
 /** Drops the floor once the disk has reached it (D4). */

@@ -20,7 +20,7 @@ import {
   onVoteResponse,
   repeatPreVote,
 } from './election.ts';
-import { limitFloor, refill, releaseFloor } from './floor.ts';
+import { limitFloor, raiseFloor, refill, releaseFloor, setKnownCommit } from './floor.ts';
 import { acknowledge, onAppend, onHeartbeat } from './follower.ts';
 import { advanceCommit, onAppendResponse, onHeartbeatResponse } from './leader.ts';
 import { distrustClock, holdsLease, promiseAtStart } from './lease.ts';
@@ -359,6 +359,16 @@ export class Raft {
   /** The leader of `end.term` has told this process where its log ends. */
   limitFloor(end: Position): void {
     limitFloor(this.#raft, end);
+  }
+
+  /** A leader says that this node has acknowledged this entry. */
+  raiseFloor(acknowledged: Position): void {
+    raiseFloor(this.#raft, acknowledged);
+  }
+
+  /** No log that ends before this entry is elected. */
+  set knownCommit(commit: Position | null) {
+    setKnownCommit(this.#raft, commit);
   }
 
   /** Without a leader: takes entries whose chain follows this log. False: they are refused. */

@@ -60,6 +60,8 @@ export class RaftState {
   readonly configurations: Configurations;
   /** Where the log ended before it was damaged; null: it lacks nothing that it had (SPEC, D1). */
   floor: Position | null;
+  /** An entry that is known to be committed, although this log may lack it (SPEC, D8). */
+  knownCommit: Position | null = null;
 
   electionDeadline: MonotonicMs;
   /** When the leader was last heard from; votes are refused for a while after that. */
@@ -165,9 +167,14 @@ export class RaftState {
    * the entries that the old majority, itself included, needs (§4.2.2; SPEC, C6).
    */
   get mayCampaign(): boolean {
-    if (this.isLoading || this.floor !== null) return false;
+    if (this.isLoading || this.floor !== null || this.lacksKnownCommit) return false;
     if (voterIds(this.configuration).length === 0) return false;
     return this.configurations.isVoterSince(this.commit, this.self);
+  }
+
+  get lacksKnownCommit(): boolean {
+    const { knownCommit: known, log } = this;
+    return known !== null && (log.lastTerm - known.term || log.last - known.index) < 0;
   }
 
   /** Whether this node has a live leader, so that an election would only disrupt (§4.2.3). */

@@ -19,6 +19,7 @@ import type { LogStore } from './log-store.ts';
 import type { Membership } from './membership.ts';
 import type { Performer } from './performer.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
+import type { RollbackGuard } from './repair/rollback-guard.ts';
 import type { StorageRepair } from './repair/storage-repair.ts';
 import type { ReplicaEvents, ReplicaSettings, TurnProgress } from './replica-setup.ts';
 import type { SkipAgreement } from './skips/skip-agreement.ts';
@@ -48,6 +49,7 @@ interface DrivenReplica {
   readonly space: LogSpace;
   readonly clock: LogClock;
   readonly levels: FeatureLevels;
+  readonly rollback: RollbackGuard;
   readonly liveness: Liveness;
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
@@ -146,6 +148,7 @@ export class EventLoop {
     if (this.#setup.mustLeave()) events.removed();
     else if (hasChores && this.#hasRightRole()) {
       witness?.turn(now);
+      replica.rollback.turn(now);
       replica.storage.turn(now);
     }
   }

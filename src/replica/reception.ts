@@ -1,4 +1,4 @@
-import type { NodeId } from '../base/ids.ts';
+import { asLogIndex, type NodeId } from '../base/ids.ts';
 import { findMember, isVoter } from '../raft/configuration.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { ClockTalk } from './clock-talk.ts';
@@ -12,6 +12,7 @@ import {
   FRAME_FETCHED,
   FRAME_FORGOTTEN,
   FRAME_HANDOVER,
+  FRAME_HISTORY,
   FRAME_HOLDINGS,
   FRAME_LEVEL,
   FRAME_MESSAGE,
@@ -33,6 +34,7 @@ import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
 import type { Refill } from './repair/refill.ts';
+import type { RollbackGuard } from './repair/rollback-guard.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
@@ -52,6 +54,7 @@ interface ReceptionSetup {
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
   readonly refill: Refill;
+  readonly rollback: RollbackGuard;
   readonly readIndexes: ReadIndexes;
   readonly events: ReplicaEvents;
   /** Tells the core the time. */
@@ -78,6 +81,10 @@ export class Reception {
    * receiving everything that is sent while a link is up.
    */
   receive(from: NodeId, frame: Frame): boolean {
+    const { rollback } = this.#setup;
+    if (frame.type === FRAME_HISTORY) return rollback.heard(from, frame.header);
+    if (rollback.forked.size > 0 && rollback.forked.has(from) && frame.type !== FRAME_REMOVED)
+      return true;
     switch (frame.type) {
       case FRAME_MESSAGE:
         return this.#setup.snapshots.acceptsEntries && this.#message(from, frame);
@@ -93,7 +100,7 @@ export class Reception {
       case FRAME_SUBSCRIBERS:
         return this.#pubsub(from, frame);
       case FRAME_FORGOTTEN:
-        if (frame.header.length === 8) this.#hasForgotten(frame.header.readDoubleLE(0));
+        if (frame.header.length === 8) rollback.forgotten(asLogIndex(frame.header.readDoubleLE(0)));
         return frame.header.length === 8;
       case FRAME_HANDOVER:
         if (frame.header.length === 8) this.#handOver(from, frame.header.readDoubleLE(0));
@@ -155,6 +162,7 @@ export class Reception {
     // The sender was removed while it was away, and is told so when it reopens its link. Only the
     // last message of a leader that has removed itself is still accepted.
     if (message.kind !== 'timeout-now' && roster.isGone(from)) return false;
+    if (!this.#setup.rollback.admits(message)) return true;
     if (message.kind === 'append') this.stats.appendsWithEntries++;
     if (message.kind === 'append' || message.kind === 'heartbeat') this.stats.appends++;
     wake();
@@ -192,17 +200,5 @@ export class Reception {
     if (term !== raft.term || isTooSoon || raft.transfer(to) !== null) return;
     this.#handover = { term, at: raft.now };
     turns.requestChores();
-  }
-
-  /** The leader relies on entries that this node had acknowledged. */
-  #hasForgotten(match: number): void {
-    const { last, self } = this.#setup.raft;
-    if (last >= match) return;
-    this.#setup.events.unfit(
-      `This node's log ends at entry ${last}, but it acknowledged entry ${match}: its files were ` +
-        'put back to an older state, or its disk has lost synced writes. Stopping to protect ' +
-        `committed data. Remove it (RAFT.NODE REMOVE ${self}), move its files away, and join it ` +
-        'again',
-    );
   }
 }

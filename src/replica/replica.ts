@@ -41,6 +41,7 @@ import { Performer } from './performer.ts';
 import { type Proposal, Proposals } from './proposals.ts';
 import { ReadIndexes } from './reads/read-indexes.ts';
 import { Reception } from './reception.ts';
+import { RollbackGuard } from './repair/rollback-guard.ts';
 import { StorageRepair } from './repair/storage-repair.ts';
 import {
   type ReplicaEvents,
@@ -101,6 +102,7 @@ export class Replica {
   readonly divergence: DivergenceDetector;
   readonly repair: Repair;
   readonly storage: StorageRepair;
+  readonly rollback: RollbackGuard;
   readonly skips: SkipAgreement;
   #removed = false;
   #stopped = false;
@@ -158,13 +160,19 @@ export class Replica {
     this.levels = new FeatureLevels(all);
     this.repair = new Repair({ ...all, touch: appended });
     this.storage = new StorageRepair({ ...all, touch: appended, applied: () => this.applied });
+    const { storage, levels } = this;
+    this.rollback = new RollbackGuard({ ...all, storage, levels, touch: appended });
     this.divergence = new DivergenceDetector({ ...all, repair: this.repair });
     this.skips = new SkipAgreement({ ...all, journal, divergence: this.divergence });
-    this.membership = new Membership({ ...all, appender, levels: this.levels, appended });
+    this.membership = new Membership({ ...all, appender, levels, appended });
     this.candidacy = new Candidacy({ raft, peers: this.peers, turns: this.turns, world });
     this.#reception = this.#makeReception();
     this.#performer = this.#makePerformer();
     this.#loop = this.#makeLoop();
+    this.#start();
+  }
+
+  #start(): void {
     this.roster.follow();
     this.snapshots.start();
     this.touch();
@@ -239,6 +247,7 @@ export class Replica {
       ...parts,
       readIndexes: this.readIndexes,
       refill: this.storage.refill,
+      rollback: this.rollback,
       clockTalk: this.#clockTalk,
       events: this.#events,
       wake: () => this.#loop.wake(),
@@ -259,6 +268,7 @@ export class Replica {
       warn: (text) => this.#events.warning(text),
       touch: () => this.touch(),
       perform: () => this.#performer.perform(),
+      admits: (from, term) => this.rollback.admitsSnapshot(from, term),
       adopted: (meta) => {
         adoptSnapshot(this, this.#applier, meta);
         this.#events.loading();
@@ -401,6 +411,7 @@ export class Replica {
     this.turns.stop();
     this.candidacy.stop();
     this.storage.stop();
+    this.rollback.save(Number.POSITIVE_INFINITY);
     this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();

@@ -35,6 +35,7 @@ const IMPACTS = {
   'log-full': 'danger',
   'checksum-disputed': 'danger',
   'repair-stalled': 'danger',
+  'history-forked': 'danger',
   'slots-disputed': 'danger',
   'slots-locked': 'danger',
   'second-cluster': 'danger',

@@ -73,3 +73,31 @@ t.test('D5: a sound log never becomes less up to date', async (t) => {
   t.ok(raft.refill(batch(2, [4])));
   t.same([raft.last, raft.term], [2, 5]);
 });
+
+t.test('D7: a floor from the leader counts like one from the disk', async (t) => {
+  const node = new Solo({ log: [1, 1], term: 2 });
+  node.raft.raiseFloor({ index: 2, term: 1 });
+  t.equal(node.raft.floor, null);
+  node.raft.raiseFloor({ index: 3, term: 2 });
+  t.equal(node.beaten(2, 2, 3).raft.commit, 0);
+  t.equal(node.appended(2, 2, [1, 1], [2, 2]).persist().raft.floor, null);
+});
+
+t.test('D8: no log is elected that ends before a known commit', async (t) => {
+  const informed = () => {
+    const node = new Solo({ log: [1, 1], term: 2 });
+    node.raft.knownCommit = { index: 5, term: 2 };
+    return node;
+  };
+  const grants = (lastIndex) =>
+    informed()
+      .askedForVote(2, 4, { preVote: true, lastIndex, lastTerm: 2 })
+      .sent('vote-response')[0].granted;
+  t.same([grants(4), grants(5)], [false, true]);
+  t.same(
+    informed()
+      .wait(3 * TIMEOUT)
+      .messages(),
+    [],
+  );
+});

@@ -73,6 +73,8 @@ export const FRAME_SPACE = 35;
 export const FRAME_PROXY_PING = 36;
 /** From level 4 on. What the sender knows of messages without an entry: see {@link MessageState}. */
 export const FRAME_MESSAGE_STATE = 37;
+/** From level 4 on, first on each consensus link. What the sender knows to be committed: `HistoryReport`. */
+export const FRAME_HISTORY = 38;
 /** The sender is alive; the header's one byte is 1 if its server thread is busy. */
 export const FRAME_ALIVE = 16;
 /** The sender's clocks: see {@link packClockReport}. */

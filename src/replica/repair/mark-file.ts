@@ -91,6 +91,12 @@ export class MarkFile {
     this.#write(0);
   }
 
+  /** The log is discarded, and no other node relies on its entries. */
+  forgetEntries(): void {
+    this.#state.index = 0;
+    this.#state.term = 0;
+  }
+
   /** Whether term and vote are durable here, and no earlier callback waits. */
   get isDurable(): boolean {
     return this.#owed === 0 && this.#waiting.length === 0;

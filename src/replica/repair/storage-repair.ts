@@ -74,8 +74,10 @@ export class StorageRepair {
   #isRemoving = false;
   #removeAt = 0;
   #discardsSnapshot = false;
-  /** Where the log ends that is being given up for lack of space; null: it is not. */
+  /** Where the log ends that is being given up; null: it is not. */
   #giveUpAt: Position | null = null;
+  /** That log has entries which must not come back. */
+  #isForked = false;
   #isEnding = false;
 
   constructor(setup: StorageRepairSetup) {
@@ -154,9 +156,41 @@ export class StorageRepair {
     }
     // The snapshot goes first, since that frees space. Whatever is left after a failure is given up again.
     snapshots.disk.destroy((error) => {
-      if (error === null) this.#attempt(() => findings?.damaged.moveLog(floor));
+      const isMoved = error === null && this.#attempt(() => findings?.damaged.moveLog(floor));
+      if (isMoved && this.#isForked) {
+        this.#attempt(() => findings?.damaged.removeLogs());
+        store.mark?.forgetEntries();
+      }
       closeMark();
     });
+  }
+
+  /** The log lacks an entry that this node has acknowledged to its leader (SPEC, D7). */
+  rolledBack(acknowledged: Position): void {
+    const { raft, store, touch } = this.#setup;
+    const isKnown = raft.floor !== null;
+    raft.raiseFloor(acknowledged);
+    if (isKnown || raft.floor === null) return;
+    this.restoredIndex = Number.POSITIVE_INFINITY;
+    store.mark?.syncNow();
+    this.#found(
+      `the log lacks entry ${acknowledged.index}, which this node has acknowledged, so its files were put ` +
+        'back to an older state',
+    );
+    touch();
+  }
+
+  /** Gives up log and snapshot, and starts again below this floor (SPEC, D9). */
+  startOver(floor: Position): void {
+    const { snapshots, events } = this.#setup;
+    if (this.#isEnding || snapshots.isLoading) return;
+    this.#isEnding = true;
+    this.#isForked = true;
+    this.#giveUpAt = floor;
+    events.reopen(
+      'Replacing log and snapshot: they were put back to a state from before the other nodes joined, and ' +
+        'the leader has all their writes',
+    );
   }
 
   stop(): void {

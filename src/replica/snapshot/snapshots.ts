@@ -46,6 +46,8 @@ export interface SnapshotsSetup extends Omit<CheckpointSetup, OwnParts> {
   readonly perform: () => void;
   /** The state is now that of the snapshot, though its keys are not loaded yet. */
   readonly adopted: (meta: SnapshotMeta) => void;
+  /** Whether this node may take a snapshot from that one now. */
+  readonly admits: (from: NodeId, term: Term) => boolean;
   /** The keys are loaded. */
   readonly loaded: () => void;
   /** The snapshot cannot be loaded: this process is useless. */
@@ -324,6 +326,7 @@ export class Snapshots {
   #offered(meta: SnapshotMeta, term: Term, from: NodeId, bytes: number): OfferVerdict {
     const { raft, table, log } = this.#setup;
     if (term < raft.term) return 'outdated';
+    if (!this.#setup.admits(from, term)) return 'busy';
     // Two senders would interrupt each other for ever.
     if (this.donor !== null && from !== this.donor) return 'outdated';
     // If this were found out later, the snapshot would already have replaced the state.

@@ -7,6 +7,7 @@ import type { LinkEvents } from '../links/peer-link.ts';
 import { Peers } from '../links/peers.ts';
 import { sendSubscribers } from '../links/published.ts';
 import type { LogStore } from '../log-store.ts';
+import type { RollbackGuard } from '../repair/rollback-guard.ts';
 import type { ReplicaEvents, ReplicaSetup } from '../replica-setup.ts';
 import type { Roster } from '../roster.ts';
 
@@ -21,6 +22,7 @@ interface LinkedReplica {
   readonly store: LogStore;
   readonly roster: Roster;
   readonly levels: FeatureLevels;
+  readonly rollback: RollbackGuard;
   touch(): void;
 }
 
@@ -66,6 +68,7 @@ function linkEvents(replica: LinkedReplica, events: ReplicaEvents, hooks: LinkHo
   return {
     up: (link) => {
       events.notice(`link to node ${link.id} is up`);
+      replica.rollback.tell(link);
       hooks.clockTalk().tell(link);
       replica.roster.tellPlaces();
       sendSubscribers(link, events.pubsub.report());

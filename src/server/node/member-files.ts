@@ -13,6 +13,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
 import { needsNewerRelease, segmentOptions } from '../../replica/log-version.ts';
 import { DamagedFiles, folderOf } from '../../replica/repair/damaged-files.ts';
+import { historyPath } from '../../replica/repair/history-file.ts';
 import { markPath, readMarks } from '../../replica/repair/mark.ts';
 import { RepairingStart } from '../../replica/repair/start.ts';
 import type { Findings } from '../../replica/repair/storage-repair.ts';
@@ -286,6 +287,7 @@ export class NodeFiles {
   /** Before the log goes: a mark without its log makes the next start fetch that log again. */
   #removeMark(): void {
     const { files } = this.#doors;
+    if (files.exists(historyPath(this.path))) files.remove(historyPath(this.path));
     if (!files.exists(markPath(this.path))) return;
     files.remove(markPath(this.path));
     files.syncDirectory(this.#folder);

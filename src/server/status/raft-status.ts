@@ -3,6 +3,7 @@ import { NO_NODE, type NodeId } from '../../base/ids.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isShort } from '../../replica/space/verdict.ts';
 import type {
+  Alarm,
   LinkStatus,
   LogStatus,
   MemberStatus,
@@ -148,6 +149,11 @@ export function snapshotStatus({ node, saving }: StatusSource): SnapshotStatus {
     failure:
       checkpoints?.history.lastFailure ?? (isLost ? 'it is damaged, and is being rewritten' : null),
   };
+}
+
+export function forkAlarms({ node }: StatusSource): Alarm[] {
+  const text = node.member?.rollback.alarm ?? null;
+  return text === null ? [] : [{ code: 'history-forked', text }];
 }
 
 /** Hosted witnesses count too: they are on this node's disk. */

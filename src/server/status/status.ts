@@ -19,7 +19,7 @@ import {
   statusFrame,
   ZONE_QUESTION,
 } from './questions.ts';
-import { diskSpace, logStatus, raftStatus, snapshotStatus } from './raft-status.ts';
+import { diskSpace, forkAlarms, logStatus, raftStatus, snapshotStatus } from './raft-status.ts';
 import { Readiness } from './readiness.ts';
 import { feedStatus, replicationStatus } from './replication-status.ts';
 import {
@@ -105,6 +105,7 @@ export class Status {
       alarms: [
         ...source.admin.bootstrap.guard.alarms,
         ...source.groups.alarms,
+        ...forkAlarms(source),
         ...source.copies.alarms,
       ],
       serving,

@@ -77,7 +77,8 @@ export class HostedWitness {
     const settings: Settings = Object.assign(Object.create(server.settings), own);
     const { world, table, logger } = server;
     const hosted = {
-      removed: () => this.discard(REMOVED),
+      removed: () =>
+        this.#node.member?.rollback.alarm ? this.archive(REMOVED) : this.discard(REMOVED),
       unfit: (why: string) => this.#fail(why),
       reopen: (why: string) => this.#reopen(why),
       warning: (text: string) => server.warning(this.#named(text)),

@@ -63,6 +63,8 @@ export class Placement {
   #look(replica: Replica): void {
     const { raft } = replica;
     if (!replica.servesReads || replica.keyspace.level === FIRST_LEVEL) return;
+    // The witness may have the only copy of lost writes, and its removal would end the alarm.
+    if (replica.rollback.forked.size > 0) return;
     if (raft.term !== this.#term) {
       this.#term = raft.term;
       this.#forgiveAt = 0;

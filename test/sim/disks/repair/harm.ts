@@ -38,3 +38,12 @@ export function harmEntry(disk: SimDisk, text: string, kind: Damage['kind'], bef
   const offset = contents.indexOf(text) - before;
   harm(disk, path, { kind, offset, length: kind === 'flip' ? 1 : contents.length - offset });
 }
+
+/** Takes a snapshot of the volume. The result puts it back, on a machine that is stopped. */
+export function copyVolume(disk: SimDisk): () => void {
+  const files = filesOf(disk).map((path) => [path, Buffer.from(disk.contents(path))] as const);
+  return () => {
+    disk.erase();
+    for (const [path, bytes] of files) disk.put(path, bytes);
+  };
+}
