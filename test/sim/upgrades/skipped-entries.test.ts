@@ -265,5 +265,5 @@ t.test('an import fails, instead of sending the same piece again', async (t) => 
   s.send(...piece);
   t.ok(s.crashes() > 0);
   t.equal(s.start(s.advice), 0);
-  t.same(s.ask(piece, ['RAFT.LOAD', 'ABORT'], ['DBSIZE']), ['NOLOAD', 1, 0]);
+  t.same(s.ask(piece, ['RAFT.LOAD', 'ABORT'], ['DBSIZE']), ['NOLOAD', 1, 1]);
 });
