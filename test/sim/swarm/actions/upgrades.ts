@@ -31,7 +31,9 @@ const NEEDS_THIS_BUILD =
   /^(clone|roll|full-disk|hung-group|cross-replies|cross-visitors|poisoned-entry)/;
 
 /** A `grown` group needs `raft.auto-init`, which the last release lacks. */
-function suitsPrevious({ shape, clients, steps }: Scenario): boolean {
+function suitsPrevious({ shape, clients, steps, limits = {} }: Scenario): boolean {
+  // Only this build's limits can be lowered, and these decide what an entry does.
+  if (['locks', 'decisions', 'lentBytes'].some((name) => name in limits)) return false;
   return (
     shape.peers !== 'grown' &&
     ![...clients, ...steps].some(({ name }) => NEEDS_THIS_BUILD.test(name))

@@ -80,6 +80,15 @@ export const EXEMPTIONS: readonly Exemption[] = [
 
   // What the operator has chosen.
   {
+    name: 'login against old users',
+    reason:
+      'A node that catches up disconnects a user who has been changed or deleted meanwhile (docs/users.md).',
+    errors: /^NO-REPLY (connection closed|ECONNRESET)/,
+    applies: ({ run, context }) =>
+      context.expects?.test('WRONGPASS ') === true &&
+      run.conditions.held(['outage', 'degraded', 'lag'], context.usedAt),
+  },
+  {
     name: 'failover without proxying',
     reason:
       'Only a node that proxies, from feature level 2 on, can tell what has become of a command.',
