@@ -61,7 +61,7 @@ export class Run {
   /** Called for each new server, before it starts. */
   readonly beforeStart: ((node: Node) => void)[] = [];
   /** They get each line that a server logs. */
-  readonly logReaders: ((line: string) => void)[] = [];
+  readonly logReaders: ((line: string, server: string) => void)[] = [];
   /** Called when the run is over, to undo what would outlast it. */
   readonly cleanups: (() => void)[] = [];
   /** The first one ends the run. */
@@ -94,7 +94,7 @@ export class Run {
     this.#random = new Prng(1, scenario.seed);
     const log = (name: string, line: string): void => {
       this.say(`${name} ${line.trim()}`);
-      for (const read of this.logReaders) read(line);
+      for (const read of this.logReaders) read(line, name);
     };
     this.simulation = new Simulation({ seed: scenario.seed, traceLines: 1, log });
     this.tasks = new Tasks(this.simulation, (error) => this.fail('harness', stackOf(error)));

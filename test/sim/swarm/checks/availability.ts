@@ -78,6 +78,11 @@ export class Availability {
     if (a.group?.leader === a) this.#failovers.mark(pathOf(b, a.group));
   }
 
+  /** A node can install a small snapshot between two polls. */
+  hasLoaded(name: string): void {
+    this.#down.begin(name, this.#run.now - POLL)();
+  }
+
   wasNodeDown({ node, start, end }: Span): boolean {
     return this.#down.held([node.name], start, end);
   }

@@ -1,9 +1,8 @@
 import { isError, type Reply } from '../../../../src/resp/reply.ts';
-import { blockingTime } from '../clients/commands.ts';
 import type { Result } from '../connection.ts';
 import type { Run } from '../run.ts';
 import { EXEMPTIONS } from './exemptions.ts';
-import { type Context, Trial } from './trial.ts';
+import { type Context, LATE, Trial } from './trial.ts';
 
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
@@ -12,11 +11,6 @@ const IN_PART = /^TIMEOUT the command has run in only some groups: (?!CLUSTERDOW
 /** The standalone port never has the errors of a cluster, and from level 3 on none about slots. */
 const OF_CLUSTERS = /^(MOVED|ASK|CLUSTERDOWN|NOTLEADER) /;
 const OF_OLD_LEVELS = /^(CROSSSLOT|ERR Script .* non local key|TIMEOUT .* only some groups)/;
-/**
- * Milliseconds that a reply may take, besides failovers, slow links and the time that it was asked to
- * block.
- */
-const LATE = 4000;
 
 /** Errors that say that a command has not run, and never will. */
 export const REFUSAL: RegExp =
@@ -61,11 +55,9 @@ function failuresOf(run: Run, result: Result, context: Context): string[] {
   if (!isAnswered) return error === 'client closed' ? [] : [`NO-REPLY ${error}`];
   // The error that aborted a transaction was judged when its command was queued.
   const errors = errorsIn(reply).filter((text) => text !== `${ABORTED} previous errors.`);
-  if (errors.length > 0 || end - start < LATE) return errors;
-  const { commands, failoverTime } = new Trial(run, result, context);
-  const allowed = commands.reduce((sum, words) => sum + blockingTime(words), LATE + failoverTime);
-  const due = run.conditions.elapsed(['lag', 'full-log'], start, allowed);
-  return end > due ? [`LATE reply after ${(end - start).toFixed(0)} ms`] : [];
+  if (errors.length > 0) return errors;
+  const isLate = end - start > LATE && end - start > new Trial(run, result, context).allowedTime;
+  return isLate ? [`LATE reply after ${(end - start).toFixed(0)} ms`] : [];
 }
 
 function isExcused(trial: Trial, text: string): boolean {

@@ -1,5 +1,7 @@
 /** The one list of reasons for which a client's command may fail or be late. */
+
 import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
+import { blockingTime } from '../clients/commands.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import { isAboveFirstLevel } from '../settings.ts';
 import type { Trial } from './trial.ts';
@@ -44,7 +46,7 @@ export const EXEMPTIONS: readonly Exemption[] = [
   {
     name: 'no majority',
     reason:
-      "A group that the command needs had no working majority within reach of the client's node.",
+      "The group of a key, or the node's own with its slot map and users, had no working majority in reach.",
     errors: UNSERVED,
     applies: (trial) =>
       trial.held('outage', 'no-holder') &&
@@ -182,6 +184,14 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: ({ limits }) => 'lockWaiters' in limits,
   },
   {
+    name: 'blocked at a full lock queue',
+    reason:
+      'A blocked client is disconnected in place of that refusal, because workers exit on errors.',
+    errors: /^NO-REPLY connection closed/,
+    applies: ({ limits, commands }) =>
+      'lockWaiters' in limits && commands.some((words) => blockingTime(words) > 0),
+  },
+  {
     name: 'full ledger',
     reason: 'A transaction waits while a group has no room for its lock or its decision.',
     errors: /^(NO-REPLY timeout|LATE|TRYAGAIN)/,
@@ -224,4 +234,12 @@ export const EXEMPTIONS: readonly Exemption[] = [
   },
 
   // Known faults. Each entry goes when its fault is fixed.
+  {
+    name: 'held behind others',
+    reason:
+      'A slow link or a full log also delays commands that do not need it, and pipelines cross groups one command at a time.',
+    errors: /^LATE/,
+    applies: ({ run, start, end, allowedTime }) =>
+      end <= run.conditions.elapsed(['lag', 'full-log'], start, allowedTime),
+  },
 ];

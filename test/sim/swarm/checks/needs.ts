@@ -1,4 +1,5 @@
 import { rangeAt } from '../../../../src/slots/ranges.ts';
+import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Group } from '../fleet.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
@@ -113,10 +114,17 @@ export class Needs {
     const keys = words.filter(
       (word) => word[0] === '{' && word[2] === '}' && TAGS.includes(word[1]),
     );
-    if (keys.length === 0 || words[0].startsWith('FT.')) return ['all'];
+    if (keys.length === 0 || findsKeys(words)) return ['all'];
     const ruled = keys.some((key) => key.startsWith(spreadPrefix(key[1]))) ? this.#ruleSlots : [];
     return [...keys.map((key) => SLOTS[TAGS.indexOf(key[1])]), ...ruled];
   }
+}
+
+/** Whether a command may use keys that it does not name. */
+function findsKeys(words: Words): boolean {
+  const [name, ...rest] = words[0] === 'EVAL' ? words.slice(4) : words;
+  const hasPattern = /^SORT/i.test(name) && rest.some((word) => word.includes('*'));
+  return hasPattern || /^(FT\.|DBSIZE|KEYS|FLUSH|SWAPDB)/i.test(name) || SCRIPTS.includes(words[1]);
 }
 
 /** The ids of the groups that a slot depends on, as far as this group has a part in that. */

@@ -29,7 +29,8 @@ export class Observer {
   constructor(run: Run) {
     this.#run = run;
     // Like a transfer or a restart by an operator.
-    run.logReaders.push((line) => {
+    run.logReaders.push((line, server) => {
+      if (line.includes('the dataset is loaded')) run.availability.hasLoaded(server);
       const makesWay = line.includes('Replacing log and snapshot');
       if (makesWay) run.count('files given up for space');
       if (makesWay || /Transferring leadership.*: (disk space is low|snapshots fail)/.test(line))

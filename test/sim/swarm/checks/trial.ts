@@ -1,3 +1,4 @@
+import { blockingTime } from '../clients/commands.ts';
 import type { Condition } from '../conditions.ts';
 import type { Result, Words } from '../connection.ts';
 import type { Node } from '../fleet.ts';
@@ -5,6 +6,9 @@ import type { SmallLimits } from '../limits.ts';
 import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import type { Needed } from './needs.ts';
+
+/** Milliseconds that a reply may take, besides failovers and the time that it was asked to block. */
+export const LATE = 4000;
 
 /** Recognizes the errors that belong to a client's commands. A regular expression will do. */
 export interface Expected {
@@ -71,6 +75,14 @@ export class Trial {
   /** Milliseconds for which its node waits for a leader, less what polling may miss of them. */
   get holdTime(): number {
     return (this.node.server?.settings.raftElectionHold ?? 0) - POLL;
+  }
+
+  /** Milliseconds after which its reply is late. */
+  get allowedTime(): number {
+    return this.commands.reduce(
+      (sum, words) => sum + blockingTime(words),
+      LATE + this.failoverTime,
+    );
   }
 
   held(...conditions: Condition[]): boolean {

@@ -1,0 +1,79 @@
+/** The swarm must be able to fail: its excuses are narrow, and it notices when they are not. */
+import t from 'tap';
+import { ErrorReply } from '../../../src/resp/reply.ts';
+import { judge } from './checks/errors.ts';
+import { isErrorOfCommand } from './clients/command-errors.ts';
+import { BUGS } from './planted/bugs.ts';
+import { sourcesWith } from './planted/loader.ts';
+import { Report } from './report.ts';
+import { story } from './story.ts';
+
+const STANDALONE = { 'raft.standalone-port': '6400' };
+
+/** Whether the judge accepts this reply to a command that was sent `took` ms ago. */
+function accepts(run, node, key, { reply = new ErrorReply('TIMEOUT no reply'), took = 10 } = {}) {
+  const [start, end] = [run.now - took, run.now];
+  const result = {
+    words: ['INCR', key],
+    node,
+    start,
+    end,
+    reply,
+    isAnswered: true,
+    isStandalone: true,
+  };
+  judge(run, result, { wasVoter: true, wasRedirected: false, usedAt: start });
+  const { problem } = run;
+  run.problem = null;
+  return problem === null;
+}
+
+t.test('only the loss of a majority excuses a timeout, and only for its keys', (t) =>
+  story(
+    t,
+    { groups: [1, 3] },
+    async (run, [node, { group }]) => {
+      await run.sleep(7000);
+      run.conditions.begin('outage');
+      t.ok(accepts(run, node, '{a}', { reply: 1 }));
+      t.notOk(accepts(run, node, '{a}', { reply: 1, took: 4500 }), 'a late reply');
+      group.leader.crash('kill');
+      await run.sleep(100);
+      t.notOk(accepts(run, node, '{a}'), 'during a failover');
+      await run.sleep(5000);
+      t.notOk(accepts(run, node, '{a}'), 'while a minority stays down');
+      group.leader.machine.pause(1000);
+      await run.sleep(100);
+      t.ok(accepts(run, node, '{a}'), 'without a majority');
+      t.notOk(accepts(run, node, '{b}'), 'in the other group');
+      await run.sleep(5000);
+      t.notOk(accepts(run, node, '{a}'), 'once the majority is back');
+    },
+    STANDALONE,
+  ),
+);
+
+t.test('a random command may get only errors about its arguments or values', async (t) => {
+  t.ok(isErrorOfCommand('ERR no such key', [['RENAME', 'a', 'b']], 0));
+  t.notOk(isErrorOfCommand('ERR no such key', [['GET', 'a']], 0));
+  t.notOk(isErrorOfCommand('ERR bad reply from leader', [['GET', 'a']], 0));
+});
+
+t.test('a search with many excuses, or with a fault that does little, is too weak', async (t) => {
+  const [run, total] = [new Report(), new Report()];
+  for (const hasEffect of [true, false, false]) {
+    run.command(hasEffect ? 'no majority' : undefined);
+    run.step('damage', hasEffect);
+    run.step('crash', !hasEffect);
+  }
+  for (let i = 0; i < 25; i++) total.add(run);
+  t.same(total.weaknesses(['crash', 'damage']), [
+    'only 25 of 75 steps of damage took effect',
+    '33.3 % of the commands were excused, and the limit is 25.0 %',
+  ]);
+});
+
+t.test('each bug for PLANTED still fits the source', async (t) => {
+  for (const name of Object.keys(BUGS)) t.doesNotThrow(() => sourcesWith(name), name);
+  t.throws(() => sourcesWith('other'), /Unknown bug 'other': choose one of proxies-give-up/);
+});
