@@ -10,19 +10,23 @@ export class Housekeeper {
 
   constructor(server: Shared) {
     this.#server = server;
-    server.events.started.add(() => this.#tick());
+    server.events.started.add(() => this.#tick(true));
+    // A refused copy of another node never starts, but has clients and liveness probes.
+    server.events.ready.add(() => {
+      if (this.#timer === null) this.#tick(false);
+    });
     server.events.closing.add(() => this.#timer?.cancel());
   }
 
-  #tick(): void {
+  #tick(hasStarted: boolean): void {
     const { clients, settings, statistics, world, node, events } = this.#server;
-    this.#timer = world.timers.after(INTERVAL, () => this.#tick());
+    this.#timer = world.timers.after(INTERVAL, () => this.#tick(hasStarted));
     world.process.beat();
     statistics.sample();
     clients.closeIdle(settings.timeout);
     clients.closeGuests(settings.maxclients);
     clients.closeOverLimit();
-    events.tick.emit();
+    if (hasStarted) events.tick.emit();
     if (node.replica !== null) events.memberTick.emit(node.replica);
   }
 }

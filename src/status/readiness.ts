@@ -8,6 +8,8 @@ import type { NodeStatus, ServingStatus } from './types.ts';
 /** A reason in {@link NodeStatus.notReady}. Nodes of all releases use these words. */
 export const IMPORTING = 'importing a dataset';
 
+export const COPIED = "its files are a copy of another node's";
+
 export interface Unready {
   readonly code: ProblemCode;
   readonly reason: string;
@@ -24,7 +26,7 @@ export function whyNotReady(report: Report): Unready | null {
 
 function ofProcess({ raft: { state }, serving }: Report): Unready | null {
   if (serving.isStopping) return unready('node-stopping', 'shutting down');
-  if (serving.isCopy) return unready('copied-files', "its files are a copy of another node's");
+  if (serving.isCopy) return unready('copied-files', COPIED);
   if (serving.hasLostEntries) return unready('repairing', 'repairing a damaged log');
   if (state === 'uninitialized') return unready('no-cluster', 'not a member of a cluster');
   if (state === 'joining') return unready('no-cluster', 'joining a cluster');

@@ -16,6 +16,7 @@ import type { Status } from '../status/status.ts';
  * only with `http-port`. So what it imports is a second copy: it must not share classes with the server.
  */
 export interface HttpHost extends Shared {
+  readonly copies: { readonly refusal: object | null };
   readonly status: Status;
   readonly access: Access;
   readonly admin: Admin;

@@ -1,6 +1,7 @@
 import { addressText } from '../../base/address.ts';
 import { tlsSettingsOf } from '../../base/tls-settings.ts';
 import type { SessionView } from '../../status/api-types.ts';
+import { COPIED } from '../../status/readiness.ts';
 import {
   errorResponse,
   type HttpRequest,
@@ -91,7 +92,8 @@ export class HttpPort {
     const { path, method } = request;
     const fail = (status: number, error: string): void =>
       respond(errorResponse(path, status, error));
-    if (!this.#hasStarted) fail(503, 'starting: reading the log');
+    if (!this.#hasStarted)
+      fail(503, this.#server.copies.refusal === null ? 'starting: reading the log' : COPIED);
     else if (path === '/readyz' && method === 'GET') {
       probeReadiness(this.#server, this.#peers, (problem) =>
         respond(problem === null ? textResponse(200, 'ok') : textResponse(503, problem)),

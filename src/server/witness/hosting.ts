@@ -40,9 +40,8 @@ export class Hosting {
     return this.#all.get(clusterId);
   }
 
-  /** Named after the log, because several servers may share a `dir`. */
   get #folder(): string {
-    return `${this.#server.node.path}.witnesses`;
+    return this.#server.node.markers.witnessesFolder.path;
   }
 
   #open(): void {

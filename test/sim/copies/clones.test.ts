@@ -189,3 +189,14 @@ t.test('a copy of a lone server starts beside it', async (t) => {
   s.pass(200);
   t.equal(s.call(copy, 'GET', 'k'), 'v');
 });
+
+t.test('unless it has the vote of a witness', async (t) => {
+  const s = new ShardedCluster(new Simulation({ seed: 15 }));
+  s.start(1).form();
+  s.start(2).form('d'.repeat(32));
+  s.must(s.nodes[0], 'RAFT.NODE', 'HOST', 'd'.repeat(32), addressOf(s.nodes[1]));
+  const [copy] = clone(s, [s.nodes[0]]);
+  copy.boot();
+  s.pass(200);
+  t.match(s.call(copy, 'GET', 'k'), REFUSED);
+});

@@ -31,7 +31,7 @@ t.test(
     t.equal(await sayPlainly(a, 'MGET', '{a}k', '{b}k'), '1,2');
     const { status, out } = await admin(['cluster', 'status', at(a)]);
     t.equal(status, 1);
-    t.match(out, new RegExp(`two claimants of node \\d+: ${at(copyOfA)}`));
+    t.match(out, new RegExp(`two claimants of node \\d+: .*${at(copyOfA)}`));
   },
 );
 

@@ -47,6 +47,11 @@ export class Markers {
     return { files: this.#files, path: `${this.#logPath}.servers` };
   }
 
+  /** For hosted witnesses. Named after the log, because several servers may share a `dir`. */
+  get witnessesFolder(): SideFile {
+    return { files: this.#files, path: `${this.#logPath}.witnesses` };
+  }
+
   pathOf(mark: Mark): string {
     return `${this.#logPath}.${mark}`;
   }

@@ -26,7 +26,10 @@ export class Claimants {
     const remedy = isRefused
       ? 'It is refused. Stop it, or make it a cluster of its own as its log describes'
       : 'Both may take writes. Stop the one whose data you do not need';
-    this.note(at, `node ${id}: ${addressText(at)} runs on a copy of the same files. ${remedy}`);
+    this.note(
+      at,
+      `node ${id}: another server, which announces ${addressText(at)}, runs on a copy of the same files. ${remedy}`,
+    );
   }
 
   /** `what` names the node or group that is claimed, and the remedy. */

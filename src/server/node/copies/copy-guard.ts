@@ -98,10 +98,9 @@ export class CopyGuard {
 
   /** A copy of a lone server knows nobody whom it could harm. */
   #isAlone({ members, id }: StoredMember): boolean {
-    const { files, path } = this.#host.node.markers.groupsFile;
-    return (
-      members.length === 0 || (members.every((member) => member.id === id) && !files.exists(path))
-    );
+    const { groupsFile, witnessesFolder } = this.#host.node.markers;
+    const knowsOthers = [groupsFile, witnessesFolder].some(({ files, path }) => files.exists(path));
+    return members.length === 0 || (members.every((member) => member.id === id) && !knowsOthers);
   }
 
   #announces(address: HostPort): boolean {
@@ -125,6 +124,7 @@ export class CopyGuard {
     const isSoleVoter = stored.members.every(({ id, voting }) => id === stored.id || !voting);
     const isListed = stored.members.some(({ id }) => id === stored.id);
     const askedAt = this.#host.now();
+    world.process.beat();
     this.#ask(stored, hasMoved || !isListed ? this.#places(stored) : [recorded], (findings) => {
       const times = { elapsed: askedAt - since, delay: settings.raftAddressChangeDelay };
       const verdict = judge({
