@@ -1,4 +1,5 @@
 import t from 'tap';
+import { NEWEST_LEVEL } from '../../../src/base/feature-level.ts';
 import { Pending } from '../scene.ts';
 import { sharded } from './sharded-cluster.ts';
 
@@ -18,7 +19,7 @@ for (const rising of [0, 1]) {
     const move = new Pending(client, 'RAFT.SLOTS', 'MOVE', target, '3300');
     s.pass(5000);
     t.equal(move.reply, 'OK');
-    t.equal(replica.keyspace.level, 3);
+    t.equal(replica.keyspace.level, NEWEST_LEVEL);
     t.equal(s.call(s.leader(1), 'GET', 'b'), 'kept');
     t.equal(new Set(group.converge()).size, 1);
   });
