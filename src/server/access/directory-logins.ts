@@ -19,6 +19,8 @@ const MAX_WAITING_QUESTIONS = 1000;
 const PAUSE_AFTER_REFUSAL = 100;
 /** Milliseconds for the cluster to take over what the directory says. */
 const WRITE_PATIENCE = 10_000;
+/** Milliseconds for which a login that this node has applied waits for the other groups. */
+const SPREAD_TIMEOUT = 1000;
 
 const TOO_MANY = new ErrorReply('ERR too many concurrent LDAP logins, try again');
 const NO_ANSWER = new ErrorReply('ERR LDAP lookup failed, see the log of this node');
@@ -43,7 +45,12 @@ interface Login extends NamedLogin {
 interface Arrival {
   readonly name: string;
   readonly roles: readonly string[];
-  readonly finish: (outcome: LoginOutcome) => void;
+  /** The logins that wait for this write. */
+  readonly logins: Login['done'][];
+  /** The reply to the write has come, so the other groups have it. */
+  isAcknowledged: boolean;
+  isApplied: boolean;
+  timer: Timer;
 }
 
 /**
@@ -56,7 +63,7 @@ export class DirectoryLogins {
   #asking = 0;
   /** One question at a time for each: nobody can keep others out. */
   readonly #addresses: Set<string> = new Set();
-  /** Logged in as soon as this node has what was written. */
+  /** Logged in once this node has what was written, and the groups that it proxies to. */
   readonly #arrivals: Set<Arrival> = new Set();
 
   constructor(host: DirectoryHost) {
@@ -151,8 +158,11 @@ export class DirectoryLogins {
     if (roles.length === 0) {
       this.#forget(name);
       done('refused');
-    } else if (this.#has(name, roles)) done('accepted');
-    else this.#write(name, roles, done);
+    } else if (this.#has(name, roles)) {
+      const spreading = [...this.#arrivals].findLast((one) => one.name === name && one.isApplied);
+      if (spreading === undefined) done('accepted');
+      else spreading.logins.push(done);
+    } else this.#write(name, roles, done);
   }
 
   #has(name: string, roles: readonly string[]): boolean {
@@ -164,19 +174,21 @@ export class DirectoryLogins {
   }
 
   #write(name: string, roles: readonly string[], done: (outcome: LoginOutcome) => void): void {
-    let timer: Timer | null = null;
     const arrival: Arrival = {
       name,
       roles,
-      finish: (outcome) => {
-        timer?.cancel();
-        if (this.#arrivals.delete(arrival)) done(outcome);
-      },
+      logins: [done],
+      isAcknowledged: false,
+      isApplied: false,
+      timer: this.#host.world.timers.after(WRITE_PATIENCE, () =>
+        this.#finish(arrival, NOT_WRITTEN),
+      ),
     };
     this.#arrivals.add(arrival);
-    timer = this.#host.world.timers.after(WRITE_PATIENCE, () => arrival.finish(NOT_WRITTEN));
     const receive = (reply: Reply): void => {
-      if (isError(reply)) arrival.finish(reply);
+      if (arrival.isApplied) this.#accept(arrival);
+      else if (isError(reply)) this.#finish(arrival, reply);
+      else arrival.isAcknowledged = true;
     };
     new OwnSession(this.#host, receive).run(Args.of([SET_DIRECTORY_USER, name, ...roles]));
   }
@@ -184,7 +196,26 @@ export class DirectoryLogins {
   /** The users have changed on this node. */
   usersChanged(): void {
     for (const arrival of [...this.#arrivals]) {
-      if (this.#has(arrival.name, arrival.roles)) arrival.finish('accepted');
+      if (arrival.isApplied || !this.#has(arrival.name, arrival.roles)) continue;
+      arrival.isApplied = true;
+      arrival.timer.cancel();
+      if (arrival.isAcknowledged) this.#accept(arrival);
+      else
+        arrival.timer = this.#host.world.timers.after(SPREAD_TIMEOUT, () => this.#accept(arrival));
     }
+  }
+
+  /** While the login waited, its user may have been deleted, or replaced by a local one. */
+  #accept(arrival: Arrival): void {
+    const { keyspace, table } = this.#host;
+    const exists =
+      keyspace !== null && directoryRoles(keyspace, arrival.name, table) instanceof Set;
+    this.#finish(arrival, exists ? 'accepted' : 'refused');
+  }
+
+  #finish(arrival: Arrival, outcome: LoginOutcome): void {
+    arrival.timer.cancel();
+    if (!this.#arrivals.delete(arrival)) return;
+    for (const done of arrival.logins) done(outcome);
   }
 }
