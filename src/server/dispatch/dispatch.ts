@@ -121,7 +121,7 @@ export class Dispatcher {
     if (session.transaction !== null && command.immediate !== true) {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
-      this.#local(session, command, args);
+      if (!this.#awaitsLevel(session, command, args)) this.#local(session, command, args);
     } else if (command.usesIndex === undefined || !drive(this.#host, session, command, args)) {
       this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
@@ -135,6 +135,18 @@ export class Dispatcher {
     if (refusal === null) return;
     if (isForeignCommand(args)) this.#host.notClient(session);
     else this.#refused(session, refusal);
+  }
+
+  /** A local command that writes needs the cluster's feature level, which a starting node does not know. */
+  #awaitsLevel(session: Session, command: LocalCommand, args: Args): boolean {
+    const { node, held } = this.#host;
+    if (!isAbove(command, node.level) || !command.flags.includes('write')) return false;
+    const tooLow = new LevelError(command, node.level);
+    const refusal = held.holdForLevel(session.transport, args, tooLow);
+    // The level is known, and the command has its own answer to that.
+    if (refusal === tooLow) return false;
+    if (refusal !== null) session.reply(refusal);
+    return true;
   }
 
   /** Refused before it was queued or run: a transaction that misses a command is aborted. */

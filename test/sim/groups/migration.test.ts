@@ -141,3 +141,16 @@ t.test(
     t.same([here('GET', 'a'), there('GET', 'a')], ['1', '1']);
   },
 );
+
+t.test('on a restarted node it waits until the feature level is known', async (t) => {
+  const { s, words, here, there } = unsharded(7, 3);
+  const follower = s.groups[0].nodes.find((node) => !node.leads);
+  here('SET', 'a', 1);
+  follower.crash('kill');
+  s.simulation.network.clog(s.groups[0].leader().machine.name, follower.machine.name, 300);
+  follower.restart();
+  s.pass(50);
+  const migration = new Pending(s.client(follower), ...words('a'));
+  s.pass(3000);
+  t.same([migration.reply, there('GET', 'a')], ['OK', '1']);
+});

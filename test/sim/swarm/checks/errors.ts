@@ -6,6 +6,8 @@ import { type Context, LATE, Trial } from './trial.ts';
 
 const ABORTED = 'EXECABORT Transaction discarded because of';
 
+/** MIGRATE could not delete its keys. The cause needs its excuse. */
+const HALF_MIGRATED = /^IOERR the target has got keys that may still be here \((.*)\)\. Repeat.*/;
 /** Below level 3: a flush that one group has refused. That refusal needs its excuse. */
 const IN_PART = /^TIMEOUT the command has run in only some groups: (?!CLUSTERDOWN|NOTLEADER)/;
 /** The standalone port never has the errors of a cluster, and from level 3 on none about slots. */
@@ -25,7 +27,7 @@ const BLANKET = EXEMPTIONS.filter(({ errors }) =>
 export function judge(run: Run, result: Result, context: Context): void {
   const { words, node, start } = result;
   for (const text of failuresOf(run, result, context)) {
-    const whole = text.replace(`${ABORTED}: `, '');
+    const whole = text.replace(`${ABORTED}: `, '').replace(HALF_MIGRATED, '$1');
     const cause = run.conditions.held(['old-level'], start) ? whole.replace(IN_PART, '') : whole;
     if (isExcused(new Trial(run, result, context), cause)) continue;
     run.observer.look();
