@@ -3,11 +3,24 @@ import { FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { type Span, timeOfPart } from '../../slots/commit/time.ts';
 import type { RunContext } from '../command.ts';
-import type { PartRequest } from './format.ts';
+import type { PartHead, PartRequest } from './format.ts';
 
-/** Returns the span of the part's keys from now on, if its coordinator asks for it and the level allows. */
+/** Milliseconds for which a script that runs again may keep its time. */
+const MAX_TIME_LAG = 1000;
+
+/** Whether the part's coordinator and this group's feature level both have these rules. */
+export function isTimed({ level }: Keyspace, head: PartHead): boolean {
+  return head.isTimed === true && level >= FOURTH_LEVEL;
+}
+
+/** Returns the time of an earlier run of the part's script if that was recent, and otherwise `now`. */
+export function earlierTime({ time }: PartHead, now: number): number {
+  return time !== undefined && time < now && now - time < MAX_TIME_LAG ? time : now;
+}
+
+/** Returns the span of the part's keys from now on, if the part is timed. */
 export function spanOf({ keyspace, now }: RunContext, part: PartRequest): Span | undefined {
-  if (part.head.isTimed !== true || keyspace.level < FOURTH_LEVEL) return undefined;
+  if (!isTimed(keyspace, part.head)) return undefined;
   const deadline = firstDeadline(keyspace, part);
   // Keys and fields that have expired and are not deleted yet hide the next deadline.
   const until = deadline > Number.MAX_SAFE_INTEGER / 2 ? undefined : Math.max(deadline, now + 1);

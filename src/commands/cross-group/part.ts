@@ -219,7 +219,10 @@ function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): 
   }
   const { missing } = scope;
   if (missing !== null)
-    refusal = answer('refused', { reason: 'missing', missing: { ...missing, time: context.now } });
+    refusal = answer('refused', {
+      reason: 'missing',
+      missing: { ...missing, time: scope.repeatedTime(context.now) },
+    });
   if (refusal !== null) {
     journal?.rollBack();
     return refusal;

@@ -13,6 +13,7 @@ import {
   type PartHead,
   type PartRequest,
 } from './format.ts';
+import { earlierTime, isTimed } from './part-time.ts';
 
 /** A script goes on after a missing key, to show what else it needs. On wrong data it might never end. */
 const MAX_USES_AFTER_MISS = 50_000;
@@ -106,6 +107,11 @@ export class KeyScope implements Scope {
     return (
       timing.time <= keyspace.clock || timing.time < keyspace.database(db).firstDeadlineOf(key)
     );
+  }
+
+  /** The time for TIME and new stream ids. A script that runs again must make the same keys of them. */
+  repeatedTime(now: number): number {
+    return isTimed(this.#keyspace, this.#head) ? earlierTime(this.#head, now) : now;
   }
 
   /** What a script gets in place of nil for the key that it has just used. */

@@ -10,9 +10,7 @@ import { isBounded } from '../transactions/bounded.ts';
 import { runSteps } from '../transactions/exec.ts';
 import { hasUndeclaredKeys } from './confined.ts';
 import type { PartHead, PartStep } from './format.ts';
-
-/** Milliseconds for which a script that runs again may keep its time. */
-const MAX_TIME_LAG = 1000;
+import { earlierTime, isTimed } from './part-time.ts';
 
 /** The context of a part's steps. */
 export class PartContext extends StepContext {
@@ -23,11 +21,13 @@ export class PartContext extends StepContext {
   readonly isOwnShort: boolean;
 
   /** `now` is the time of the transaction. */
-  constructor(whole: RunContext, now: number, { seed, loans, time = now }: PartHead) {
+  constructor(whole: RunContext, now: number, head: PartHead) {
+    const { seed, loans } = head;
     super(whole, true, whole.isShort === true || loans?.some(({ isShort }) => isShort) === true);
     this.isOwnShort = whole.isShort === true;
     this.#prng = seed === undefined ? undefined : new Prng(0, seed);
-    this.now = asUnixMs(time < now && now - time < MAX_TIME_LAG ? time : now);
+    // At level 3, the time of an earlier run also counts for deadlines.
+    this.now = asUnixMs(isTimed(whole.keyspace, head) ? now : earlierTime(head, now));
   }
 
   override random(): Prng {

@@ -3,6 +3,7 @@ import { textOf } from '../../keyspace/string/value.ts';
 import { isString } from '../../keyspace/value.ts';
 import type { Reply } from '../../resp/reply.ts';
 import type { RunContext } from '../command.ts';
+import { scopeOf } from '../cross-group/scope.ts';
 
 /** Among the programs: the last time that a script in the log was told, in µs. */
 const LAST_TIME = 'script-time';
@@ -17,7 +18,7 @@ const lastRead: WeakMap<Keyspace, number> = new WeakMap();
 export function nextScriptTime({ keyspace, now, scriptNode }: RunContext): Reply {
   const stored = keyspace.programs.peek(LAST_TIME);
   const last = stored !== undefined && isString(stored) ? Number(textOf(stored)) : 0;
-  let time = Math.max(now * 1000, last);
+  let time = Math.max((scopeOf(keyspace)?.repeatedTime(now) ?? now) * 1000, last);
   if (scriptNode === undefined || scriptNode.mode === 'entry') {
     time += ENTRY_STEP;
     keyspace.programs.set(LAST_TIME, String(time), 0);

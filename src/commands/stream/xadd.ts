@@ -13,6 +13,7 @@ import { Stream } from '../../keyspace/stream/stream.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { type DataCommand, dataCommand, type RunContext } from '../command.ts';
+import { scopeOf } from '../cross-group/scope.ts';
 import { wrongArity } from '../errors.ts';
 import { addOrTrim } from '../feed/stream-effects.ts';
 import { oweForm } from '../lookup.ts';
@@ -116,7 +117,8 @@ function runAdd(context: RunContext, request: AddRequest): Reply {
   if (found === undefined && !request.mayCreate) return null;
   const stream = found ?? new Stream();
   if (compareIds(stream.lastId, MAX_ID) === 0) return NO_ID_LEFT;
-  const id = idFor(stream, request.id, timeOf(context));
+  const time = timeOf(context);
+  const id = idFor(stream, request.id, scopeOf(keyspace)?.repeatedTime(time) ?? time);
   if (id === undefined || compareIds(id, stream.lastId) <= 0) return SMALL_ID;
   stream.append(id, request.fields, keyspace.streamLimits);
   const trimmed = trim === undefined ? 0 : trimStream(context, stream, { trim, references });

@@ -190,3 +190,27 @@ t.test('a group at level 3 takes part in all kinds of transactions', async (t) =
     t.equal(client.call('RENAME', 'a', 'b'), 'OK');
   }
 });
+
+t.test('a script that runs again does not set back the time of its transaction', async (t) => {
+  const [client] = twoGroups(0).clients;
+  client.call(
+    'MSET',
+    'b',
+    '{a}0',
+    ...[0, 1, 2, 3, 4, 5].flatMap((i) => [`{a}${i}`, `{a}${i + 1}`]),
+  );
+  const chain = ['EVAL', "local k = KEYS[1] while k do k = redis.call('get', k) end", 1, 'b'];
+  t.same(exec(client, chain, ['SET', '{b}n', 5, 'PX', 1], ['INCR', '{b}n']), [null, 'OK', 6]);
+  for (const stream of ['{a}s', '{b}s']) {
+    const [, id] = exec(client, chain, ['XADD', stream, '*', 'f', 'v']);
+    t.equal(client.call('XRANGE', stream, '-', '+')[0][0], id);
+  }
+});
+
+t.test('a script can make keys of other groups from the time', async (t) => {
+  const [client] = twoGroups(0).clients;
+  for (const time of ["redis.call('time')[2]", "redis.call('xadd', KEYS[1], '*', 'f', 1)"]) {
+    const script = `local key = '{a}' .. ${time} redis.call('set', key, 1) return key`;
+    t.equal(client.call('GET', client.call('EVAL', script, 1, 'b')), '1');
+  }
+});
