@@ -131,6 +131,7 @@ export class EventLoop {
     events.collectReads();
     replica.readIndexes.send();
     performer.perform();
+    replica.rollback.storeCommit(now);
     this.#observe();
     this.#apply();
     if (hasChores && witness === null) replica.divergence.turn(now, replica.applied);

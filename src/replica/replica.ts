@@ -411,7 +411,7 @@ export class Replica {
     this.turns.stop();
     this.candidacy.stop();
     this.storage.stop();
-    this.rollback.save(Number.POSITIVE_INFINITY);
+    this.rollback.stop();
     this.#performer.stop();
     this.#applyLoop.stop();
     this.peers.close();

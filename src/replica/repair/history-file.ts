@@ -11,7 +11,7 @@ const CHECKED_FROM = 12;
 const NUMBERS_AT = 48;
 const NUMBER_BYTES = 8;
 /** Milliseconds between two writes, and between two syncs. */
-const WRITE_INTERVAL = 100;
+export const WRITE_INTERVAL = 25;
 const SYNC_INTERVAL = 1000;
 
 export function historyPath(logPath: string): string {
@@ -69,7 +69,7 @@ export class HistoryFile {
   /** Called periodically, and with an infinite `now` when the node stops. */
   save(history: History, now: number): void {
     if (history === this.#synced || now < this.#writeAt) return;
-    this.#writeAt = now + WRITE_INTERVAL;
+    if (history !== this.#written) this.#writeAt = now + WRITE_INTERVAL;
     this.#attempt(() => {
       if (history.index < this.#written.index) this.remove();
       if (history !== this.#written) this.#write(history);
@@ -95,6 +95,7 @@ export class HistoryFile {
       bytes.writeDoubleLE(value, NUMBERS_AT + i * NUMBER_BYTES);
     bytes.writeUInt32LE(checksumOf(bytes), MAGIC.length);
     const isNew = !this.#files.exists(this.#path);
+    if (isNew) this.#files.open(this.#path, { create: true }).close();
     this.#use((file) =>
       isNew ? file.write([bytes, bytes], 0) : file.write([bytes], this.#copy * COPY_BYTES),
     );
@@ -104,7 +105,7 @@ export class HistoryFile {
 
   #sync(): void {
     const history = this.#written;
-    const file = this.#files.open(this.#path, { create: true });
+    const file = this.#files.open(this.#path, { create: false });
     this.#isSyncing = true;
     file.syncCallback((error) => {
       this.#isSyncing = false;
@@ -116,7 +117,7 @@ export class HistoryFile {
   }
 
   #use(action: (file: File) => void): void {
-    const file = this.#files.open(this.#path, { create: true });
+    const file = this.#files.open(this.#path, { create: false });
     try {
       action(file);
     } finally {

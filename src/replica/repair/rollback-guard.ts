@@ -31,7 +31,7 @@ import {
   NO_HISTORY,
   termStartOf,
 } from './history.ts';
-import { HistoryFile } from './history-file.ts';
+import { HistoryFile, WRITE_INTERVAL } from './history-file.ts';
 import { type HistoryReport, readReport, reportFrame } from './history-report.ts';
 import type { Findings, RepairEvents, StorageRepair } from './storage-repair.ts';
 
@@ -51,6 +51,7 @@ interface RollbackSetup {
   readonly peers: Peers;
   readonly storage: StorageRepair;
   readonly roster: { isGone(id: NodeId): boolean };
+  readonly space: { readonly isStuck: boolean };
   readonly levels: { readonly required: number };
   readonly settings: { readonly raftLogFsync: boolean };
   readonly events: RepairEvents;
@@ -77,6 +78,7 @@ export class RollbackGuard {
   readonly forked: Set<NodeId> = new Set();
   /** Members that have led without committed entries. They may follow, but not lead this node. */
   readonly #unfit: Set<NodeId> = new Set();
+  #storeAt = 0;
   #warnAt: number | null = null;
 
   constructor(setup: RollbackSetup) {
@@ -106,15 +108,29 @@ export class RollbackGuard {
         for (const all of [this.#heard, this.forked, this.#unfit]) all.delete(id);
     this.#update();
     for (const link of peers.all()) if (this.#hasNewsFor(link, now)) this.tell(link);
-    this.save(now);
+    this.#save(now);
     if (raft.leader !== NO_NODE || raft.last >= this.#history.index) this.#warnAt = null;
     else this.#warnIfStalled(now);
     if (this.forked.size > 0 && this.#isOnlyVoter) this.#rejoinIfUnused();
   }
 
+  /** Called before replies are sent. The first commit after a quiet moment is stored at once. */
+  storeCommit(now: number): void {
+    if (now < this.#storeAt || this.#setup.raft.commit <= this.#history.index) return;
+    this.#storeAt = now + WRITE_INTERVAL;
+    this.#update();
+    this.#save(now);
+  }
+
+  stop(): void {
+    this.#update();
+    this.#save(Number.POSITIVE_INFINITY);
+  }
+
   /** A node without peers has nobody to compare with, and writes no file. */
-  save(now: number): void {
-    const { storage, peers } = this.#setup;
+  #save(now: number): void {
+    const { storage, peers, space } = this.#setup;
+    if (space.isStuck) return;
     if (this.#isShared && !storage.isMakingWay && peers.all().next().done !== true)
       this.#file?.save(this.#history, now);
   }

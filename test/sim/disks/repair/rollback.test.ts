@@ -135,6 +135,28 @@ for (const leader of [0, 1, 2]) {
   }
 }
 
+for (const [leader, count] of [
+  [0, 3],
+  [1, 1],
+]) {
+  t.test(`both nodes die right after ${count} writes; node ${leader + 1} led`, async (t) => {
+    const s = new Scene(9, 3);
+    const [one, two, three] = s.nodes;
+    if (leader > 0) handOver(s.cluster, two);
+    s.pass(500);
+    const putBack = copyVolume(one.machine.disk);
+    three.crash('kill');
+    s.push(count);
+    for (const node of [one, two]) node.crash('kill');
+    putBack();
+    for (const node of [one, three]) node.restart();
+    s.pass(5000);
+    two.restart();
+    s.pass(1000);
+    t.same(s.nodes.map(isAlarmed), [true, true, true]);
+  });
+}
+
 t.test('a witness that alone has the lost writes keeps them', async (t) => {
   const { s, one, two, three, putBack } = withoutThird(8, 0, (i) =>
     i === 1 ? ['--raft.witness', 'yes'] : [],
