@@ -55,6 +55,7 @@ import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
 import { poisonedEntry } from './faults/poison.ts';
 import { absence, busy, crash, hungGroup, pause, powerCut, relay } from './faults/processes.ts';
 import { rollback } from './faults/rollback.ts';
+import { skippedEntries } from './faults/skipped-entries.ts';
 import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
 import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
@@ -90,7 +91,7 @@ export const ACTIONS: readonly Feature[] = [
 export const FAULTS: readonly Feature[] = [
   ...[crash, absence, deadMinority, powerCut, relay, pause, hungGroup, busy],
   ...[partition, cut, lag, reset, awayAndBack],
-  ...[damage, damageAll, rollback],
+  ...[damage, damageAll, rollback, skippedEntries],
   ...[slowDisk, fullMemory, fullDisk, smallVolumes, failingSnapshots],
   ...DEPLOYMENTS.faults,
   ...[clockStep, clockDrift, suspend],

@@ -3,7 +3,7 @@ import { Connection } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { spreadPrefix, TAGS } from '../keys.ts';
-import { pick } from '../random.ts';
+import { pick, shuffled } from '../random.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { inTransaction } from './commands.ts';
@@ -12,7 +12,7 @@ import { repeat } from './pace.ts';
 
 /** Milliseconds after the recovery within which every message must have arrived. */
 const DELIVERY_LIMIT = 15_000;
-const SUBSCRIBERS = 3;
+const SUBSCRIBERS = 6;
 const ROOMS = 'room:';
 
 const newSubscribers = (): Subscriber[] => [];
@@ -26,7 +26,7 @@ class Subscriber {
   isStandalone = false;
   since = 0;
 
-  constructor(run: Run, random: Prng, key: string) {
+  constructor(run: Run, random: Prng, key: string, node: Node) {
     const push = ({ items }) => {
       if (!items[0].endsWith('message')) return;
       const [channel, text] = items.slice(-2);
@@ -42,7 +42,13 @@ class Subscriber {
       ['PSUBSCRIBE', `${ROOMS}*`, `__keyspace@0__:${key}*`],
     ]);
     const greeting = () => [['HELLO', '3'], ...subscribe];
-    this.connection = new Connection(run, random, { push, greeting, expects: 'all' });
+    this.connection = new Connection(run, random, {
+      node,
+      isStandalone: random.chance(0.6),
+      push,
+      greeting,
+      expects: 'all',
+    });
   }
 
   get missing(): string[] {
@@ -50,14 +56,18 @@ class Subscriber {
   }
 }
 
-async function subscribe(run: Run, random: Prng, key: string): Promise<Subscriber[]> {
-  const subscriber = new Subscriber(run, random, key);
+async function subscribe(run: Run, random: Prng, key: string, at: Node): Promise<Subscriber[]> {
+  const subscriber = new Subscriber(run, random, key, at);
   const ping = await subscriber.connection.call('PING');
   const { node, isStandalone } = ping;
   if (hasSucceeded(ping) && node.isVoter && isAtLevelFour(run))
     return [Object.assign(subscriber, { node, isStandalone, since: run.now })];
   subscriber.connection.close();
   return [];
+}
+
+function isServing({ isVoter, isWitness, machine }: Node): boolean {
+  return isVoter && !isWitness && !machine.isPaused;
 }
 
 function isAtLevelFour({ fleet }: Run): boolean {
@@ -74,6 +84,8 @@ export const subscribers: Feature = {
     const publisher = new Connection(run, random);
     let open: Subscriber[] = [];
     let count = 0;
+    // With a single subscriber, messages may bypass the log.
+    const most = random.chance(0.25) ? 1 : SUBSCRIBERS;
     const { settings, steps } = run.scenario;
     // The action config-set may switch notifications off.
     const isAnnounced =
@@ -81,7 +93,11 @@ export const subscribers: Feature = {
     await repeat(run, random, 60, async () => {
       if (random.chance(0.02)) open.find(({ missing }) => missing.length === 0)?.connection.close();
       open = open.filter(({ connection }) => connection.isOpen);
-      if (open.length < SUBSCRIBERS) open.push(...(await subscribe(run, random, key)));
+      const free = run.fleet.nodes.filter(
+        (node) => isServing(node) && open.every((one) => one.node !== node),
+      );
+      for (const node of shuffled(random, free).slice(0, most - open.length))
+        open.push(...(await subscribe(run, random, key, node)));
       const text = `${++count}`;
       const publish = ['PUBLISH', `${ROOMS}1`, text];
       const isWrite = isAnnounced && random.chance(0.3);
