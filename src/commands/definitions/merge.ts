@@ -1,5 +1,6 @@
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { functionKey } from '../../lua/functions.ts';
+import type { Args } from '../../resp/args.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import {
   DEFAULT_RULES,
@@ -106,6 +107,17 @@ function take(keyspace: Keyspace, { item, stamp, value }: Definition): void {
   else if (item.startsWith(LIBRARY)) putLibrary(keyspace, item.slice(LIBRARY.length), text);
   else if (item.startsWith(SEARCH_ITEM)) putSearchItem(keyspace, item, text);
   else putUserItem(keyspace, item, text);
+}
+
+/**
+ * Applies only the users of such an entry, to a copy that has no stamps. The leader has left out what it
+ * knew to be outdated.
+ */
+export function mergeUsers(copy: Keyspace, args: Args): void {
+  for (const { item, stamp, value } of readDefinitions(args, 2) ?? []) {
+    if (item.startsWith(USER) || item.startsWith(LINE_HISTORY))
+      putUserItem(copy, item, isDeletion(stamp) ? undefined : value);
+  }
 }
 
 function flush(keyspace: Keyspace, item: string, stamp: string): void {

@@ -3,6 +3,7 @@ import { Prng } from '../../base/prng.ts';
 import { copyUsers } from '../../commands/acl/stored-users.ts';
 import { localBudget } from '../../commands/budget.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { DEFINITIONS, mergeUsers } from '../../commands/definitions/merge.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { ENTRY_COMMAND, ENTRY_LEVEL, TIME_BYTES, unpackLevel } from '../../replica/entry.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
@@ -69,8 +70,9 @@ export class LogUsers {
     if (kind !== ENTRY_COMMAND) return;
     if (parseCommand(buffer, this.#header.read(buffer, payload), end, args) !== end) return;
     const command = this.#table.resolveInternal(args);
-    if (isError(command) || command.kind !== 'write' || !command.name.startsWith(USER_COMMAND))
-      return;
+    if (isError(command) || command.kind !== 'write') return;
+    if (command.name === DEFINITIONS) mergeUsers(keyspace, args);
+    if (!command.name.startsWith(USER_COMMAND)) return;
     const request = command.parse(args);
     if (isError(request)) return;
     const context = {
