@@ -165,7 +165,8 @@ async function useCounter(run: Run, random: Prng): Promise<void> {
 
 export const externalSharding: Feature = {
   name: 'external-sharding',
-  chance: 0.6,
+  // Few scenarios fit it.
+  chance: 1,
   fits: (draft) =>
     isExternal(draft) && 'raft.sharding' in draft.settings && keepsLastingKeys(draft),
   async run(run, random) {

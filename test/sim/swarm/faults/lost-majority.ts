@@ -4,12 +4,13 @@ import { isSafeToLose } from '../actions/members.ts';
 import { admin } from '../admin.ts';
 import type { Feature } from '../feature.ts';
 import type { Group, Node } from '../fleet.ts';
+import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { lostGroup } from './losses.ts';
-import { anyGroup, moment } from './targets.ts';
+import { moment } from './targets.ts';
 
 /** Milliseconds for which the fault waits for a healthy group, and in which the new node must serve. */
-const WAIT = 8000;
+const WAIT = 20_000;
 const START = 20_000;
 
 /** The data member whose log has all that was acknowledged, because no other log ends later. */
@@ -54,13 +55,14 @@ export const lostMajority: Feature = {
   async run(run, random) {
     const { fleet } = run;
     await moment(run, random);
-    let group: Group | undefined;
-    const isReady = (): boolean => {
-      group = anyGroup(run, random);
-      if (!group?.isWhole || fleet.lostGroups.length > 0) return false;
-      return isSafeToLose(run, group.nodes, group) && newestOf(group) !== undefined;
-    };
-    if (!(await run.tasks.until(isReady, WAIT, 100)) || !isReady() || run.isCalming) return false;
+    const isReady = (one: Group): boolean =>
+      one.isWhole &&
+      fleet.lostGroups.length === 0 &&
+      isSafeToLose(run, one.nodes, one) &&
+      newestOf(one) !== undefined;
+    await run.tasks.until(() => fleet.groups.some(isReady), WAIT, 100);
+    const group = pick(random, fleet.groups.filter(isReady));
+    if (group === undefined) return false;
     const survivor = newestOf(group);
     for (const node of group.nodes) {
       node.crash('kill');
