@@ -33,6 +33,7 @@ export const LONG: readonly string[] = [
   'sim/bootstrap/peers',
   'sim/copies/clones',
   'sim/cross-group/busy',
+  'sim/cross-group/outage',
   'sim/search/search',
   'sim/data/consumers',
   'sim/data/limits',

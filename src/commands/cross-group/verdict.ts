@@ -5,7 +5,14 @@
 import { replyBytes } from '../../resp/encoder.ts';
 import { type ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import type { Command } from '../command.ts';
-import { answer, type Detail, PART_WRITE, type PartRequest, refusedWith } from './format.ts';
+import {
+  answer,
+  type Detail,
+  OUTCOME,
+  PART_WRITE,
+  type PartRequest,
+  refusedWith,
+} from './format.ts';
 
 /** An answer without its replies keeps the copied values if they have at most this many bytes. */
 const MAX_KEPT_BYTES: number = 64 * 1024;
@@ -29,7 +36,7 @@ export function replyInPause({ name }: Command, request: unknown): Reply {
  * That goes into the detail, because release 0.3 would take the error behind an `ok` for a step's reply.
  */
 export function withoutReplies({ name }: Command, reply: Reply, error: ErrorReply): Reply {
-  if (name !== PART_WRITE || !Array.isArray(reply)) return error;
+  if ((name !== PART_WRITE && name !== OUTCOME) || !Array.isArray(reply)) return error;
   const [status, json, , ...values] = reply as [string, string, Reply, ...Reply[]];
   if (status !== 'ok') return answer('refused', { reason: 'oversized' });
   if (replyBytes(values) > MAX_KEPT_BYTES)

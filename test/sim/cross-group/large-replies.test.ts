@@ -38,6 +38,13 @@ for (const [gets, room] of [
   });
 }
 
+t.test('replies that come with the commit may be too large as well', async (t) => {
+  const { client, balances } = bank();
+  const gets = Array(220).fill(['GET', '{a}doc']);
+  t.match(exec(client, ...TRANSFER, ['APPEND', '{a}log', 'x'], ...gets), HAS_RUN);
+  t.same(balances(), [90, 10]);
+});
+
 t.test('a transaction of one other group is not called discarded after it has run', async (t) => {
   const { client } = bank(2 * MB);
   t.match(exec(client, ['INCR', 'd'], ['GET', '{a}doc']), HAS_RUN);

@@ -117,3 +117,16 @@ t.test('a read that has lost a lock starts over', async (t) => {
   t.equal(writer.call('SMOVE', 'c', 'a', 'token'), 1);
   t.same(reader.next(), []);
 });
+
+t.test('a read that takes longer than its locks last gets longer ones', async (t) => {
+  const { s, connect, until, ledger } = threeGroups(1, [1, 1, 1]);
+  const reader = connect();
+  reader.send('SINTER', 'a', 'c');
+  for (let attempt = 0; attempt < 2; attempt++) {
+    until(() => ledger(1).hasLocks);
+    s.nodes[2].machine.pause(4000);
+    until(() => !ledger(1).hasLocks);
+  }
+  s.pass(100);
+  t.same(reader.heard, [[]]);
+});

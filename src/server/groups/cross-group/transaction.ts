@@ -225,7 +225,9 @@ export class Transaction {
       if (failure === null) {
         const part = this.#homePart(plan, attempt.prepared, complete);
         if ('kind' in part) return yield* aborted(attempt, part);
+        const sentAt = this.#cluster.now();
         failure = yield* attempt.decide(part);
+        if (failure.status === 'fenced' && !plan.hasWrites) this.#outlast(sentAt);
         if (failure.status === 'ok') return yield* committed(attempt, plan, failure, this.detach);
         if (attempt.isInDoubt) return unanswered(failure, UNKNOWN);
       }
@@ -242,6 +244,12 @@ export class Transaction {
       const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
       if (result !== AGAIN || !fits || locked.size === 0) return yield* aborted(attempt, result);
     }
+  }
+
+  /** A slow read has lost its locks. Their timeout becomes its duration, which {@link failed} doubles. */
+  #outlast(startedAt: number): void {
+    const elections = (this.#cluster.now() - startedAt) / this.#cluster.electionTimeout;
+    this.#lockTimeout = Math.max(this.#lockTimeout, Math.ceil(elections));
   }
 
   /** The parts that are not prepared as the plan has them. `locked` remembers those that are. */
@@ -385,7 +393,9 @@ function* committed(
   // The locks hide the old values until the groups have applied the commit.
   if (hasAllReplies && detach !== null) detach(attempt.commit(decision));
   else applied = yield* attempt.commit(decision);
-  const oversized = [decision, ...attempt.prepared.values()].find(isOversized);
+  const oversized = [decision, ...attempt.prepared.values(), ...(applied?.values() ?? [])].find(
+    isOversized,
+  );
   if (oversized !== undefined) return unanswered(oversized, UNAPPLIED);
   const byGroup = new Map([[plan.home, decision.replies]]);
   for (const [group, { steps }] of plan.parts) {
