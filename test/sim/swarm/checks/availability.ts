@@ -91,10 +91,22 @@ export class Availability {
     return groups.some((group) => this.#down.held([pathOf(node, group)], start, end));
   }
 
-  /** For how many ms of the span one of the groups had no leader for its node, or had only just got one. */
+  /**
+   * For how many ms of the span one of the groups was slow, had no leader for its node, or had only just
+   * got one.
+   */
   failoverTime(groups: readonly Group[], { node, start, end }: Span): number {
-    const paths = groups.map((group) => pathOf(node, group));
+    const paths = groups.flatMap((group) => [pathOf(node, group), `slow ${pathOf(node, group)}`]);
     return this.#failovers.time(paths, start, end);
+  }
+
+  /** Unlike {@link failoverTime}, this leaves out a group that was only slow. */
+  lackedLeader(group: Group, { node, start, end }: Span): boolean {
+    return this.#failovers.held([pathOf(node, group)], start, end);
+  }
+
+  isSlow(group: Group, node: Node): boolean {
+    return this.#failovers.isObserved(`slow ${pathOf(node, group)}`);
   }
 
   /** Whether the group has a working leader that the node reaches. */
@@ -178,14 +190,8 @@ export class Availability {
     for (const node of nodes) {
       const path = pathOf(node, group);
       const isInReach = targets.length > 0 && targets.every((one) => this.#areLinked(node, one));
-      this.#failovers.observe(
-        path,
-        !isInReach ||
-          !isSteady ||
-          isSlow ||
-          this.#slow.includes(node) ||
-          this.#down.isObserved(node.name),
-      );
+      this.#failovers.observe(path, !isInReach || !isSteady || this.#down.isObserved(node.name));
+      this.#failovers.observe(`slow ${path}`, isSlow || this.#slow.includes(node));
       if (!isInReach || isSteady) this.#down.observe(path, !isInReach);
     }
   }

@@ -18,6 +18,8 @@ export interface Exemption {
 const UNSERVED: RegExp = new RegExp(
   `^(NO-REPLY|LATE|TIMEOUT|TRYAGAIN|CLUSTERDOWN|NOTLEADER|LOADING (?!balsa is importing)|ERR leader transfer|${LOG_HANGS.text.slice(0, 60)})`,
 );
+/** Milliseconds for which a node waits for the leader of another group, whatever its hold time. */
+const LEAST_HOLD = 2900;
 const LOCKED = /^TRYAGAIN a slot is locked/;
 /** A write has taken effect, and this stands for its reply. */
 export const REPLY_LOST: RegExp =
@@ -56,7 +58,8 @@ export const EXEMPTIONS: readonly Exemption[] = [
     name: 'long failover',
     reason: 'The command has waited for leaders for all of `raft.election-hold`.',
     errors: UNSERVED,
-    applies: ({ failoverTime, holdTime }) => failoverTime > 0 && failoverTime >= holdTime,
+    applies: ({ failoverTime, holdTime, lacksOwnLeader }) =>
+      failoverTime >= (lacksOwnLeader ? holdTime : Math.max(holdTime, LEAST_HOLD)),
   },
   {
     name: 'no holder',
@@ -95,8 +98,8 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason:
       'Only a node that proxies, from feature level 2 on, can tell what has become of a command.',
     errors: UNSERVED,
-    applies: ({ run, redirects, failoverTime }) =>
-      failoverTime > 0 && (redirects || !isAboveFirstLevel(run.scenario)),
+    applies: ({ run, redirects, lacksOwnLeader }) =>
+      lacksOwnLeader && (redirects || !isAboveFirstLevel(run.scenario)),
   },
   {
     name: 'wait ended at level 1',
@@ -224,6 +227,14 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason: 'docs/one-keyspace.md lists this limit.',
     errors: /^SWAPDB cannot share a transaction/,
     applies: ({ isStandalone }) => isStandalone,
+  },
+  {
+    name: 'SWAPDB in a script',
+    reason:
+      'A script runs in one group, so it cannot swap the databases of all (docs/one-keyspace.md).',
+    errors: /^ERR SWAPDB is not allowed in cluster mode/,
+    applies: ({ commands }) =>
+      commands.some((words) => words[0] === 'EVAL' && /^swapdb$/i.test(words[4])),
   },
   {
     name: 'undeclared key under a lock',

@@ -5,6 +5,8 @@ import type { Run } from '../run.ts';
 
 /** Milliseconds in which a coordinator may still trust the last answer of a group that has stopped. */
 const TRUST = 500;
+/** Milliseconds after which a lock is also in doubt if its deciding group is only slow. */
+const OLD = 1000;
 
 /** Tells the locks that no design could end from those that should not be there. */
 export class Locks {
@@ -13,6 +15,7 @@ export class Locks {
   readonly #stoppedAt: Map<string, number> = new Map();
   /** The ids of transactions that began long after their deciding group had stopped. */
   readonly #hopeless: Set<string> = new Set();
+  readonly #seenAt: Map<string, number> = new Map();
   readonly #inDoubt: Set<string> = new Set();
 
   constructor(run: Run) {
@@ -56,11 +59,16 @@ export class Locks {
 
   /** A lock stays in doubt until it ends, because its group needs some time to ask again. */
   #inDoubtAt({ leader }: Group): Lock[] {
-    const { availability, fleet } = this.#run;
+    const { availability, fleet, now } = this.#run;
     const locks = [...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? [])];
     for (const { id, home, isRead } of locks) {
       const decider = fleet.groups.find((group) => group.id === home);
-      const isInReach = decider !== undefined && availability.serves(decider, leader);
+      if (!this.#seenAt.has(id)) this.#seenAt.set(id, now);
+      const isOld = now > this.#seenAt.get(id) + OLD;
+      const isInReach =
+        decider !== undefined &&
+        availability.serves(decider, leader) &&
+        !(isOld && availability.isSlow(decider, leader));
       if (!isInReach && !isRead && !this.#hopeless.has(id)) this.#inDoubt.add(id);
     }
     return locks.filter(({ id }) => this.#inDoubt.has(id));

@@ -72,6 +72,14 @@ export class Trial {
     return this.held('outage') ? this.run.availability.failoverTime(this.needed.groups, this) : 0;
   }
 
+  /** Whether it has met a failover of its node's own group. */
+  get lacksOwnLeader(): boolean {
+    const own = this.needed.groups.find((group) => group === this.node.group);
+    return (
+      this.held('outage') && own !== undefined && this.run.availability.lackedLeader(own, this)
+    );
+  }
+
   /** Milliseconds for which its node waits for a leader, less what polling may miss of them. */
   get holdTime(): number {
     return (this.node.server?.settings.raftElectionHold ?? 0) - POLL;

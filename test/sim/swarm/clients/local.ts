@@ -48,7 +48,7 @@ const COMMANDS: readonly Words[] = [
 
 /** Errors that are the right answer to a command, in any state of the cluster. */
 const ANSWERS: Readonly<Record<string, RegExp>> = {
-  CLUSTER: /^ERR Unknown node 0{40}/,
+  CLUSTER: /^ERR (Unknown node 0{40}|.*needs feature level 2, and the cluster is at level 1)/,
   'RAFT.SHARDGROUP': /^ERR RedisRaft sharding not enabled/,
   'RAFT.LOAD': /^(MOVED |ERR an import needs feature level 2)/,
   COMMANDLOG: /^ERR 'commandlog' needs feature level 3/,
