@@ -89,9 +89,9 @@ export const EXEMPTIONS: readonly Exemption[] = [
     reason:
       'A node that catches up disconnects a user who has been changed or deleted meanwhile (docs/users.md).',
     errors: /^NO-REPLY (connection closed|ECONNRESET)/,
-    applies: ({ run, context }) =>
-      context.expects?.test('WRONGPASS ') === true &&
-      run.conditions.held(['outage', 'degraded', 'lag'], context.usedAt),
+    applies: (trial) =>
+      trial.context.expects?.test('WRONGPASS ', trial) === true &&
+      trial.run.conditions.held(['outage', 'degraded', 'lag'], trial.context.usedAt),
   },
   {
     name: 'failover without proxying',
