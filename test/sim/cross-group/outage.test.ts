@@ -67,6 +67,13 @@ t.test('a client that retries a write to a dead group delays no read', async (t)
   t.ok(slowest(cluster, ['MGET', 'b', 'c'], 9000, () => writers.map((write) => write())) < 50);
 });
 
+t.test('a script that finds a key of a hung group releases its locks', async (t) => {
+  const cluster = threeGroups(1, [1, 1, 1]);
+  cluster.s.nodes[2].machine.pause(60_000);
+  cluster.connect().send('EVAL', "return redis.call('incr', 'a')", 2, 'b', 'c');
+  t.ok(slowest(cluster, ['MGET', 'b', 'c'], 1000) < 50);
+});
+
 t.test('CLIENT PAUSE WRITE leaves no locks in the way of reads', async (t) => {
   const cluster = threeGroups(1, [1, 1, 1]);
   const { s, connect } = cluster;

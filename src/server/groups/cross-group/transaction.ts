@@ -129,11 +129,15 @@ export class Transaction {
     return yield* this.#commit(work, plan, complete);
   }
 
-  /** Pings the groups that have not answered lately. Returns a failed answer, or null. */
-  *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
+  #silent(groups: readonly string[], elections: number): string[] {
     const { contacts, electionTimeout } = this.#cluster;
     const since = this.#cluster.now() - elections * electionTimeout;
-    const silent = groups.filter((group) => !contacts.hasCommittedSince(group, since));
+    return groups.filter((group) => !contacts.hasCommittedSince(group, since));
+  }
+
+  /** Pings the groups that have not answered lately. Returns a failed answer, or null. */
+  *#ping(groups: readonly string[], elections: number): Steps<GroupAnswer | null> {
+    const silent = this.#silent(groups, elections);
     if (silent.length === 0) return null;
     const answers = yield* readEach(silent.map((group) => ({ group, part: OWN_READ })));
     return answers.find(({ status }) => status !== 'ok') ?? null;
@@ -242,7 +246,10 @@ export class Transaction {
       const result = yield* this.#learn(failure.missing);
       plan = this.plan(work, { ...this.needs, home });
       const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
-      if (result !== AGAIN || !fits || locked.size === 0) return yield* aborted(attempt, result);
+      // No lock is kept while a further group has yet to show that it works.
+      const added = [...plan.parts.keys()].filter((group) => group !== home && !locked.has(group));
+      const keepsLocks = locked.size > 0 && this.#silent(added, FRESH_FOR_LOCKS).length === 0;
+      if (result !== AGAIN || !fits || !keepsLocks) return yield* aborted(attempt, result);
     }
   }
 
