@@ -57,9 +57,24 @@ export function duration(random: Prng): number {
   return random.chance(0.2) ? 5000 + random.below(15_000) : anyScale(random, 100, 5000);
 }
 
-/** Mostly at once; sometimes within a few ms of the next hand-over of slots. */
+/** Whether a transaction has its locks, and its deciding group is storing an entry. */
+function isCommitting({ fleet: { groups } }: Run): boolean {
+  const locks = groups.flatMap(({ leader }) => [
+    ...(leader?.replica?.keyspace.crossGroup.ledger.locks.values() ?? []),
+  ]);
+  return locks.some(({ home }) => {
+    const decider = groups.find(({ id }) => id === home)?.leader?.replica;
+    return decider !== undefined && decider.applied < decider.raft.last;
+  });
+}
+
+/** At once, or in the middle of a commit across groups, or within a few ms of the next hand-over of slots. */
 export async function moment(run: Run, random: Prng): Promise<void> {
-  if (run.fleet.groups.length < 2 || !random.chance(0.3)) return;
+  if (run.fleet.groups.length < 2) return;
+  const draw = random.float();
+  if (draw > 0.6 && run.scenario.clients.some(({ name }) => name.startsWith('cross-')))
+    await run.tasks.until(() => isCommitting(run), 300, 0.2);
+  if (draw >= 0.3) return;
   const isDue = (): boolean => run.fleet.groups.some(({ slots }) => slots?.isMoving);
   await run.tasks.until(isDue, 1500, 1);
   await run.sleep(random.float() * 4);
