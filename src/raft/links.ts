@@ -18,7 +18,7 @@ export function linkIsUp(raft: RaftState, id: NodeId): void {
   replicateToAll(raft);
 }
 
-export function linkIsDown(raft: RaftState, id: NodeId): void {
+export function linkIsDown(raft: RaftState, id: NodeId, isPlanned: boolean): void {
   raft.unreachable.add(id);
   const progress = raft.progress.get(id);
   if (progress !== undefined) {
@@ -26,7 +26,7 @@ export function linkIsDown(raft: RaftState, id: NodeId): void {
     progress.reset();
     spareNobody(raft);
   }
-  if (raft.role === 'follower' && raft.leader === id) leaderIsUnreachable(raft);
+  if (raft.role === 'follower' && raft.leader === id && !isPlanned) leaderIsUnreachable(raft);
 }
 
 /** Gives the leader only a little more time. */

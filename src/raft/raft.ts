@@ -306,9 +306,12 @@ export class Raft {
     stoodStill(this.#raft, milliseconds);
   }
 
-  /** The link to `id` broke: recent messages may not have arrived. */
-  peerUnreachable(id: NodeId): void {
-    linkIsDown(this.#raft, id);
+  /**
+   * The link to `id` broke: recent messages may not have arrived. `isPlanned`: this node has closed a
+   * working link to open another, which is no sign that a leader has failed.
+   */
+  peerUnreachable(id: NodeId, isPlanned: boolean = false): void {
+    linkIsDown(this.#raft, id, isPlanned);
   }
 
   /** Starts an election without a pre-vote (RAFT.TIMEOUT_NOW). */

@@ -307,7 +307,7 @@ export class PeerLink {
 
   /** Since it was opened, it was decided that links are encrypted, or no more. */
   get isOutdated(): boolean {
-    return this.connected && this.#isEncrypted !== encryptsLinks(this.#settings);
+    return this.#isEncrypted !== encryptsLinks(this.#settings);
   }
 
   /** Drops the connection, if there is one, and opens another. */

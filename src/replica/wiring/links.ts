@@ -77,7 +77,7 @@ function linkEvents(replica: LinkedReplica, events: ReplicaEvents, hooks: LinkHo
     },
     down: (link) => {
       replica.levels.linkDown(link.id);
-      replica.raft.peerUnreachable(link.id);
+      replica.raft.peerUnreachable(link.id, link.isOutdated);
       // An election may need the idle links to other followers. Only traffic shows whether they work.
       if (!replica.isLeader) hooks.clockTalk().tellAll();
       replica.touch();

@@ -162,7 +162,7 @@ export class ProxyClient {
     const { lane } = relay;
     lane.count(body.length);
     const mayWait = pending.isPatient || this.#host.settings.raftElectionHold > 0;
-    if (this.#link.way === null && !mayWait) this.#refuse(relay);
+    if (this.#link.way === null && !mayWait && !this.#link.isReopening) this.#refuse(relay);
     else if (
       lane.waiting.length > 0 ||
       this.#goesBySlot(relay) ||
@@ -427,6 +427,7 @@ export class ProxyClient {
 
   #holdHasEnded(since: number): boolean {
     const { node, settings } = this.#host;
+    if (this.#link.isReopening) return false;
     return holdHasEnded(node.replica, settings, this.#host.now() - since);
   }
 

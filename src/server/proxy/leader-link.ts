@@ -18,7 +18,7 @@ import {
   FRAME_PROXY_REPLY,
   type Frame,
 } from '../../replica/links/frame.ts';
-import { PeerLink } from '../../replica/links/peer-link.ts';
+import { PeerLink, reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { World } from '../../world/world.ts';
 import { Way } from './lane.ts';
@@ -59,6 +59,7 @@ export class LeaderLink {
   #leader: NodeId = NO_NODE;
   /** The leader of this term has refused: it no longer leads. */
   refusedTerm: Term = NO_TERM;
+  #reopensUntil = 0;
 
   constructor(host: LeaderLinkHost, observation: ProxyObservation, events: LeaderLinkEvents) {
     this.#host = host;
@@ -73,6 +74,11 @@ export class LeaderLink {
   /** Whether the node at the end of {@link way} takes commands, as far as is known. */
   get isOpen(): boolean {
     return this.#leader !== NO_NODE && this.term > this.refusedTerm;
+  }
+
+  /** Whether the link was just closed for a change of TLS. That is no election, so commands wait. */
+  get isReopening(): boolean {
+    return this.#way === null && this.#host.world.clock.monotonic() < this.#reopensUntil;
   }
 
   get hasOldWays(): boolean {
@@ -110,7 +116,10 @@ export class LeaderLink {
     // Whatever swallowed one link of a node has most likely swallowed the others too.
     const isLost = replica.liveness.isSuspect(link) && isIdle;
     if (isLost || replica.liveness.isSilent(link)) link.renew('no answer');
-    else if (link.isOutdated && isIdle) link.renew('TLS setting changed');
+    else if (link.connected && link.isOutdated && isIdle) {
+      this.#reopensUntil = now + reconnectTime(this.#host.settings);
+      link.renew('TLS setting changed');
+    }
   }
 
   #open(replica: Replica, leader: NodeId): void {
