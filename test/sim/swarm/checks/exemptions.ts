@@ -108,6 +108,16 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => !isAboveFirstLevel(trial.run.scenario) && trial.held('outage'),
   },
   {
+    name: 'pairs at level 1',
+    reason:
+      'Level 1 keeps the Lua of release 0.1, whose `pairs` fails, so that its logs replay alike.',
+    errors: /^ERR user_script:\d+: attempt to call a nil value/,
+    applies: (trial) =>
+      !isAboveFirstLevel(trial.run.scenario) &&
+      trial.held('old-level') &&
+      / in pairs\(/.test(trial.words[1]),
+  },
+  {
     name: 'redirect',
     reason: 'A node that does not proxy names the leader.',
     errors: /^MOVED /,
