@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type { Group, Node } from '../fleet.ts';
 import { Periods, POLL } from '../periods.ts';
@@ -87,6 +88,10 @@ export class Availability {
     return this.#down.held([node.name], start, end);
   }
 
+  lackedSlotMap({ node, start, end }: Span): boolean {
+    return this.#down.held([`map of ${node.name}`], start, end);
+  }
+
   wasDown(groups: readonly Group[], { node, start, end }: Span): boolean {
     return groups.some((group) => this.#down.held([pathOf(node, group)], start, end));
   }
@@ -121,6 +126,7 @@ export class Availability {
       const { name, machine, server } = node;
       const member = server?.node.member;
       const isUp = working.includes(node) && member && isSound(member) && !server.isStopping;
+      this.#down.observe(`map of ${name}`, cannotStoreSlotMap(node));
       this.#down.observe(name, !isUp || this.#lives.get(node) !== machine.lives);
       this.#lives.set(node, machine.lives);
     }
@@ -212,6 +218,12 @@ export class Availability {
         `a majority elects no leader, for group ${group.name} on ${among}`,
       );
   }
+}
+
+/** Its leader has a newer slot map, and goes on without it because it has no room for entries. */
+function cannotStoreSlotMap({ replica, group }: Node): boolean {
+  if (!replica?.snapshots.bound.excused.includes(replica.self)) return false;
+  return !isDeepStrictEqual(replica.keyspace.slots?.state, group?.slots?.state);
 }
 
 function isSound({ space, storage, snapshots }: Replica): boolean {

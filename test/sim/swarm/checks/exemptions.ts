@@ -34,6 +34,12 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.run.availability.wasNodeDown(trial),
   },
   {
+    name: 'own log stopped',
+    reason: 'A node without room for entries still proxies, but cannot learn a new slot map.',
+    errors: UNSERVED,
+    applies: (trial) => trial.run.availability.lackedSlotMap(trial),
+  },
+  {
     name: 'starting',
     reason: 'A node that has started needs a leader to tell it how much of its log is committed.',
     errors: /^LOADING this node has not/,
