@@ -4,8 +4,9 @@ import { ErrorReply } from '../../../src/resp/reply.ts';
 import { judge } from './checks/errors.ts';
 import { isErrorOfCommand } from './clients/command-errors.ts';
 import { BUGS } from './planted/bugs.ts';
-import { sourcesWith } from './planted/loader.ts';
+import { initialize, load, sourcesWith } from './planted/loader.ts';
 import { Report } from './report.ts';
+import { kindOf } from './shrink.ts';
 import { story } from './story.ts';
 
 const STANDALONE = { 'raft.standalone-port': '6400' };
@@ -76,4 +77,17 @@ t.test('a search with many excuses, or with a fault that does little, is too wea
 t.test('each bug for PLANTED still fits the source', async (t) => {
   for (const name of Object.keys(BUGS)) t.doesNotThrow(() => sourcesWith(name), name);
   t.throws(() => sourcesWith('other'), /Unknown bug 'other': choose one of proxies-give-up/);
+});
+
+t.test('only the modules of a planted bug are replaced', async (t) => {
+  const sources = sourcesWith('expiry-under-lock');
+  initialize(sources);
+  const loaded = (url) => load(url, {}, () => 'unchanged');
+  t.match(loaded(Object.keys(sources)[0]), { source: /firstDeadlineOf\(.*return Infinity/ });
+  t.equal(loaded(import.meta.url), 'unchanged');
+});
+
+t.test('late replies are one kind of failure, whatever their time and command', async (t) => {
+  const text = 'LATE reply after 7163 ms, for EXEC';
+  t.equal(kindOf({ check: 'error', text, at: 0 }), 'error: LATE reply after # ms');
 });
