@@ -1,4 +1,5 @@
 import { ErrorReply } from '../resp/reply.ts';
+import type { IndexUsage } from './search/contents/index-usage.ts';
 
 /**
  * Maximum work of one log entry: every node must do it without a pause, and again after a restart.
@@ -60,6 +61,8 @@ export function refusalOf(error: unknown): ErrorReply {
 export class Budget {
   /** It pays for log entries, which every member runs, and not for reads. */
   isForEntry = false;
+  /** What the entry has searched. It outlasts {@link begin}, which some entries call for each step. */
+  indexUsage: IndexUsage | null = null;
   #steps = 0;
   #bytes = 0;
   #limit = 0;

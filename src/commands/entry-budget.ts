@@ -18,6 +18,7 @@ export function beginEntry(budget: Budget, keyspace: Keyspace): void {
   const share = keyspace.entryBytes ?? DEFAULT_ENTRY_BYTES;
   const bytes = keyspace.level === FIRST_LEVEL ? share : freeBytes(share, keyspace.bytes);
   budget.isForEntry = true;
+  budget.indexUsage = null;
   budget.begin(Math.min(bytes, DEFAULT_ENTRY_BYTES), bytes);
 }
 

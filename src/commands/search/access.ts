@@ -2,6 +2,7 @@ import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { RunContext } from '../command.ts';
 import { SLOT_LOCKED } from '../cross-group/scope.ts';
 import { INDEX, resolveIndex } from './catalog.ts';
+import { IndexUsage } from './contents/index-usage.ts';
 import { indexesOf } from './contents/indexes.ts';
 import { documentLimit, indexLimit, isUnlimited, UNLIMITED } from './contents/limits.ts';
 import type { SearchIndex } from './contents/search-index.ts';
@@ -42,7 +43,8 @@ export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | 
   const index = permittedIndex(context, use);
   if (index === undefined) return undefined;
   const { size, journal, history } = index.db;
-  const definedAt = keyspace.programs.version(INDEX + resolveIndex(keyspace, use.index));
+  const name = resolveIndex(keyspace, use.index) ?? use.index;
+  const definedAt = keyspace.programs.version(INDEX + name);
   if (journal !== undefined && Math.max(definedAt, history.swappedAt) === keyspace.index) {
     if (size > MAX_KEYS_AT_ONCE)
       refuse(
@@ -50,8 +52,24 @@ export function currentIndex(context: RunContext, use: IndexUse): SearchIndex | 
       );
     budget.spendSteps(size * BUILD_STEPS_PER_KEY);
   }
-  bringUpToDate(context, index);
+  if (budget.isForEntry && !isUnlimited(keyspace, budget)) catchUpInEntry(context, index, name);
+  else bringUpToDate(context, index);
   return index;
+}
+
+/** The memory guard does not run within an entry, so all indexes that it searches must fit together. */
+function catchUpInEntry({ keyspace, budget }: RunContext, index: SearchIndex, name: string): void {
+  budget.indexUsage ??= new IndexUsage();
+  const limit = indexLimit(keyspace);
+  const room = budget.indexUsage.roomFor(name, limit);
+  if (room <= 0 || !index.catchUp(documentLimit(keyspace), room)) {
+    budget.indexUsage.noteRefusal(name);
+    refuse(
+      `OOM the indexes that this command, script or transaction uses need more than ${limit} bytes. ` +
+        'Search fewer at once, delete documents, or give the nodes more memory',
+    );
+  }
+  budget.indexUsage.note(name, index.weight);
 }
 
 /**

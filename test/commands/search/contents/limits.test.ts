@@ -1,5 +1,6 @@
 import t from 'tap';
 import { MIN_ENTRY_BYTES } from '../../../../src/commands/budget.ts';
+import { beginEntry } from '../../../../src/commands/entry-budget.ts';
 import { indexesOf } from '../../../../src/commands/search/contents/indexes.ts';
 import { Harness } from '../../harness.ts';
 
@@ -63,6 +64,31 @@ t.test('whether an index is too large does not depend on what a node has indexed
     t.equal(index.changedKeys > 0, steps < 20, 'it stops at the limit');
     for (let i = 10; i < 20; i++) h.call('DEL', `d${i}`);
     t.same([index.catchUp(MIN_ENTRY_BYTES, 50_000), index.weight], [true, 43_420]);
+  }
+});
+
+t.test('the indexes of one entry share the limit, whatever a node has indexed', async (t) => {
+  const names = Array.from({ length: 100 }, (_, i) => `i${i}`);
+  for (const prebuilt of [0, 40]) {
+    const h = new Harness();
+    h.keyspace.entryBytes = MIN_ENTRY_BYTES;
+    for (const name of names) h.call('FT.CREATE', name, 'SCHEMA', 't', 'TAG');
+    // A long key is the cheapest way to a heavy index.
+    h.call('HSET', 'k'.repeat(4_000_000), 't', 'a');
+    const indexes = names.map((name) => indexesOf(h.keyspace).find(name));
+    for (const index of indexes.slice(30, prebuilt)) index.step();
+    const search = (name) => h.call('FT.SEARCH', name, '@t:{b}', 'NOCONTENT');
+    beginEntry(h.budget, h.keyspace);
+    for (let i = 0; i < 40; i++) search('i0');
+    const replies = names.map(search);
+    t.same(replies.slice(0, 33), Array(33).fill([0]), 'each index counts once');
+    t.match(replies.slice(33), Array(67).fill({ error: /^OOM the indexes/ }));
+    t.equal(indexes.filter(({ weight }) => weight > 0).length, Math.max(34, prebuilt));
+    h.keyspace.level = 3;
+    t.same(search('i34'), [0], 'level 3 has no limit');
+    h.keyspace.raiseLevel(4);
+    beginEntry(h.budget, h.keyspace);
+    t.same(search('i35'), [0], 'the next entry starts anew');
   }
 });
 
