@@ -16,7 +16,9 @@ export function brokenLinks(informed: NodeStatus, all: readonly NodeStatus[]): s
   const witnesses = voters.filter(
     ({ isWitness, link }) => isWitness && link?.state === 'connected',
   );
-  return all.flatMap(({ server, raft }) => {
+  // The two sides of a fork ignore each other on purpose, and report that themselves.
+  const suspects = isForked(informed) ? all.filter((report) => !isForked(report)) : all;
+  return suspects.flatMap(({ server, raft }) => {
     // Such a member could not be elected. The leader's own link proves little if it has just stood still.
     const faults = witnesses
       .filter(({ id }) => raft.members.some((member) => member.id === id && hasFailed(member)))
@@ -28,6 +30,10 @@ export function brokenLinks(informed: NodeStatus, all: readonly NodeStatus[]): s
         `Node ${server.address} ${fault}: check the network between them, and its log for refused logins`,
     );
   });
+}
+
+function isForked({ alarms = [] }: NodeStatus): boolean {
+  return alarms.some(({ code }) => code === 'history-forked');
 }
 
 function hasFailed({ link }: MemberStatus): boolean {

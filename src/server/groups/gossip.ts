@@ -254,7 +254,8 @@ export class Gossip {
       else {
         contact.known = newsText(news);
         contact.wouldClaim = news.wouldClaim === true;
-        this.#originals.noteProgress(id, news.progress);
+        // The answer to an earlier leadership may be older than the last report.
+        if (this.#contacts.get(id) === contact) this.#originals.noteProgress(id, news.progress);
         this.#takeIn(news, () => {
           finish();
           this.#settle(contact, news);

@@ -15,6 +15,10 @@ export interface Progress {
   readonly name: string;
   readonly runId: string;
   readonly commit: number;
+  /** Its Raft cluster. A restored or recovered group has a new one. */
+  readonly cluster?: string | undefined;
+  /** The last entry in its files when it started, if it has been the only member since. */
+  readonly startedWith?: number | undefined;
 }
 
 /** What a leader adds about itself when it answers with its slot map. */

@@ -79,7 +79,7 @@ const NEWS = object(
     placement: PLACEMENT,
     wouldClaim: { type: 'boolean' },
     passwords: object({ group: GROUP, ofNodes: { type: 'string' }, ofClients: { type: 'string' } }),
-    progress: object({ ...PROCESS, commit: COUNT }),
+    progress: object({ ...PROCESS, commit: COUNT }, { cluster: GROUP, startedWith: COUNT }),
   },
 );
 const PIECE = object(

@@ -1,8 +1,10 @@
 import t from 'tap';
+import { copyVolume as saveVolume } from '../disks/repair/harm.ts';
 import { addressOf, sharded } from '../groups/sharded-cluster.ts';
 import { admin, copyVolume, newNode, statusAt } from './cloning.ts';
 
 const PROXY = ['--raft.follower-proxy', 'yes'];
+const ONE_KEYSPACE = [...PROXY, '--raft.standalone-port', '6400'];
 
 async function backUp(s, node) {
   const { machine } = newNode(s);
@@ -73,3 +75,57 @@ t.test('a group that returns after a restored one has replaced it serves no keys
     former = restored;
   }
 });
+
+const keyspaceAt = ({ address }) => ({ address: { ...address, port: 6400 } });
+
+function writeToBoth(s) {
+  for (let i = 0; i < 50; i++)
+    s.must(keyspaceAt(s.leader(0)), 'MSET', '{a}x', `${i}`, '{b}x', `${i}`);
+  s.pass(6000);
+}
+
+function restart(s, node, meanwhile = () => {}) {
+  node.crash('power');
+  meanwhile();
+  node.restart();
+  s.pass(7000);
+}
+
+t.test('a group of one node that is rolled back is reported by another', async (t) => {
+  const s = sharded(11, [1, 1], ONE_KEYSPACE);
+  const [a, b] = s.nodes;
+  s.must(keyspaceAt(a), 'MSET', '{a}x', 'old', '{b}x', 'old');
+  s.pass(500);
+  const putBack = saveVolume(b.machine.disk);
+  writeToBoth(s);
+  restart(s, b, putBack);
+  const reported = /was rolled back.*restart this node.*exit 1/s;
+  t.match(await statusAt(s, a), reported);
+  t.same(s.call(keyspaceAt(a), 'MGET', '{a}x', '{b}x'), ['old', '49'], 'both serve on');
+  writeToBoth(s);
+  restart(s, b);
+  t.match(await statusAt(s, b), reported, 'new entries do not hide the loss');
+  restart(s, a);
+  t.match(await statusAt(s, a), /no problems/);
+});
+
+for (const fsync of ['yes', 'no']) {
+  t.test(`restarts and a restore are no rollback, with raft.log-fsync ${fsync}`, async (t) => {
+    const s = sharded(12, [1, 1], ONE_KEYSPACE);
+    const [a, b] = s.nodes;
+    const backup = await backUp(s, b);
+    for (const compacts of [false, true]) {
+      s.must(b, 'CONFIG', 'SET', 'raft.log-fsync', fsync);
+      writeToBoth(s);
+      if (compacts) s.must(b, 'RAFT.DEBUG', 'COMPACT');
+      restart(s, b);
+      t.match(await statusAt(s, a), /no problems/);
+    }
+    const { host } = b.address;
+    b.crash('kill');
+    b.machine.moveTo('10.1.0.1');
+    t.equal(meet(s, await restore(s, backup, host), a), 'OK');
+    s.pass(7000);
+    t.match(await statusAt(s, a), /no problems/);
+  });
+}

@@ -1,5 +1,6 @@
 /** Volumes that go back in time (raft/SPEC.md, D7 to D9). */
 import t from 'tap';
+import { groupView } from '../../../../src/status/health.ts';
 import { nodeProblems } from '../../../../src/status/node-problems.ts';
 import { handOver } from '../../scene.ts';
 import { SimCluster } from '../../sim-cluster.ts';
@@ -122,6 +123,9 @@ for (const leader of [0, 1, 2]) {
       if (absence === 'stopped') two.restart();
       s.pass(15_000);
       t.same(s.nodes.map(isAlarmed), [true, true, true]);
+      const [first, ...others] = s.nodes.map(({ server }) => server.status.read());
+      const { problems } = groupView({ reports: [first, ...others], hasAskedAll: true });
+      t.equal(problems[0].code, 'history-forked', 'the network is not blamed');
       for (const node of s.nodes) node.crash('power');
       for (const node of s.nodes) node.restart();
       s.pass(5000);
