@@ -59,6 +59,8 @@ export function runInAllGroups(
 /** What one group has answered, and for which slots. */
 interface Answer extends Part {
   readonly slots: readonly SlotRange[];
+  /** Other slots have come or gone meanwhile, so the reply may cover them too. */
+  readonly mayCoverMore: boolean;
 }
 
 /**
@@ -110,7 +112,9 @@ class AllGroupsCommand {
       this.#retry(missing, () => this.#attempt(policy, step));
     const run = (): void => {
       this.#ask([SERVED, step, SERVED], (answers, missing) => {
-        const isOverlapping = countSlots(answers.flatMap(({ slots }) => slots)) > SLOTS;
+        const isOverlapping =
+          answers.some(({ mayCoverMore }) => mayCoverMore) ||
+          countSlots(answers.flatMap(({ slots }) => slots)) > SLOTS;
         if (policy.isExact && (missing.length > 0 || isOverlapping)) return again(missing);
         this.#answers = [...this.#answers, ...answers];
         this.#missing = missing;
@@ -202,7 +206,8 @@ function answerIn(replies: readonly Reply[]): Answer {
       after.filter(({ epoch }) => epoch === range.epoch),
     ),
   );
-  return { reply: replies[1] ?? null, keys: Number(listIn(replies[0])[0]), slots };
+  const mayCoverMore = Math.max(countSlots(before), countSlots(after)) > countSlots(slots);
+  return { reply: replies[1] ?? null, keys: Number(listIn(replies[0])[0]), slots, mayCoverMore };
 }
 
 function rangesIn(reply: Reply | undefined): EpochRange[] {
