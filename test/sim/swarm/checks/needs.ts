@@ -12,6 +12,8 @@ const OF_CONNECTION = /^(PING|AUTH|HELLO|SELECT|READONLY|MULTI|EXEC|DISCARD|UNWA
 /** On the main port, a node answers these even without its own group. */
 const OF_NODE =
   /^(CLUSTER|INFO|RAFT.INFO|(RAFT.)?CONFIG|ROLE|HELLO|CLIENT|TIME|LASTSAVE|\w+LOG|MODULE|LATENCY)$/;
+/** Except for these: they need keys, or the feature level, which a restarted node learns from its log. */
+const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS)|COMMANDLOG)/;
 const NOTHING: Needed = {
   groups: [],
   spansGroups: false,
@@ -89,7 +91,7 @@ export class Needs {
   of(commands: readonly Words[], { node, start, end, isStandalone }: Result): Needed {
     if (
       !isStandalone &&
-      commands.every(([name, what]) => OF_NODE.test(name) && !/KEYSINSLOT/.test(what))
+      commands.every(([name, what]) => OF_NODE.test(name) && !OF_GROUP.test(`${name} ${what}`))
     )
       return NOTHING;
     const slots = [...new Set(commands.flatMap((words) => this.#slotsOf(words)))];
