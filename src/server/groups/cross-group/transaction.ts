@@ -140,7 +140,8 @@ export class Transaction {
     const silent = this.#silent(groups, elections);
     if (silent.length === 0) return null;
     const answers = yield* readEach(silent.map((group) => ({ group, part: OWN_READ })));
-    return answers.find(({ status }) => status !== 'ok') ?? null;
+    const named = answers.map((answer, i) => ({ ...answer, pinged: silent[i] }));
+    return named.find(({ status }) => status !== 'ok') ?? null;
   }
 
   /** Takes locks only once all groups that they would wait for have shown that they work. */
@@ -310,7 +311,7 @@ export class Transaction {
   }
 
   /** What follows from an answer that has ended an attempt without any effect. */
-  *failed(plan: Plan, { status, reason, missing, replies }: GroupAnswer): Steps<Result> {
+  *failed(plan: Plan, { status, reason, missing, replies, pinged }: GroupAnswer): Steps<Result> {
     if (missing !== undefined) return yield* this.#learn(missing);
     if (reason === 'watch') return { kind: 'watch' };
     if (reason === 'check') return { kind: 'check', replies };
@@ -326,6 +327,7 @@ export class Transaction {
         ? { kind: 'later', error: ABORTED }
         : { kind: 'failed', error };
     }
+    if (pinged !== undefined) return { kind: 'later', error: unavailable(pinged) };
     if (status !== 'busy') {
       this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
       return { kind: 'again', error: ABORTED };
@@ -424,6 +426,10 @@ function isOversized({ reason }: GroupAnswer): boolean {
 
 function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
   return { kind: 'unanswered', error: replies.find(isError) ?? otherwise };
+}
+
+function unavailable(group: string): ErrorReply {
+  return new ErrorReply(`TRYAGAIN Group ${group} does not answer. See balsa-admin cluster status`);
 }
 
 function notWithLoans(name: string): ErrorReply {

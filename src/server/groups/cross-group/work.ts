@@ -46,6 +46,8 @@ export interface GroupPart {
 
 export interface GroupAnswer extends Answer, Detail {
   readonly replies: readonly Reply[];
+  /** The group, if this is the answer to a ping. */
+  readonly pinged?: string | undefined;
 }
 
 export type Steps<Result> = Flow<Result, GroupPart, GroupAnswer>;
