@@ -121,6 +121,7 @@ t.test('questions to Sentinels', (t) => {
     sentinelTable({
       names,
       note: () => {},
+      noteMaster: () => {},
       knows: () => true,
       lastLeader: NO_NODE,
       patienceMs: 1000,
