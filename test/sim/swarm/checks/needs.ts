@@ -13,7 +13,7 @@ const OF_CONNECTION = /^(PING|AUTH|HELLO|SELECT|READONLY|MULTI|EXEC|DISCARD|UNWA
 const OF_NODE =
   /^(CLUSTER|INFO|RAFT.INFO|(RAFT.)?CONFIG|ROLE|HELLO|CLIENT|TIME|LASTSAVE|\w+LOG|MODULE|LATENCY)$/;
 /** Except for these: they need keys, or the feature level, which a restarted node learns from its log. */
-const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS)|COMMANDLOG)/;
+const OF_GROUP = /^(CLUSTER (\w+KEYSINSLOT|GETSLOTMIGRATIONS|MYSHARDID)|COMMANDLOG)/;
 const NOTHING: Needed = {
   groups: [],
   spansGroups: false,
