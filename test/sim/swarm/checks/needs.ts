@@ -80,6 +80,11 @@ export class Needs {
       );
     }
     for (const group of groups) {
+      const own = group.leader?.replica?.keyspace.crossGroup.ledger.locks;
+      this.#periods.observe(
+        `${group.clusterId} locked`,
+        locks.some(({ id }) => own?.has(id)),
+      );
       for (const other of groups)
         this.#periods.observe(
           `${group.clusterId} misses ${other.clusterId}`,
@@ -108,7 +113,11 @@ export class Needs {
       this.#run.conditions.held(['no-holder'], start, end) &&
       (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
     const spansGroups = groups.filter(({ clusterId }) => ofSlots(clusterId)).length > 1;
-    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt: ofSlots('locked') };
+    // On the main port, a script that declares no key may use any slot of its node's group.
+    const isForGroup =
+      !isStandalone && commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
+    const isInDoubt = ofSlots('locked') || (isForGroup && held(`${node.group?.clusterId} locked`));
+    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt };
   }
 
   #slotsOf(words: Words): (number | 'all')[] {
