@@ -1,7 +1,7 @@
 import t from 'tap';
-import { dbsize } from '../../../src/commands/keys/flush.ts';
-import { encodeCommand } from '../../../src/resp/command-encoder.ts';
-import { runInAllGroups } from '../../../src/server/groups/keyspace/all-groups.ts';
+import { dbsize } from '../../../../src/commands/keys/flush.ts';
+import { encodeCommand } from '../../../../src/resp/command-encoder.ts';
+import { runInAllGroups } from '../../../../src/server/groups/keyspace/all-groups.ts';
 
 /** Replies to RAFT.SERVED before and after slot 100 has moved, with two of the ten keys. */
 const SOURCE = { old: [7, [0, 100, 1]], new: [5, [0, 99, 1]] };
