@@ -53,6 +53,7 @@ export class DiskReserve {
   readonly ballast: Ballast;
   #reading: object | null = null;
   #growAt = 0;
+  #logBytes = 0;
   /** What was available or in the log a moment ago. */
   #earlier = { bytes: 0, at: 0 };
   #drainsUntil = 0;
@@ -99,9 +100,22 @@ export class DiskReserve {
     this.budget = diskBudget(use, settings.raftDiskReserve, this.budget.level);
     const isAtWork = running !== null || this.#setup.isCompacting();
     this.#watchDrain(now, isAtWork);
+    this.#yieldToLog();
     if (store.log.full !== null) this.#release(store.log.waitingBytes + BALLAST_STEP, 0);
     else if (now >= this.#growAt && (!isAtWork || this.budget.level === 'ample'))
       this.#keepBallast(now);
+  }
+
+  /**
+   * While only deletions are logged, the ballast shrinks by what the log grows, so that they do not first
+   * meet a full disk. It gives no more than that, which another program might take.
+   */
+  #yieldToLog(): void {
+    const grown = this.#setup.store.log.bytes - this.#logBytes;
+    this.#logBytes += grown;
+    if (grown <= 0 || this.budget.leastGain === 0) return;
+    const free = this.available - this.ballast.bytes;
+    this.#release(Math.min(free + grown, 2 * BALLAST_STEP), BALLAST_FOR_LOG);
   }
 
   #watchDrain(now: number, isAtWork: boolean): void {
