@@ -29,6 +29,9 @@ function missesOne(leader: SimNode): boolean {
 /** Makes another node the leader, with the subject's vote. */
 function elect(trial: Trial, node: SimNode): void {
   const id = node.server?.node.replica?.self ?? 0;
+  const isLinked = () =>
+    node.server.node.replica.peers.link(trial.subject.server.node.replica.self)?.connected === true;
+  trial.until('the subject can be asked', isLinked);
   trial.ask(trial.cluster.node(0), ['RAFT.TRANSFER_LEADER', String(id)]);
   const vote = (): number => trial.subject.server?.node.replica?.raft.vote ?? 0;
   trial.until('the subject has voted', () => node.leads && vote() === id);
