@@ -176,7 +176,9 @@ export class Trial {
 
   /** Asks one node until it gives a final answer; returns the reply as text. */
   ask(node: SimNode, words: Words): string {
-    for (;;) {
+    for (let tries = 0; ; tries++) {
+      if (tries > 100 && node.exitCode !== null)
+        throw new Error(`${words[0]}: the node has exited: ${this.lines.at(-1)}`);
       const outcome = this.#send(node, words);
       if (outcome.kind === 'reply') {
         const text = told(outcome);
