@@ -1,15 +1,6 @@
 import { MAX_SKEW } from '../../../replica/log-clock.ts';
+import { type ClockBounds, narrowed } from '../calls/clock-bounds.ts';
 import type { GroupAnswer } from './work.ts';
-
-/** A group's clock may be steered by 1 %, and this node's own may drift a little too. */
-const MAX_DRIFT = 0.02;
-
-/** At `at`, a group's clock was ahead of this node's monotonic clock by at least `low` and at most `high`. */
-interface Bounds {
-  readonly low: number;
-  readonly high: number;
-  readonly at: number;
-}
 
 /**
  * Remembers what the answers of each group have told this node: whether it commits, and what its clock
@@ -17,7 +8,7 @@ interface Bounds {
  */
 export class Contacts {
   readonly #committedAt: Map<string, number> = new Map();
-  readonly #clocks: Map<string, Bounds> = new Map();
+  readonly #clocks: Map<string, ClockBounds> = new Map();
 
   /** The group has answered a part that waits for its log: a `prepare`, a `decide` or a ping. */
   answered(group: string, { status, reason }: GroupAnswer, now: number): void {
@@ -37,11 +28,7 @@ export class Contacts {
     }
     // Clocks are read in whole milliseconds.
     const measured = { low: time - now, high: time + 1 - askedAt, at: now };
-    const known = this.#clocks.get(group) ?? measured;
-    const drift = (now - known.at) * MAX_DRIFT;
-    const low = Math.max(measured.low, known.low - drift);
-    const high = Math.min(measured.high, known.high + drift);
-    this.#clocks.set(group, low <= high ? { low, high, at: now } : measured);
+    this.#clocks.set(group, narrowed(this.#clocks.get(group), measured));
   }
 
   /**

@@ -1,23 +1,16 @@
+import { type ClockBounds, narrowed } from '../calls/clock-bounds.ts';
+
 /** Milliseconds of a round trip that is good enough, and how often a slower one is repeated. */
 const QUICK = 5;
 const MAX_TRIES = 3;
-/** Each of the two clocks may be steered by 1 %. */
-const MAX_DRIFT = 0.02;
 /** A measurement serves for so many of its round trips, within these bounds in milliseconds. */
 const ROUND_TRIPS = 20;
 const MIN_AGE = 250;
 const MAX_AGE = 1000;
 
-interface Measurement {
-  /** The other clock is ahead by at least and at most so much. */
-  readonly low: number;
-  readonly high: number;
-  readonly at: number;
-}
-
 /** How far the log's time of another group is ahead of this group's. All own times are of the log. */
 export class ClockOffset {
-  #best: Measurement = { low: 0, high: 0, at: 0 };
+  #best: ClockBounds = { low: 0, high: 0, at: 0 };
   #tries = 0;
   #freshUntil: number = Number.NEGATIVE_INFINITY;
 
@@ -27,10 +20,9 @@ export class ClockOffset {
 
   /** The other group has read `theirs` between `askedAt` and `now`. */
   observe(askedAt: number, theirs: number, now: number): void {
-    const error = ({ low, high, at }: Measurement): number => high - low + (now - at) * MAX_DRIFT;
     const measured = { low: theirs - now, high: theirs - askedAt, at: now };
-    if (this.#tries++ === 0 || error(measured) <= error(this.#best)) this.#best = measured;
-    const least = error(this.#best);
+    this.#best = narrowed(this.#tries++ === 0 ? undefined : this.#best, measured);
+    const least = this.#best.high - this.#best.low;
     if (least > QUICK && this.#tries < MAX_TRIES) return;
     this.#tries = 0;
     this.#freshUntil = now + Math.min(MAX_AGE, Math.max(MIN_AGE, ROUND_TRIPS * least));
@@ -43,11 +35,11 @@ export class ClockOffset {
   get shift(): number {
     const { low, high } = this.#best;
     // Clocks are read in whole milliseconds.
-    return low <= 1 && high >= -1 && high <= QUICK ? 0 : high;
+    return low <= 1 && high >= -1 && high <= QUICK ? 0 : Math.ceil(high);
   }
 
   /** A time that the other clock has certainly reached when this one shows `time`. */
   reached(time: number): number {
-    return Math.max(0, time + Math.min(this.#best.low, this.shift));
+    return Math.max(0, time + Math.min(Math.floor(this.#best.low), this.shift));
   }
 }
