@@ -12,7 +12,7 @@ import { ALL_SLOTS } from '../../../slots/ranges.ts';
 import { served } from '../../../slots/state.ts';
 import type { SnapshotEntry, StoreView } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
-import { CopyGuard } from './copy-guard.ts';
+import { ExportMemory } from './export-memory.ts';
 import { FreshSnapshot, IDLE_MS } from './fresh-snapshot.ts';
 import { NotExportable, Translation } from './translation.ts';
 
@@ -64,7 +64,7 @@ interface ExportSetup {
 export class ExportRun {
   readonly #setup: ExportSetup;
   readonly #fresh: FreshSnapshot;
-  readonly #guard: CopyGuard;
+  readonly #guard: ExportMemory;
   #translation: Translation | null = null;
   #hasFieldDeadlines: boolean;
   #open: { readonly source: SnapshotSource; readonly view: StoreView } | null = null;
@@ -79,7 +79,7 @@ export class ExportRun {
   constructor(setup: ExportSetup) {
     const { replica, world, begun } = setup;
     this.#setup = setup;
-    this.#guard = new CopyGuard(world.process);
+    this.#guard = new ExportMemory(world.process);
     this.#fail = begun;
     this.#lastUse = world.clock.monotonic();
     this.#hasFieldDeadlines = this.#seesFieldDeadlines();

@@ -5,7 +5,7 @@ import { MOST_DOUBT, safeHeap } from '../../memory-guard.ts';
 const SMALL_BYTES: number = 1024 * 1024;
 
 /** Keeps what an export holds, such as its copy of a large value, from ending the process. */
-export class CopyGuard {
+export class ExportMemory {
   readonly #process: ProcessFacts;
   /** The number of garbage collections when the memory was found full; null: it was not. */
   #fullAt: number | null = null;
