@@ -90,6 +90,10 @@ export class RollbackGuard {
     this.#update();
   }
 
+  get history(): History {
+    return this.#history;
+  }
+
   /** Continues "Node host:port"; null: all is well. */
   get alarm(): string | null {
     if (this.forked.size === 0) return null;

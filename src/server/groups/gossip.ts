@@ -19,6 +19,7 @@ import { type GroupRecord, groupOf, type News, type SlotState } from '../../slot
 import { wholeState } from '../../slots/unsharding.ts';
 import { foundsWithSlots } from '../node/bootstrap/founding-guard.ts';
 import type { CallOptions, Calls } from './calls/calls.ts';
+import { GroupHistories } from './discovery/group-histories.ts';
 import type { Originals } from './discovery/originals.ts';
 import { Passwords } from './discovery/passwords.ts';
 import type { Founding } from './founding.ts';
@@ -57,6 +58,7 @@ interface Contact {
  */
 export class Gossip {
   readonly passwords: Passwords;
+  readonly histories: GroupHistories;
   readonly #host: GroupsHost;
   readonly #store: SlotStore;
   readonly #calls: Calls;
@@ -77,6 +79,7 @@ export class Gossip {
     originals: Originals,
   ) {
     this.passwords = new Passwords(host);
+    this.histories = new GroupHistories(host);
     this.#host = host;
     this.#store = store;
     this.#calls = calls;
@@ -256,6 +259,7 @@ export class Gossip {
         contact.wouldClaim = news.wouldClaim === true;
         // The answer to an earlier leadership may be older than the last report.
         if (this.#contacts.get(id) === contact) this.#originals.noteProgress(id, news.progress);
+        if (news.committed !== undefined) this.histories.compare(id, news.committed);
         this.#takeIn(news, () => {
           finish();
           this.#settle(contact, news);
@@ -331,6 +335,7 @@ export class Gossip {
     return {
       wouldClaim: foundsWithSlots(this.#host.settings),
       progress: this.#originals.ownProgress,
+      committed: this.histories.own,
     };
   }
 

@@ -89,7 +89,6 @@ export class Groups implements LocalGroups {
   readonly #channels: Channels;
   readonly #usesWatches = (): boolean => this.#channels.usesWatches;
   readonly #gossip: Gossip;
-  readonly #originals: Originals;
   /** The first command with keys of several slots that this node has seen before it was sharded. */
   crossSlotCommand: string | null = null;
   #hasWarned = false;
@@ -122,7 +121,6 @@ export class Groups implements LocalGroups {
     this.calls = calls;
     this.founding = founding;
     this.#gossip = gossip;
-    this.#originals = originals;
     this.moves = moves;
     this.requests = requests;
     requests.add('CALLER', 'group', 2, (args, done) =>
@@ -165,7 +163,7 @@ export class Groups implements LocalGroups {
       ...alarm('quarantined', this.quarantine.problem),
       ...alarm('slots-disputed', this.#gossip.dispute),
       ...this.#gossip.passwords.alarms,
-      ...this.#originals.alarms,
+      ...this.#gossip.histories.alarms,
       ...alarm('slots-locked', stuckLock(this.#host)),
     ];
   }

@@ -15,10 +15,14 @@ export interface Progress {
   readonly name: string;
   readonly runId: string;
   readonly commit: number;
+}
+
+/** What a group has committed. */
+export interface CommittedLog {
   /** Its Raft cluster. A restored or recovered group has a new one. */
-  readonly cluster?: string | undefined;
-  /** The last entry in its files when it started, if it has been the only member since. */
-  readonly startedWith?: number | undefined;
+  readonly cluster: string;
+  /** The numbers of a `History`. */
+  readonly history: readonly number[];
 }
 
 /** What a leader adds about itself when it answers with its slot map. */
@@ -26,6 +30,7 @@ export interface LeaderReport {
   /** If the group lost its files and nobody called it, it would take slots anew. */
   readonly wouldClaim?: boolean;
   readonly progress?: Progress | undefined;
+  readonly committed?: CommittedLog | undefined;
 }
 
 /** Lets another group find out whether it has the same `raft.cluster-password` and `requirepass`. */

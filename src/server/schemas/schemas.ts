@@ -31,6 +31,7 @@ const PORT = { type: 'integer', minimum: 1, maximum: 65535 };
 const GROUP: Schema = { type: 'string', minLength: 32, maxLength: 32 };
 const MAX_GROUPS = 4096;
 const MAX_NODES = 256;
+const MAX_HISTORY_NUMBERS = 512;
 
 /** A later release may add fields. */
 function object(properties: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema {
@@ -79,7 +80,8 @@ const NEWS = object(
     placement: PLACEMENT,
     wouldClaim: { type: 'boolean' },
     passwords: object({ group: GROUP, ofNodes: { type: 'string' }, ofClients: { type: 'string' } }),
-    progress: object({ ...PROCESS, commit: COUNT }, { cluster: GROUP, startedWith: COUNT }),
+    progress: object({ ...PROCESS, commit: COUNT }),
+    committed: object({ cluster: GROUP, history: list(COUNT, MAX_HISTORY_NUMBERS) }),
   },
 );
 const PIECE = object(

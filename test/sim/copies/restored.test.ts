@@ -109,6 +109,29 @@ t.test('a group of one node that is rolled back is reported by another', async (
   t.match(await statusAt(s, a), /no problems/);
 });
 
+t.test('a group whose volumes all go back is reported until it has its newer files', async (t) => {
+  const s = sharded(13, [1, 3], ONE_KEYSPACE);
+  const [a, ...members] = s.nodes;
+  const save = () => members.map(({ machine }) => saveVolume(machine.disk));
+  const restartWith = (volumes) => {
+    for (const node of members) node.crash('power');
+    for (const putBack of volumes) putBack();
+    for (const node of members) node.restart();
+    s.pass(9000);
+  };
+  s.pass(500);
+  const older = save();
+  writeToBoth(s);
+  restartWith([]);
+  t.match(await statusAt(s, a), /no problems/, 'a power cut is no rollback');
+  const newer = save();
+  restartWith(older);
+  t.match(await statusAt(s, a), /was rolled back.*exit 1/s);
+  restartWith(newer);
+  t.match(await statusAt(s, a), /no problems/);
+  t.same(s.call(keyspaceAt(a), 'MGET', '{a}x', '{b}x'), ['49', '49']);
+});
+
 for (const fsync of ['yes', 'no']) {
   t.test(`restarts and a restore are no rollback, with raft.log-fsync ${fsync}`, async (t) => {
     const s = sharded(12, [1, 1], ONE_KEYSPACE);

@@ -3,8 +3,6 @@ import { fanOut } from '../../../client/fan-out.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { connectPatience } from '../../../replica/links/peer-link.ts';
 import { type GroupRecord, groupOf, type News, nodeIdIn } from '../../../slots/state.ts';
-import { shortId } from '../../../status/problems.ts';
-import type { Alarm } from '../../../status/types.ts';
 import type { GroupsHost } from '../host.ts';
 import type { Progress } from '../messages.ts';
 import type { AddressBook } from './address-book.ts';
@@ -13,18 +11,12 @@ import { type Claimant, type Greeting, greet } from './greeting.ts';
 /** No server has this name, so the receiver only says who it is, and starts no check of its own. */
 const NOBODY: string = '0'.repeat(40);
 
-interface Rollback {
-  readonly cluster: string | undefined;
-  readonly text: string;
-}
-
 /** Before a server or a group is believed to be elsewhere, this looks for it where the slot map has it. */
 export class Originals {
   readonly #host: GroupsHost;
   readonly #book: AddressBook;
   /** By group: what its only voter has last reported to this node. */
   readonly #progress: Map<string, Progress> = new Map();
-  readonly #rollbacks: Map<string, Rollback> = new Map();
 
   constructor(host: GroupsHost, book: AddressBook) {
     this.#host = host;
@@ -52,37 +44,10 @@ export class Originals {
     const { node, runId } = this.#host;
     const name = this.#book.ownName;
     if (!this.#isOnlyCopy || name === null || node.replica === null) return undefined;
-    const { raft, store, clusterId } = node.replica;
-    const { lastIndex } = store.log.recovered;
-    // Members that have left since the start may have repaired its log.
-    const startedWith = raft.configurationIndex <= lastIndex ? lastIndex : undefined;
-    return { name, runId, commit: raft.commit, cluster: clusterId, startedWith };
-  }
-
-  /** The groups that this process has seen go back in time, unless they were removed or restored since. */
-  get alarms(): Alarm[] {
-    const view = this.#host.node.replica?.keyspace.slots;
-    return [...this.#rollbacks].flatMap(([group, { cluster, text }]): Alarm[] => {
-      const record = view?.group(group);
-      const isCurrent = record?.status === 'active' && (record.cluster ?? cluster) === cluster;
-      return isCurrent ? [{ code: 'history-forked', text }] : [];
-    });
-  }
-
-  #checkRestart(group: string, { name, runId, cluster, startedWith }: Progress): void {
-    const before = this.#progress.get(group);
-    if (before?.name !== name || before.cluster !== cluster || before.runId === runId) return;
-    if (startedWith === undefined || startedWith >= before.commit) return;
-    const text =
-      `has found that group ${shortId(group)} was rolled back: it had committed entry ${before.commit}, and ` +
-      `restarted with files that end at entry ${startedWith}. Acknowledged writes are missing. Put its newer ` +
-      'files back, or check the data. Then restart this node to clear the problem';
-    this.#host.logger.warning(`This node ${text}`);
-    this.#rollbacks.set(group, { cluster, text });
+    return { name, runId, commit: node.replica.raft.commit };
   }
 
   noteProgress(group: string, progress: Progress | undefined): void {
-    if (progress !== undefined) this.#checkRestart(group, progress);
     if (progress === undefined) this.#progress.delete(group);
     else this.#progress.set(group, progress);
   }
