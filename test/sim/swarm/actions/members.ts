@@ -181,10 +181,13 @@ function removeAny(run: Run, random: Prng, group: Group): Promise<unknown> {
 export const remove: Feature = {
   name: 'remove',
   chance: 0.3,
+  fits: hasSpareCopy,
   repair: repairMembers,
   async run(run, random) {
-    const group = anyGroup(run, random);
-    return group?.isWhole === true && group.voters.length >= 3 && removeAny(run, random, group);
+    const canSpare = ({ isWhole, voters }: Group): boolean => isWhole && voters.length >= 3;
+    if (!run.fleet.groups.some(canSpare)) await join.run(run, random);
+    const group = await awaitTarget(run, () => pick(random, run.fleet.groups.filter(canSpare)));
+    return group !== undefined && removeAny(run, random, group);
   },
 };
 
