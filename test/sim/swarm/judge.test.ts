@@ -54,6 +54,22 @@ t.test('only the loss of a majority excuses a timeout, and only for its keys', (
   ),
 );
 
+t.test("a group's lack of memory excuses refusals only for its own keys", (t) =>
+  story(
+    t,
+    { groups: [1, 1] },
+    async (run, [node]) => {
+      const reply = new ErrorReply('OOM command not allowed');
+      await run.sleep(1000);
+      node.server.config.supply('maxmemory', '1');
+      await run.sleep(100);
+      t.ok(accepts(run, node, '{b}', { reply }));
+      t.notOk(accepts(run, node, '{a}', { reply }));
+    },
+    STANDALONE,
+  ),
+);
+
 t.test('a random command may get only errors about its arguments or values', async (t) => {
   t.ok(isErrorOfCommand('ERR no such key', [['RENAME', 'a', 'b']], 0));
   t.notOk(isErrorOfCommand('ERR no such key', [['GET', 'a']], 0));

@@ -224,19 +224,19 @@ export const EXEMPTIONS: readonly Exemption[] = [
     name: 'memory',
     reason: 'The dataset may not grow near `maxmemory` or the disk reserve.',
     errors: /^OOM /,
-    applies: (trial) => trial.held('memory', 'shortage'),
+    applies: (trial) => trial.held('memory', 'shortage') && trial.needed.lacksRoom,
   },
   {
     name: 'disk reserve',
     reason: 'Writes stop while the next snapshot fails or would not fit.',
     errors: new RegExp(`^${SNAPSHOTS_FAIL.text.slice(0, 40)}|^${DISK_LOW.text}`),
-    applies: (trial) => trial.held('shortage'),
+    applies: (trial) => trial.held('shortage') && trial.needed.lacksRoom,
   },
   {
     name: 'full disk',
     reason: 'The log has no room for the write.',
     errors: /^MISCONF /,
-    applies: (trial) => trial.held('full-disk'),
+    applies: (trial) => trial.held('full-disk') && trial.needed.lacksRoom,
   },
   {
     name: 'SWAPDB in a transaction',

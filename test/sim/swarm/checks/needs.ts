@@ -1,7 +1,7 @@
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
-import type { Group } from '../fleet.ts';
+import type { Group, Node } from '../fleet.ts';
 import { slotOf, spreadPrefix, TAGS } from '../keys.ts';
 import { Periods } from '../periods.ts';
 import type { Run } from '../run.ts';
@@ -20,9 +20,12 @@ const NOTHING: Needed = {
   isForAllSlots: false,
   lacksHolder: false,
   isInDoubt: false,
+  lacksRoom: false,
 };
 /** Milliseconds in which the nodes hear of a slot's new group, or of the end of a lock. */
 const NEWS = 300;
+/** Of `maxmemory`. A command, or a move, may need the rest. */
+const NEARLY_FULL = 0.7;
 
 /** What some commands cannot be answered without. */
 export interface Needed {
@@ -35,6 +38,8 @@ export interface Needed {
   readonly lacksHolder: boolean;
   /** One of their slots was locked by a transaction whose deciding group could not be asked. */
   readonly isInDoubt: boolean;
+  /** A member of the group of one of their slots was short of memory or disk space. */
+  readonly lacksRoom: boolean;
 }
 
 /** Records on which groups each slot of the clients' keys depended. */
@@ -55,12 +60,23 @@ export class Needs {
     );
   }
 
+  /** Memory and disk space can run out between two polls, so this is also called when they do. */
+  pollRoom(): void {
+    for (const { clusterId, nodes, members } of this.#groups) {
+      const isShort = members.some(
+        ({ space }) => space.isFull || space.shortage.verdict !== 'none',
+      );
+      this.#periods.observe(`${clusterId} short`, isShort || nodes.some(isNearlyFull));
+    }
+  }
+
   poll(): void {
     const { groups, lostGroups } = this.#run.fleet;
     for (const group of groups) {
       this.#groups.add(group);
       for (const { slot } of group.slots?.state.placement?.rules ?? []) this.#ruleSlots.add(slot);
     }
+    this.pollRoom();
     const locks = this.locks.poll();
     const known = [
       ...groups,
@@ -112,12 +128,16 @@ export class Needs {
     const lacksHolder =
       this.#run.conditions.held(['no-holder'], start, end) &&
       (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
-    const spansGroups = groups.filter(({ clusterId }) => ofSlots(clusterId)).length > 1;
+    const holders = groups.filter(({ clusterId }) => ofSlots(clusterId));
+    const spansGroups = holders.length > 1;
+    const lacksRoom = (holders.length > 0 ? holders : groups).some(({ clusterId }) =>
+      held(`${clusterId} short`),
+    );
     // On the main port, a script that declares no key may use any slot of its node's group.
     const isForGroup =
       !isStandalone && commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
     const isInDoubt = ofSlots('locked') || (isForGroup && held(`${node.group?.clusterId} locked`));
-    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt };
+    return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt, lacksRoom };
   }
 
   #slotsOf(words: Words): (number | 'all')[] {
@@ -159,4 +179,9 @@ export function canCall(group: Group, other: Group): boolean {
     knows(group, other) &&
     group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
   );
+}
+
+export function isNearlyFull({ replica, server }: Node): boolean {
+  const limit = server?.settings.maxmemory ?? 0;
+  return limit > 0 && (replica?.keyspace.bytes ?? 0) > NEARLY_FULL * limit;
 }

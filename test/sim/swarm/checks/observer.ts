@@ -10,10 +10,7 @@ import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
-import { canCall, knows } from './needs.ts';
-
-/** Of `maxmemory`. A command, or a move, may need the rest. */
-const NEARLY_FULL = 0.7;
+import { canCall, isNearlyFull, knows } from './needs.ts';
 
 /** Looks at the true state of the cluster: for conditions, for what is unhealthy, and for exits. */
 export class Observer {
@@ -125,7 +122,9 @@ export class Observer {
     shortage.look = (now, isStuck) => {
       const before = shortage.verdict;
       look(now, isStuck);
-      if (shortage.verdict !== before) this.#observeShortage();
+      if (shortage.verdict === before) return;
+      this.#observeShortage();
+      this.#run.needs.pollRoom();
     };
   }
 
@@ -203,11 +202,6 @@ function largestEntry(log: Log): number {
 function hasFullLedger({ leader }: Group): boolean {
   const ledger = leader?.replica?.keyspace.crossGroup.ledger;
   return ledger?.locks.size >= LIMITS.locks || ledger?.decisions.size >= LIMITS.decisions;
-}
-
-function isNearlyFull({ replica, server }: Node): boolean {
-  const limit = server?.settings.maxmemory ?? 0;
-  return limit > 0 && (replica?.keyspace.bytes ?? 0) > NEARLY_FULL * limit;
 }
 
 function ailmentsOf(group: Group): string[] {

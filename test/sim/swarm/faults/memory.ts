@@ -23,6 +23,7 @@ export const fullMemory: Feature = {
     let wasFull = false;
     for (let left = between(random, 1, 5); left > 0; left--) {
       limit('1');
+      run.needs.pollRoom();
       await run.conditions.during('memory', () => run.sleep(anyScale(random, 1, 500)));
       wasFull ||= nodes.some(({ server }) => server?.facts.evictor.isFull);
       limit();
