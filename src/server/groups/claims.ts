@@ -1,3 +1,4 @@
+import { fanOut } from '../../client/fan-out.ts';
 import { slotIsBusy } from '../../commands/slots/slot-entry.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
 import type { Placement } from '../../slots/placement.ts';
@@ -6,7 +7,7 @@ import type { GroupRecord, SlotState } from '../../slots/state.ts';
 import type { Calls } from './calls/calls.ts';
 import { type Gossip, newsIn } from './gossip.ts';
 import type { Done, GroupsHost } from './host.ts';
-import type { Claim, NewsMessage } from './messages.ts';
+import { type Claim, type NewsMessage, newsText } from './messages.ts';
 import { LEADER_CHANGED } from './own-proposal.ts';
 import type { SlotStore } from './slot-store.ts';
 
@@ -72,15 +73,41 @@ export class Claims {
       this.#open.delete(claim);
       done(reply);
     };
+    // An empty server has yet to found the group that will serve them.
+    const taken: Done = (reply) => {
+      if (isError(reply) || this.#store.leader === null) finish(reply);
+      else this.#announce(others, () => finish(reply));
+    };
     const answered: Done = (reply) => {
       if (awaited < 0) return;
       if (isError(reply)) finish(reply);
       else if (!this.#open.has(claim)) finish(LEADER_CHANGED);
-      else if (--awaited === 0) take(finish);
+      else if (--awaited === 0) take(taken);
     };
     this.#open.add(claim);
     for (const group of others) this.#ask(group, message, lost.length > 0, answered);
     answered(OK);
+  }
+
+  /**
+   * The groups refuse commands for the slots until they know. Their usual connections may be stalled for
+   * seconds after a partition, so they are told over new ones, like the claim.
+   */
+  #announce(groups: readonly GroupRecord[], done: () => void): void {
+    const calls = this.#calls;
+    const text = newsText(this.#store.view?.state ?? { ranges: [], groups: [] });
+    const timeout = this.#host.settings.raftElectionTimeout;
+    fanOut<GroupRecord, Reply>(
+      groups.filter(({ status }) => status === 'active'),
+      ({ id }, answer) =>
+        calls.once(
+          () => calls.addresses(id),
+          ['RAFT.SLOTS', 'NEWS', id, text],
+          { timeout, callee: id },
+          answer,
+        ),
+      done,
+    );
   }
 
   /** A silent group may have got some of the slots by a move, and have keys in them. */

@@ -43,6 +43,13 @@ for (const level of ['2', '3']) {
   });
 }
 
+t.test('the other groups know of the slots when ADDSLOTS is answered', async (t) => {
+  const { s, leaders } = withGap(4);
+  s.must(leaders[0], 'CLUSTER', 'ADDSLOTS', 3300);
+  const [own, other] = leaders.map(({ server }) => server.node.replica.keyspace.slots);
+  t.equal(other.holder(3300), own.state.self);
+});
+
 t.test('ADDSLOTS is refused while a group does not answer', async (t) => {
   const { s, leaders } = withGap(4);
   leaders[1].crash('kill');
