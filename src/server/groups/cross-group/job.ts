@@ -11,13 +11,8 @@ import { type Caller, LEVEL_TOO_LOW, type Principal } from './caller.ts';
 import type { CommitBatching } from './commit-batching.ts';
 import type { Plan } from './plan.ts';
 import { Recipe } from './recipes.ts';
-import {
-  BEHIND_STUCK_LOCK,
-  type Cluster,
-  type Result,
-  SLOT_IN_MOVE,
-  Transaction,
-} from './transaction.ts';
+import { BEHIND_STUCK_LOCK, type Result, SLOT_IN_MOVE } from './result.ts';
+import { type Cluster, Transaction } from './transaction.ts';
 import { type GroupAnswer, operation, type Steps, type Work } from './work.ts';
 
 /** Milliseconds between two attempts grow up to this. */

@@ -11,8 +11,9 @@ import {
   type Reply,
 } from '../../../resp/reply.ts';
 import { textIn } from '../calls/own-commands.ts';
+import { AGAIN, type Result } from './result.ts';
 import { mergeStreams, withKeys } from './splitting.ts';
-import { AGAIN, type Result, type Transaction } from './transaction.ts';
+import type { Transaction } from './transaction.ts';
 import { type Operation, operation, type Steps, type Word, wordsOf } from './work.ts';
 
 /** One attempt at a client's command, whose keys are in several groups. */

@@ -2,9 +2,8 @@ import { LIMITS } from '../../../base/limits.ts';
 import { outcomeOf } from '../../../client/errors.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
 import { type Missing, nameOf } from '../../../commands/cross-group/format.ts';
-import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
+import { isError, type Reply } from '../../../resp/reply.ts';
 import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
@@ -12,6 +11,23 @@ import { textIn } from '../calls/own-commands.ts';
 import type { Contacts } from './contacts.ts';
 import { holdersOf, type Needs, Plan, searches } from './plan.ts';
 import { readAtOnce, readEach } from './read-round.ts';
+import {
+  ABORTED,
+  AGAIN,
+  aborted,
+  BEHIND_STUCK_LOCK,
+  committed,
+  type Detach,
+  isOversized,
+  notWithLoans,
+  OVERSIZED,
+  type Result,
+  SLOT_IN_MOVE,
+  tooManyReruns,
+  UNKNOWN,
+  unanswered,
+  unavailable,
+} from './result.ts';
 import {
   type GroupAnswer,
   type GroupPart,
@@ -41,19 +57,6 @@ const BYTES_PER_TIMEOUT: number = 8 * 1024 * 1024;
 const FRESH_FOR_LOCKS = 0.1;
 const FRESH_FOR_DECISION = 0.5;
 
-const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, and is not served');
-const ABORTED = new ErrorReply('TRYAGAIN the groups of the command did not all answer in time');
-const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
-const OVERSIZED: Result = {
-  kind: 'failed',
-  error: new ErrorReply(
-    `ERR the command has not run: a group has too little memory to send its values to another. ${KEEP_TOGETHER}`,
-  ),
-};
-const UNAPPLIED = new ErrorReply(
-  'TIMEOUT the transaction has committed, but one of its groups has not sent its replies',
-);
-
 export interface Cluster {
   readonly table: CommandTable;
   readonly view: SlotView;
@@ -64,20 +67,6 @@ export interface Cluster {
   newId(): string;
   now(): number;
 }
-
-/** Only `done` and `unanswered` may have had an effect. */
-export type Result =
-  /** `check`: the replies are those of the checks in the group where one has failed. */
-  | { readonly kind: 'done' | 'check'; readonly replies: readonly Reply[] }
-  | { readonly kind: 'watch' }
-  /** It has committed, or may have. The client gets the error that came in place of the replies. */
-  | { readonly kind: 'unanswered'; readonly error: ErrorReply }
-  /** `again`: at once. `later`: after a while. `paused`: that time does not count. */
-  | { readonly kind: 'failed' | 'again' | 'later' | 'paused'; readonly error: ErrorReply };
-
-export const AGAIN: Result = { kind: 'again', error: SLOT_LOCKED };
-export const BEHIND_STUCK_LOCK: Result = { kind: 'later', error: SLOT_LOCKED };
-export const SLOT_IN_MOVE: Result = { kind: 'later', error: MOVING };
 
 /** Changes the home's part by what the other groups' checks have found. A result ends the transaction. */
 export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPart | Result;
@@ -99,8 +88,8 @@ export class Transaction {
   isOrdered = false;
   /** Of a pop: the elements of the key that it has last chosen. */
   backlog = 0;
-  /** Runs what the client need not wait for. Null: it waits for everything. */
-  detach: ((rest: Steps<unknown>) => void) | null = null;
+  /** Null: the client waits for everything. */
+  detach: Detach | null = null;
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
@@ -381,65 +370,4 @@ export class Transaction {
     this.#isMeasured = true;
     return AGAIN;
   }
-}
-
-function* aborted(attempt: Attempt<GroupPart, GroupAnswer>, result: Result): Steps<Result> {
-  yield* attempt.abort();
-  return result;
-}
-
-function* committed(
-  attempt: Attempt<GroupPart, GroupAnswer>,
-  plan: Plan,
-  decision: GroupAnswer,
-  detach: Transaction['detach'],
-): Steps<Result> {
-  const hasAllReplies = [...plan.parts].every(
-    ([group, { steps }]) =>
-      group === plan.home || attempt.prepared.get(group)?.replies.length === steps.length,
-  );
-  let applied: ReadonlyMap<string, GroupAnswer> | undefined;
-  // The locks hide the old values until the groups have applied the commit.
-  if (hasAllReplies && detach !== null) detach(attempt.commit(decision));
-  else applied = yield* attempt.commit(decision);
-  const oversized = [decision, ...attempt.prepared.values(), ...(applied?.values() ?? [])].find(
-    isOversized,
-  );
-  if (oversized !== undefined) return unanswered(oversized, UNAPPLIED);
-  const byGroup = new Map([[plan.home, decision.replies]]);
-  for (const [group, { steps }] of plan.parts) {
-    if (group === plan.home) continue;
-    const late = applied?.get(group);
-    const replies = [
-      ...(attempt.prepared.get(group)?.replies ?? []),
-      ...(late?.status === 'ok' ? late.replies : []),
-    ];
-    if (replies.length !== steps.length) return { kind: 'unanswered', error: UNAPPLIED };
-    byGroup.set(group, replies);
-  }
-  return { kind: 'done', replies: plan.replies(byGroup) };
-}
-
-function isOversized({ reason }: GroupAnswer): boolean {
-  return reason === 'oversized';
-}
-
-function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
-  return { kind: 'unanswered', error: replies.find(isError) ?? otherwise };
-}
-
-function unavailable(group: string): ErrorReply {
-  return new ErrorReply(`TRYAGAIN Group ${group} does not answer. See balsa-admin cluster status`);
-}
-
-function notWithLoans(name: string): ErrorReply {
-  return new ErrorReply(
-    `ERR ${name.toUpperCase()} cannot share a transaction with a command that needs values of several groups. Send it alone`,
-  );
-}
-
-function tooManyReruns(runs: number): ErrorReply {
-  return new ErrorReply(
-    `ERR the script has used undeclared keys of other groups in each of ${runs} runs. ${KEEP_TOGETHER}`,
-  );
 }
