@@ -29,6 +29,9 @@ const MANY_DOCUMENTS = 10_000;
 const FAILED = 0x8000;
 /** Bytes in the tables for each document, besides its key and values. */
 const DOCUMENT_WEIGHT = 50;
+/** Bytes of the smallest tables of a field, and of a field with vectors. */
+const FIELD_WEIGHT = 16_000;
+const VECTOR_FIELD_WEIGHT = 72_000;
 
 /**
  * The contents of one index on this node. They are derived from database 0, and never stored. A write only
@@ -87,7 +90,7 @@ export class SearchIndex implements Meter {
     this.changedAt = keyspace.index;
     this.unseenUpTo = keyspace.index;
     for (const field of this.schema.fields.values())
-      this.#fields.set(field, new FieldIndex(this, field));
+      this.weight += field.vector === null ? FIELD_WEIGHT : VECTOR_FIELD_WEIGHT;
   }
 
   /** Whether it must be replaced by a new one. */
@@ -106,8 +109,14 @@ export class SearchIndex implements Meter {
     return this.#unvisited > 0;
   }
 
+  /** Even empty tables take memory, so they are made by the first step or search, which have limits. */
   field(field: Field): FieldIndex {
-    return this.#fields.get(field) ?? fail('an index has the fields of its schema');
+    let index = this.#fields.get(field);
+    if (index === undefined) {
+      index = new FieldIndex(this, field);
+      this.#fields.set(field, index);
+    }
+    return index;
   }
 
   /** Called in the middle of a write. */
@@ -244,7 +253,8 @@ export class SearchIndex implements Meter {
     for (const field of values ?? []) weight += field.weight ?? 0;
     this.#setWeight(id, weight);
     let i = 0;
-    for (const field of this.#fields.values()) field.set(id, values?.[i++] ?? {}, this.changedAt);
+    for (const field of this.schema.fields.values())
+      this.field(field).set(id, values?.[i++] ?? {}, this.changedAt);
     this.#deadlines.set(id, document === undefined ? [] : deadlineOf(db, key, document));
     if (document === undefined) {
       this.#setState(id, 0);

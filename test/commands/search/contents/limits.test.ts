@@ -60,10 +60,10 @@ t.test('whether an index is too large does not depend on what a node has indexed
     const { h, index } = small('SCHEMA t TAG');
     for (let i = 0; i < 20; i++) h.call('HSET', `d${i}`, 't', distinct(100));
     for (let i = 0; i < steps; i++) index.step();
-    t.equal(index.catchUp(MIN_ENTRY_BYTES, 50_000), false);
+    t.equal(index.catchUp(MIN_ENTRY_BYTES, 66_000), false);
     t.equal(index.changedKeys > 0, steps < 20, 'it stops at the limit');
     for (let i = 10; i < 20; i++) h.call('DEL', `d${i}`);
-    t.same([index.catchUp(MIN_ENTRY_BYTES, 50_000), index.weight], [true, 43_420]);
+    t.same([index.catchUp(MIN_ENTRY_BYTES, 66_000), index.weight], [true, 59_420]);
   }
 });
 
@@ -83,7 +83,7 @@ t.test('the indexes of one entry share the limit, whatever a node has indexed', 
     const replies = names.map(search);
     t.same(replies.slice(0, 33), Array(33).fill([0]), 'each index counts once');
     t.match(replies.slice(33), Array(67).fill({ error: /^OOM the indexes/ }));
-    t.equal(indexes.filter(({ weight }) => weight > 0).length, Math.max(34, prebuilt));
+    t.equal(indexes.filter(({ keys }) => keys.size > 0).length, Math.max(34, prebuilt));
     h.keyspace.level = 3;
     t.same(search('i34'), [0], 'level 3 has no limit');
     h.keyspace.raiseLevel(4);
@@ -99,4 +99,20 @@ t.test('RETURN and SORTBY cannot multiply a document beyond the limit', async (t
   const path = `$[${Array(200).fill('"t"')}]`;
   t.match(h.call('FT.SEARCH', 'i', '*', 'RETURN', '1', path, 'DIALECT', '3'), refused);
   t.match(h.call('FT.SEARCH', 'i', '*', 'NOCONTENT', 'SORTBY', 't'), refused);
+});
+
+t.test('the tables of many fields are made only within the limits', async (t) => {
+  const h = new Harness();
+  h.keyspace.entryBytes = MIN_ENTRY_BYTES;
+  const names = Array.from({ length: 100 }, (_, i) => `i${i}`);
+  const fields = Array.from({ length: 500 }, (_, i) => [`f${i}`, 'TAG']).flat();
+  for (const name of names) h.call('FT.CREATE', name, 'SCHEMA', ...fields);
+  const indexes = indexesOf(h.keyspace);
+  t.equal(indexes.all().length, 100);
+  t.ok(indexes.bytes < 1_000_000, `${indexes.bytes} bytes before the first document`);
+  h.call('HSET', 'd', 'f0', 'a');
+  beginEntry(h.budget, h.keyspace);
+  const replies = names.map((name) => h.call('FT.SEARCH', name, '@f0:{a}', 'NOCONTENT'));
+  t.same(replies.slice(0, 16), Array(16).fill([1, 'd']));
+  t.match(replies.slice(16), Array(84).fill({ error: /^OOM the indexes/ }));
 });
