@@ -230,7 +230,11 @@ export class Roster {
     this.#sortCallers(configuration);
     // Links to a node being removed stay until its removal is committed: a leader that removes
     // itself needs the answers of the others to commit that.
-    for (const member of committedConfiguration.members) {
+    // After balsa-admin recover, the snapshot names only the members of the original cluster.
+    const isOwn = committedConfiguration.members.some(
+      ({ id }) => id === self || members.some((member) => member.id === id),
+    );
+    for (const member of isOwn ? committedConfiguration.members : []) {
       if (!members.some((m) => m.id === member.id)) members.push(this.#located(member));
     }
     for (const { id, isHosted } of members) if (isHosted === true) this.#hosted.add(id);

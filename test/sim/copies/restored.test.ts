@@ -152,3 +152,21 @@ for (const fsync of ['yes', 'no']) {
     t.match(await statusAt(s, a), /no problems/);
   });
 }
+
+t.test('a recovered copy does not call the members in its snapshot', async (t) => {
+  const s = sharded(14, [1, 1], PROXY);
+  const [original] = s.nodes;
+  s.must(original, 'RAFT.DEBUG', 'COMPACT');
+  const copy = newNode(s, [...PROXY, '--dir', 'new']);
+  copyVolume(original.machine, copy.machine);
+  await admin(
+    s,
+    ['recover', '--from', '.', '--dir', 'new', '--addr', addressOf(copy), '--yes'],
+    copy.machine,
+  );
+  const calls = t.capture(original.server.admin.bootstrap.guard, 'called');
+  copy.boot();
+  s.pass(2000);
+  t.equal(s.call(copy, 'SET', '{b}k', 'copy'), 'OK');
+  t.equal(calls().length, 0);
+});
