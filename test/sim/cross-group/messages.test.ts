@@ -170,3 +170,17 @@ t.test("messages are in flight while the subscriber's node loads a snapshot", as
   t.ok(subscriber.isClosed);
   t.same(texts(again), numbers(1000).slice(Math.min(first, texts(again)[0])));
 });
+
+t.test('a group that is being removed is heard until it stops', async (t) => {
+  const { s, connect } = threeGroups(9, [1, 1, 1]);
+  const [subscriber, publisher] = [connect(), connect(s.leader(2))];
+  subscriber.call('SUBSCRIBE', 'news');
+  t.equal(s.move(2, 0, '10923-16383'), 'OK');
+  s.pass(500);
+  s.must(s.leader(0), 'RAFT.SLOTS', 'FORGET', s.id(2));
+  for (const text of ['one', 'two']) {
+    t.equal(publisher.call('PUBLISH', 'news', text), 1);
+    t.same(subscriber.next(), ['message', 'news', text]);
+    s.pass(500);
+  }
+});

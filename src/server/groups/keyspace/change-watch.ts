@@ -232,7 +232,11 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
   frame(group: string, frame: Frame): void {
     if (frame.type === FRAME_PROXY_EVENT) this.#event(group, frame);
     const watched = this.#groups.get(group);
-    if (watched === undefined) return;
+    if (watched === undefined) {
+      if (frame.type === FRAME_NOTIFICATIONS && this.#hasLeft(group))
+        this.#lastMessages(group, frame);
+      return;
+    }
     const { tracking, inCluster } = this.#host.pubsub;
     const { type, header, body } = frame;
     if (type === FRAME_SUBSCRIBERS) {
@@ -254,6 +258,17 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       this.#positions.set(group, [second, third]);
       this.#settle();
     }
+  }
+
+  #hasLeft(group: string): boolean {
+    return this.#store.lastView?.group(group)?.status === 'forgotten';
+  }
+
+  /** A group publishes until it stops, and this node may hear of its removal before its last messages. */
+  #lastMessages(group: string, { header, body }: Frame): void {
+    const [index = 0, number = 0, , hasGap] = readNumbers(header) ?? [];
+    if (hasGap === 1) this.#missed(`group ${group} has left without sending all its messages`);
+    this.#notifications(group, [index, number], wordsIn(body));
   }
 
   #missed(why: string): void {
