@@ -1,8 +1,10 @@
 import { type MonotonicMs, NO_NODE } from '../../base/ids.ts';
 import type { Command } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
+import { storedSettings } from '../../commands/policy/settings.ts';
 import { indexesOf } from '../../commands/search/contents/indexes.ts';
 import { keysOfCommand } from '../../commands/slots/keys-of.ts';
+import { EMPTY_BYTES } from '../../keyspace/state.ts';
 import type { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { Evictor } from '../eviction/evictor.ts';
@@ -82,6 +84,15 @@ export class NodeFacts implements GateFacts {
     if (!slots || command.kind !== 'write' || session.transport.kind !== 'socket') return false;
     const keys = keysOfCommand(command, args, session.transaction?.db ?? session.db);
     return keys.length > 0 && !keys.some(({ db, key }) => slots.serves(slots.slotOf(db, key)));
+  }
+
+  get areAllGroupsFull(): boolean {
+    const { node, settings } = this.#server;
+    if (node.replica === null || settings.maxmemory === 0 || settings.maxmemory >= EMPTY_BYTES)
+      return false;
+    return storedSettings(node.replica.keyspace).some(
+      ({ name, value }) => name === 'maxmemory' && Number(value) === settings.maxmemory,
+    );
   }
 
   get #canSave(): boolean {

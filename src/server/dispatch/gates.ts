@@ -24,6 +24,8 @@ export interface GateFacts {
   isInternal(command: Command): boolean;
   /** Whether a client's command has keys, and other groups hold all of them. */
   isForOtherGroups(command: Command, session: Session, args: Args): boolean;
+  /** The groups share a `maxmemory` that even an empty dataset exceeds, as when a test provokes OOM. */
+  readonly areAllGroupsFull: boolean;
   readonly access: {
     /** Why the client's user may not run this; null: it may. */
     refuse(session: Session, command: Command, args: Args): ErrorReply | null;
@@ -142,7 +144,7 @@ function mayWrite(
 ): ErrorReply | null {
   const refusal = enoughMemory(command, facts) ?? enoughDisk(command, facts);
   if (refusal === null || refusal === MEMORY_FULL || args === undefined) return refusal;
-  return facts.isForOtherGroups(command, session, args) ? null : refusal;
+  return facts.isForOtherGroups(command, session, args) && !facts.areAllGroupsFull ? null : refusal;
 }
 
 function canBeServed(
