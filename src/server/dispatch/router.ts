@@ -21,6 +21,9 @@ import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
 import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
 
+/** Election timeouts within which a transfer of leadership has ended. */
+const TRANSFER_ELECTIONS = 2;
+
 const HERE: Route = { kind: 'here' };
 const STALE_READ: Route = { kind: 'stale-read' };
 const FOLLOWER_READ: Route = { kind: 'follower-read' };
@@ -98,7 +101,17 @@ export class Router {
     if (!isRead) return backpressure.isOn && facts.logRefusal === null ? HOLD_FOR_ROOM : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);
-    return needsEntry ? { kind: 'hold-for-leader', reply: TRANSFERRING } : HERE;
+    return needsEntry ? this.#afterTransfer(session) : HERE;
+  }
+
+  /** A command that is proxied by slot waits for its group's leader whatever `raft.election-hold` is. */
+  #afterTransfer({ remote }: Session): Route {
+    const longest = TRANSFER_ELECTIONS * this.#host.settings.raftElectionTimeout;
+    return {
+      kind: 'hold-for-leader',
+      reply: TRANSFERRING,
+      atLeast: remote?.isOfAnyGroup ? longest : 0,
+    };
   }
 
   #elsewhere(session: Session, replica: Replica, task: Task, mayReadStale: boolean): Route {
@@ -107,11 +120,11 @@ export class Router {
     if (replica.isChanging) return HOLD_FOR_TURN;
     if (task.command.kind === 'local') return REDIRECT;
     if (isLeader) {
-      const reply = raft.transferTarget === NO_NODE ? NO_LEADER : TRANSFERRING;
+      if (raft.transferTarget !== NO_NODE) return this.#afterTransfer(session);
       // A rising feature level is no election: it takes one commit.
       const isRising = replica.levels.isRising(replica.applied);
       const atLeast = isRising ? this.#host.settings.raftElectionTimeout : 0;
-      return { kind: 'hold-for-leader', reply, atLeast };
+      return { kind: 'hold-for-leader', reply: NO_LEADER, atLeast };
     }
     if (session.transport.kind === 'proxy') return { kind: 'refuse', reply: NOT_RUN_HERE };
     // A replica of Redis serves XREAD BLOCK after READONLY. Here only the leader can begin a wait.

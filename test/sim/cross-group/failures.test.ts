@@ -263,3 +263,32 @@ t.test('what a closed client has left waiting ends after ten seconds', async (t)
   s.pass(10_000);
   t.equal(clients.count, before);
 });
+
+t.test('a maxmemory that fills all groups refuses a write when it is queued', async (t) => {
+  const { connect } = threeGroups(7, [1, 1, 1]);
+  const [client, operator] = [connect(), connect()];
+  for (const [key, limit] of [
+    ['a', 1],
+    ['b', 1],
+    ['c', '1kb'],
+  ]) {
+    client.call('MULTI');
+    operator.call('CONFIG', 'SET', 'maxmemory', limit);
+    t.match(client.call('LPUSH', key, 'x'), /^-OOM/);
+    operator.call('CONFIG', 'SET', 'maxmemory', 0);
+    t.match(client.call('EXEC'), /^-EXECABORT/);
+  }
+});
+
+t.test(
+  "another group's transfer of leadership is waited for without raft.election-hold",
+  async (t) => {
+    const { s, connect, follower } = threeGroups(7, [3, 1, 1], ['--raft.election-hold', '0']);
+    const client = connect(s.leader(1));
+    client.call('SET', 'b', 1);
+    follower().machine.pause(300);
+    connect(s.leader(0), 6379).send('RAFT.TRANSFER_LEADER', follower().server.node.replica.self);
+    s.pass(20);
+    t.equal(client.call('INCR', 'b'), 2);
+  },
+);
