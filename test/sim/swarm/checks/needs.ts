@@ -34,7 +34,7 @@ export interface Needed {
   readonly spansGroups: boolean;
   /** One of them names no key. */
   readonly isForAllSlots: boolean;
-  /** One of their slots had no group, or one that their node did not know. */
+  /** One of their slots had no group, or one that was not linked with their node's. */
   readonly lacksHolder: boolean;
   /** One of their slots was locked by a transaction whose deciding group could not be asked. */
   readonly isInDoubt: boolean;
@@ -104,7 +104,7 @@ export class Needs {
       for (const other of groups)
         this.#periods.observe(
           `${group.clusterId} misses ${other.clusterId}`,
-          group !== other && !canCall(group, other),
+          group !== other && !(canCall(group, other) && knows(other, group)),
         );
     }
   }
@@ -130,12 +130,13 @@ export class Needs {
       (isForAllSlots || ofSlots('unserved') || groups.some(isMissed));
     const holders = groups.filter(({ clusterId }) => ofSlots(clusterId));
     const spansGroups = holders.length > 1;
-    const lacksRoom = (holders.length > 0 ? holders : groups).some(({ clusterId }) =>
+    // A script that declares no key begins in its node's group.
+    const isKeyless = commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
+    const lacksRoom = (holders.length === 0 || isKeyless ? groups : holders).some(({ clusterId }) =>
       held(`${clusterId} short`),
     );
     // On the main port, a script that declares no key may use any slot of its node's group.
-    const isForGroup =
-      !isStandalone && commands.some(([name, , keys]) => name === 'EVAL' && keys === '0');
+    const isForGroup = !isStandalone && isKeyless;
     const isInDoubt = ofSlots('locked') || (isForGroup && held(`${node.group?.clusterId} locked`));
     return { groups, spansGroups, isForAllSlots, lacksHolder, isInDoubt, lacksRoom };
   }
