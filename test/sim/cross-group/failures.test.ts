@@ -292,3 +292,16 @@ t.test(
     t.equal(client.call('INCR', 'b'), 2);
   },
 );
+
+t.test('an import waits for the locks of a transaction', async (t) => {
+  const { s, connect, ledger, until } = threeGroups(7, [1, 1, 1]);
+  const [writer, importer] = [connect(), connect(s.leader(1), 6379)];
+  importer.call('PING');
+  writer.send('MSET', 'b', 1, 'c', 1);
+  until(() => ledger(1).hasLocks);
+  s.leader(0).machine.pause(300);
+  t.equal(importer.call('RAFT.LOAD', 'BEGIN', 'x', 'REPLACE'), 'OK');
+  t.equal(writer.next(), 'OK');
+  t.equal(importer.call('RAFT.LOAD', 'ABORT'), 1);
+  t.same(writer.call('MGET', 'b', 'c'), ['1', '1']);
+});

@@ -7,6 +7,7 @@ import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { notRun } from '../../../commands/cross-group/verdict.ts';
+import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
@@ -216,9 +217,10 @@ export class LockQueue {
     for (const { append } of this.#pieces.splice(0)) append();
   }
 
-  /** On the main port: a flush, or a script that names no key and may use some. */
+  /** The start of an import. On the main port also a flush, or a script that names no key and may use some. */
   #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
     if (command.kind === 'local' || isPlain(command)) return false;
+    if (command.name === LOAD_STEP) return args.is(1, 'BEGIN');
     if (slot < 0) return this.#reach.exceeds(keyspace, command, args, slot);
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
   }
