@@ -101,6 +101,7 @@ export interface ReplicaEvents extends RepairEvents {
     takeOver(proposals: readonly Proposal[]): void;
   };
   readonly statistics: { readonly observer: Stopwatch };
+  beforeTransfer(): void;
   transferFailed(): void;
   /** This node was removed from the cluster, and everything up to its removal is applied. */
   removed(): void;

@@ -336,6 +336,7 @@ export class Replica {
 
   /** Starts a leader transfer. Returns why that is not possible, or null. */
   transfer(target: NodeId): ReturnType<Raft['transfer']> {
+    if (this.raft.acceptsProposals) this.#events.beforeTransfer();
     const refusal = this.raft.transfer(target);
     this.touch();
     return refusal;

@@ -381,6 +381,10 @@ export class Server
     if (replica !== null) this.events.leadershipChanged.emit(replica);
   }
 
+  beforeTransfer(): void {
+    if (this.node.replica !== null) this.events.beforeTransfer.emit(this.node.replica);
+  }
+
   transferFailed(): void {
     this.events.transferFailed.emit();
   }

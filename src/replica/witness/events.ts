@@ -17,6 +17,7 @@ export function withoutClients(events: WitnessEvents, server: ReplicaEvents): Re
     turnEnded: ignore,
     loading: ignore,
     loaded: ignore,
+    beforeTransfer: ignore,
     transferFailed: ignore,
     pubsub: {
       published: ignore,

@@ -31,6 +31,8 @@ export class ServerEvents {
   /** Role, leader or term have changed. */
   readonly leadershipChanged: Hook<Replica> = new Hook();
   readonly transferFailed: Hook = new Hook();
+  /** This node is asked to transfer its leadership, and can still append entries. */
+  readonly beforeTransfer: Hook<Replica> = new Hook();
   /** A snapshot has replaced the dataset. */
   readonly loaded: Hook = new Hook();
   readonly sessionClosed: Hook<Session> = new Hook();

@@ -60,6 +60,10 @@ export class LinkLiveness {
     return true;
   }
 
+  get hasWithheld(): boolean {
+    return this.#withheld.size > 0;
+  }
+
   /** The link has ended. The last element goes back first, which restores the order of a list. */
   takeWithheld(): Session[] {
     const sessions = [...this.#withheld].reverse();

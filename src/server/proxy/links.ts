@@ -34,6 +34,9 @@ export class ProxyLinks {
       this.#tellClocks(host.now());
       for (const id of this.#latest.keys()) if (replica.roster.isGone(id)) this.#latest.delete(id);
     });
+    host.events.beforeTransfer.add((replica) => {
+      for (const link of this.#links.keys()) if (link.liveness.hasWithheld) link.interrupt(replica);
+    });
     host.events.turnEnded.add((replica) => this.#dropBlockedOfRemoved(replica));
   }
 

@@ -58,7 +58,7 @@ export class ProxyServer implements ProxyLink {
   #owesAnswer = false;
   readonly #reader = new FrameReader();
   readonly #clients: Map<number, ProxiedClient> = new Map();
-  /** Blocking commands for which {@link interruptIfSilent} has appended an entry. */
+  /** Blocking commands for which {@link interrupt} has appended an entry. */
   readonly #interrupted: WeakSet<PendingReply> = new WeakSet();
   readonly #args = new Args();
   /** See {@link FRAME_PROXY_USER}. */
@@ -189,14 +189,21 @@ export class ProxyServer implements ProxyLink {
 
   /** The waits of a silent node must take nothing. If it lives, it sends those commands again. */
   interruptIfSilent(replica: Replica): void {
-    if (!this.liveness.tick(replica) || this.#paused || replica.keyspace.level === FIRST_LEVEL)
-      return;
+    if (this.liveness.tick(replica) && !this.#paused && replica.keyspace.level > FIRST_LEVEL)
+      this.interrupt(replica);
+  }
+
+  /** Only this leader knows which replies it has withheld, so it puts their elements back without delay. */
+  interrupt(replica: Replica): void {
     for (const { session } of this.#clients.values()) {
       const pending = session.blockedOn;
       if (pending?.command.kind !== 'write' || !pending.isPatient || this.#interrupted.has(pending))
         continue;
       if (replica.blocked.end(pending.index, 'interrupted')) this.#interrupted.add(pending);
     }
+    if (!this.liveness.hasWithheld || !replica.raft.acceptsProposals) return;
+    this.close();
+    this.requeueWithheld();
   }
 
   /** The link is closed: puts back the elements whose replies have waited for a sign of life. */

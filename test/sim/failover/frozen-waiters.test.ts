@@ -69,6 +69,7 @@ for (const place of Object.keys(PLACES)) {
 
   t.test(`when ${place} thaws, its workers get each job once`, async (t) => {
     for (const [delay, pause] of [
+      [20, 150],
       [20, 1000],
       [20, 5000],
       [600, 2000],
@@ -86,3 +87,23 @@ t.test('a moved element that cannot go back still reaches its worker', async (t)
   s.producer.call('LPUSH', '{a}taken', 'in the way');
   t.same(jobsIn(s.workers.map((worker) => worker.next())).sort(), JOBS);
 });
+
+for (const [name, delay, change] of [
+  ['a transfer of leadership', 0, (s) => s.producer.call('RAFT.TRANSFER_LEADER')],
+  [
+    "the leader's crash",
+    600,
+    (s) => {
+      s.healthy.crash('kill');
+      s.healthy.restart();
+    },
+  ],
+]) {
+  t.test(`what a frozen follower has taken survives ${name} after ${delay} ms`, async (t) => {
+    const s = pushAfterFreeze('a follower', QUEUES.BLPOP, 20, 60_000);
+    s.pass(delay);
+    change(s);
+    s.pass(5000);
+    t.same(jobsIn(s.connect(s.followers[1]).call(...list.rest)), JOBS);
+  });
+}
