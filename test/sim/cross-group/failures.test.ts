@@ -305,3 +305,13 @@ t.test('an import waits for the locks of a transaction', async (t) => {
   t.equal(importer.call('RAFT.LOAD', 'ABORT'), 1);
   t.same(writer.call('MGET', 'b', 'c'), ['1', '1']);
 });
+
+t.test('an unknown script gets NOSCRIPT while another group hangs', async (t) => {
+  const { s, connect } = threeGroups(7, [1, 1, 1]);
+  const client = connect();
+  client.call('MSET', 'a', 1, 'b', 1, 'c', 1);
+  s.leader(2).machine.pause(60_000);
+  const start = s.simulation.now;
+  t.match(client.call('EVALSHA', 'a'.repeat(40), 1, 'c'), /^-NOSCRIPT/);
+  t.ok(s.simulation.now - start < 1500);
+});

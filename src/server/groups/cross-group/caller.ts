@@ -65,11 +65,32 @@ export class Caller {
       else
         fanOut<Call<GroupPart>, GroupAnswer>(
           next.value,
-          (call, answer) => this.send(call, principal, answer),
+          (call, answer) => this.#sendStep(call, principal, answer),
           (results) => step([...results.values()]),
         );
     };
     step([]);
+  }
+
+  #sendStep(
+    call: Call<GroupPart>,
+    principal: Principal,
+    done: (answer: GroupAnswer) => void,
+  ): void {
+    const timeout = call.kind === 'read' ? call.part.answerTimeout : undefined;
+    if (timeout === undefined) {
+      this.send(call, principal, done);
+      return;
+    }
+    let isLate = false;
+    const timer = this.#host.world.timers.after(timeout, () => {
+      isLate = true;
+      done({ status: 'unknown', replies: [] });
+    });
+    this.send(call, 'node', (answer) => {
+      timer.cancel();
+      if (!isLate) done(answer);
+    });
   }
 
   /** `chain`: the session of earlier calls that this one must follow, and run only if they have. */

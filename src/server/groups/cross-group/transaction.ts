@@ -342,9 +342,9 @@ export class Transaction {
 
   /** EVAL caches a script only in the group that runs it. A silent group counts as not having it. */
   *#findScripts(hashes: readonly string[]): Steps<void> {
-    const { view } = this.#cluster;
+    const { view, electionTimeout } = this.#cluster;
     const steps = hashes.map((hash) => ({ db: 0, words: ['script', 'show', hash] }));
-    const part = { ...OWN_READ, steps };
+    const part = { ...OWN_READ, steps, answerTimeout: electionTimeout };
     const groups = new Set([view.state.self, ...holdersOf(view)]);
     const answers = yield* readEach([...groups].map((group) => ({ group, part })));
     this.#learned.scripts ??= {};

@@ -36,6 +36,8 @@ export interface GroupPart {
   readonly terms: Omit<Terms, 'isShared'>;
   /** Of its lock. */
   readonly timeout?: number;
+  /** For a read of this node's own: the milliseconds after which it goes on without the answer. */
+  readonly answerTimeout?: number;
   /** Its lock only keeps writers off, and lets keys expire. */
   readonly letsExpire?: boolean;
   readonly watches: readonly Watch[];
