@@ -97,7 +97,7 @@ async function search(): Promise<void> {
       counts[name] = (counts[name] ?? 0) + count;
     if (verdict.problem !== null) {
       const kind = kindOf(verdict.problem);
-      if (!kinds.has(kind)) await report(scenario, verdict.problem);
+      if (!kinds.has(kind) || values.shrink !== 'yes') await report(scenario, verdict.problem);
       kinds.set(kind, [...(kinds.get(kind) ?? []), scenario.seed]);
     }
     if (isStopped || (kinds.size > 0 && values['keep-going'] !== 'yes')) break;
