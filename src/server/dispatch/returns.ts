@@ -7,6 +7,7 @@ import { parseCommand } from '../../resp/command-parser.ts';
 import { ReplyWriter } from '../../resp/encoder.ts';
 import { EncodedReply, isError, type Reply } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';
+import type { LockQueue } from '../groups/cross-group/lock-queue.ts';
 import type { ServerEvents } from '../node/events.ts';
 import type { Node } from '../node/node.ts';
 import { decoded } from '../session/decoded.ts';
@@ -24,6 +25,7 @@ export interface ReturnsHost extends OwnSessionHost {
   readonly logger: Logger;
   readonly node: Node;
   readonly events: ServerEvents;
+  readonly groups: { readonly locks: Pick<LockQueue, 'admitRequeue'> };
 }
 
 interface Return {
@@ -79,14 +81,23 @@ export class Returns {
 
   /**
    * For the client of a node that may be dead. If it lives, it finds the reply in its log, and must also
-   * find this entry before the fence: so it is appended now, or never.
+   * find this entry before the fence: so it is appended before that node has a new link, or never.
    */
-  #requeue({ term }: PendingReply, header: EntryHeader, words: readonly string[]): void {
+  #requeue(
+    { term, slot, session }: PendingReply,
+    header: EntryHeader,
+    words: readonly string[],
+  ): void {
     const { replica } = this.#host.node;
-    if (replica?.raft.acceptsProposals !== true || replica.raft.term !== term) return;
-    header.isRequeue = true;
-    replica.appender.own(Args.of(words), header);
-    replica.touch();
+    if (replica === null) return;
+    this.#host.groups.locks.admitRequeue(replica, slot, () => {
+      const { raft, appender } = replica;
+      if (!raft.acceptsProposals || raft.term !== term || session.remote?.isAbandoned !== true)
+        return;
+      header.isRequeue = true;
+      appender.own(Args.of(words), header);
+      replica.touch();
+    });
   }
 
   #next(): void {

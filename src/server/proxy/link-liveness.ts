@@ -64,6 +64,10 @@ export class LinkLiveness {
     return this.#withheld.size > 0;
   }
 
+  get withheldSlots(): number[] {
+    return [...this.#withheld].flatMap(({ unsent }) => unsent?.pending.slot ?? []);
+  }
+
   /** The link has ended. The last element goes back first, which restores the order of a list. */
   takeWithheld(): Session[] {
     const sessions = [...this.#withheld].reverse();

@@ -54,7 +54,15 @@ export class ProxyLinks {
 
   /** For a node of another group, whose link has long been closed. */
   forget(from: NodeId): void {
+    // Its next link will not find this one, so nothing may be requeued for it from now on.
+    const old = this.#latest.get(from);
+    if (old !== undefined) old.isReplaced = true;
     this.#latest.delete(from);
+  }
+
+  /** The slots to which popped elements may have to go back. */
+  get withheldSlots(): number[] {
+    return [...this.#links.keys()].flatMap(({ liveness }) => liveness.withheldSlots);
   }
 
   /** Sends the replies of this turn. */

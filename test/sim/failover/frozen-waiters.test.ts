@@ -30,8 +30,16 @@ const PLACES = {
     return { ...s, frozen: s.leader, healthy: s.followers[0] };
   },
   'a node of another group'() {
-    const { s, connect } = threeGroups(3, [1, 1, 1]);
-    return { connect, pass: (time) => s.pass(time), frozen: s.leader(0), healthy: s.leader(2) };
+    const { s, connect, ledger, until } = threeGroups(3, [1, 1, 1]);
+    return {
+      cluster: s,
+      ledger,
+      until,
+      connect,
+      pass: (time) => s.pass(time),
+      frozen: s.leader(0),
+      healthy: s.leader(2),
+    };
   },
 };
 
@@ -107,3 +115,19 @@ for (const [name, delay, change] of [
     t.same(jobsIn(s.connect(s.followers[1]).call(...list.rest)), JOBS);
   });
 }
+
+t.test('jobs go back to a slot that is locked meanwhile', async (t) => {
+  const s = pushAfterFreeze('a node of another group', QUEUES.BLPOP, 20, 60_000);
+  const home = s.cluster.leader(1);
+  s.connect(home).send('MSET', 'a', 1, 'c', 1);
+  s.until(() => s.ledger(2).hasLocks);
+  home.machine.pause(1500);
+  s.pass(4000);
+  t.same(s.rest(), JOBS);
+});
+
+t.test('jobs go back before their slot is moved', async (t) => {
+  const s = pushAfterFreeze('a node of another group', QUEUES.BLPOP, 20, 60_000);
+  t.equal(s.cluster.move(2, 1, '15495'), 'OK');
+  t.same(s.rest(), JOBS);
+});

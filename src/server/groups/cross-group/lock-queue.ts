@@ -63,6 +63,8 @@ export class LockQueue {
   #waiting: LockTable<Waiter> = new LockTable();
   /** Pieces of moves. Their sources send only a few at a time. */
   readonly #pieces: { readonly since: number; readonly append: () => void }[] = [];
+  /** Elements that go back to their keys. There is at most one entry for each blocked client. */
+  #requeues: LockTable<Claim & { readonly append: () => void }> = new LockTable();
   readonly #bySession: WeakMap<Session, Waiter> = new WeakMap();
   /** Locks whose outcome is appended. An entry behind it does not meet them. */
   #ending: WeakSet<Lock> = new WeakSet();
@@ -81,7 +83,7 @@ export class LockQueue {
     this.#reach = new Reach(host.table);
     host.events.turnEnded.add((replica) => {
       if (
-        this.#appended.size + this.#waiting.size + this.#pieces.length > 0 &&
+        this.#appended.size + this.#waiting.size + this.#pieces.length + this.#requeues.size > 0 &&
         replica.applied !== this.#lookedAt
       )
         this.#look(replica);
@@ -90,6 +92,7 @@ export class LockQueue {
     host.events.memberTick.add((replica) => this.#look(replica));
     host.events.leadershipChanged.add(() => {
       this.#appended = new LockTable();
+      this.#requeues = new LockTable();
       this.#ending = new WeakSet();
       // Only a leader hears that a pause has ended.
       this.#pauses.clear();
@@ -191,9 +194,11 @@ export class LockQueue {
     if (this.#waiting.size > 0) this.#look(replica);
   }
 
-  /** Whether a lock on one of these slots is held or on its way. */
+  /** Whether a lock on one of these slots is held or on its way, or an element waits to go back there. */
   locksAnyOf({ keyspace }: Replica, slots: readonly SlotRange[]): boolean {
-    const isAppended = this.#appended.all().some((claim) => touches(claim, slots));
+    const isAppended = [...this.#appended.all(), ...this.#requeues.all()].some((claim) =>
+      touches(claim, slots),
+    );
     return isAppended || keyspace.crossGroup.ledger.locksAnyOf(slots);
   }
 
@@ -217,6 +222,21 @@ export class LockQueue {
     for (const { append } of this.#pieces.splice(0)) append();
   }
 
+  /** An entry that puts an element back would be refused under a lock, so it goes first when that ends. */
+  admitRequeue(replica: Replica, slot: number, append: () => void): void {
+    this.#requeues.add({ slots: slot < 0 ? [] : [slot], isShared: false, append });
+    this.#appendRequeues(replica);
+  }
+
+  #appendRequeues({ keyspace }: Replica): void {
+    for (const requeue of this.#requeues.all()) {
+      if (keyspace.crossGroup.ledger.conflict(requeue) ?? this.#appended.conflict(requeue))
+        continue;
+      this.#requeues.delete(requeue);
+      requeue.append();
+    }
+  }
+
   /** The start of an import. On the main port also a flush, or a script that names no key and may use some. */
   #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
     if (command.kind === 'local' || isPlain(command)) return false;
@@ -235,6 +255,7 @@ export class LockQueue {
       return true;
     if (this.#appended.conflict(request) !== undefined) return true;
     if (!request.yields) return false;
+    if (this.#requeues.conflict(request) !== undefined) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
     return isDraining || this.#waiting.conflict(request, undefined, isAdvancing) !== undefined;
@@ -251,6 +272,7 @@ export class LockQueue {
     for (const lock of this.#appended.all())
       if (lock.index <= replica.applied) this.#appended.delete(lock);
     this.#appendPieces(replica);
+    this.#appendRequeues(replica);
     if (this.#waiting.size === 0) return;
     const waiters = this.#waiting.all();
     this.#waiting = new LockTable();

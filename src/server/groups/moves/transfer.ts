@@ -243,7 +243,8 @@ export class Transfer {
     const blockers = releaseBlockers(replica.keyspace, slots);
     this.#firstBlockers ??= new Set(blockers);
     if (!blockers.some((id) => this.#firstBlockers?.has(id))) locks.draining = slots;
-    if (blockers.length === 0 && !locks.locksAnyOf(replica, slots)) return true;
+    const isOwed = host.proxyLinks.withheldSlots.some((slot) => rangeAt(slots, slot) !== undefined);
+    if (blockers.length === 0 && !isOwed && !locks.locksAnyOf(replica, slots)) return true;
     this.#drainsSince ??= host.now();
     if (host.now() - this.#drainsSince > DRAIN_ELECTIONS * host.settings.raftElectionTimeout)
       this.end('again');
