@@ -1,6 +1,7 @@
 import t from 'tap';
 import { copyVolume as saveVolume } from '../disks/repair/harm.ts';
 import { addressOf, sharded } from '../groups/sharded-cluster.ts';
+import { PlainClient } from '../standalone/plain-client.ts';
 import { admin, copyVolume, newNode, statusAt } from './cloning.ts';
 
 const PROXY = ['--raft.follower-proxy', 'yes'];
@@ -169,4 +170,19 @@ t.test('a recovered copy does not call the members in its snapshot', async (t) =
   s.pass(2000);
   t.equal(s.call(copy, 'SET', '{b}k', 'copy'), 'OK');
   t.equal(calls().length, 0);
+});
+
+t.test('subscribers are disconnected when a restored group replaces a lost one', async (t) => {
+  const s = sharded(15, [1, 1], ONE_KEYSPACE);
+  const [a, b] = s.nodes;
+  new PlainClient(s.simulation, a).call('SUBSCRIBE', 'news');
+  s.pass(500);
+  const backup = await backUp(s, b);
+  b.crash('kill');
+  const restored = await restore(s, backup);
+  s.must(restored, 'PUBLISH', 'news', 'before the link');
+  t.equal(a.server.pubsub.subscriptions.isEmpty, false);
+  t.equal(meet(s, restored, a), 'OK');
+  s.pass(1000);
+  t.equal(a.server.pubsub.subscriptions.isEmpty, true);
 });

@@ -39,6 +39,8 @@ class Watched {
   sizes: readonly number[] = [];
   /** When its link last worked. */
   heardAt = 0;
+  /** The Raft cluster that runs it. Positions in the log of another say nothing. */
+  cluster: string | undefined;
 
   /**
    * A connection outlasts the loading of a snapshot, after which this node asks again. What was in flight
@@ -183,6 +185,9 @@ export class ChangeWatch implements LinkWatcher, RemoteChanges {
       const watched = this.#groups.get(group) ?? new Watched();
       this.#groups.set(group, watched);
       watched.heardAt = link.readyAt;
+      const cluster = this.#store.view?.group(group)?.cluster;
+      if ((watched.cluster ?? cluster) !== cluster) this.#missed(`group ${group} was restored`);
+      watched.cluster = cluster;
       if (isChanged) this.ready(group, link);
       if (!link.isReady && link.readyAt < limit) inCluster.forget(group);
     }
