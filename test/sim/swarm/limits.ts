@@ -33,14 +33,20 @@ export function drawLimits(random: Prng, clients: readonly string[]): SmallLimit
   return { ...limits, replyRoom, unmeasuredReplyBytes: LEAST_UNMEASURED };
 }
 
+const { replyBytes } = MemoryGuard.prototype;
+
+/** The last checks read every value, also one that has outgrown the room. */
+export function restoreReplyRoom(): void {
+  MemoryGuard.prototype.replyBytes = replyBytes;
+}
+
 /** Sets the limits of all simulated servers. Returns a function that restores them. */
 export function lowerLimits({ replyRoom, ...limits }: SmallLimits = {}): () => void {
   const before = { ...LIMITS };
-  const { replyBytes } = MemoryGuard.prototype;
   Object.assign(LIMITS, limits);
   if (replyRoom !== undefined) MemoryGuard.prototype.replyBytes = () => replyRoom;
   return () => {
     Object.assign(LIMITS, before);
-    MemoryGuard.prototype.replyBytes = replyBytes;
+    restoreReplyRoom();
   };
 }

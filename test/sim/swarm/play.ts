@@ -2,7 +2,7 @@ import { Prng } from '../../../src/base/prng.ts';
 import { recover } from './checks/recovery.ts';
 import type { Feature, Scenario, Use } from './feature.ts';
 import { featureNamed } from './features.ts';
-import { lowerLimits } from './limits.ts';
+import { lowerLimits, restoreReplyRoom } from './limits.ts';
 import { pick } from './random.ts';
 import type { Report } from './report.ts';
 import { type Problem, Run, type RunOptions, stackOf } from './run.ts';
@@ -76,6 +76,7 @@ async function phases(run: Run): Promise<void> {
   await steps.end();
   await recover(run, featuresOf(scenario.steps));
   run.isEnding = true;
+  restoreReplyRoom();
   await clients.end();
   for (const { check } of featuresOf([...scenario.clients, ...scenario.steps])) await check?.(run);
   await recover(run, []);
