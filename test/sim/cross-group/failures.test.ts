@@ -315,3 +315,15 @@ t.test('an unknown script gets NOSCRIPT while another group hangs', async (t) =>
   t.match(client.call('EVALSHA', 'a'.repeat(40), 1, 'c'), /^-NOSCRIPT/);
   t.ok(s.simulation.now - start < 1500);
 });
+
+t.test('a worker that needs a hung group does not keep a job from the next', async (t) => {
+  const { s, connect } = threeGroups(7, [1, 1, 1]);
+  const [first, second] = [connect(), connect()];
+  first.send('BLMOVE', 'b', 'a', 'LEFT', 'LEFT', 0);
+  s.pass(200);
+  second.send('BLPOP', 'b', 'c', 2);
+  s.pass(200);
+  s.leader(2).machine.pause(60_000);
+  connect().call('RPUSH', 'b', 'job');
+  t.same(second.next(), ['b', 'job']);
+});

@@ -14,6 +14,8 @@ import { withKeys } from './splitting.ts';
 import type { Turns } from './turns.ts';
 import { type Operation, operation, type Word } from './work.ts';
 
+/** Milliseconds for which a client's attempt keeps the next client of a key waiting. */
+const STALL_TIME = 200;
 /** Milliseconds. A change to a stream's group leaves its version alone, so consumers poll. */
 const GROUP_INTERVAL = 1000;
 /** Timers cannot wait longer. */
@@ -37,6 +39,7 @@ export class BlockedJob implements Sleeper {
   #woken: Set<Signal> = new Set();
   #answering: Set<Signal> = new Set();
   #isTrying = true;
+  isStalled = false;
   #timer: Timer | null = null;
   #unblocked: UnblockWhy | null = null;
 
@@ -93,6 +96,11 @@ export class BlockedJob implements Sleeper {
   #try(): void {
     this.#isTrying = true;
     this.#timer?.cancel();
+    this.#timer = this.#parts.host.world.timers.after(STALL_TIME, () => {
+      this.isStalled = true;
+      this.#wakeOthers();
+      this.#parts.host.touch();
+    });
     if (this.#line === null) this.#attempt();
     else this.#turns.take(this.#line, this.#attempt);
   }
@@ -153,6 +161,8 @@ export class BlockedJob implements Sleeper {
   #tried(reply: Reply): void {
     const { pending } = this.#job;
     this.#isTrying = false;
+    this.isStalled = false;
+    this.#timer?.cancel();
     if (!isNothing(reply)) {
       // Workers exit on errors, but survive a lost connection.
       const isOutage =
@@ -183,9 +193,13 @@ export class BlockedJob implements Sleeper {
   #finish(reply: Reply): void {
     this.#timer?.cancel();
     for (const signal of this.#signals) signal.remove(this);
+    this.#wakeOthers();
+    this.#done(reply);
+  }
+
+  #wakeOthers(): void {
     if (this.#blocking.type !== 'stream')
       for (const signal of new Set([...this.#answering, ...this.#woken])) signal.wake();
-    this.#done(reply);
   }
 }
 

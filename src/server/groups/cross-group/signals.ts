@@ -13,6 +13,8 @@ const RETRY_DELAY = 100;
 export interface Sleeper {
   /** The key may have something for it. Unless it finds nothing, it must {@link Signal.wake} the next. */
   wake(signal: Signal): void;
+  /** Its attempt takes long, perhaps because of a group that the next client does not need. */
+  readonly isStalled: boolean;
 }
 
 /** This node's clients that block on one key, in order. They share one wait in its group. */
@@ -42,9 +44,12 @@ export class Signal {
 
   /** An element is for one client, so they try one by one. An entry of a stream may be for all. */
   wake(): void {
-    const [first] = this.#sleepers;
-    if (this.#type !== 'stream') first?.wake(this);
-    else for (const sleeper of [...this.#sleepers]) sleeper.wake(this);
+    const woken: Sleeper[] = [];
+    for (const sleeper of this.#sleepers) {
+      woken.push(sleeper);
+      if (this.#type !== 'stream' && !sleeper.isStalled) break;
+    }
+    for (const sleeper of woken) sleeper.wake(this);
   }
 
   /** The first wait ends at once, which covers what has changed since a client found nothing. */
