@@ -108,7 +108,7 @@ export class LockQueue {
     this.#pauses.set(session, until);
   }
 
-  get #isPaused(): boolean {
+  get isPaused(): boolean {
     for (const until of this.#pauses.values()) if (this.#host.now() < until) return true;
     return false;
   }
@@ -137,7 +137,7 @@ export class LockQueue {
     // Members of release 0.3 could not read its entry. Its coordinator notices the level, and tries again.
     if (part?.head.timing !== undefined && keyspace.level < FOURTH_LEVEL)
       return answer('fenced', { reason: 'error' });
-    if (part?.head.call === 'prepare' && !part.head.isShared && this.#isPaused)
+    if (part?.head.call === 'prepare' && !part.head.isShared && this.isPaused)
       return answer('busy', { reason: 'paused' });
     const request =
       part === null

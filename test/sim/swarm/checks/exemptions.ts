@@ -52,6 +52,13 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: ({ isMember }) => !isMember,
   },
   {
+    name: 'MIGRATE at a node that stops',
+    reason:
+      'The node closes its connection to the target, and IOERR says that the key may be on both.',
+    errors: /^IOERR error or timeout/,
+    applies: (trial) => !trial.isMember || trial.run.availability.wasNodeDown(trial),
+  },
+  {
     name: 'no majority',
     reason:
       "The group of a key, or the node's own with its slot map and users, had no working majority in reach.",

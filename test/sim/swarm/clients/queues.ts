@@ -56,11 +56,15 @@ export function checkLosses(run: Run, key: string, queue: Queue, left: string[])
   }
 }
 
-export function checkWait(run: Run, result: Result, ttl: number): void {
+/** `emptyAt`: until then its keys had a job, so that it could not rightly answer nil. */
+export function checkWait(run: Run, result: Result, ttl: number, emptyAt = 0): void {
   const { start, end, words } = result;
   const span = { ttl, result: { start, end: start } };
   // A blocking command is a write: its timeout runs only once the log has taken it.
-  if (end < earliestEnd(run, span, end) || end > latestEnd(run, span, ['full-log']))
+  if (
+    end < earliestEnd(run, span, end) ||
+    end > latestEnd(run, { ...span, ttl: Math.max(ttl, emptyAt - start) }, ['full-log'])
+  )
     run.fail('ttl', `${words.join(' ')} timed out after ${(end - start).toFixed(0)} ms`);
 }
 

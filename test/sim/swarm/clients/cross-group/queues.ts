@@ -1,6 +1,8 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
 import { latestEnd } from '../../checks/lifetimes.ts';
 import type { Connection, Result, Words } from '../../connection.ts';
+import type { Node } from '../../fleet.ts';
+import { POLL } from '../../periods.ts';
 import { pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';
 import { checkLosses, checkOrigins, checkWait, Queue } from '../queues.ts';
@@ -44,22 +46,46 @@ class Queues extends Spread {
       ['BRPOP', keys[0], seconds],
     ]);
     const { isOpen } = connection;
+    const endWatch = this.#watch(keys.filter((key) => words.includes(key)));
     const popping = connection.call(...words);
     if (isOpen && random.chance(0.05)) {
       await this.run.sleep(random.below(100));
       connection.close();
     }
     const result = await popping;
+    const lastJobAt = endWatch();
     if (result.kind === 'unknown') this.#queue.doubtful.push(result);
     if (!hasSucceeded(result)) return;
     if (result.value === null) {
       if (keys.every((key) => words.includes(key))) this.#timeouts.push(result);
-      return checkWait(this.run, result, 1000 * Number(seconds));
+      return checkWait(this.run, result, 1000 * Number(seconds), lastJobAt);
     }
     const job = String([result.value].flat(2).at(-1));
     this.#queue.taken.push(job);
     this.#takers.set(job, result);
     this.run.count('jobs taken from several queues');
+  }
+
+  /**
+   * A backup holds the pop of a job, which another worker may get in the end. The returned function tells
+   * when these keys last had a job during such a pause.
+   */
+  #watch(keys: readonly string[]): () => number {
+    const { fleet, simulation } = this.run;
+    let [lastAt, isOver] = [0, false];
+    const poll = (): void => {
+      const leaders = fleet.groups.flatMap(({ leader }) => leader ?? []);
+      const hasJob = ({ replica }: Node): boolean =>
+        keys.some((key) => replica?.keyspace.database(this.db).has(key));
+      if (leaders.some(({ server }) => server?.groups.locks.isPaused) && leaders.some(hasJob))
+        lastAt = this.run.now;
+      if (!isOver) simulation.after(POLL, poll);
+    };
+    poll();
+    return () => {
+      isOver = true;
+      return lastAt;
+    };
   }
 
   override finish(results: readonly Result[]): void {
