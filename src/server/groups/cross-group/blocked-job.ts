@@ -34,7 +34,7 @@ export class BlockedJob implements Sleeper {
   readonly #deadline: number;
   readonly #turns: Turns;
   /** Names its keys; null: its attempts need not take turns with others'. */
-  readonly #line: string | null;
+  readonly line: string | null;
   /** Those that have woken it since its last attempt began, and those that this attempt answers. */
   #woken: Set<Signal> = new Set();
   #answering: Set<Signal> = new Set();
@@ -57,7 +57,7 @@ export class BlockedJob implements Sleeper {
     for (const signal of this.#signals) signal.add(this);
     this.#turns = signals.turns;
     const takesLocks = command.kind === 'write' && job.plan.parts.size > 1;
-    this.#line = takesLocks ? JSON.stringify([db, ...[...keys].sort()]) : null;
+    this.line = takesLocks ? JSON.stringify([db, ...[...keys].sort()]) : null;
   }
 
   /** XREAD first finds out which ids `$` means. */
@@ -89,7 +89,7 @@ export class BlockedJob implements Sleeper {
   unblock(why: UnblockWhy): void {
     this.#unblocked = why;
     const isIdle =
-      !this.#isTrying || (this.#line !== null && this.#turns.cancel(this.#line, this.#attempt));
+      !this.#isTrying || (this.line !== null && this.#turns.cancel(this.line, this.#attempt));
     if (isIdle) this.#finish(unblockedReply(this.#job.pending, why));
   }
 
@@ -101,8 +101,8 @@ export class BlockedJob implements Sleeper {
       this.#wakeOthers();
       this.#parts.host.touch();
     });
-    if (this.#line === null) this.#attempt();
-    else this.#turns.take(this.#line, this.#attempt);
+    if (this.line === null) this.#attempt();
+    else this.#turns.take(this.line, this.#attempt);
   }
 
   readonly #attempt = (): void => {
@@ -111,7 +111,7 @@ export class BlockedJob implements Sleeper {
     this.#job.run((reply) => {
       // In an outage, clients must not time out one after the other.
       const backlog = isError(reply) ? Number.POSITIVE_INFINITY : this.#job.transaction.backlog;
-      if (this.#line !== null) this.#turns.end(this.#line, backlog);
+      if (this.line !== null) this.#turns.end(this.line, backlog);
       const isOfType = isError(reply) && reply.text.startsWith('WRONGTYPE');
       if (isOfType && this.#job.pending.hasWaited && this.#blocking.noticesDeletion !== true)
         this.#tryRightTypes();

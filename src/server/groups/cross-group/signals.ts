@@ -15,6 +15,8 @@ export interface Sleeper {
   wake(signal: Signal): void;
   /** Its attempt takes long, perhaps because of a group that the next client does not need. */
   readonly isStalled: boolean;
+  /** Clients with the same line take turns, so they stall together. Null: it takes no turns. */
+  readonly line: string | null;
 }
 
 /** This node's clients that block on one key, in order. They share one wait in its group. */
@@ -44,12 +46,21 @@ export class Signal {
 
   /** An element is for one client, so they try one by one. An entry of a stream may be for all. */
   wake(): void {
-    const woken: Sleeper[] = [];
-    for (const sleeper of this.#sleepers) {
-      woken.push(sleeper);
-      if (this.#type !== 'stream' && !sleeper.isStalled) break;
+    const [first] = this.#sleepers;
+    if (this.#type === 'stream') for (const sleeper of [...this.#sleepers]) sleeper.wake(this);
+    else {
+      first?.wake(this);
+      if (first?.isStalled === true) this.#firstFree()?.wake(this);
     }
-    for (const sleeper of woken) sleeper.wake(this);
+  }
+
+  #firstFree(): Sleeper | undefined {
+    const stalledLines = new Set<string | null>();
+    for (const sleeper of this.#sleepers) {
+      if (sleeper.isStalled) stalledLines.add(sleeper.line);
+      else if (sleeper.line === null || !stalledLines.has(sleeper.line)) return sleeper;
+    }
+    return undefined;
   }
 
   /** The first wait ends at once, which covers what has changed since a client found nothing. */
