@@ -7,6 +7,8 @@ import type { Run } from '../run.ts';
 const TRUST = 500;
 /** Milliseconds after which a lock is also in doubt if its deciding group is only slow. */
 const OLD = 1000;
+/** Milliseconds after which a leader without a majority has stepped down, and answers no ping. */
+const STEPPED_DOWN = 2500;
 
 /** Tells the locks that no design could end from those that should not be there. */
 export class Locks {
@@ -15,6 +17,8 @@ export class Locks {
   readonly #stoppedAt: Map<string, number> = new Map();
   /** The ids of transactions that began long after their deciding group had stopped. */
   readonly #hopeless: Set<string> = new Set();
+  /** By group: when a lock was first asked for although the group had long stopped. */
+  readonly #askedAt: Map<string, number> = new Map();
   readonly #seenAt: Map<string, number> = new Map();
   readonly #inDoubt: Set<string> = new Set();
 
@@ -26,9 +30,10 @@ export class Locks {
   watchAttempts(): () => void {
     const { prepare } = Attempt.prototype;
     const begun = new WeakSet<object>();
-    const begins = ({ id, home }: Pick<Lock, 'id' | 'home'>): void => {
+    const begins = ({ id, home, group }: Pick<Lock, 'id' | 'home'> & { group: string }): void => {
       const { now } = this.#run;
       if (now > (this.#stoppedAt.get(home) ?? now) + TRUST) this.#hopeless.add(id);
+      if (group !== home) this.#checkRequest(home);
     };
     Attempt.prototype.prepare = function* (parts) {
       const flow = prepare.call(this, parts);
@@ -41,6 +46,23 @@ export class Locks {
     return () => {
       Attempt.prototype.prepare = prepare;
     };
+  }
+
+  /**
+   * A lock that is rightly in doubt may hide these from the clients, so they are judged directly. One burst
+   * passes, because a coordinator that was paused reads old answers as new.
+   */
+  #checkRequest(home: string): void {
+    const { now } = this.#run;
+    const stoppedAt = this.#stoppedAt.get(home) ?? now;
+    if (now < stoppedAt + STEPPED_DOWN) return;
+    const first = this.#askedAt.get(home) ?? 0;
+    if (first < stoppedAt) this.#askedAt.set(home, now);
+    else if (now > first + TRUST)
+      this.#run.fail(
+        'error',
+        `locks are taken for a group that cannot decide, for ${home} has been down since ${stoppedAt.toFixed(0)} ms`,
+      );
   }
 
   /** Returns the locks of writes that were under way when their deciding group went out of reach. */
