@@ -1,4 +1,5 @@
 import type { Prng } from '../../../../src/base/prng.ts';
+import { sha1 } from '../../../../src/base/sha1.ts';
 import { FakeSource } from '../../follow/fake-source.ts';
 import { between, pick } from '../random.ts';
 import type { Run } from '../run.ts';
@@ -25,6 +26,7 @@ export class RedisSource {
     this.#random = random;
     const { name } = run.newMachine('redis');
     this.#source = new FakeSource(run.simulation, name);
+    this.#source.id = sha1(name);
     this.#prefix = `{${tag}}${name}:`;
   }
 

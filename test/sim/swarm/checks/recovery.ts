@@ -1,3 +1,4 @@
+import { joined } from '../../../../src/slots/ranges.ts';
 import { forgetFailedJoins } from '../actions/members.ts';
 import { assignFreeSlots } from '../actions/sharding.ts';
 import { admin } from '../admin.ts';
@@ -67,7 +68,10 @@ function whatIsUnsettled({ fleet }: Run): string | null {
     return 'a move has not ended';
   if (fleet.nodes.some(({ machine, server }) => machine.running && server?.isStopping))
     return 'a server is still stopping';
-  const maps = linked.map(({ state }) => state.ranges).filter((ranges) => ranges.length > 0);
+  // An orchestrator may list a group's slots in several ranges.
+  const maps = linked
+    .map(({ state }) => joined(state.ranges, (a, b) => a.group === b.group && a.epoch === b.epoch))
+    .filter((ranges) => ranges.length > 0);
   if (new Set(maps.map((ranges) => JSON.stringify(ranges))).size > 1) return 'the slot maps differ';
   return fleet.groups.every(({ isWhole }) => isWhole) ? null : 'a change of members has not ended';
 }

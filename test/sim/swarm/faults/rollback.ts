@@ -44,6 +44,7 @@ export const rollback: Feature = {
     const ends = new Map(node.members.map(({ self, raft }) => [self, raft.commit]));
     run.isDamaged = true;
     run.harmed.add(node);
+    run.conditions.mark('outage');
     node.crash('power');
     putBack();
     run.say(`${node.name}: its volume is rolled back`);
