@@ -16,6 +16,7 @@ import { Periods } from './periods.ts';
  * - `no-holder`: some slots have no living group, or a group does not know of another.
  * - `moving`: slots change their group.
  * - `wrong-clock`: a wall clock is off. `wrong-rate`: a monotonic clock runs at a wrong rate.
+ * - `clock-wait`: a transaction keeps its locks until a group whose clock is behind has reached its time.
  * - `cold-start`: a group has no running majority, so it may forget the log's time.
  * - `old-level`: the settings have kept a group below feature level 3.
  * - `degraded`: a server is down, or is not the member that it should be.
@@ -37,6 +38,7 @@ export type Condition =
   | 'moving'
   | 'wrong-clock'
   | 'wrong-rate'
+  | 'clock-wait'
   | 'cold-start'
   | 'old-level'
   | 'degraded';

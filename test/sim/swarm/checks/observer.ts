@@ -1,5 +1,6 @@
 import type { Log } from '../../../../raftlog/index.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
+import { MAX_SKEW } from '../../../../src/replica/log-clock.ts';
 import type { Shortage } from '../../../../src/replica/space/shortage.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
@@ -143,6 +144,7 @@ export class Observer {
     const isOld = lacksMajority || replicas.some(({ keyspace }) => keyspace.level < 3);
     conditions.observe('old-level', isOld && levelOf(this.#run.scenario) < 3);
     conditions.observe('full-ledger', groups.some(hasFullLedger));
+    conditions.observe('clock-wait', conditions.held(['wrong-clock'], 0) && awaitsClock(groups));
     conditions.observe('memory', nodes.some(isNearlyFull));
     conditions.observe(
       'full-log',
@@ -197,6 +199,17 @@ function largestEntry(log: Log): number {
     largest = Math.max(largest, from - log.bytesAfter(index));
   }
   return largest;
+}
+
+/** A locked key has expired by the clock of another group, which is ahead by less than a second. */
+function awaitsClock(groups: readonly Group[]): boolean {
+  const leaders = groups.flatMap(({ leader }) => leader?.replica ?? []);
+  const times = leaders.map(({ clock }) => clock.read());
+  return leaders.some(({ keyspace }, i) => {
+    const ahead = times.filter((time) => time > times[i] + POLL && time < times[i] + MAX_SKEW);
+    const locks = [...keyspace.crossGroup.ledger.locks.values()];
+    return locks.some(({ until }) => until <= Math.max(...ahead));
+  });
 }
 
 function hasFullLedger({ leader }: Group): boolean {

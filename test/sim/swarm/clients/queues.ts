@@ -63,7 +63,8 @@ export function checkWait(run: Run, result: Result, ttl: number, emptyAt = 0): v
   // A blocking command is a write: its timeout runs only once the log has taken it.
   if (
     end < earliestEnd(run, span, end) ||
-    end > latestEnd(run, { ...span, ttl: Math.max(ttl, emptyAt - start) }, ['full-log'])
+    end >
+      latestEnd(run, { ...span, ttl: Math.max(ttl, emptyAt - start) }, ['full-log', 'clock-wait'])
   )
     run.fail('ttl', `${words.join(' ')} timed out after ${(end - start).toFixed(0)} ms`);
 }

@@ -95,7 +95,7 @@ class Queues extends Spread {
     for (const [job, taker] of this.#takers) {
       const result = this.#queue.pushes.get(job);
       if (result?.kind !== 'done') continue;
-      const due = latestEnd(this.run, { ttl: 0, result }, ['full-log']);
+      const due = latestEnd(this.run, { ttl: 0, result }, ['full-log', 'clock-wait']);
       const idle = this.#timeouts.find(({ end }) => due < end && end < taker.start);
       if (idle !== undefined)
         this.fail(`${described(idle)} overlooks job ${job}, pushed at ${result.end.toFixed(0)}`);
