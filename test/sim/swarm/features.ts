@@ -100,7 +100,7 @@ export const FAULTS: readonly Feature[] = [
 
 /** Features that work on the same state. Most seeds favour one of these sets. */
 export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
-  repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll],
+  repair: [flood, sweep, snapshot, crash, powerCut, relay, partition, damage, damageAll, rollback],
   storage: [
     flood,
     snapshot,
@@ -149,7 +149,7 @@ export const THEMES: Readonly<Record<string, readonly Feature[]>> = {
       unshard,
       status,
     ],
-    ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone],
+    ...[lag, lostDisk, reusedAddress, lostGroup, readdress, clone, rollback],
   ],
 };
 

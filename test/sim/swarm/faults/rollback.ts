@@ -1,15 +1,15 @@
 /** A volume goes back to a snapshot of itself. No operator helps. */
 
 import { copyVolume } from '../../disks/repair/harm.ts';
-import { isSafeToLose } from '../actions/members.ts';
+import { awaitSafeToLose, isSafeToLose } from '../actions/members.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { anyScale, pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
+import { awaitTarget } from './targets.ts';
 
-/** Milliseconds to wait for a moment at which the others have all that the node loses, and for its repair. */
-const CHANCE_LIMIT = 8000;
+/** Milliseconds to wait for the repair. */
 const REPAIR_LIMIT = 60_000;
 
 const idsOf = ({ members }: Node): string => members.map(({ self }) => self).join();
@@ -32,21 +32,21 @@ export const rollback: Feature = {
   async run(run, random) {
     const isSafe = (node: Node): boolean =>
       node.machine.running && isSafeToLose(run, [node]) && isNotAhead(run, node);
-    const node = pick(
-      random,
-      run.fleet.nodes.filter(({ isVoter, group }) => isVoter && group?.voters.length > 2),
-    );
-    if (node === undefined) return false;
-    const [putBack, ids] = [copyVolume(node.machine.disk), idsOf(node)];
+    if ((await awaitSafeToLose(run, random)) === undefined) return false;
+    const copies = new Map<Node, { putBack: () => void; ids: string }>();
+    for (const node of run.fleet.nodes)
+      if (node.isVoter && node.group?.voters.length > 2)
+        copies.set(node, { putBack: copyVolume(node.machine.disk), ids: idsOf(node) });
     await run.hold(anyScale(random, 100, 5000));
-    await run.tasks.until(() => isSafe(node), CHANCE_LIMIT, 7);
-    if (!isSafe(node) || idsOf(node) !== ids) return false;
+    const fits = (node: Node): boolean => isSafe(node) && idsOf(node) === copies.get(node).ids;
+    const node = await awaitTarget(run, () => pick(random, [...copies.keys()].filter(fits)));
+    if (node === undefined) return false;
     const ends = new Map(node.members.map(({ self, raft }) => [self, raft.commit]));
     run.isDamaged = true;
     run.harmed.add(node);
     run.conditions.mark('outage');
     node.crash('power');
-    putBack();
+    copies.get(node).putBack();
     run.say(`${node.name}: its volume is rolled back`);
     run.count('volumes rolled back');
     await run.sleep(random.below(1500));
