@@ -126,6 +126,11 @@ export class Attempt<P extends Part, A extends Answer> {
     return answers.find(({ status }) => status !== 'ok') ?? null;
   }
 
+  /** What recovery knows it by. */
+  get name(): { readonly id: string; readonly home: string } {
+    return { id: this.#setup.id, home: this.#setup.home };
+  }
+
   /** Whether the transaction may have committed, although the home has not said so. */
   get isInDoubt(): boolean {
     return this.#state === 'in-doubt';

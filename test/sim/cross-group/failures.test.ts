@@ -327,3 +327,22 @@ t.test('a worker that needs a hung group does not keep a job from the next', asy
   connect().call('RPUSH', 'b', 'job');
   t.same(second.next(), ['b', 'job']);
 });
+
+t.test('locks end at once if the home answers with a plain error', async (t) => {
+  const { s, connect, records } = threeGroups(7, [1, 1, 1], ['--raft.max-feature-level', '3']);
+  const client = connect();
+  client.call('MSET', 'b', 1, 'c', 1);
+  s.must(s.leader(0), 'RAFT.LOAD', 'BEGIN', 'x', 'REPLACE');
+  t.match(client.call('MSET', 'b', 2, 'c', 2), /^-LOADING/);
+  s.pass(50);
+  t.equal(records()[1], 0);
+  t.equal(client.call('GET', 'c'), '1');
+});
+
+t.test("MIGRATE of another group's key passes a node that takes no writes", async (t) => {
+  const { s, connect } = threeGroups(7, [1, 1, 1]);
+  s.must(s.leader(0), 'CONFIG', 'SET', 'min-replicas-to-write', 1);
+  const migrate = (key) => connect().call('MIGRATE', '10.9.9.9', 6379, key, 0, 1000);
+  t.match(migrate('b'), /^-NOREPLICAS/);
+  t.equal(migrate('a'), 'NOKEY');
+});

@@ -4,6 +4,7 @@ import { KEEP_TOGETHER } from '../../../commands/cross-group/loans.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { ErrorReply, isError, type Reply } from '../../../resp/reply.ts';
 import type { Attempt } from '../../../slots/commit/attempt.ts';
+import { resolveLock } from '../../../slots/commit/recovery.ts';
 import type { Plan } from './plan.ts';
 import type { GroupAnswer, GroupPart, Steps } from './work.ts';
 
@@ -24,9 +25,7 @@ const MOVING = new ErrorReply('TRYAGAIN a slot of the command is being moved, an
 export const ABORTED: ErrorReply = new ErrorReply(
   'TRYAGAIN the groups of the command did not all answer in time',
 );
-export const UNKNOWN: ErrorReply = new ErrorReply(
-  'TIMEOUT no reply from the group that decides the transaction',
-);
+const UNKNOWN = new ErrorReply('TIMEOUT no reply from the group that decides the transaction');
 export const OVERSIZED: Result = {
   kind: 'failed',
   error: new ErrorReply(
@@ -82,7 +81,20 @@ export function isOversized({ reason }: GroupAnswer): boolean {
   return reason === 'oversized';
 }
 
-export function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
+/** Recovery begins at once, because other clients would wait for the timeout of the locks. */
+export function inDoubt(
+  attempt: Attempt<GroupPart, GroupAnswer>,
+  answer: GroupAnswer,
+  detach: Detach | null,
+): Result {
+  function* recover(): Steps<void> {
+    for (const group of attempt.prepared.keys()) yield* resolveLock(group, attempt.name);
+  }
+  if (attempt.prepared.size > 0) detach?.(recover());
+  return unanswered(answer, UNKNOWN);
+}
+
+function unanswered({ replies }: GroupAnswer, otherwise: ErrorReply): Result {
   return { kind: 'unanswered', error: replies.find(isError) ?? otherwise };
 }
 

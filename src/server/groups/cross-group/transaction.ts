@@ -18,14 +18,13 @@ import {
   BEHIND_STUCK_LOCK,
   committed,
   type Detach,
+  inDoubt,
   isOversized,
   notWithLoans,
   OVERSIZED,
   type Result,
   SLOT_IN_MOVE,
   tooManyReruns,
-  UNKNOWN,
-  unanswered,
   unavailable,
 } from './result.ts';
 import {
@@ -223,7 +222,7 @@ export class Transaction {
         failure = yield* attempt.decide(part);
         if (failure.status === 'fenced' && !plan.hasWrites) this.#outlast(sentAt);
         if (failure.status === 'ok') return yield* committed(attempt, plan, failure, this.detach);
-        if (attempt.isInDoubt) return unanswered(failure, UNKNOWN);
+        if (attempt.isInDoubt) return inDoubt(attempt, failure, this.detach);
       }
       if (failure.status === 'expired' && !this.#fixesTime) {
         this.#fixesTime = true;
