@@ -19,6 +19,7 @@ import { Periods } from './periods.ts';
  * - `clock-wait`: a transaction keeps its locks until a group whose clock is behind has reached its time.
  * - `cold-start`: a group has no running majority, so it may forget the log's time.
  * - `old-level`: the settings have kept a group below feature level 3.
+ * - `message-gap`: a node disconnects subscribers that may have missed a message.
  * - `degraded`: a server is down, or is not the member that it should be.
  */
 export type Condition =
@@ -41,6 +42,7 @@ export type Condition =
   | 'clock-wait'
   | 'cold-start'
   | 'old-level'
+  | 'message-gap'
   | 'degraded';
 
 /**

@@ -88,6 +88,12 @@ export const EXEMPTIONS: readonly Exemption[] = [
     applies: (trial) => trial.held('outage', 'no-holder') && trial.needed.isInDoubt,
   },
   {
+    name: 'subscriber disconnected',
+    reason: 'Only a closed connection tells a subscriber of a gap, and its PING may be under way.',
+    errors: /^NO-REPLY (connection closed|ECONNRESET)/,
+    applies: (trial) => trial.words[0] === 'PING' && trial.held('message-gap'),
+  },
+  {
     name: 'dead connection',
     reason:
       'A machine that loses power closes no connection, so an idle one fails at its next use.',

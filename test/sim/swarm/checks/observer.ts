@@ -29,6 +29,7 @@ export class Observer {
     // Like a transfer or a restart by an operator.
     run.logReaders.push((line, server) => {
       if (line.includes('the dataset is loaded')) run.availability.hasLoaded(server);
+      if (line.includes('subscribers that may have missed')) run.conditions.mark('message-gap');
       const makesWay = line.includes('Replacing log and snapshot');
       if (makesWay) run.count('files given up for space');
       if (makesWay || /Transferring leadership.*: (disk space is low|snapshots fail)/.test(line))
