@@ -237,7 +237,7 @@ export class LockQueue {
     }
   }
 
-  /** The start of an import. On the main port also a flush, or a script that names no key and may use some. */
+  /** The start of an import. On the main port also a flush, or a script that may use undeclared keys. */
   #mayUseAnySlot({ keyspace }: Replica, { command, args, slot }: Arriving): boolean {
     if (command.kind === 'local' || isPlain(command)) return false;
     if (command.name === LOAD_STEP) return args.is(1, 'BEGIN');
