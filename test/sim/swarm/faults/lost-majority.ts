@@ -30,7 +30,12 @@ async function recoverFrom(run: Run, survivor: Node): Promise<Node | null> {
   const { machine } = survivor;
   machine.restart();
   const args = ['recover', '--from', '.', '--dir', 'new', '--addr', node.at];
-  const { status, text } = await admin(run, args, { machine });
+  let { status, text } = await admin(run, args, { machine });
+  if (text.includes('ENOSPC') && run.conditions.held(['full-disk'], 0)) {
+    // The operator makes room for the new files, and repeats the command.
+    machine.disk.limitSpace(null);
+    ({ status, text } = await admin(run, args, { machine }));
+  }
   if (status !== 0) {
     run.fail('recovery', `the files of ${survivor.name} cannot be recovered: ${text}`);
     return null;
