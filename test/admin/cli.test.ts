@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import { inCheckout } from '../checkout.ts';
 import { admin } from '../support/admin-fixture.ts';
 
 t.test('--help and --version answer on the standard output', async (t) => {
@@ -62,7 +62,7 @@ t.test('wrong usage is explained, with exit status 2', async (t) => {
 });
 
 t.test('the executable passes arguments, output and exit status on', async (t) => {
-  const program = fileURLToPath(new URL('../../../bin/balsa-admin', import.meta.url));
+  const program = inCheckout('bin/balsa-admin');
   const run = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>
     spawnSync(process.execPath, [program, ...args], { encoding: 'utf8' });
   t.match(run('--version'), { status: 0, stdout: /^balsa-admin / });

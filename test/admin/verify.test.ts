@@ -12,6 +12,7 @@ import path from 'node:path';
 import t from 'tap';
 import { createLog } from '../../raftlog/index.ts';
 import { finished } from '../../src/admin/waiting.ts';
+import { compiledUrl } from '../checkout.ts';
 import {
   admin,
   CLUSTER_ID,
@@ -112,7 +113,7 @@ t.test('a snapshot that a server has open is not looked at', async (t) => {
   const { spawn } = await import('node:child_process');
   const { dir, snapshot } = copy('locked');
   const holder = `
-    import { RealSnapshotStores } from ${JSON.stringify(new URL('../../src/world/real-snapshot-store.js', import.meta.url).href)};
+    import { RealSnapshotStores } from ${JSON.stringify(compiledUrl('src/world/real-snapshot-store.ts'))};
     new RealSnapshotStores().open(${JSON.stringify(snapshot)}, (error) => console.log(error?.message ?? 'open'));
     setTimeout(() => {}, 20000);`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', holder]);

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { compiled } from '../checkout.ts';
 import { ROOT } from '../support/real-cluster.ts';
 import type { Report, Target } from './writer.ts';
 
@@ -60,7 +61,7 @@ export class Release {
     await this.kubectl(`create namespace ${this.namespace}`);
     await this.kubectl('wait --for=create serviceaccount/default');
     await this.runPod('client', 'sleep 7200');
-    const source = readFileSync(new URL('writer.js', import.meta.url), 'utf8');
+    const source = readFileSync(compiled('test/engines/writer.ts'), 'utf8');
     const words = [...this.#scope, ...'exec -i client -- node --input-type=module -e'.split(' ')];
     const writer = spawn('kubectl', [...words, source], { stdio: ['pipe', 'pipe', 'inherit'] });
     this.#writer = writer;

@@ -3,14 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import { compiled } from '../checkout.ts';
 import { eventually, freePort, isFree } from '../support/real-cluster.ts';
 import { RespClient } from '../support/resp-client.ts';
 
 t.setTimeout(60_000);
 
-const PROGRAM = fileURLToPath(new URL('../../examples/local-cluster.js', import.meta.url));
+const PROGRAM = compiled('examples/local-cluster.ts');
 
 /** The program, and its output on both streams. */
 class Running {

@@ -2,14 +2,14 @@ import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import { compiled } from '../checkout.ts';
 import { eventually } from '../support/real-cluster.ts';
 import { RespClient } from '../support/resp-client.ts';
 
 t.setTimeout(60_000);
 
-const PROGRAM = fileURLToPath(new URL('./main.js', import.meta.url));
+const PROGRAM = compiled('test/jepsen/main.ts');
 const SETTINGS = ['--hosts', 'proxies', '--nodes', '1', '--workload', 'sets'];
 
 /** With much fewer writes a run is undecided. */

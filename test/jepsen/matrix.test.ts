@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import { compiled } from '../checkout.ts';
 import { FAULTS } from './faults/faults.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
 
-const PROGRAM = fileURLToPath(new URL('./matrix.js', import.meta.url));
+const PROGRAM = compiled('test/jepsen/matrix.ts');
 
 t.test('a run without a verdict is tried again the next time', async (t) => {
   const folder = mkdtempSync(path.join(tmpdir(), 'balsa-matrix-'));

@@ -2,12 +2,12 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { compiled } from '../checkout.ts';
 import { faultsNamed } from './faults/faults.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
 
-const MAIN = fileURLToPath(new URL('./main.js', import.meta.url));
+const MAIN = compiled('test/jepsen/main.ts');
 const FOLDER = '.jepsen/matrix';
 const RESULTS = path.join(FOLDER, 'results.json');
 

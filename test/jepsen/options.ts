@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { compiled } from '../checkout.ts';
 import type { Fault, SystemName } from './faults/fault.ts';
 import { FAULTS, faultsNamed } from './faults/faults.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
@@ -81,7 +81,7 @@ function words(text: string): string[] {
 
 /** The compiled module with this fault; see the folder. */
 function plantedFile(name: string): string {
-  const file = fileURLToPath(new URL(`./planted/${name}.js`, import.meta.url));
+  const file = compiled(`test/jepsen/planted/${name}.ts`);
   if (!existsSync(file)) throw new Error(`there is no planted fault '${name}'`);
   return file;
 }

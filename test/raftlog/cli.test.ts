@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { type CliOptions, runCli } from '../../raftlog/cli.ts';
+import { inCheckout } from '../checkout.ts';
 import { FaultyFiles } from '../support/faulty-files.ts';
 import { appendNow, closeNow, newLog, PATH } from './log-fixture.ts';
 
@@ -156,7 +156,7 @@ t.test('looking into a log does not change its files', async (t) => {
 });
 
 t.test('the executable passes arguments, output and exit status on', async (t) => {
-  const program = fileURLToPath(new URL('../../../bin/raftlog', import.meta.url));
+  const program = inCheckout('bin/raftlog');
   t.ok(existsSync(program));
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, 'stat', '/no/such'], {
     encoding: 'utf8',

@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { createLog } from '../../raftlog/index.ts';
+import { inCheckout } from '../checkout.ts';
 import { FaultyFiles } from '../support/faulty-files.ts';
 import { appendNow, closeNow, optionsFor, PATH } from './log-fixture.ts';
 
 function documentation(name: string): string {
-  return readFileSync(new URL(`../../../raftlog/${name}`, import.meta.url), 'utf8');
+  return readFileSync(inCheckout(`raftlog/${name}`), 'utf8');
 }
 
 /** The bytes of a dump in FORMAT.md: lines of an offset and up to 16 bytes. */
@@ -33,7 +34,7 @@ t.test('the worked example is what the code writes', async (t) => {
 });
 
 t.test('README.md lists every error code', async (t) => {
-  const source = readFileSync(new URL('../../../raftlog/errors.ts', import.meta.url), 'utf8');
+  const source = readFileSync(inCheckout('raftlog/errors.ts'), 'utf8');
   const codes = new Set(source.match(/(?<=\| ')RAFTLOG_[A-Z]+/g));
   const listed = documentation('README.md').match(/(?<=^\| `)RAFTLOG_[A-Z]+/gm) ?? [];
   t.strictSame([...listed].sort(), [...codes].sort());

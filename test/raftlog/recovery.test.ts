@@ -9,6 +9,7 @@ import {
   RECOVERY_TABLE,
   type StopFound,
 } from '../../raftlog/recovery.ts';
+import { inCheckout } from '../checkout.ts';
 import { FaultyFiles } from '../support/faulty-files.ts';
 import { appendNow, closeNow, newLog, PATH, reopen, textsOf } from './log-fixture.ts';
 
@@ -55,7 +56,7 @@ t.test('no bytes are cut off while something says that they were durable', async
 });
 
 t.test('FORMAT.md shows the same table', async (t) => {
-  const text = readFileSync(new URL('../../../raftlog/FORMAT.md', import.meta.url), 'utf8');
+  const text = readFileSync(inCheckout('raftlog/FORMAT.md'), 'utf8');
   const shown = text.split('\n').filter((line) => /^\| R\d+ /.test(line));
   const expected = RECOVERY_TABLE.map((row) => {
     const attested = row.attested === 'any' ? 'any' : row.attested ? 'yes' : 'no';

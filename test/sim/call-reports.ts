@@ -1,5 +1,6 @@
 import { register } from 'node:module';
 import ts from 'typescript';
+import { compiledUrl } from '../checkout.ts';
 
 /** Notified when a function begins or ends. `isShort`: one statement on one line. */
 export interface CallReceiver {
@@ -16,7 +17,7 @@ const RECEIVER = 'callReceiver';
 /** From now on, functions of newly loaded modules report to `receiver`. */
 export function reportCalls(receiver: CallReceiver): void {
   Object.assign(globalThis, { [RECEIVER]: receiver });
-  register(import.meta.url);
+  register(compiledUrl('test/sim/call-reports.ts'));
 }
 
 interface Loaded {

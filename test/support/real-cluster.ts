@@ -6,7 +6,8 @@ import path from 'node:path';
 import { eventually } from '../../examples/support/eventually.ts';
 import { RealNode, SERVER } from './real-node.ts';
 
-export { RealNode, ROOT, SERVER } from './real-node.ts';
+export { ROOT } from '../checkout.ts';
+export { RealNode, SERVER } from './real-node.ts';
 export { eventually };
 
 /** Among the words for a cluster's nodes: each gets a free `raft.standalone-port`. */

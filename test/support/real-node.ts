@@ -1,15 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
-import path from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
+import { inCheckout } from '../checkout.ts';
 import { RespClient } from './resp-client.ts';
 
-/** The checkout, relative to `dist/test/support`. */
-export const ROOT: string = fileURLToPath(new URL('../../..', import.meta.url));
-export const SERVER: string = path.join(ROOT, 'bin/balsa-server');
+export const SERVER: string = inCheckout('bin/balsa-server');
 
 const START_TIMEOUT = 15_000;
 const LOG_CHARACTERS = 200_000;

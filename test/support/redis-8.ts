@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { inCheckout } from '../checkout.ts';
 
-/** Where `.ci/run` installs it. This file runs from dist/test/support. */
-const IN_CHECKOUT = fileURLToPath(new URL('../../../.redis8/bin/redis-server', import.meta.url));
+/** Where `.ci/run` installs it. */
+const IN_CHECKOUT = inCheckout('.redis8/bin/redis-server');
 
 /** The first release that has every command of balsa (MSETEX, DELEX, DIGEST). */
 const OLDEST = { major: 8, minor: 4 };

@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
+import { compiled } from '../checkout.ts';
 import { readCoverage } from './coverage/lines.ts';
 
 // Ten processes are started, and some are only given up after twice their two seconds.
 t.setTimeout(120_000);
 
-const SUITE = fileURLToPath(new URL('./suite.js', import.meta.url));
+const SUITE = compiled('test/support/suite.ts');
 
 /** Runs files that consist of these lines, behind the import of `t`, with two seconds for each. */
 function suite(

@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
+import { compiledUrl } from '../checkout.ts';
 
-const MODULE = new URL('../../src/world/log-output.js', import.meta.url).href;
+const MODULE = compiledUrl('src/world/log-output.ts');
 
 /** Runs a script that has `output`, in a shell that redirects its standard output with `how`. */
 function run(script: string, how: string): { readonly stdout: string; readonly stderr: string } {

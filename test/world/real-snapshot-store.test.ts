@@ -4,6 +4,7 @@ import * as path from 'node:path';
 import t from 'tap';
 import { RealSnapshotStores } from '../../src/world/real-snapshot-store.ts';
 import type { SnapshotEntry, SnapshotStore } from '../../src/world/snapshot-store.ts';
+import { compiledUrl } from '../checkout.ts';
 import {
   all,
   bytes,
@@ -17,7 +18,7 @@ import {
 } from './snapshot-store-driver.ts';
 import { testSnapshotStores } from './snapshot-store-suite.ts';
 
-const SOURCE = new URL('../../src/world/real-snapshot-store.js', import.meta.url).href;
+const SOURCE = compiledUrl('src/world/real-snapshot-store.ts');
 
 function driver(t: Tap): Driver {
   return {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import * as path from 'node:path';
 import t from 'tap';
 import { openRealWorld } from '../../src/world/real.ts';
+import { compiledUrl } from '../checkout.ts';
 
 const world = openRealWorld();
 
@@ -114,7 +115,7 @@ t.test('a log file that cannot be written is no error', async (t) => {
 });
 
 t.test('a process whose output nobody reads any more goes on', async (t) => {
-  const module = new URL('../../src/world/real.js', import.meta.url).href;
+  const module = compiledUrl('src/world/real.ts');
   const script = `
     import { openRealWorld } from ${JSON.stringify(module)};
     const world = openRealWorld();

@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
+import { compiledUrl } from '../../checkout.ts';
 
-const urlOf = (name: string): string => new URL(`../../../src/${name}.js`, import.meta.url).href;
+const urlOf = (name: string): string => compiledUrl(`src/${name}.ts`);
 
 /** Both branches of `isMatch` take the length, and are compiled after texts and raw strings. */
 const PROGRAM = `

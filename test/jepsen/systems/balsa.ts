@@ -1,7 +1,8 @@
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ROOT, SERVER } from '../../support/real-node.ts';
+import { ROOT } from '../../checkout.ts';
+import { SERVER } from '../../support/real-node.ts';
 import type { Host, Hosts } from '../hosts/hosts.ts';
 import type { LeaderChange } from '../record.ts';
 import { type Fields, infoOf, type Launch, Node } from './node.ts';

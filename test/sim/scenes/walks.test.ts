@@ -1,4 +1,5 @@
 import t from 'tap';
+import { compiledUrl } from '../../checkout.ts';
 import { isWritten } from '../../support/written.ts';
 import { reportCalls } from '../call-reports.ts';
 import type { Delay } from '../machine/sim-options.ts';
@@ -7,9 +8,9 @@ import { type Call, CallRecorder, walk } from '../walk.ts';
 
 const recorder = new CallRecorder();
 reportCalls(recorder);
-// Modules that report must be loaded from here on.
-const { SimCluster } = await import('../sim-cluster.ts');
-const { Simulation } = await import('../machine/sim-world.ts');
+// Only compiled modules report, and only if they are loaded from here on.
+const { SimCluster } = await import(compiledUrl('test/sim/sim-cluster.ts'));
+const { Simulation } = await import(compiledUrl('test/sim/machine/sim-world.ts'));
 
 /** No randomness in a walk. */
 const STEADY: Delay = { minimum: 0.2, mean: 0, spikeChance: 0, spike: 0 };

@@ -1,9 +1,8 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
+import { compiledUrl } from '../../checkout.ts';
 import { drawScenario } from '../swarm/scenario.ts';
-
-const url = (path: string): string => new URL(path, import.meta.url).href;
 
 /** What reaches the wire, the disk and the status is where an enumerable field would show. */
 const WIDE = drawScenario(1, {
@@ -24,8 +23,8 @@ const WIDE = drawScenario(1, {
 const SCENARIOS = [{ ...WIDE, steps: WIDE.steps.slice(0, 8) }, drawScenario(101)];
 
 const PROGRAM = `
-  import { Logger } from '${url('../../../src/base/logger.js')}';
-  import { play } from '${url('../swarm/play.js')}';
+  import { Logger } from '${compiledUrl('src/base/logger.ts')}';
+  import { play } from '${compiledUrl('test/sim/swarm/play.ts')}';
   const verdicts = [];
   for (const scenario of JSON.parse(process.argv[1])) {
     const { problem, hash } = await play(scenario);
@@ -41,7 +40,11 @@ async function playAll(scenarios: readonly object[], ...flags: string[]) {
 
 t.test('rewritten code keeps the guarantees, and sends the same bytes as its source', async (t) => {
   t.setTimeout(0);
-  const { source, verdicts } = await playAll(SCENARIOS, '--import', url('./rewrite.js'));
+  const { source, verdicts } = await playAll(
+    SCENARIOS,
+    '--import',
+    compiledUrl('test/sim/shipped/rewrite.ts'),
+  );
   t.match(source, /this\.\$\w/, 'private members are rewritten');
   for (const { problem } of verdicts) t.equal(problem, null);
   t.same(verdicts[0], (await playAll(SCENARIOS.slice(0, 1))).verdicts[0]);

@@ -1,6 +1,7 @@
 /** The steps of docs/troubleshooting.md for an entry that ends every node, on real processes. */
 import path from 'node:path';
 import t from 'tap';
+import { compiledUrl } from '../../checkout.ts';
 import { POISONED } from '../../sim/upgrades/poison.ts';
 import {
   eventually,
@@ -12,7 +13,7 @@ import {
 
 t.setTimeout(120_000);
 
-const POISON = new URL('../../sim/upgrades/poison.js', import.meta.url);
+const POISON = compiledUrl('test/sim/upgrades/poison.ts');
 const WITH_BUG = ['--import', `data:text/javascript,(await import('${POISON}')).plantPoison()`];
 const ADVICE = /start all of them with (--raft\.skip-entry) (\S+) to go on/;
 

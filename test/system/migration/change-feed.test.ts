@@ -3,13 +3,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
+import { inCheckout } from '../../checkout.ts';
 import { admin, folderOf } from '../../support/admin-fixture.ts';
 import { eventually, RealCluster } from '../../support/real-cluster.ts';
 import { REDIS_7, REWRITTEN, RedisProcess } from './redis-process.ts';
 
-const ADMIN = fileURLToPath(new URL('../../../../bin/balsa-admin', import.meta.url));
+const ADMIN = inCheckout('bin/balsa-admin');
 const PATIENCE_MS = 60_000;
 
 interface Line {

@@ -1,15 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { inCheckout } from '../../checkout.ts';
 import { eventually, freePort, temporaryFolder } from '../../support/real-cluster.ts';
 import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 
 export const VALKEY: string =
-  process.env['VALKEY_SERVER'] ??
-  fileURLToPath(new URL('../../../../.valkey/bin/valkey-server', import.meta.url));
+  process.env['VALKEY_SERVER'] ?? inCheckout('.valkey/bin/valkey-server');
 
 const LOAD_MS = 60_000;
 

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { runInNewContext } from 'node:vm';
 import t from 'tap';
-import { ROOT } from '../../support/real-node.ts';
+import { ROOT } from '../../checkout.ts';
 
 const { plainMembers } = await import(path.join(ROOT, 'tools/plain-members.js'));
 

@@ -1,6 +1,7 @@
 /** Plants a bug while Node.js loads the server's modules, so that no file is changed. */
 import { readFileSync } from 'node:fs';
 import { register } from 'node:module';
+import { compiledUrl } from '../../../checkout.ts';
 import { BUGS } from './bugs.ts';
 
 type Sources = Record<string, string>;
@@ -11,7 +12,7 @@ export function sourcesWith(name: string): Sources {
     throw new Error(`Unknown bug '${name}': choose one of ${Object.keys(BUGS).join(', ')}`);
   const sources: Sources = {};
   for (const [path, pattern, replacement] of BUGS[name]) {
-    const url = new URL(`../../../../src/${path}`, import.meta.url);
+    const url = new URL(compiledUrl(`src/${path}`));
     const source = sources[url.href] ?? readFileSync(url, 'utf8');
     if (!pattern.test(source))
       throw new Error(`${path} has no match for ${pattern}: update '${name}' in planted/bugs.ts`);

@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { compiled } from '../../../checkout.ts';
 import { ROOT } from '../../../support/real-cluster.ts';
 
 const SOURCES = path.join(ROOT, 'test/system/applications/queues');
-const BULLMQ = fileURLToPath(new URL('./bullmq-jobs.js', import.meta.url));
+const BULLMQ = compiled('test/system/applications/queues/bullmq-jobs.ts');
 const SIDEKIQ = path.join(SOURCES, 'sidekiq_jobs.rb');
 /** The one that sees Debian's packages. */
 const PYTHON = process.env['PYTHON'] ?? '/usr/bin/python3';
