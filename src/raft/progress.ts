@@ -58,7 +58,7 @@ export class Progress {
   leaseEnd = 0;
   /** Newest commit index sent to the node. */
   sentCommit: LogIndex = NO_INDEX;
-  /** Since when it could be told a newer one; null: it could not. */
+  /** When a commit index above `sentCommit` became ready to send; null if there is none. */
   untoldSince: MonotonicMs | null = null;
   round: Round | null = null;
   caughtUp = false;
