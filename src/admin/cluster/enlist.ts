@@ -119,7 +119,7 @@ export function planTeams(
     if (wiped === undefined) continue;
     throw new AdminError(
       `${wiped.address} was a member of group ${shortId(group.id)}, which has no leader: start its ` +
-        'other members. If they are lost too, see "When a group is lost" in docs/sharding.md',
+        'other members. If they are lost too, see "When a group is lost" in docs/sharding-recovery.md',
     );
   }
   const old = groups.map((group) => vacancyOf(group, empty, copies, false));

@@ -59,7 +59,7 @@ interface AdminParts extends Pick<RequestParts, 'store' | 'founding' | 'moves'> 
   readonly waits: Waits;
 }
 
-/** What the CLUSTER commands of Redis mean for Raft groups: see docs/sharding.md. */
+/** What the CLUSTER commands of Redis mean for Raft groups: see docs/sharding-reference.md. */
 export class GroupAdmin implements ClusterAdmin {
   readonly #host: GroupsHost;
   readonly #parts: AdminParts;
