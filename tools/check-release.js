@@ -28,6 +28,7 @@ const VERSIONS = [
   ['deploy/helm/balsa/Chart.yaml', /^appVersion: (.*)/m],
   ['deploy/docker/Dockerfile', / -t balsa:(\S*)/],
   ['docs/deploying.md', /balsa-(\S*)\.tgz/],
+  ['README.md', /balsa-(\S*)\.tgz/],
 ];
 
 function run(program, args, cwd = '.') {
