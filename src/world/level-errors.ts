@@ -1,14 +1,14 @@
 import { messageOf } from '../base/message-of.ts';
 
-/** What the system's errors look like in LevelDB's messages, and their codes. */
-const SYSTEM_TEXTS: readonly (readonly [text: string, code: string])[] = [
-  ['No space left on device', 'ENOSPC'],
-  ['Disk quota exceeded', 'EDQUOT'],
-  ['Input/output error', 'EIO'],
-  ['Read-only file system', 'EROFS'],
-  ['Permission denied', 'EACCES'],
-  ['Too many open files', 'EMFILE'],
-  ['File too large', 'EFBIG'],
+/** LevelDB reports the system's errors only in words: those of glibc, musl, macOS or an English Windows. */
+const SYSTEM_TEXTS: readonly (readonly [text: RegExp, code: string])[] = [
+  [/No space left on device|not enough space on the disk|The disk is full/, 'ENOSPC'],
+  [/quota exceeded|disk quota was exceeded/i, 'EDQUOT'],
+  [/Input\/output error|I\/O (device )?error/, 'EIO'],
+  [/Read-only file system|media is write protected/, 'EROFS'],
+  [/Permission denied|Access is denied/, 'EACCES'],
+  [/Too many open files|No file descriptors available/, 'EMFILE'],
+  [/File too large/, 'EFBIG'],
 ];
 
 /**
@@ -53,10 +53,10 @@ function codeOf(error: unknown): string {
   if (code === 'LEVEL_CORRUPTION') return 'CORRUPT';
   if (code !== '' && !code.startsWith('LEVEL_')) return code;
   // A file that LevelDB relies on is gone: it opens only files it knows of.
-  if (error.message.includes('No such file or directory')) return 'CORRUPT';
+  if (/No such file or directory|cannot find the file/.test(error.message)) return 'CORRUPT';
   // It has read beyond the end of a table.
   if (/\.(ldb|sst): Invalid argument/.test(error.message)) return 'CORRUPT';
-  return SYSTEM_TEXTS.find(([text]) => error.message.includes(text))?.[1] ?? '';
+  return SYSTEM_TEXTS.find(([text]) => text.test(error.message))?.[1] ?? '';
 }
 
 export function damagedStore(folder: string, what: string): SnapshotStoreError {

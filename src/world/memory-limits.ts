@@ -1,8 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { addressSpaceForData } from './service/address-space.ts';
+import type { MemoryLimits } from './world.ts';
 
 const MEGABYTE = 1024 * 1024;
+/** Milliseconds between two readings of the container's limit. */
+const READING_INTERVAL = 5000;
 /** Fraction of the memory that the heap may take. Key tables and all buffers are outside it. */
 const HEAP_PART = 0.75;
 /** Fraction of the memory that the dataset must not exceed, and bytes that the program itself takes. */
@@ -21,11 +24,41 @@ const SMALLEST_CHOSEN_HEAP = 128 * MEGABYTE;
 /** Memory of this machine, or of the container or address space if that has less, in bytes. */
 export function availableMemory(): number {
   const addresses = Math.max(addressSpaceForData(), SMALLEST_CHOSEN_HEAP);
-  return Math.min(
-    addresses,
-    smallerOf(totalmem(), process.constrainedMemory()),
-    cgroupLimit(readOrEmpty),
-  );
+  return Math.min(addresses, systemMemory());
+}
+
+function systemMemory(): number {
+  return Math.min(smallerOf(totalmem(), process.constrainedMemory()), cgroupLimit(readOrEmpty));
+}
+
+/** A node's limits, which follow those of a container that is resized. V8 cannot resize its heap. */
+export class CurrentLimits implements MemoryLimits {
+  machine: number;
+  usable: number;
+  readonly heap: number;
+  readonly #read: () => number;
+  /** A bound that does not come from the container, such as that of the address space. */
+  readonly #bound: number;
+  #nextReading = 0;
+
+  constructor(machine: number, heap: number, read: () => number = systemMemory) {
+    this.machine = machine;
+    this.usable = usableMemory(machine);
+    this.heap = heap;
+    this.#read = read;
+    this.#bound = machine < read() ? machine : Number.POSITIVE_INFINITY;
+  }
+
+  refresh(now: number): void {
+    if (now < this.#nextReading) return;
+    this.#nextReading = now + READING_INTERVAL;
+    try {
+      this.machine = Math.min(this.#bound, this.#read());
+      this.usable = usableMemory(this.machine);
+    } catch {
+      // The last reading stays in force.
+    }
+  }
 }
 
 /**
@@ -54,7 +87,9 @@ export function cgroupLimit(read: (file: string) => string): number {
 function readOrEmpty(file: string): string {
   try {
     return readFileSync(file, 'utf8');
-  } catch {
+  } catch (error) {
+    // A shortage must not pass for the absence of a limit.
+    if (/^E([MN]FILE|NOMEM)$/.test((error as NodeJS.ErrnoException).code ?? '')) throw error;
     return '';
   }
 }

@@ -5,14 +5,14 @@ import { DiskSpace } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
 import { sharedScripts } from './lua-scripts.ts';
-import { availableMemory, usableMemory } from './memory-limits.ts';
+import { availableMemory, CurrentLimits } from './memory-limits.ts';
 import { useNativeCrc } from './native-crc.ts';
 import { RealNetwork } from './network/real-network.ts';
 import { RealClock, RealTimers } from './real-clock.ts';
 import { RealDirectory } from './real-directory.ts';
 import { realFiles } from './real-files.ts';
 import { RealSnapshotStores } from './real-snapshot-store.ts';
-import type { MemoryLimits, MemoryUse, ProcessFacts, Random, World } from './world.ts';
+import type { MemoryUse, ProcessFacts, Random, World } from './world.ts';
 
 export interface RealWorldOptions {
   /** The file to append the log to; empty or absent: standard output. */
@@ -83,7 +83,7 @@ class RealProcess implements ProcessFacts {
   readonly os: string = process.platform;
   readonly architecture: string = process.arch;
   readonly runtime: string = `node ${process.versions.node}`;
-  readonly limits: MemoryLimits;
+  readonly limits: CurrentLimits;
   readonly #output: LogOutput;
   readonly #pulse: Int32Array | null;
   readonly #diskSpaces: Map<string, DiskSpace> = new Map();
@@ -94,11 +94,7 @@ class RealProcess implements ProcessFacts {
     this.#output = new LogOutput(logFile ?? '');
     this.#pulse = pulse ?? null;
     const machine = memory ?? availableMemory();
-    this.limits = {
-      machine,
-      usable: usableMemory(machine),
-      heap: getHeapStatistics().heap_size_limit,
-    };
+    this.limits = new CurrentLimits(machine, getHeapStatistics().heap_size_limit);
   }
 
   memory(): MemoryUse {
@@ -120,6 +116,7 @@ class RealProcess implements ProcessFacts {
   }
 
   beat(): void {
+    this.limits.refresh(performance.now());
     if (this.#pulse !== null) Atomics.add(this.#pulse, 0, 1);
   }
 

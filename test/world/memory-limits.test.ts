@@ -1,6 +1,7 @@
 import t from 'tap';
 import {
   availableMemory,
+  CurrentLimits,
   cgroupLimit,
   heapMegabytes,
   smallerOf,
@@ -51,4 +52,23 @@ t.test('the limit of a parent cgroup applies', async (t) => {
     700,
   );
   t.equal(limit({}), Number.POSITIVE_INFINITY);
+});
+
+t.test('limits follow a resized container, but not beyond another bound', async (t) => {
+  let read = (): number => 2e9;
+  const [free, bounded] = [2e9, 1.5e9].map((bytes) => new CurrentLimits(bytes, 1e9, () => read()));
+  const at = (now: number, next: () => number): number[] => {
+    read = next;
+    for (const limits of [free, bounded]) limits.refresh(now);
+    return [free.machine, bounded.machine];
+  };
+  const shrunk = at(0, () => 1e9);
+  t.same(shrunk, [1e9, 1e9]);
+  t.equal(free.usable, 9e8 - 128 * 2 ** 20);
+  const unreadable = at(5000, () => {
+    throw new Error('EMFILE');
+  });
+  t.same(unreadable, shrunk);
+  const grown = at(10_000, () => 4e9);
+  t.same(grown, [4e9, 1.5e9]);
 });
