@@ -9,6 +9,11 @@ import { availableMemory, heapMegabytes, SEMI_SPACE_MEGABYTES } from './world/me
 import { addressSpaceProblem } from './world/service/address-space.ts';
 import { isDaemon, isOwned, reportToParent, startDaemon } from './world/service/daemon.ts';
 import { setHeapFlags } from './world/service/heap-flags.ts';
+import {
+  isMissingFile,
+  levelProblem,
+  missingFileProblem,
+} from './world/service/install-problems.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
 import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
@@ -54,7 +59,10 @@ class MainThread {
       pulse: this.#pulse.count,
     };
     this.#server = this.#spawn(start);
-    this.#folderLock = import('./world/folder-lock.ts');
+    this.#folderLock = import('./world/folder-lock.ts').catch((error: Error) => {
+      this.#failed('BAD_INSTALL', levelProblem(error));
+      process.exit(1);
+    });
     process.on('SIGTERM', (signal) => this.#signalled(signal));
     process.on('SIGINT', (signal) => this.#signalled(signal));
     // Closing the terminal must not end the server, and a signal must not open a debugger.
@@ -89,7 +97,10 @@ class MainThread {
       },
     });
     server.on('message', (message: Message) => this.#receive(message));
-    server.on('error', (error) => this.#logger.warning(lastWords(error)));
+    server.on('error', (error) => {
+      if (isMissingFile(error)) this.#failed('BAD_INSTALL', missingFileProblem(error));
+      else this.#failed('EXITED', lastWords(error));
+    });
     server.on('exit', (code) => {
       const changes = this.#restart;
       this.#restart = null;
@@ -102,6 +113,12 @@ class MainThread {
       process.exit(code);
     });
     return server;
+  }
+
+  /** The parent hears the reason too, because it may not read the log. */
+  #failed(code: string, text: string): void {
+    this.#logger.warning(text);
+    reportToParent({ kind: 'failed', code, text });
   }
 
   #receive(message: Message): void {
@@ -239,6 +256,7 @@ function run(input: LaunchInput): void {
   const problem = addressSpaceProblem();
   if (problem !== null) {
     writeText(STANDARD_ERROR, `Cannot start: ${problem}\n`);
+    reportToParent({ kind: 'failed', code: 'EXITED', text: '' });
     process.exit(1);
   }
   new MainThread(input);

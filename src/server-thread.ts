@@ -31,10 +31,16 @@ import type {
   ToServer,
 } from './threads.ts';
 import { STANDARD_ERROR, STANDARD_OUTPUT, writeText } from './world/log-output.ts';
-import { claimLuaMemory, loadLuaFiles, sharedScripts } from './world/lua-scripts.ts';
+import {
+  claimLuaMemory,
+  LuaProgramError,
+  loadLuaFiles,
+  sharedScripts,
+} from './world/lua-scripts.ts';
 import { SMALLEST_HEAP } from './world/memory-limits.ts';
 import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
+import { unsyncableFolder } from './world/real-files.ts';
 import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
@@ -109,7 +115,8 @@ async function serve(
   await takeFolder(config, logger);
   findTlsFiles(config);
   warnOfRedisData(config, logger);
-  const exited = (code: number): void => {
+  const exited = (code: number, why?: string): void => {
+    if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });
     // Data that sockets have accepted leaves first.
     setImmediate(() => process.exit(code));
@@ -179,8 +186,12 @@ function exitOn(error: Error | null, logger: Logger): void {
 }
 
 /** A program that has called `start()` learns the reason, whatever the log level is. */
-function failStart(code: string, text: string): never {
+function reportFailure(code: string, text: string): void {
   tell({ kind: 'report', report: { kind: 'failed', code, text } });
+}
+
+function failStart(code: string, text: string): never {
+  reportFailure(code, text);
   process.exit(1);
 }
 
@@ -231,7 +242,7 @@ function checkLuaProgram(): void {
     claimLuaMemory();
   } catch (error) {
     writeText(STANDARD_ERROR, `Cannot start: ${error instanceof Error ? error.message : error}\n`);
-    process.exit(1);
+    failStart(error instanceof LuaProgramError ? 'BAD_INSTALL' : 'EXITED', '');
   }
 }
 
@@ -265,12 +276,14 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
     if (!statSync(dir).isDirectory()) throw new Error('it is a file');
     accessSync(dir, constants.R_OK | constants.X_OK);
   } catch (error) {
-    logger.warning(`Cannot start: the folder ${dir} (dir) cannot be used: ${String(error)}`);
-    process.exit(1);
+    const text = `Cannot start: the folder ${dir} (dir) cannot be used: ${String(error)}`;
+    logger.warning(text);
+    failStart((error as NodeJS.ErrnoException).code ?? 'ENOTDIR', text);
   }
   const { raftLogFilename } = config.settings;
   if (raftLogFilename === '') return;
   const log = path.resolve(dir, raftLogFilename);
+  exitOn(unsyncableFolder(path.dirname(log)), logger);
   const problem = await holdFolder(path.join(path.dirname(log), `.${path.basename(log)}.lock`));
   if (problem?.code === 'LOCKED') {
     const text = `Cannot start: another server is running on ${log}`;
@@ -311,7 +324,9 @@ function watch(server: Server, logger: Logger): void {
     server.shutdown('graceful');
   });
   process.on('uncaughtException', (error) => {
-    logger.warning(`A bug, or a disk that fails: ${error.stack ?? error.message}`);
+    const text = `A bug, or a disk that fails: ${error.stack ?? error.message}`;
+    logger.warning(text);
+    reportFailure('EXITED', text);
     process.exit(1);
   });
 }

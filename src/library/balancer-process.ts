@@ -1,5 +1,5 @@
 import { Child } from './child.ts';
-import { Failure } from './failure.ts';
+import { type Failure, unexplainedExit, withRemedy } from './failure.ts';
 
 export interface BalancerOrder {
   /** The ports to forward new connections to, the preferred one first. */
@@ -33,12 +33,11 @@ export class BalancerProcess {
     this.#child.process.on('message', (report: BalancerReport) => {
       if (report.kind === 'listening') this.#isListening = true;
       else if (report.kind === 'routing') this.#unconfirmed--;
-      else this.failure = new Failure(report.code, `Cannot start: ${report.text}`);
+      else this.failure = withRemedy(report.code, `Cannot start: ${report.text}`);
       changed();
     });
-    void this.#child.closed.then(({ code, signal }) => {
-      const why = this.#child.error?.message ?? `it exited with ${code ?? signal}`;
-      this.failure ??= new Failure('EXITED', `The load balancer ended: ${why}`);
+    void this.#child.closed.then((exit) => {
+      this.failure ??= unexplainedExit('The load balancer', exit, this.#child.error?.message ?? '');
       changed();
     });
   }

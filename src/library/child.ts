@@ -1,14 +1,11 @@
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { fileURLToPath } from 'node:url';
 import { addressSpaceOptions } from '../world/service/address-space.ts';
 import type { Exit } from './api.ts';
+import { programPath } from './installed.ts';
 
 /** Variables by which debuggers, loaders, test runners and systemd address the host's process. */
 const OF_THE_HOST = /^(NODE_(?!PATH$|EXTRA_CA_CERTS$|USE_SYSTEM_CA$)|WATCH_REPORT_|NOTIFY_SOCKET$)/;
-
-/** From dist/src/library, and from this library's own bundles in dist/bundle/library. */
-const BUNDLES = '../../bundle';
 
 interface ChildSetup {
   readonly stdio: StdioOptions;
@@ -28,20 +25,16 @@ export class Child {
 
   constructor(program: string, { stdio, env, args = [], cwd }: ChildSetup) {
     const inherited = Object.entries(process.env).filter(([name]) => !OF_THE_HOST.test(name));
-    this.process = fork(
-      fileURLToPath(new URL(`${BUNDLES}/${program}.cjs`, import.meta.url)),
-      args,
-      {
-        stdio,
-        cwd,
-        execArgv: addressSpaceOptions(),
-        // Node.js passes NODE_V8_COVERAGE on unless it is named.
-        env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
-        // Ctrl-C must reach only the host, which may still need the server while it shuts down.
-        detached: true,
-        serialization: 'advanced',
-      },
-    );
+    this.process = fork(programPath(program), args, {
+      stdio,
+      cwd,
+      execArgv: addressSpaceOptions(),
+      // Node.js passes NODE_V8_COVERAGE on unless it is named.
+      env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
+      // Ctrl-C must reach only the host, which may still need the server while it shuts down.
+      detached: true,
+      serialization: 'advanced',
+    });
     this.process.on('error', (error) => {
       this.error ??= error;
     });
@@ -70,6 +63,7 @@ export class Child {
   #setAlive(isAlive: boolean): void {
     const { process: child } = this;
     const pipes = [child.stdout, child.stderr] as (Socket | null | undefined)[];
-    for (const handle of [child, child.channel, ...pipes]) handle?.[isAlive ? 'ref' : 'unref']();
+    // Under Bun, some of these lack the methods.
+    for (const handle of [child, child.channel, ...pipes]) handle?.[isAlive ? 'ref' : 'unref']?.();
   }
 }

@@ -11,7 +11,7 @@ import {
 } from '../world/service/owner.ts';
 import type { Exit } from './api.ts';
 import { Child } from './child.ts';
-import { Failure } from './failure.ts';
+import { type Failure, unexplainedExit, withRemedy } from './failure.ts';
 import { clearRealTimeout, setRealTimeout } from './timers.ts';
 
 /** Characters of standard error that are kept to explain an exit. */
@@ -45,7 +45,8 @@ export class NodeProcess {
   warning = '';
   readonly #child: Child;
   #output = '';
-  #code = 'EXITED';
+  /** The first reason that it has given for its end. */
+  #reported: { readonly code: string; readonly text: string } | null = null;
 
   constructor({ args, cwd, lifeline, log, changed }: NodeSetup) {
     const env: NodeJS.ProcessEnv = { ...OWNED_ENV };
@@ -92,14 +93,11 @@ export class NodeProcess {
     const { error } = this.#child;
     if (exit === null) return null;
     if (error !== null)
-      return new Failure(error.code ?? 'EXITED', `Cannot start: ${error.message}`, {
-        cause: error,
-      });
-    const said = [this.warning, this.#output.trim()].filter((text) => text !== '').join('\n');
-    if (this.#code !== 'EXITED' || said.startsWith('Cannot start'))
-      return new Failure(this.#code, said);
-    const how = `The node exited with ${exit.code ?? exit.signal}`;
-    return new Failure('EXITED', said === '' ? how : `${how}: ${said}`);
+      return withRemedy(error.code ?? 'EXITED', `Cannot start: ${error.message}`, { cause: error });
+    const texts = [this.#reported?.text ?? this.warning, this.#output.trim()];
+    const said = texts.filter((text) => text !== '').join('\n');
+    if (this.#reported !== null) return withRemedy(this.#reported.code, said);
+    return unexplainedExit('The node', exit, said);
   }
 
   exited(): Promise<Exit> {
@@ -124,9 +122,6 @@ export class NodeProcess {
     if (report.kind === 'warning') this.warning = report.text;
     else if (report.kind === 'access') this.access = report.access;
     else if (report.kind === 'role') this.role = report.role;
-    else if (report.kind === 'failed') {
-      this.#code = report.code;
-      this.warning = report.text;
-    }
+    else if (report.kind === 'failed') this.#reported ??= report;
   }
 }

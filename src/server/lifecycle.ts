@@ -13,8 +13,8 @@ import type { Witnesses } from './witness/witnesses.ts';
 
 /** How whoever has started a server hears of its end. */
 export interface ServerExits {
-  /** The server has stopped; the process may exit with this code. */
-  readonly exited: (code: number) => void;
+  /** The server has stopped; the process may exit with this code. `why` says what has made it stop itself. */
+  readonly exited: (code: number, why?: string) => void;
   /** In place of `exited`: another server is to start on the directory, which is empty or needs repair. */
   readonly restart?: (why: 'removed' | 'repair') => void;
 }
@@ -37,7 +37,7 @@ export class Lifecycle {
   readonly #shutdown: Shutdown;
   readonly #output: Output;
   readonly #exits: ServerExits;
-  #isUnfit = false;
+  #whyUnfit: string | undefined;
   #restarts = false;
   /** It has started, and has not said yet that it is ready. */
   #isLoading = false;
@@ -134,7 +134,7 @@ export class Lifecycle {
   /** Stops at once, with exit code 1. */
   unfit(why: string): void {
     this.#host.logger.warning(why);
-    this.#isUnfit = true;
+    this.#whyUnfit ??= why;
     this.#shutdown.finish(false);
   }
 
@@ -157,7 +157,7 @@ export class Lifecycle {
     closeFiles(this.#host, archive, (isClean) => {
       if (isClean && this.#restarts && restart !== undefined)
         restart(archive ? 'removed' : 'repair');
-      else exited(isClean && !this.#isUnfit ? 0 : 1);
+      else exited(isClean && this.#whyUnfit === undefined ? 0 : 1, this.#whyUnfit);
     });
   }
 }

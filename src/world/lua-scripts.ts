@@ -69,7 +69,7 @@ function luaFile(name: LuaFile): Uint8Array {
 }
 
 /** A file of Lua is missing, or is not the one that the feature levels are defined by. */
-class LuaProgramError extends Error {
+export class LuaProgramError extends Error {
   override readonly name = 'LuaProgramError';
   readonly code = 'LUA_PROGRAM_MISMATCH';
 }

@@ -14,6 +14,22 @@ export const realFiles: Files = {
   },
 };
 
+/** An error if this writable folder is on a file system that cannot sync directories; otherwise null. */
+export function unsyncableFolder(folder: string): Error | null {
+  try {
+    fs.accessSync(folder, fs.constants.W_OK);
+    realFiles.syncDirectory(folder);
+    return null;
+  } catch (cause) {
+    const { code = '' } = cause as NodeJS.ErrnoException;
+    if (!['EINVAL', 'ENOTSUP', 'ENOSYS'].includes(code)) return null;
+    const text =
+      `the file system of ${folder} cannot sync directories (${code}), which the Raft log and LevelDB need. ` +
+      'Set dir to a local disk or a Docker volume, not to a shared folder';
+    return Object.assign(new Error(text, { cause }), { code });
+  }
+}
+
 function copyAccess(from: string, to: number): void {
   const { uid, gid, mode } = fs.statSync(from);
   try {
