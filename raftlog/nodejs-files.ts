@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import type { FileSystem, LogFile } from './file-system.ts';
+import { flushDirectory, flushDirectorySync, openDirectory } from './nodejs-directory.ts';
 import { totalBytes } from './pieces.ts';
 
 /** Node.js refuses a length of 2 GiB. */
@@ -28,16 +29,16 @@ function makeFiles(open: (path: string, create: boolean) => number): FileSystem 
     rename: (from, to) => fs.renameSync(from, to),
     remove: (path) => fs.unlinkSync(path),
     syncDirectoryCallback(path, done): void {
-      const descriptor = fs.openSync(path, 'r');
-      fs.fsync(descriptor, (error) => {
+      const descriptor = openDirectory(path);
+      flushDirectory(descriptor, (error) => {
         fs.close(descriptor, () => {});
         done(error);
       });
     },
     syncDirectory(path): void {
-      const descriptor = fs.openSync(path, 'r');
+      const descriptor = openDirectory(path);
       try {
-        fs.fsyncSync(descriptor);
+        flushDirectorySync(descriptor);
       } finally {
         fs.closeSync(descriptor);
       }

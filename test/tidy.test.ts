@@ -104,6 +104,7 @@ const PURE = ['base', 'raft', 'resp', 'slots', 'status', 'keyspace', 'lua', 'com
 /** Files that wrap a deterministic library function, and what each may use to load it. */
 const DETERMINISTIC: Readonly<Record<string, readonly string[]>> = {
   'src/admin/options.ts': ['node:util'],
+  'src/base/paths.ts': ['node:path'],
   'src/base/sha1.ts': ['node:crypto'],
   'src/base/xxh3.ts': ['hash-wasm', 'node:module', 'await'],
 };

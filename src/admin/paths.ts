@@ -1,3 +1,4 @@
+import { fileNameOf, folderPrefix, isAbsolutePath } from '../base/paths.ts';
 import { UsageError } from './tools.ts';
 
 const DEFAULT_LOG = 'redisraft.db';
@@ -14,9 +15,9 @@ export interface NodePaths {
 export function nodePaths(dir: string, logFilename: string = DEFAULT_LOG): NodePaths {
   if (dir === '') throw new UsageError('--dir needs a directory');
   if (logFilename === '') throw new UsageError('--log-filename must not be empty');
-  const log = logFilename.startsWith('/')
+  const log = isAbsolutePath(logFilename)
     ? logFilename
     : `${dir.replace(/(.)\/+$/, '$1')}/${logFilename}`;
-  const lock = log.replace(/[^/]*$/, '.$&.lock');
+  const lock = `${folderPrefix(log)}.${fileNameOf(log)}.lock`;
   return { log, snapshot: `${log}.image`, lock };
 }

@@ -3,6 +3,7 @@ import { addressText } from '../base/address.ts';
 import { FIRST_LEVEL } from '../base/feature-level.ts';
 import { asNodeId, type NodeId } from '../base/ids.ts';
 import { messageOf } from '../base/message-of.ts';
+import { isAbsolutePath } from '../base/paths.ts';
 import { sourceName } from '../commands/follow/state.ts';
 import { parseReachable } from '../config/formats.ts';
 import { quoteWord, toByteString } from '../config/words.ts';
@@ -109,7 +110,7 @@ async function restoreGroups(
   for (const [i, address] of addresses.entries()) {
     const dir = `${wanted.dir}/group-${i + 1}`;
     const paths = nodePaths(dir, logFilename);
-    if (logFilename?.startsWith('/')) throw new UsageError('--log-filename must be relative');
+    if (isAbsolutePath(logFilename ?? '')) throw new UsageError('--log-filename must be relative');
     const restoring = new Restoring(tools, { file: files[i] ?? '', dir, paths, address, force });
     groups.push({ dir, address, restoring, checked: await restoring.prepare() });
   }

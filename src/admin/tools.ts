@@ -65,8 +65,4 @@ export interface AdminCommand {
   readonly run: (args: readonly string[], tools: AdminTools) => Promise<number>;
 }
 
-/** The folder that contains `path`. */
-export function folderOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  return slash < 0 ? '.' : path.slice(0, slash) || '/';
-}
+export { folderOf } from '../base/paths.ts';

@@ -1,4 +1,5 @@
 import { messageOf } from '../base/message-of.ts';
+import { isAbsolutePath, withSlashes } from '../base/paths.ts';
 import { normalizeTextFile } from '../base/text-file.ts';
 import { globMatches } from '../commands/glob.ts';
 import { type Directive, type Problems, withoutSecrets } from './directives.ts';
@@ -73,8 +74,8 @@ export class FileReader {
   #find(directive: Directive, pattern: string): readonly string[] {
     const isLiteral = !WILDCARD.test(pattern);
     try {
-      for (const base of pattern.startsWith('/') ? [''] : ['', `${this.#dir()}/`]) {
-        const found = this.#glob(base, pattern.split('/'));
+      for (const base of isAbsolutePath(pattern) ? [''] : ['', `${this.#dir()}/`]) {
+        const found = this.#glob(base, withSlashes(pattern).split('/'));
         if (found.length > 0) return found;
       }
     } catch (cause) {

@@ -1,4 +1,5 @@
 import { messageOf } from '../base/message-of.ts';
+import { folderPrefix } from '../base/paths.ts';
 import type { File, Files } from '../world/world.ts';
 import { readManifest } from './manifest.ts';
 import { FileProblem } from './problem.ts';
@@ -91,7 +92,7 @@ export function listedIn(files: Files, manifest: string): readonly string[] {
   const file = new InputFile(files, manifest);
   try {
     if (file.size > MAX_MANIFEST_BYTES) throw new FileProblem(`${manifest} is not an AOF manifest`);
-    const folder = manifest.slice(0, manifest.lastIndexOf('/') + 1);
+    const folder = folderPrefix(manifest);
     return readManifest(manifest, file.text(0, file.size)).map((name) => folder + name);
   } finally {
     file.close();

@@ -1,3 +1,4 @@
+import { isAbsolutePath } from '../base/paths.ts';
 import { advertisedAddress, isWildcard, type Place, sharesMainPort } from '../config/address.ts';
 import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
@@ -118,7 +119,7 @@ export class Listeners {
       ready(null);
       return;
     }
-    const path = unixsocket.startsWith('/') ? unixsocket : `${dir}/${unixsocket}`;
+    const path = isAbsolutePath(unixsocket) ? unixsocket : `${dir}/${unixsocket}`;
     const listener = world.network.listen(
       { host: path, port: 0, unixMode: Number.parseInt(unixsocketperm, 8), backlog: tcpBacklog },
       {

@@ -1,6 +1,8 @@
-import { readdirSync } from 'node:fs';
+import { closeSync, readdirSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import * as path from 'node:path';
+import { promisify } from 'node:util';
+import { flushDirectory, openDirectory } from '../../raftlog/nodejs-directory.ts';
 import { damagedStore } from './level-errors.ts';
 import { LogCheck } from './level-log.ts';
 
@@ -68,11 +70,11 @@ function doomedName(folder: string): string {
 }
 
 export async function syncFolder(folder: string): Promise<void> {
-  const handle = await fs.open(folder, 'r');
+  const descriptor = openDirectory(folder);
   try {
-    await handle.sync();
+    await promisify(flushDirectory)(descriptor);
   } finally {
-    await handle.close();
+    closeSync(descriptor);
   }
 }
 

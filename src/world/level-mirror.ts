@@ -66,13 +66,19 @@ async function open(folder: string): Promise<LevelMirror> {
   }
 }
 
+/** On Windows a symbolic link needs a privilege, and a hard link cannot lead to another drive. */
+function link(from: string, to: string): Promise<void> {
+  if (process.platform !== 'win32') return fs.symlink(from, to);
+  return fs.link(from, to).catch(() => fs.copyFile(from, to));
+}
+
 async function fill(view: string, folder: string): Promise<void> {
   for (const entry of await fs.readdir(folder, { withFileTypes: true })) {
     const { name } = entry;
     const from = path.join(folder, name);
     const to = path.join(view, name);
     if (!entry.isFile() || NOTES.includes(name)) continue;
-    if (name === LOCK || TABLE.test(name)) await fs.symlink(from, to);
+    if (name === LOCK || TABLE.test(name)) await link(from, to);
     else await fs.copyFile(from, to);
   }
 }

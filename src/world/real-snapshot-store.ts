@@ -2,6 +2,7 @@ import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
+import { flushDirectory, openDirectory } from '../../raftlog/nodejs-directory.ts';
 import { assert } from '../base/assert.ts';
 import { realBlobIo } from './blobs/real-io.ts';
 import { BlobStores } from './blobs/stores.ts';
@@ -58,7 +59,7 @@ const SMALL_SLICE_BYTES: number = 6 * 1024 * 1024;
 /** No key ends in these bytes. */
 const NO_KEY: Buffer = Buffer.from('\0the end of a slice to compact', 'latin1');
 
-const syncDescriptor: (descriptor: number) => Promise<void> = promisify(fs.fsync);
+const syncDescriptor: (descriptor: number) => Promise<void> = promisify(flushDirectory);
 
 /** Computing sizes may take one part in this many of the time. */
 const SIZE_SHARE = 100;
@@ -138,7 +139,7 @@ async function scanStore(path: string): Promise<StoreView> {
 
 /** Opens a folder and makes the names in it durable; returns its descriptor. */
 async function openFolder(path: string): Promise<number> {
-  const folder = fs.openSync(path, 'r');
+  const folder = openDirectory(path);
   try {
     await syncDescriptor(folder);
     return folder;

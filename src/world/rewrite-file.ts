@@ -1,3 +1,4 @@
+import { folderOf } from '../base/paths.ts';
 import type { Files } from './world.ts';
 
 /**
@@ -23,8 +24,7 @@ export function rewriteFile(files: Files, path: string, change: (old: string) =>
     file.close();
   }
   files.rename(temporary, path);
-  const slash = path.lastIndexOf('/');
-  files.syncDirectory(slash < 0 ? '.' : path.slice(0, slash) || '/');
+  files.syncDirectory(folderOf(path));
 }
 
 /** The bytes of a file. Reads to its end, because a pipe or a device must not pass for an empty file. */

@@ -1,3 +1,4 @@
+import { withSlashes } from '../../base/paths.ts';
 import { listedIn, MANIFEST } from '../../redis-files/input.ts';
 import type { Files } from '../../world/world.ts';
 import { AdminError, folderOf } from '../tools.ts';
@@ -10,7 +11,8 @@ const PART = /^(.+)\.\d+\.(base\.rdb|base\.aof|incr\.aof)$/;
  * The paths that each hold a whole dataset. The parts of an append-only file, as `appendonlydir/*` gives
  * them, become its manifest. Throws if a part would be taken for the whole.
  */
-export function wholeDatasets(files: Files, paths: readonly string[]): string[] {
+export function wholeDatasets(files: Files, given: readonly string[]): string[] {
+  const paths = given.map((path) => withSlashes(path));
   const whole = [...new Set(paths.map((path) => wholeOf(files, path, paths)))];
   for (const folder of new Set(whole.map((path) => folderOf(path.replace(/\/+$/, ''))))) {
     const bases = listBases(files, folder).filter(({ path }) =>

@@ -1,3 +1,4 @@
+import { isAbsolutePath } from '../../base/paths.ts';
 import type { Config } from '../config.ts';
 import { fromByteString } from '../words.ts';
 
@@ -42,7 +43,7 @@ function ignoredAofWarning(config: Config, files: Folder): string | null {
 export function redisDataWarning(config: Config, exists: Folder['exists']): string | null {
   const files = { exists };
   const { dir, raftLogFilename: log } = config.settings;
-  if (log !== '' && files.exists(log.startsWith('/') ? log : inDir(config, log))) return null;
+  if (log !== '' && files.exists(isAbsolutePath(log) ? log : inDir(config, log))) return null;
   const path = redisDataPath(config, files);
   if (path !== null) {
     const fate = `${path} is loaded if this node creates a cluster, and ignored if it joins one`;

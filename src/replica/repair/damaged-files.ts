@@ -1,5 +1,6 @@
 import { logFiles } from '../../../raftlog/index.ts';
 import { asLogIndex, asTerm } from '../../base/ids.ts';
+import { fileNameOf, folderOf } from '../../base/paths.ts';
 import { highest } from '../../raft/floor.ts';
 import type { Position } from '../../raft/setup.ts';
 import type { SnapshotStores } from '../../world/snapshot-store.ts';
@@ -10,10 +11,7 @@ const SNAPSHOT = /^\d+\.image(\.deleted)?$/;
 const FLOOR = /^floor-(\d{1,16})-(\d{1,16})$/;
 const NO_SPACE = 'no-space';
 
-export function folderOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  return slash < 0 ? '.' : path.slice(0, slash) || '/';
-}
+export { folderOf };
 
 /** What lies beside a log while its node repairs itself: `<log>.damaged.*`. See FORMAT.md. */
 export class DamagedFiles {
@@ -118,7 +116,7 @@ export class DamagedFiles {
 
   #suffixes(pattern: RegExp): string[] {
     if (!this.#files.exists(this.#folder)) return [];
-    const start = this.prefix.slice(this.prefix.lastIndexOf('/') + 1);
+    const start = fileNameOf(this.prefix);
     return this.#files
       .list(this.#folder)
       .flatMap((name) => (name.startsWith(start) ? name.slice(start.length) : []))

@@ -1,3 +1,4 @@
+import { folderPrefix } from '../../base/paths.ts';
 import type { World } from '../../world/world.ts';
 import type { LogStore } from '../log-store.ts';
 import type { SnapshotProgress } from '../snapshot/bound/pacing.ts';
@@ -66,7 +67,7 @@ export class DiskReserve {
   constructor(setup: DiskReserveSetup) {
     const { path } = setup.store.log;
     this.#setup = setup;
-    this.#folder = path.slice(0, path.lastIndexOf('/') + 1) || '.';
+    this.#folder = folderPrefix(path) || '.';
     this.ballast = new Ballast(setup.world.files, `${path}.ballast`);
   }
 

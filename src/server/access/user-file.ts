@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { isAbsolutePath } from '../../base/paths.ts';
 import { type FileContext, parseAclFile } from '../../commands/acl/acl-file.ts';
 import type { Settings } from '../../config/settings.ts';
 import { toByteString } from '../../config/words.ts';
@@ -8,7 +9,7 @@ import type { Files } from '../../world/world.ts';
 
 /** A relative path is in `dir`, as in Redis; failing that, in the working directory, as in balsa 0.1. */
 export function aclFilePath(files: Files, { aclfile, dir }: Settings): string {
-  if (aclfile.startsWith('/')) return aclfile;
+  if (isAbsolutePath(aclfile)) return aclfile;
   const inDir = `${dir}/${aclfile}`;
   try {
     return !files.exists(inDir) && files.exists(aclfile) ? aclfile : inDir;

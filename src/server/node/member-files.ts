@@ -9,6 +9,7 @@ import {
 } from '../../../raftlog/index.ts';
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import type { Logger } from '../../base/logger.ts';
+import { isAbsolutePath } from '../../base/paths.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LogStart, ReplaceLog } from '../../replica/log-store.ts';
 import { needsNewerRelease, segmentOptions } from '../../replica/log-version.ts';
@@ -72,7 +73,7 @@ export class NodeFiles {
   get path(): string {
     const { dir, raftLogFilename } = this.#settings;
     if (this.isInMemory) return 'memory';
-    return raftLogFilename.startsWith('/') || dir === '' || dir === '.'
+    return isAbsolutePath(raftLogFilename) || dir === '' || dir === '.'
       ? raftLogFilename
       : `${dir}/${raftLogFilename}`;
   }

@@ -1,5 +1,6 @@
 import { NEWEST_LEVEL } from '../../base/feature-level.ts';
 import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import { isAbsolutePath } from '../../base/paths.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { isShort } from '../../replica/space/verdict.ts';
 import type {
@@ -87,7 +88,7 @@ function linkStatus({ peers }: Replica, id: NodeId, now: number): LinkStatus {
 
 export function diskSpace({ settings, world }: StatusSource): LogStatus['space'] {
   const file = settings.raftLogFilename;
-  return world.process.diskSpace?.(file.startsWith('/') ? file : settings.dir) ?? null;
+  return world.process.diskSpace?.(isAbsolutePath(file) ? file : settings.dir) ?? null;
 }
 
 const REFUSED = { none: 'none', low: 'adding', failing: 'all' } as const;

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { folderOf } from '../../base/paths.ts';
 import type { HostPort } from '../../commands/local.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { HostedWitness, type WitnessHost } from './hosted-witness.ts';
@@ -97,7 +98,7 @@ export class Hosting {
     const folder = this.#folder;
     try {
       files.makeDirectory(folder);
-      files.syncDirectory(folder.includes('/') ? folder.replace(/\/[^/]*$/, '') || '/' : '.');
+      files.syncDirectory(folderOf(folder));
       return null;
     } catch (error) {
       return new ErrorReply(`ERR cannot create ${folder}: ${messageOf(error)}`);

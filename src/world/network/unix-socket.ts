@@ -7,6 +7,8 @@ const MAX_PATH_BYTES: number = process.platform === 'linux' ? 107 : 103;
 /** Listens on a Unix socket, replacing one that a killed server has left. Failures are `error` events. */
 export function listenOnPath(server: Server, path: string, mode: number, backlog: number): void {
   try {
+    if (process.platform === 'win32')
+      throw new Error('Node.js has no Unix sockets on Windows. Remove unixsocket, and use a port');
     if (Buffer.byteLength(path) > MAX_PATH_BYTES)
       throw new Error(`the path is longer than ${MAX_PATH_BYTES} bytes`);
     const old = lstatSync(path, { throwIfNoEntry: false });

@@ -21,6 +21,7 @@ const DIGEST_BYTES = 20;
 const TAIL = 200;
 const WRITABLE_BY_OTHERS = 0o022;
 const ROOT_USER = 0;
+const IS_WINDOWS: boolean = process.platform === 'win32';
 
 interface CodeCacheSetup {
   /** Code is written to the first that allows it. */
@@ -35,6 +36,7 @@ interface CodeCacheSetup {
 /** Where this user may keep code, if the package is read-only. */
 export function userCacheFolders(env: NodeJS.ProcessEnv): string[] {
   const { CACHE_DIRECTORY: ofSystemd, XDG_CACHE_HOME: caches, HOME: home } = env;
+  if (IS_WINDOWS) return env['LOCALAPPDATA'] ? [path.join(env['LOCALAPPDATA'], 'balsa')] : [];
   return [ofSystemd?.split(':')[0], caches && `${caches}/balsa`, home && `${home}/.cache/balsa`]
     .filter((folder): folder is string => path.isAbsolute(folder ?? ''))
     .slice(0, 1);
@@ -106,6 +108,8 @@ export class CodeCache {
   }
 
   #isTrusted({ uid, mode }: Stats): boolean {
+    // Windows reports neither. There the folders inherit the rights of the package or the user's profile.
+    if (IS_WINDOWS) return true;
     const owners = [ROOT_USER, process.geteuid?.(), this.#setup.sourceOwner];
     return owners.includes(uid) && (mode & WRITABLE_BY_OTHERS) === 0;
   }

@@ -1,6 +1,7 @@
 import type { Compaction } from '../../../../raftlog/index.ts';
 import { asLogIndex, type LogIndex } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { folderPrefix } from '../../../base/paths.ts';
 import type { Timer } from '../../../world/world.ts';
 import type { Answer } from './requests.ts';
 import type { CheckpointSetup } from './setup.ts';
@@ -99,7 +100,7 @@ export class LogCut {
     if (this.#compaction !== null || log.failure !== null) return;
     this.#done = done;
     try {
-      world.files.makeDirectory(log.path.slice(0, log.path.lastIndexOf('/') + 1) || '.');
+      world.files.makeDirectory(folderPrefix(log.path) || '.');
       this.#compaction = log.compact(base);
     } catch (error) {
       this.#failed(messageOf(error));

@@ -1,5 +1,6 @@
 import { asNodeId, NO_NODE, type NodeId } from '../../../base/ids.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import { fileNameOf } from '../../../base/paths.ts';
 import type { Files } from '../../../world/world.ts';
 
 /**
@@ -91,7 +92,7 @@ export class Markers {
   /** Matches what follows the log's name and a dot. */
   #find(suffix: RegExp): RegExpExecArray | undefined {
     if (!this.#files.exists(this.#directory)) return undefined;
-    const prefix = `${this.#logPath.slice(this.#logPath.lastIndexOf('/') + 1)}.`;
+    const prefix = `${fileNameOf(this.#logPath)}.`;
     return this.#files
       .list(this.#directory)
       .filter((name) => name.startsWith(prefix))
