@@ -54,7 +54,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
 .PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
-.PHONY: check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
+.PHONY: compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
 	@echo 'make TARGET [NAME=value ...]'
@@ -72,6 +72,10 @@ programs:  ## builds only the programs in bin/, without a type check
 
 build:  ## builds programs, tests and benchmarks into dist/, without a type check
 	@$(MAKE) $(PARALLEL) $(ALL_PACKAGES) $(PACKAGE) $(COMPILED_TESTS)
+
+# The same for `npx tap`, which must not have node_modules replaced while it runs.
+compile:
+	@$(MAKE) $(PARALLEL) $(PACKAGE) $(COMPILED_TESTS)
 
 $(RUNTIME_PACKAGES): package-lock.json
 	@echo 'Installing the runtime packages'

@@ -1,10 +1,8 @@
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** The checkout. The runner loads this file from `dist/test`, and `npx tap` loads its source. */
-export const ROOT: string = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? '..' : '../..', import.meta.url),
-);
+/** The checkout. This file runs from `dist/test`. */
+export const ROOT: string = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The absolute path of a file of the checkout, such as `bin/balsa-admin`. */
 export function inCheckout(file: string): string {
