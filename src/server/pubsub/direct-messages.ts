@@ -35,7 +35,7 @@ export class DirectMessages {
   #latest: MessageId = [0, 0];
   /** What each member has last said. */
   readonly #heard: WeakMap<PeerLink, MessageState> = new WeakMap();
-  readonly #told: WeakMap<PeerLink, { readonly connects: number; readonly frame: Buffer }> =
+  readonly #told: WeakMap<PeerLink, { readonly connects: number; readonly state: MessageState }> =
     new WeakMap();
   #sentAt: number = Number.NEGATIVE_INFINITY;
   #subscribedAt: number = Number.NEGATIVE_INFINITY;
@@ -129,7 +129,8 @@ export class DirectMessages {
     const wantsLog = now - this.#subscribedAt < LINGER;
     if (wantsLog !== this.#wantsLog) this.#serial++;
     this.#wantsLog = wantsLog;
-    const own = { term: raft.term, latest: this.#latest };
+    const { term } = raft;
+    const latest = this.#latest;
     for (const link of peers.all()) {
       if (!link.connected || raft.isWitness(link.id)) continue;
       if (isLeader) {
@@ -137,22 +138,26 @@ export class DirectMessages {
         const usesLog =
           asked?.usesLog === true && space.refusal === null && now - this.#sentAt >= QUIET;
         const serial = asked?.term === raft.term ? asked.serial : 0;
-        this.#tellNode(link, { ...own, serial, usesLog });
+        this.#tellNode(link, { term, latest, serial, usesLog });
       } else if (link.id === leader) {
         this.#isExposed ||= !wantsLog;
-        this.#tellNode(link, { ...own, serial: this.#serial, usesLog: wantsLog });
+        this.#tellNode(link, { term, latest, serial: this.#serial, usesLog: wantsLog });
       }
     }
   }
 
   #tellNode(link: PeerLink, state: MessageState): void {
-    const frame = messageStateFrame(state);
     const told = this.#told.get(link);
-    if (told?.connects === link.connects && told.frame.equals(frame)) return;
-    this.#told.set(link, { connects: link.connects, frame });
-    link.send([frame]);
+    if (told?.connects === link.connects && isSameState(told.state, state)) return;
+    this.#told.set(link, { connects: link.connects, state });
+    link.send([messageStateFrame(state)]);
     link.flush();
   }
+}
+
+function isSameState(a: MessageState, b: MessageState): boolean {
+  const isSameMessage = a.latest[0] === b.latest[0] && a.latest[1] === b.latest[1];
+  return isSameMessage && a.term === b.term && a.serial === b.serial && a.usesLog === b.usesLog;
 }
 
 /** Compares two message ids, or two positions in a group's messages. */
