@@ -157,7 +157,18 @@ export class SimInode {
 
   #note(change: Omit<Change, 'sequence' | 'durable' | 'doomed'>): void {
     this.#sequence += 1;
-    this.#changes.push({ ...change, sequence: this.#sequence, durable: false, doomed: false });
+    const { kind, position, data, before, sizeBefore } = change;
+    const sequence = this.#sequence;
+    this.#changes.push({
+      kind,
+      sequence,
+      position,
+      data,
+      before,
+      sizeBefore,
+      durable: false,
+      doomed: false,
+    });
   }
 
   #put(data: Buffer, position: number): void {

@@ -1,4 +1,8 @@
 import { crc32c } from '../../../raftlog/index.ts';
+import { useNativeCrc } from '../../../src/world/native-crc.ts';
+
+// As on a real node. The trace alone checksums every byte that is sent or stored.
+useNativeCrc();
 
 /** Kinds of trace lines. Their indices go into the hash, so only append. */
 const TRACE_KINDS = [

@@ -8,10 +8,13 @@ import { isMainThread } from 'node:worker_threads';
 const DIST = new URL('../../../', import.meta.url);
 const { plainMembers } = await import(new URL('../tools/plain-members.js', DIST).href);
 
+/** The simulated machines are among them only for speed. */
+const FOLDERS = ['src/', 'raftlog/', 'test/sim/machine/'];
+
 export const load: LoadHook = async (url, context, next) => {
   const loaded = await next(url, context);
-  const isProduct = url.startsWith(`${DIST}src/`) || url.startsWith(`${DIST}raftlog/`);
-  return isProduct ? { ...loaded, source: plainMembers(String(loaded.source)) } : loaded;
+  const isRewritten = FOLDERS.some((folder) => url.startsWith(DIST + folder));
+  return isRewritten ? { ...loaded, source: plainMembers(String(loaded.source)) } : loaded;
 };
 
 // Node.js loads this file again in the thread that runs the hook.
