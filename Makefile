@@ -116,8 +116,11 @@ test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-pat
 	  $(if $(PROGRAM_TESTS),$(PACKAGE),$(COMPILED)) $(COMPILED_TESTS)
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
-test-long: build  ## the long simulations and slow real-process tests listed in test/plan.ts
-	@$(SUITE) -t 1200 --set long $(TESTS)
+test-long: build  ## the other tests, which take more CPU time or start real servers (SHARD=1/4 for a quarter)
+	@$(SUITE) -t 1200 --set long $(call flags,SHARD) $(TESTS)
+
+test-costs: build  ## runs all tests, and records the CPU times that choose the quick ones (ONLY=)
+	@$(SUITE) -t 1200 --record $(TESTS)
 
 coverage: build  ## runs all tests but those of `make apps`, and prints which share of each folder they run (ONLY=)
 	@rm -rf .tap/coverage

@@ -4,77 +4,14 @@
  * matching entry decides.
  */
 
-/** Run by `make test-long` instead of `make test`. `.tap/times.json` has the cost of each file. */
-export const LONG: readonly string[] = [
-  'admin/backup-reader',
-  'admin/recover',
-  'commands/search/contents/limits',
-  'commands/stream/node-limits',
-  'conformance/changes',
-  'conformance/script-library-cases',
-  'examples/local-cluster',
-  'jepsen/main',
-  'jepsen/preparation',
-  'jepsen/systems/',
-  'keyspace/list/snapshot-form',
-  'keyspace/sorted-set/snapshot-form',
-  'keyspace/stream/snapshot-form',
-  'keyspace/transfer/large-value',
-  'keyspace/undo/journal',
-  'keyspace/weight',
-  'lua/level-1/patterns',
-  'raft/planted-bugs',
-  'raft/random',
-  'replica/log-space',
-  'resp/fuzz',
-  'server/hostile-input',
-  'sim/bootstrap/explicit-founding',
-  'sim/bootstrap/first-starts',
-  'sim/bootstrap/peers',
-  'sim/copies/clones',
-  'sim/cross-group/busy',
-  'sim/cross-group/outage',
-  'sim/search/search',
-  'sim/data/consumers',
-  'sim/data/limits',
-  'sim/disks/',
-  '!sim/disks/damaged-log',
-  'sim/failover/frozen-waiters',
-  'sim/failover/planted',
-  'sim/failover/subscribers',
-  'sim/failover/seamless',
-  'sim/feed/effects',
-  'sim/http/data',
-  'sim/http/faults',
-  'sim/http/probes',
-  'sim/groups/new-addresses',
-  'sim/groups/plain-clients',
-  'sim/groups/planted',
-  'sim/groups/power-cuts',
-  'sim/groups/repair',
-  'sim/groups/unsharding',
-  'sim/runs/',
-  '!sim/runs/queue',
-  'sim/scenes/busy',
-  'sim/scenes/clients-gone',
-  'sim/scenes/eviction',
-  'sim/scenes/hostile-scripts',
-  'sim/scenes/links',
-  'sim/scenes/newcomers',
-  'sim/scenes/passing-states',
-  'sim/scenes/tracking',
-  'sim/scenes/walks',
-  'sim/scripts/determinism',
-  'sim/shipped/',
-  'sim/swarm/',
-  'sim/upgrades/skipped-entries',
-  'sim/witness/placement-runs',
-  'support/suite',
-  'system/',
-  '!system/pubsub',
-  'world/level-mirror',
-  'world/real-snapshot-store',
-];
+/** The seconds of CPU time that each file takes, by name. `make test-costs` writes them to costs.json. */
+export type Costs = Readonly<Record<string, number>>;
+
+/** A file that costs more is run by `make test-long` instead of `make test`. */
+export const MAX_QUICK_SECONDS = 0.8;
+
+/** These are in `make test` whatever they cost: one real cluster of three nodes, and the project's rules. */
+export const ALWAYS_QUICK: readonly string[] = ['system/pubsub', 'tidy'];
 
 /**
  * These mostly wait for real processes, so they run beside the files that compute. Those have a lower
@@ -84,7 +21,7 @@ export const WAITING: readonly string[] = [
   'admin/recover',
   'conformance/script-library-cases',
   'conformance/scripts',
-  'examples/',
+  'examples/local-cluster',
   'jepsen/main',
   'jepsen/systems/balsa',
   'support/suite',
@@ -92,32 +29,64 @@ export const WAITING: readonly string[] = [
   '!system/install/',
 ];
 
+/**
+ * These run libraries that leave timers or connections behind when their server dies. Their process is
+ * ended once the results are in; any other file fails if it keeps its process busy.
+ */
+export const LINGERING: readonly string[] = ['system/applications/', 'system/libraries/'];
+
+/** These call npm's registry. Only they get NODE_EXTRA_CA_CERTS, which every start of Node.js would parse. */
+export const ONLINE: readonly string[] = ['system/install/'];
+
 /** These measure or change their process (memory, environment, module loader), so each gets its own. */
 export const ISOLATED: readonly string[] = [
-  ...WAITING,
+  ...LINGERING,
+  ...ONLINE,
   'jepsen/preparation',
   'keyspace/undo/journal',
   'keyspace/weight',
+  'raftlog/bytes',
   'resp/command-parser',
   'resp/fuzz',
   'server/hostile-input',
   'sim/scenes/walks',
+  'system/library/',
   'world/level-mirror',
+  'world/native-crc',
   'world/real-snapshot-store',
 ];
 
-/**
- * These run libraries that leave timers or connections behind when their server dies. Their process is
- * ended once the results are in; any other file fails if it keeps its process busy. All are isolated.
- */
-export const LINGERING: readonly string[] = ['system/applications/', 'system/libraries/'];
-
-/** Without the times of an earlier run these start first. They are long, and would end up running alone. */
-export const EARLY: readonly string[] = ['sim/swarm/', 'system/install/'];
+/** These run the product's classes as the bundle has them: that is the code that ships, and it is faster. */
+export const REWRITTEN: readonly string[] = ['sim/', '!sim/scenes/walks'];
 
 /** `file` is the path of a test file, as source or compiled. */
+export function nameOf(file: string): string {
+  return file.replace(/^(.*\/)?test\//, '').replace(/\.test\.[jt]s$/, '');
+}
+
+/** An area is a directory of test/, or one directly below that. */
+function areaOf(file: string): string {
+  return nameOf(file).split('/').slice(0, -1).slice(0, 2).join('/');
+}
+
+/**
+ * The files of `make test`: the cheap ones, and the cheapest of every area. A file that has not been
+ * measured counts as cheap, unless it starts real servers.
+ */
+export function quickSet(files: readonly string[], costs: Costs): Set<string> {
+  const cost = (file: string): number => costs[nameOf(file)] ?? 0;
+  const quick = new Set(files.filter((file) => isListed(ALWAYS_QUICK, file)));
+  const candidates = files.filter((file) => !isListed([...WAITING, 'system/'], file));
+  const areas = new Set<string>();
+  for (const file of candidates.sort((a, b) => cost(a) - cost(b))) {
+    if (cost(file) <= MAX_QUICK_SECONDS || !areas.has(areaOf(file))) quick.add(file);
+    areas.add(areaOf(file));
+  }
+  return quick;
+}
+
 export function isListed(list: readonly string[], file: string): boolean {
-  const name = file.replace(/^(.*\/)?test\//, '').replace(/\.test\.[jt]s$/, '');
+  const name = nameOf(file);
   const match = list.findLast((entry) => {
     const place = entry.replace(/^!/, '');
     return place.endsWith('/') ? name.startsWith(place) : name === place;

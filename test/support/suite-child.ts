@@ -1,11 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import t, { Test, type TestBase } from 'tap';
+import type { TestBase } from 'tap';
 import { CALM_FLAGS, setCompilerFlags } from '../../src/world/service/compiler-flags.ts';
 import { recordCoverage } from './coverage/lines.ts';
+import { importUntrackedTap, runningTest } from './runner/untracked-tap.ts';
 import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
+
+const { default: t, Test } = await importUntrackedTap();
+if (process.argv[2] === 'rewritten') await import('../sim/shipped/rewrite.ts');
 
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */
 let file: TestBase;
@@ -51,6 +55,13 @@ process.on('beforeExit', () => {
   if (file.results === undefined) process.exit(1);
   process.channel?.ref();
   say('over');
+});
+
+// Node.js reports unhandled rejections here too.
+process.on('uncaughtException', (error) => {
+  // The outcome has been sent, so only the end of the process can still fail the file.
+  if (file.results !== undefined) throw error;
+  runningTest(file).threw(error instanceof Error ? error : new Error(inspect(error)));
 });
 
 function say(report: Report): void {

@@ -1,4 +1,4 @@
-import { fork } from 'node:child_process';
+import { type ChildProcess, fork } from 'node:child_process';
 import { getPriority, setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
@@ -33,19 +33,47 @@ const LAST_SECONDS = 3;
 
 const BACKGROUND_PRIORITY = 5;
 
+/**
+ * A process keeps every file that it has imported, until it spends a quarter of its time on collecting
+ * garbage. So it is replaced when its heap has been this large after so many files in a row.
+ */
+const LARGE_HEAP_BYTES = 256 * 1024 * 1024;
+const MAX_LARGE_HEAPS = 5;
+
+const V8_FLAGS = [
+  // Other files keep the other cores busy, so the collector's helper threads would only add work.
+  '--single-threaded-gc',
+  '--initial-old-space-size=256',
+  // A later file will need the same functions again.
+  '--no-flush-bytecode',
+];
+
+interface Setup {
+  /** A background process yields the CPU to real nodes, whose timeouts run on the real clock. */
+  readonly isBackground: boolean;
+  /** See `REWRITTEN` and `ONLINE` in `../plan.ts`. */
+  readonly isRewritten: boolean;
+  readonly isOnline: boolean;
+}
+
 /** A process that runs one test file after the other. */
 export class SuiteProcess {
-  readonly #child = fork(CHILD, {
-    // Other files keep the other cores busy, so the collector's helper threads would only add work.
-    execArgv: ['--enable-source-maps', '--single-threaded-gc'],
-    env: { ...process.env, TAP_TIMEOUT: '0' },
-  });
+  readonly #child: ChildProcess;
+  #largeHeaps = 0;
 
-  /** A background process yields the CPU to real nodes, whose timeouts run on the real clock. */
-  constructor(isBackground: boolean) {
+  constructor({ isBackground, isRewritten, isOnline }: Setup) {
+    const certificates = isOnline ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
+    this.#child = fork(CHILD, isRewritten ? ['rewritten'] : [], {
+      execArgv: V8_FLAGS,
+      env: { ...process.env, TAP_TIMEOUT: '0', NODE_EXTRA_CA_CERTS: certificates },
+    });
     const { pid } = this.#child;
     if (isBackground && pid !== undefined)
       setPriority(pid, Math.max(getPriority(), BACKGROUND_PRIORITY));
+  }
+
+  get isReusable(): boolean {
+    return this.alive && this.#largeHeaps < MAX_LARGE_HEAPS;
   }
 
   get alive(): boolean {
@@ -77,6 +105,7 @@ export class SuiteProcess {
         // tap sends messages of its own.
         else if ('failures' in message) {
           outcome = message;
+          this.#largeHeaps = (outcome.heapBytes ?? 0) > LARGE_HEAP_BYTES ? this.#largeHeaps + 1 : 0;
           if (mayLinger) finish();
         }
       });

@@ -89,6 +89,9 @@ t.test('whatever a file does, it is named, and those behind it are run', async (
     'throws.js': "throw new Error('early');",
     'throws-later.js':
       "setTimeout(() => { throw new Error('late'); }); await new Promise(() => {});",
+    'throws-at-last.js': `${PASSES} setTimeout(() => { throw new Error('last'); }, 100);`,
+    'rejects.js':
+      "t.test('rejects', () => { Promise.reject(null); return new Promise((r) => setTimeout(r)); });",
     'exits.js': "t.test('exits', () => process.exit(0));",
     'dies.js': "t.test('dies', () => process.kill(process.pid, 'SIGKILL'));",
     'plans.js': "t.test('plans', (t) => { t.plan(2); t.ok(true); });",

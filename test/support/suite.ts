@@ -1,7 +1,19 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { EARLY, ISOLATED, isListed, LINGERING, LONG, WAITING } from '../plan.ts';
+import {
+  ISOLATED,
+  isListed,
+  LINGERING,
+  MAX_QUICK_SECONDS,
+  nameOf,
+  ONLINE,
+  quickSet,
+  REWRITTEN,
+  WAITING,
+} from '../plan.ts';
+import { readCosts, recordCosts } from './runner/costs.ts';
+import { withSourceLines } from './runner/source-lines.ts';
 import { type Outcome, SuiteProcess } from './suite-process.ts';
 
 /**
@@ -10,19 +22,16 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
  *
  *     -t SECONDS          timeout of each file; 0: none
  *     --set quick|long    only the files of that set (see `../plan.ts`)
+ *     --shard K/N         only the Kth of N parts of about equal cost
+ *     --record            writes the files' CPU times to test/costs.json, if all pass
  *     --jobs N            files that compute at once, and files that wait at once; default: the cores
  *
  * With NO_SKIPS=yes in the environment, a skipped test fails. With COVERAGE=folder, see `coverage/`.
  */
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;
-/**
- * A process keeps every file that it has imported, until it spends a quarter of its time on collecting
- * garbage. So it is replaced when its heap has been this large after so many files in a row.
- */
-const LARGE_HEAP_BYTES = 160 * 1024 * 1024;
-const MAX_LARGE_HEAPS = 5;
-
+/** Even on a slow machine, a quick file that takes this long needs to be measured. */
+const SURPRISING_SECONDS = 10 * MAX_QUICK_SECONDS;
 /** The {@link Times} of each file's last run. */
 const TIMES = '.tap/times.json';
 /** The last line, for `.ci/run`. */
@@ -41,6 +50,8 @@ const { values, positionals } = parseArgs({
   options: {
     time: { type: 'string', short: 't', default: '480' },
     set: { type: 'string' },
+    shard: { type: 'string', default: '1/1' },
+    record: { type: 'boolean' },
     jobs: { type: 'string', default: String(availableParallelism()) },
   },
   allowPositionals: true,
@@ -48,9 +59,18 @@ const { values, positionals } = parseArgs({
 if (![undefined, 'quick', 'long'].includes(values.set))
   throw new Error('--set must be quick or long');
 if (!/^[1-9]\d*$/.test(values.jobs)) throw new Error('--jobs must be a positive integer');
-const files = positionals.filter(
-  (file) => values.set === undefined || values.set === (isListed(LONG, file) ? 'long' : 'quick'),
-);
+const [shard = 0, shards = 0] = /^\d+\/\d+$/.test(values.shard)
+  ? values.shard.split('/').map(Number)
+  : [];
+if (shard < 1 || shard > shards) throw new Error('--shard must be K/N, with K from 1 to N');
+const costs = readCosts();
+const cost = (file: string): number => costs[nameOf(file)] ?? 0;
+const quick = quickSet(positionals, costs);
+// The dearest come first, so that no process is left with one when the others have nothing to do.
+const files = positionals
+  .filter((file) => values.set === undefined || quick.has(file) === (values.set === 'quick'))
+  .sort((a, b) => cost(b) - cost(a))
+  .filter((_, i) => i % shards === shard - 1);
 const maySkip = process.env['NO_SKIPS'] !== 'yes';
 const seconds = Number(values.time);
 const begin = performance.now();
@@ -60,14 +80,6 @@ const total = { passed: 0, failed: 0 };
 const skipLines: string[] = [];
 const failureLines: string[] = [];
 
-/** The longest first, so that no process is left with a long one when the others have nothing to do. */
-function inOrder(): string[] {
-  const before = remembered();
-  const guess = (file: string): number =>
-    before[file]?.wall ?? Number(isListed(ISOLATED, file) || isListed(EARLY, file));
-  return files.toSorted((a, b) => guess(b) - guess(a));
-}
-
 function remembered(): Record<string, Times> {
   try {
     return JSON.parse(readFileSync(TIMES, 'utf8'));
@@ -76,28 +88,26 @@ function remembered(): Record<string, Times> {
   }
 }
 
-/** Takes files from the queue until it is empty. A process that a file has ended is replaced. */
+/** Takes files from the queue until it is empty. It keeps a process for each form of the classes. */
 async function work(queue: string[], isBackground: boolean): Promise<void> {
-  let shared: SuiteProcess | undefined;
-  let largeHeaps = 0;
+  const shared = new Map<boolean, SuiteProcess>();
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+    // Coverage needs the code as it stands in the files.
+    const isRewritten = isListed(REWRITTEN, file) && !process.env['COVERAGE'];
     const alone = isListed(ISOLATED, file);
-    if (!alone && !shared?.alive) shared = new SuiteProcess(isBackground);
-    const runner = alone || shared === undefined ? new SuiteProcess(isBackground) : shared;
+    const setup = { isBackground, isRewritten, isOnline: isListed(ONLINE, file) };
+    const runner = (!alone && shared.get(isRewritten)) || new SuiteProcess(setup);
     const start = performance.now();
     running.add(file);
     const outcome = await runner.run({ path: file, seconds }, isListed(LINGERING, file));
     count(outcome);
     running.delete(file);
     took.set(file, { wall: (performance.now() - start) / 1000, cpu: outcome.cpuSeconds });
-    if (alone) runner.end();
-    else largeHeaps = (outcome.heapBytes ?? 0) > LARGE_HEAP_BYTES ? largeHeaps + 1 : 0;
-    if (largeHeaps < MAX_LARGE_HEAPS) continue;
-    runner.end();
-    shared = undefined;
-    largeHeaps = 0;
+    if (!alone) shared.delete(isRewritten);
+    if (!alone && runner.isReusable) shared.set(isRewritten, runner);
+    else runner.end();
   }
-  shared?.end();
+  for (const runner of shared.values()) runner.end();
 }
 
 async function runAll(some: readonly string[]): Promise<void> {
@@ -108,7 +118,8 @@ async function runAll(some: readonly string[]): Promise<void> {
   await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
 }
 
-function count({ passed, skips, failures: failed }: Outcome): void {
+function count({ passed, skips, failures: reports }: Outcome): void {
+  const failed = reports.map(withSourceLines);
   const failures = maySkip ? failed : [...failed, ...skips.map((skip) => `${skip} (skipped)`)];
   total.passed += passed;
   total.failed += failures.length;
@@ -125,7 +136,7 @@ function elapsed(): number {
 
 function progress(): void {
   const done = `${took.size} of ${files.length} files in ${elapsed()} seconds`;
-  const names = [...running].map((file) => file.replace(/^dist\/test\/|\.test\.js$/g, ''));
+  const names = [...running].map(nameOf);
   console.log(`${done}, ${total.failed} failed; running ${names.join(', ')}`);
 }
 
@@ -135,6 +146,10 @@ function summarize(): void {
   console.log('\nThe slowest, in seconds:');
   for (const [file, { wall, cpu }] of slowest) {
     console.log(`${wall.toFixed(1).padStart(7)} wall ${cpu.toFixed(1).padStart(6)} CPU  ${file}`);
+  }
+  for (const [file, { cpu }] of took) {
+    if (values.set === 'quick' && cpu > SURPRISING_SECONDS && cost(file) === 0)
+      console.log(`${file} is slow for the quick set. Run make test-costs ONLY=${nameOf(file)}`);
   }
   console.log(`${files.length} files in ${elapsed()} seconds`);
   for (const line of skipLines) console.log(line);
@@ -149,7 +164,8 @@ function summarize(): void {
 }
 
 const timer = setInterval(progress, PROGRESS_SECONDS * 1000);
-await runAll(inOrder());
+await runAll(files);
 clearInterval(timer);
 summarize();
 if (total.passed === 0 || total.failed > 0) process.exitCode = 1;
+else if (values.record) recordCosts(took);
