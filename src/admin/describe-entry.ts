@@ -1,6 +1,7 @@
 import { messageOf } from '../base/message-of.ts';
 import { quoteWord } from '../config/words.ts';
 import {
+  ENTRY_ADVANCE,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
@@ -11,6 +12,7 @@ import {
   TIME_BYTES,
   unpackConfiguration,
   unpackLevel,
+  unpackTimeOffset,
   unpackUnblock,
 } from '../replica/entry.ts';
 import { EntryHeader } from '../replica/entry-header.ts';
@@ -49,6 +51,8 @@ function describe(kind: number, payload: Buffer): readonly [name: string, text: 
       return ['level', String(unpackLevel(body))];
     case ENTRY_TIME:
       return ['time', ''];
+    case ENTRY_ADVANCE:
+      return ['advance', `${unpackTimeOffset(body)} ms in all`];
     case ENTRY_CONFIGURATION:
       return ['configuration', configurationText(body)];
     case ENTRY_COMMAND:

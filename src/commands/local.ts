@@ -398,6 +398,8 @@ export interface LocalNode {
   after(milliseconds: number, done: () => void): void;
   /** Milliseconds since the Unix epoch, with fractions. */
   wallClock(): number;
+  /** The milliseconds by which `advanceTime()` has moved the time forward. */
+  timeOffset(): number;
   readonly databases: number;
   readonly users: LocalUsers;
   /** Whether this is the password that nodes use among themselves. */

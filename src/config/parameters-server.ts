@@ -3,12 +3,18 @@ import { MAX_DATABASES } from '../keyspace/database-count.ts';
 import { INT32_MAX, INT64_MAX, type ParameterOf, UINT32_MAX } from './parameter.ts';
 import { ENCODING_PARAMETERS, MODULE_PARAMETERS } from './parameters-encodings.ts';
 import type { RaftSetting } from './parameters-raft.ts';
+import type { TestHook } from './parameters-test-hooks.ts';
 import type { TlsSetting } from './parameters-tls.ts';
 import type { ReplicationSettings, ServiceSettings, Settings } from './settings.ts';
 
 export type ServerSetting = Exclude<
   keyof Settings,
-  RaftSetting | TlsSetting | keyof LdapSettings | keyof ServiceSettings | keyof ReplicationSettings
+  | RaftSetting
+  | TestHook
+  | TlsSetting
+  | keyof LdapSettings
+  | keyof ServiceSettings
+  | keyof ReplicationSettings
 >;
 
 /** Redis's own parameters that have an effect, with Redis's ranges and defaults. */

@@ -2,6 +2,7 @@ import { INT32_MAX, type ParameterOf } from './parameter.ts';
 import type { Settings } from './settings.ts';
 
 export type TestHook =
+  | 'enableAdvanceTime'
   | 'raftLogDelayApply'
   | 'raftLogDisableApply'
   | 'raftSnapshotDelay'
@@ -10,8 +11,16 @@ export type TestHook =
   | 'raftSnapshotDisableLoad'
   | 'raftMigrationDebug';
 
-/** RedisRaft's parameters that slow down or break a node for a test. */
+/** Parameters for tests. Those of RedisRaft slow down or break a node. */
 export const TEST_HOOK_PARAMETERS: { readonly [K in TestHook]: ParameterOf<Settings[K]> } = {
+  enableAdvanceTime: {
+    name: 'enable-advance-time',
+    type: 'bool',
+    default: false,
+    change: 'launch',
+    hidden: true,
+    text: 'For tests: the program that has called `start()` may use `advanceTime()`. Clients never can.',
+  },
   raftLogDelayApply: {
     name: 'raft.log-delay-apply',
     type: 'int',

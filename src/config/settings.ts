@@ -178,6 +178,7 @@ export interface Settings
   readonly loglevel: LogLevel;
   readonly pidfile: string;
   readonly shutdownTimeout: number;
+  readonly enableAdvanceTime: boolean;
   readonly enableDebugCommand: 'no' | 'yes' | 'local';
   readonly slowlogLogSlowerThan: number;
   readonly slowlogMaxLen: number;

@@ -69,6 +69,8 @@ export class Keyspace {
    * never set. Replicated, like everything else here.
    */
   entryBytes: number | undefined;
+  /** The milliseconds of {@link clock} that `advanceTime()` has added. Replicated. */
+  timeOffset = 0;
   /** Whether {@link LOAD_STATE_KEY} exists, which every command asks. */
   isImporting = false;
   /** The last entry that this process has applied as part of an import. Not replicated. */
@@ -353,6 +355,7 @@ export class Keyspace {
         expiredFields: state.expiredFields,
         deletions: state.deletions.id,
         entryBytes: this.entryBytes,
+        ...(this.timeOffset > 0 && { timeOffset: this.timeOffset }),
         databases: this.#databases.map(savedFacts),
         programs: savedFacts(this.programs),
         ...(this.replaced.areKept && { replaced: this.replaced.databases.map(savedFacts) }),
@@ -385,6 +388,7 @@ export class Keyspace {
     this.level = saved.level ?? FIRST_LEVEL;
     state.checksum.value = saved.checksum ?? 0;
     this.entryBytes = saved.entryBytes;
+    this.timeOffset = saved.timeOffset ?? 0;
     this.feed = saved.feed === undefined ? null : { ...saved.feed };
     this.recorder = null;
     this.streamLimits = saved.streamLimits ?? DEFAULT_STREAM_LIMITS;

@@ -22,6 +22,8 @@ export interface SavedKeyspace {
   readonly deletions: number;
   /** As {@link Keyspace.entryBytes}; missing in snapshots of earlier versions. */
   readonly entryBytes?: number | undefined;
+  /** As {@link Keyspace.timeOffset}, from level 4 on; missing if it is 0. */
+  readonly timeOffset?: number;
   readonly databases: readonly SavedDatabase[];
   /** From level 4 on, while an import keeps the databases that it replaces. */
   readonly replaced?: readonly SavedDatabase[];

@@ -1,3 +1,4 @@
+import { FOURTH_LEVEL } from '../base/feature-level.ts';
 import {
   advance,
   type LogIndex,
@@ -17,12 +18,14 @@ import type { Raft } from '../raft/raft.ts';
 import { Args } from '../resp/args.ts';
 import type { World } from '../world/world.ts';
 import {
+  ENTRY_ADVANCE,
   ENTRY_CONFIGURATION,
   ENTRY_NOOP,
   ENTRY_TIME,
   ENTRY_UNBLOCK,
   packConfiguration,
   packLimit,
+  packTimeOffset,
   packUnblock,
   type UnblockHow,
 } from './entry.ts';
@@ -97,6 +100,8 @@ export class Appender {
   activeExpire = true;
   #lastTimeEntry = Number.NEGATIVE_INFINITY;
   #lastTimeIndex: LogIndex = NO_INDEX;
+  /** The last advance that this node has appended. */
+  #advance: { readonly term: Term; readonly offset: number } = { term: NO_TERM, offset: 0 };
 
   constructor(setup: {
     readonly raft: Raft;
@@ -133,6 +138,8 @@ export class Appender {
     if (limits !== null) this.own(limits);
     const header = proposal.header ?? this.#plainHeader;
     header.db = proposal.db;
+    if (header.timeOffset !== undefined)
+      header.waited += Math.max(0, this.#timeOffset - header.timeOffset);
     const index = this.#raft.propose();
     const bytes = this.#store.appendCommand(index, term, this.#time(), header, args);
     if (header.node === this.#raft.self) {
@@ -159,6 +166,23 @@ export class Appender {
     this.#lastTimeEntry = this.#world.clock.monotonic();
     this.#lastTimeIndex = this.#plain(ENTRY_TIME);
     return this.#lastTimeIndex;
+  }
+
+  /** The sum of all advances up to the end of the log. All entries of earlier terms are applied. */
+  get #timeOffset(): number {
+    const { term, offset } = this.#advance;
+    return term === this.#raft.term ? offset : this.#keyspace.timeOffset;
+  }
+
+  /** Raises that sum to `offset`, and returns whether this took an entry. */
+  advanceTime(offset: number): boolean {
+    if (offset <= this.#timeOffset || this.#keyspace.level < FOURTH_LEVEL) return false;
+    const { term } = this.#raft;
+    const time = this.#time() + offset - this.#keyspace.timeOffset;
+    const at = { index: this.#raft.propose(), term, kind: ENTRY_ADVANCE, time };
+    this.#store.append(at, packTimeOffset(offset));
+    this.#advance = { term, offset };
+    return true;
   }
 
   /**

@@ -36,6 +36,7 @@ import { ErrorReply, isError, type Reply, WaitReply } from '../resp/reply.ts';
 import { NO_SLOT } from '../slots/key-slot.ts';
 import { roundOf } from './divergence/comparisons.ts';
 import {
+  ENTRY_ADVANCE,
   ENTRY_COMMAND,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
@@ -47,6 +48,7 @@ import {
   unpackConfiguration,
   unpackLevel,
   unpackLimit,
+  unpackTimeOffset,
   unpackUnblock,
 } from './entry.ts';
 import { EntryHeader } from './entry-header.ts';
@@ -317,6 +319,8 @@ export class Applier {
     } else if (kind === ENTRY_UNBLOCK) {
       const { id, how } = unpackUnblock(body);
       this.#waits.unblock(id, how);
+    } else if (kind === ENTRY_ADVANCE) {
+      this.#keyspace.timeOffset = unpackTimeOffset(body);
     } else if (kind !== ENTRY_TIME) {
       fail(`entry ${index} has unknown kind ${kind}: upgrade this node`);
     }

@@ -64,6 +64,8 @@ export class EntryHeader implements Origin {
   isRequeue = false;
   /** Milliseconds of its timeout that a blocking command has used up before this entry. */
   waited = 0;
+  /** See `PendingReply.timeOffset`. It is not stored: the leader adds later advances to `waited`. */
+  timeOffset: number | undefined = undefined;
   /** Whose permissions hold inside the script or transaction; empty: everything is allowed. */
   user = '';
   /** The leader was short of memory: inside, commands that need more are refused. */

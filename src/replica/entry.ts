@@ -18,6 +18,11 @@ export const ENTRY_UNBLOCK = 5;
  * takes as a cluster's first entry, then the level (u32).
  */
 export const ENTRY_LEVEL = 6;
+/**
+ * From level 4 on: the time jumps forward, and this entry has the new time. After it: the sum of all such
+ * jumps in ms (float64).
+ */
+export const ENTRY_ADVANCE = 7;
 const LEVEL_BYTES = 4;
 const UNBLOCK_BYTES = 9;
 const LIMIT_BYTES = 8;
@@ -57,6 +62,16 @@ export function packLevel(level: FeatureLevel, limit: number): Buffer {
 
 export function unpackLevel(body: Buffer): FeatureLevel {
   return body.readUInt32LE(LIMIT_BYTES);
+}
+
+export function packTimeOffset(offset: number): Buffer {
+  const body = Buffer.alloc(TIME_BYTES);
+  body.writeDoubleLE(offset, 0);
+  return body;
+}
+
+export function unpackTimeOffset(body: Buffer): number {
+  return body.readDoubleLE(0);
 }
 
 /** How a blocked command ends early: like a timeout, with an error, or (level 2) to be sent again. */

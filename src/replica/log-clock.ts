@@ -60,9 +60,15 @@ function isTime(value: number): boolean {
  *
  * Every node keeps it, to be able to lead. Only if no running node knows it (all were stopped), it
  * starts at the wall clock, if that is ahead: time has passed for the keys meanwhile.
+ *
+ * Only `advanceTime()` makes it jump. The sum of those jumps is in the dataset, and is added when the time
+ * is read. Steering and reports know nothing of it.
  */
 export class LogClock {
   readonly #clock: Clock;
+  readonly #dataset: { readonly timeOffset: number };
+  /** The offset that was seen last, and the log's time when it was first seen. */
+  #jump = { offset: 0, time: 0 };
   /** The log's time at `#at` of the monotonic clock, and how fast it has run since. */
   #time: number;
   #at: number;
@@ -80,9 +86,14 @@ export class LogClock {
   > = new Map();
 
   /** `time`: the latest one stored. */
-  constructor(clock: Clock, time: UnixMs) {
+  constructor(
+    clock: Clock,
+    time: UnixMs,
+    dataset: { readonly timeOffset: number } = { timeOffset: 0 },
+  ) {
     this.#clock = clock;
-    this.#time = time;
+    this.#dataset = dataset;
+    this.#time = time - dataset.timeOffset;
     this.#at = clock.monotonic();
   }
 
@@ -95,7 +106,15 @@ export class LogClock {
   read(): UnixMs {
     const now = this.#clock.monotonic();
     if (this.#leads && now >= this.#lookAt) this.#steer(now);
-    return asUnixMs(Math.floor(this.#timeAt(now)));
+    return asUnixMs(Math.floor(this.#timeAt(now)) + this.#dataset.timeOffset);
+  }
+
+  /** How long something has really lasted that began at `time`. After a jump, it counts from the jump. */
+  ageOf(time: number): number {
+    const now = this.read();
+    const offset = this.#dataset.timeOffset;
+    if (offset !== this.#jump.offset) this.#jump = { offset, time: now };
+    return now - Math.max(time, this.#jump.time);
   }
 
   #timeAt(now: number): number {
@@ -110,7 +129,8 @@ export class LogClock {
   /** An entry with this time is applied, so it cannot be earlier now. */
   applied(time: UnixMs): void {
     const now = this.#clock.monotonic();
-    if (time > this.#timeAt(now)) this.#set(time, now);
+    const own = time - this.#dataset.timeOffset;
+    if (own > this.#timeAt(now)) this.#set(own, now);
   }
 
   /** Whether this node is the leader. */

@@ -132,7 +132,7 @@ export class Replica {
     if (!this.isWitness) this.outcomes.restore(snapshot?.outcomes ?? [], [], NO_INDEX);
     else if (snapshot !== null) takeClock(this.keyspace, snapshot);
     this.waiters = new Waiters(setup.keyspace.interests);
-    this.clock = new LogClock(setup.world.clock, setup.keyspace.clock);
+    this.clock = new LogClock(setup.world.clock, setup.keyspace.clock, setup.keyspace);
     const { raft, store, proposals, waiters, keyspace, clock } = this;
     const parts = { raft, store, proposals, waiters, keyspace, clock, world: setup.world };
     const appended = (): void => this.touch();

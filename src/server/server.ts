@@ -38,6 +38,7 @@ import { CopyGuard } from './node/copies/copy-guard.ts';
 import { ServerEvents } from './node/events.ts';
 import { Node } from './node/node.ts';
 import { PeerDoor } from './node/peer-door.ts';
+import { TimeAdvance } from './owner/time-advance.ts';
 import { Announcer } from './policy/announcements.ts';
 import { SaveRules } from './policy/save-rules.ts';
 import { SharedSettings } from './policy/shared-settings.ts';
@@ -87,6 +88,7 @@ export class Server
   readonly statistics: Statistics;
   readonly clients: Clients;
   readonly node: Node;
+  readonly time: TimeAdvance;
   readonly copies: CopyGuard = new CopyGuard(this);
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
@@ -146,6 +148,7 @@ export class Server
       this.proxyLinks.flush();
     });
     this.node = this.#makeNode();
+    this.time = new TimeAdvance(this);
     this.sharedSettings = new SharedSettings(this);
     this.listeners = new Listeners(this);
     this.facts = new NodeFacts(this);

@@ -221,6 +221,10 @@ class FakeNode extends FakeFacilities implements LocalNode {
   /** The reply to the next call that may be refused. */
   refusal: ErrorReply | null = null;
 
+  timeOffset(): number {
+    return 0;
+  }
+
   wallClock(): number {
     return this.clock;
   }

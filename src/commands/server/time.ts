@@ -15,7 +15,7 @@ export const time: LocalCommand = {
   syntax: '',
   tips: ['nondeterministic_output'],
   run({ node }) {
-    const microseconds = Math.floor(node.wallClock() * 1000);
+    const microseconds = Math.floor((node.wallClock() + node.timeOffset()) * 1000);
     return [String(Math.floor(microseconds / MICROSECONDS)), String(microseconds % MICROSECONDS)];
   },
 };

@@ -46,6 +46,7 @@ export function adoptSnapshot(parts: StateParts, applier: EntryReader, meta: Sna
 /** All that a witness takes from a snapshot's dataset: the log's time and the feature level. */
 export function takeClock(own: Keyspace, { keyspace, index }: SnapshotMeta): void {
   own.advance(keyspace.clock, index);
+  own.timeOffset = keyspace.timeOffset ?? 0;
   own.raiseLevel(keyspace.level ?? FIRST_LEVEL);
 }
 

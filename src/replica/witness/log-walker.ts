@@ -4,12 +4,14 @@ import { asLogIndex, asUnixMs, type LogIndex } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import type { Configuration } from '../../raft/configuration.ts';
 import {
+  ENTRY_ADVANCE,
   ENTRY_CONFIGURATION,
   ENTRY_LEVEL,
   readTime,
   TIME_BYTES,
   unpackConfiguration,
   unpackLevel,
+  unpackTimeOffset,
 } from '../entry.ts';
 import type { LogStore } from '../log-store.ts';
 
@@ -62,6 +64,8 @@ export class LogWalker {
     keyspace.advance(asUnixMs(readTime(buffer, payload)), index);
     if (kind === ENTRY_CONFIGURATION) {
       onConfiguration(unpackConfiguration(buffer.subarray(payload + TIME_BYTES, end)), index);
+    } else if (kind === ENTRY_ADVANCE) {
+      keyspace.timeOffset = unpackTimeOffset(buffer.subarray(payload + TIME_BYTES, end));
     } else if (kind === ENTRY_LEVEL) {
       const level = unpackLevel(buffer.subarray(payload + TIME_BYTES, end));
       requireSupported(`entry ${index}`, level);

@@ -21,6 +21,7 @@ import { ErrorReply, isError, QUEUED, type Reply } from '../../resp/reply.ts';
 import { SEVERAL_SLOTS } from '../../slots/key-slot.ts';
 import type { ServerEvents } from '../node/events.ts';
 import { redirect } from '../node/redirect.ts';
+import type { AdvancingTime } from '../node/shared.ts';
 import { decodeCommand } from '../observe/carried.ts';
 import type { ProxyClient } from '../proxy/client.ts';
 import type { Exchange } from '../pubsub/exchange.ts';
@@ -50,6 +51,7 @@ import { Writes, type WritesHost } from './writes.ts';
 
 export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly catchUp: CatchUp;
+  readonly time: AdvancingTime;
   readonly pubsub: Exchange;
   readonly events: ServerEvents;
   readonly reads: Reads;

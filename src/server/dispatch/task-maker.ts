@@ -13,7 +13,7 @@ import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
 import type { Task } from './task.ts';
 
-interface TaskMakerHost extends Pick<Shared, 'node'> {
+interface TaskMakerHost extends Pick<Shared, 'node' | 'settings' | 'time'> {
   now(): number;
   readonly statistics: Pick<Shared['statistics'], 'observer'>;
   readonly table: CommandTable;
@@ -105,6 +105,7 @@ export class TaskMaker {
     } else if (waits) {
       pending.isPatient = true;
       pending.arrivedAt = this.#host.now();
+      if (this.#host.settings.enableAdvanceTime) pending.timeOffset = this.#host.time.target;
       pending.receiver = new BlockReceiver(session, pending);
       pending.sent = encodeArgs(args);
     } else if (command.kind !== 'local' && command.changesUsersFor !== undefined) {

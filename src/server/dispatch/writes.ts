@@ -116,7 +116,10 @@ export class Writes {
     header.sequence = outcomes.nextSequence();
     header.protocol = pending.protocol;
     header.acknowledged = applied;
-    if (isPatient) header.waited = pending.waitedUntil(this.#host.now());
+    if (isPatient) {
+      header.waited = pending.waitedUntil(this.#host.now());
+      header.timeOffset = pending.timeOffset;
+    }
     return header;
   }
 

@@ -412,7 +412,10 @@ function gone({ roster }: Replica, node: string): Reply {
 }
 
 /** Until its witness votes, a group of two stops if either member does. Another group must host it. */
-function awaitsWitness({ raft: { configuration } }: Replica, { self, groups }: SlotState): boolean {
+export function awaitsWitness(
+  { raft: { configuration } }: Replica,
+  { self, groups }: SlotState,
+): boolean {
   const hasHost = groups.some(({ id, status }) => id !== self && status === 'active');
   const isPair = dataMembers(configuration).length === 2;
   return isPair && hasHost && !witnessesOf(configuration).some(({ voting }) => voting);

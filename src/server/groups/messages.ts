@@ -60,6 +60,8 @@ export interface PieceMessage {
   readonly needs: Needs | null;
   /** What was added to its times, so that they are by the target's clock. 0.2 adds and says nothing. */
   readonly shift?: number;
+  /** With `enable-advance-time`: the sum of the advances that the source has applied. */
+  readonly timeOffset?: number;
   /** The message is a question. Its piece is one that 0.2, which ignores this field, cannot store. */
   readonly asks?: 'time' | 'decline';
 }

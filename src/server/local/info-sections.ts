@@ -49,7 +49,7 @@ export function server(source: InfoSource): Fields {
     ['run_id', status.runId],
     ['tcp_port', status.port],
     ['http_port', status.httpPort],
-    ['server_time_usec', Math.floor(world.clock.wall() * 1000)],
+    ['server_time_usec', Math.floor((world.clock.wall() + source.time.offset) * 1000)],
     ['uptime_in_seconds', status.uptimeSeconds],
     ['uptime_in_days', Math.floor(status.uptimeSeconds / 86400)],
     ['hz', Math.round(1000 / settings.raftPeriodicInterval)],

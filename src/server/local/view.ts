@@ -143,6 +143,10 @@ export class LocalView implements LocalNode {
     this.#server.world.timers.after(milliseconds, done);
   }
 
+  timeOffset(): number {
+    return this.#server.time.offset;
+  }
+
   wallClock(): number {
     return this.#server.world.clock.wall();
   }

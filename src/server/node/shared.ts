@@ -9,6 +9,18 @@ import type { Statistics } from '../statistics.ts';
 import type { ServerEvents } from './events.ts';
 import type { Node } from './node.ts';
 
+/** How far `advanceTime()` has moved the time: see `owner/time-advance.ts`. */
+export interface AdvancingTime {
+  /** The sum of all advances that this node has applied, in milliseconds. */
+  readonly offset: number;
+  /** The same, with the advances that it has been told of and has yet to apply. */
+  readonly target: number;
+  /** They are called after the time has jumped on this node. */
+  readonly listeners: Set<() => void>;
+  /** Every node gets this order, and whichever leads appends the entry. Repeating it changes nothing. */
+  advanceTo(offset: number): void;
+}
+
 /** What the parts of a server share. Each part declares what else it needs. */
 export interface Shared {
   readonly world: World;
@@ -17,6 +29,7 @@ export interface Shared {
   readonly logger: Logger;
   readonly events: ServerEvents;
   readonly node: Node;
+  readonly time: AdvancingTime;
   readonly clients: Clients;
   readonly statistics: Statistics;
   readonly runId: string;

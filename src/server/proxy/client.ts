@@ -260,6 +260,7 @@ export class ProxyClient {
     relay.effect = this.#effectOf(pending, replica);
     lane.take(relay, way, term);
     const { incarnation } = outcomes;
+    const { timeOffset } = pending;
     const waited = pending.waitedUntil(now);
     const head = commandNumbers({
       request: relay.sequence,
@@ -269,7 +270,7 @@ export class ProxyClient {
       deadline: Math.max(0, Math.floor(way.leaderTime(now) + settings.raftProxyResponseTimeout)),
       db: pending.db,
       protocol: pending.protocol,
-      origin: relay.effect === 'traced' ? { incarnation, acknowledged, waited } : null,
+      origin: relay.effect === 'traced' ? { incarnation, acknowledged, waited, timeOffset } : null,
     });
     way.link.sendFrame(FRAME_PROXY_COMMAND, head, body);
     this.#unanswered.set(relay.sequence, relay);

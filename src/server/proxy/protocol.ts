@@ -23,7 +23,10 @@ export interface ProxyCommandHead {
   readonly db: number;
   readonly protocol: 2 | 3;
   /** From level 2 on, for a write: its entry names this origin, with `request` as its sequence number. */
-  readonly origin: Pick<EntryHeader, 'incarnation' | 'acknowledged' | 'waited'> | null;
+  readonly origin: Pick<
+    EntryHeader,
+    'incarnation' | 'acknowledged' | 'waited' | 'timeOffset'
+  > | null;
 }
 
 const HEAD_NUMBERS = 7;
@@ -31,8 +34,8 @@ const HEAD_NUMBERS = 7;
 export function commandNumbers(head: ProxyCommandHead): number[] {
   const { session, request, attempt, term, deadline, db, protocol, origin } = head;
   if (origin === null) return [session, request, attempt, term, deadline, db, protocol];
-  const { incarnation, acknowledged, waited } = origin;
-  return [
+  const { incarnation, acknowledged, waited, timeOffset } = origin;
+  const numbers = [
     session,
     request,
     attempt,
@@ -44,6 +47,8 @@ export function commandNumbers(head: ProxyCommandHead): number[] {
     acknowledged,
     waited,
   ];
+  if (timeOffset !== undefined) numbers.push(timeOffset);
+  return numbers;
 }
 
 export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
@@ -63,7 +68,12 @@ export function unpackCommandHead(bytes: Buffer): ProxyCommandHead | null {
     origin:
       incarnation === undefined
         ? null
-        : { incarnation, acknowledged: asLogIndex(acknowledged), waited },
+        : {
+            incarnation,
+            acknowledged: asLogIndex(acknowledged),
+            waited,
+            timeOffset: numbers.at(10),
+          },
   };
 }
 

@@ -270,5 +270,6 @@ function headerOf(
   header.protocol = protocol;
   header.acknowledged = origin.acknowledged;
   header.waited = origin.waited;
+  header.timeOffset = origin.timeOffset;
   return header;
 }

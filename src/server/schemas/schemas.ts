@@ -103,7 +103,7 @@ const PIECE = object(
     ),
     needs: { anyOf: [{ type: 'null' }, object({ bytes: COUNT, databases: COUNT })] },
   },
-  { shift: { type: 'number' }, asks: { enum: ['time', 'decline'] } },
+  { shift: { type: 'number' }, timeOffset: COUNT, asks: { enum: ['time', 'decline'] } },
 );
 
 const STRING = { type: 'string' };

@@ -411,6 +411,8 @@ export class PendingReply implements Proposal {
   isPatient = false;
   /** Blocking command: when it arrived, by the monotonic clock. */
   arrivedAt = 0;
+  /** With `enable-advance-time`: the sum of the advances before this blocking command arrived. */
+  timeOffset: number | undefined = undefined;
   /** It did not find what it wanted at once. */
   hasWaited = false;
   /** Turns the reply into what the client gets; null: the client gets the reply itself. */

@@ -83,6 +83,12 @@ export class SimClock {
     this.#trueBase = now;
   }
 
+  /** From the true time `now` on, the wall clock has no error. */
+  makeExact(now: number): void {
+    this.setDrift(0, now);
+    this.#wallOffset = START_OF_TIME + now - this.localAt(now);
+  }
+
   /** Steps only the wall clock. */
   stepWall(milliseconds: number): void {
     this.#wallOffset += milliseconds;

@@ -230,6 +230,10 @@ export class SimMachine implements NetworkHost {
     this.#clock.setDrift(drift, this.#parts.kernel.now);
   }
 
+  useExactClock(): void {
+    this.#clock.makeExact(this.#parts.kernel.now);
+  }
+
   /** Steps the wall clock by this many milliseconds. */
   stepWallClock(milliseconds: number): void {
     this.#clock.stepWall(milliseconds);

@@ -1,5 +1,6 @@
 /** All that a scenario is drawn from. A new feature of the server joins the search here. */
 
+import { ADVANCE_SETTING, advanceTime } from './actions/advance-time.ts';
 import { backup } from './actions/backups.ts';
 import { follow } from './actions/following.ts';
 import { halfImport, importFile } from './actions/importing.ts';
@@ -60,7 +61,7 @@ import { smallVolumes } from './faults/volumes.ts';
 import type { Feature } from './feature.ts';
 import { SETTINGS as GENERAL_SETTINGS } from './settings.ts';
 
-export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings];
+export const SETTINGS = [...GENERAL_SETTINGS, ...DEPLOYMENTS.settings, ADVANCE_SETTING];
 
 const CROSS_GROUP: readonly Feature[] = [
   ...[crossBank, crossBatches, crossFlushes, crossTokens, crossQueues, crossSearch],
@@ -86,6 +87,7 @@ export const ACTIONS: readonly Feature[] = [
   ...[importFile, halfImport, follow, backup],
   ...[configSet, raiseLevel, snapshot, status, clientPause, minReplicas],
   ...DEPLOYMENTS.actions,
+  advanceTime,
 ];
 
 export const FAULTS: readonly Feature[] = [

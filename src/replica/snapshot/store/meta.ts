@@ -83,6 +83,7 @@ export function packMeta({ generation, meta }: StoredMeta): Buffer {
     [
       ...[keyspace.clock, keyspace.index, keyspace.expired, keyspace.expiredFields],
       ...[keyspace.deletions, keyspace.entryBytes ?? null],
+      ...(keyspace.timeOffset === undefined ? [] : [keyspace.timeOffset]),
     ],
     keyspace.databases.map(packDatabase),
     [facts.snapshot, facts.nextId, facts.totals.records, facts.totals.sum, facts.totals.bytes],
@@ -185,6 +186,7 @@ function unpackState(state: Packed[7]): Omit<SavedWithFeed, 'databases'> {
     expiredFields: state[3],
     deletions: state[4],
     entryBytes: state[5] ?? undefined,
+    ...(state[6] !== undefined && { timeOffset: state[6] }),
   };
 }
 
@@ -233,6 +235,7 @@ function nonsenseIn(meta: SnapshotMeta): string | null {
     records: facts.totals.records,
     bytes: facts.totals.bytes,
     'replication offset': keyspace.feed?.offset ?? 0,
+    'time offset': keyspace.timeOffset ?? 0,
   };
   for (const [name, value] of Object.entries(numbers)) {
     if (!Number.isInteger(value) || value < 0 || value > MOST) return `${name} ${value}`;
@@ -268,7 +271,7 @@ type Packed = [
   [number, Uint8Array],
   number[],
   PackedWaiter[],
-  [number, number, number, number, number, (number | null)?],
+  [number, number, number, number, number, (number | null)?, number?],
   PackedDatabase[],
   [number, number, number, number, number],
   ([number, number] | null)?,

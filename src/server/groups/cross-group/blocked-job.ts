@@ -56,6 +56,7 @@ export class BlockedJob implements Sleeper {
     this.#signals = [...keys].map((key) => signals.of({ db, key }, blocking.type));
     for (const signal of this.#signals) signal.add(this);
     this.#turns = signals.turns;
+    if (job.pending.timeOffset !== undefined) parts.host.time.listeners.add(this.#timeAdvanced);
     const takesLocks = command.kind === 'write' && job.plan.parts.size > 1;
     this.line = takesLocks ? JSON.stringify([db, ...[...keys].sort()]) : null;
   }
@@ -174,23 +175,37 @@ export class BlockedJob implements Sleeper {
     this.#answering.clear();
     pending.hasWaited = true;
     if (this.#unblocked !== null) this.#finish(unblockedReply(pending, this.#unblocked));
-    else if (this.#parts.host.now() >= this.#deadline) this.#finish(this.#blocking.timedOut);
+    else if (this.#timeLeft <= 0) this.#finish(this.#blocking.timedOut);
     else if (this.#woken.size > 0) this.#try();
     else this.#sleep();
   }
+
+  get #timeLeft(): number {
+    const { host } = this.#parts;
+    const { timeOffset = host.time.offset } = this.#job.pending;
+    return this.#deadline - host.now() - Math.max(0, host.time.offset - timeOffset);
+  }
+
+  readonly #timeAdvanced = (): void => {
+    if (this.#isTrying) return;
+    this.#timer?.cancel();
+    if (this.#timeLeft > 0) this.#sleep();
+    else this.#finish(this.#blocking.timedOut);
+  };
 
   #sleep(): void {
     const { host } = this.#parts;
     for (const signal of this.#signals) signal.watch();
     const interval = this.#blocking.noticesDeletion === true ? GROUP_INTERVAL : MAX_DELAY;
-    this.#timer = host.world.timers.after(Math.min(interval, this.#deadline - host.now()), () => {
-      if (host.now() < this.#deadline) this.#try();
+    this.#timer = host.world.timers.after(Math.min(interval, this.#timeLeft), () => {
+      if (this.#timeLeft > 0) this.#try();
       else this.#finish(this.#blocking.timedOut);
       host.touch();
     });
   }
 
   #finish(reply: Reply): void {
+    this.#parts.host.time.listeners.delete(this.#timeAdvanced);
     this.#timer?.cancel();
     for (const signal of this.#signals) signal.remove(this);
     this.#wakeOthers();

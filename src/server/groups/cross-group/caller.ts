@@ -45,11 +45,12 @@ export class Caller {
   readonly #forgotten: Map<string, string[]> = new Map();
   /** Of values that this node has carried between groups. */
   lentBytes = 0;
-  readonly contacts: Contacts = new Contacts();
+  readonly contacts: Contacts;
 
   constructor(host: GroupsHost, sessions: GroupSessions) {
     this.#host = host;
     this.#sessions = sessions;
+    this.contacts = new Contacts(host.settings.enableAdvanceTime);
     this.#commands = new Map(
       [PART_READ, PART_WRITE, OUTCOME].map((name) => [name, host.table.internal(name)]),
     );

@@ -9,6 +9,12 @@ import type { GroupAnswer } from './work.ts';
 export class Contacts {
   readonly #committedAt: Map<string, number> = new Map();
   readonly #clocks: Map<string, ClockBounds> = new Map();
+  readonly #hasOneClock: boolean;
+
+  /** With `hasOneClock`, groups differ only until all have applied an advance of the time. */
+  constructor(hasOneClock: boolean) {
+    this.#hasOneClock = hasOneClock;
+  }
 
   /** The group has answered a part that waits for its log: a `prepare`, a `decide` or a ping. */
   answered(group: string, { status, reason }: GroupAnswer, now: number): void {
@@ -38,6 +44,7 @@ export class Contacts {
   offset(group: string, base: string): number | undefined {
     const [one, other] = [this.#clocks.get(group), this.#clocks.get(base)];
     if (one === undefined || other === undefined) return undefined;
+    if (this.#hasOneClock) return 0;
     const [least, most] = [one.low - other.high, one.high - other.low];
     return least < MAX_SKEW && most > -MAX_SKEW ? 0 : Math.round((least + most) / 2);
   }

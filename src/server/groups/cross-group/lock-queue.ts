@@ -263,7 +263,7 @@ export class LockQueue {
 
   #isStuck({ keyspace, clock }: Replica, request: Request): boolean {
     const isOld = (lock: Lock): boolean =>
-      lock.time + lock.timeout < clock.read() && this.#lasts(lock);
+      clock.ageOf(lock.time) > lock.timeout && this.#lasts(lock);
     return keyspace.crossGroup.ledger.conflict(request, request.id, isOld) !== undefined;
   }
 

@@ -34,7 +34,7 @@ function oldestLock(replica: Replica | null): CrossGroupStatus['oldestLock'] {
     if (oldest === undefined || lock.time < oldest.time) oldest = lock;
   return oldest === undefined
     ? null
-    : { ageMs: Math.max(0, replica.clock.read() - oldest.time), home: oldest.home };
+    : { ageMs: Math.max(0, replica.clock.ageOf(oldest.time)), home: oldest.home };
 }
 
 /** On a leader: a lock is so old that commands get errors. Null: none is. */

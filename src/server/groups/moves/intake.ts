@@ -77,7 +77,9 @@ export class Intake {
   }
 
   #admit(leader: Replica, message: PieceMessage, keys: Buffer, done: Done): void {
-    const { piece, needs } = message;
+    const { piece, needs, timeOffset = 0 } = message;
+    // The last piece raises this group's clock to the source's, so an advance would count twice.
+    if (this.#host.settings.enableAdvanceTime) this.#host.time.advanceTo(timeOffset);
     const refusal =
       excluded(leader, piece) ??
       (needs && (this.#refusal(leader, piece, needs) ?? this.#mistimed(leader, message)));

@@ -136,9 +136,11 @@ export class Transfer {
   }
 
   #call(message: PieceMessage, keys: Buffer, done: Done): void {
-    const { calls, replica, target } = this.#setup;
+    const { calls, replica, target, host } = this.#setup;
     const text = JSON.stringify({
       ...message,
+      ...(host.settings.enableAdvanceTime &&
+        host.time.offset > 0 && { timeOffset: host.time.offset }),
       piece: { ...message.piece, placement: this.#placement },
     });
     calls.toGroup(target, ['RAFT.SLOTS', 'PIECE', target, text, keys], done);

@@ -144,6 +144,7 @@ export class GroupLink {
           incarnation: this.#incarnation,
           acknowledged: this.#acknowledged,
           waited: pending.waitedUntil(now),
+          timeOffset: pending.timeOffset,
         }
       : null;
     const head = {

@@ -19,22 +19,38 @@ interface Lifetime {
   readonly result: { readonly start: number; readonly end: number };
 }
 
+/** A call of `advanceTime()`. Each group's time jumps at some moment between its start and its end. */
+interface Advance {
+  readonly milliseconds: number;
+  readonly start: number;
+  end: number;
+}
+
+export const newAdvances = (): Advance[] => [];
+
 /** The earliest moment at which it may end, if it is looked at until `until`. */
-export function earliestEnd(
-  { conditions }: Run,
-  { ttl, result: { start } }: Lifetime,
-  until: number,
-): number {
-  const held = (condition: Condition): boolean => conditions.held([condition], start, until);
+export function earliestEnd(run: Run, { ttl, result: { start } }: Lifetime, until: number): number {
+  const held = (condition: Condition): boolean => run.conditions.held([condition], start, until);
   if (held('wrong-rate') || (held('cold-start') && held('wrong-clock'))) return start;
-  return start + ttl * (1 - RATE) - EARLY - (held('cold-start') ? WALL_ERROR : 0);
+  let end = start + ttl * (1 - RATE) - EARLY - (held('cold-start') ? WALL_ERROR : 0);
+  for (const advance of run.state(newAdvances))
+    if (advance.end >= start && advance.start < end)
+      end = Math.max(advance.start, end - advance.milliseconds * (1 + RATE));
+  return end;
 }
 
 /** `delays`: other conditions whose time does not count. */
 export function latestEnd(
-  { conditions }: Run,
+  run: Run,
   { ttl, result }: Lifetime,
   delays: readonly Condition[] = [],
 ): number {
-  return conditions.elapsed([...STANDSTILL, ...delays], result.end, ttl * (1 + RATE) + LATE);
+  const after = (from: number, milliseconds: number): number =>
+    run.conditions.elapsed([...STANDSTILL, ...delays], from, milliseconds * (1 + RATE) + LATE);
+  const begun = after(result.end, 0);
+  let end = after(result.end, ttl);
+  for (const advance of run.state(newAdvances))
+    if (advance.start > begun && advance.end < end && advance.milliseconds >= ttl)
+      end = Math.min(end, after(advance.end, 0));
+  return end;
 }

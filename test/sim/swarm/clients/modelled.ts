@@ -13,6 +13,7 @@ import type { Step } from '../../../conformance/generator.ts';
 import { randomSteps } from '../../../conformance/sequence.ts';
 import { stateCommands } from '../../../conformance/state.ts';
 import { errorsIn } from '../checks/errors.ts';
+import { newAdvances } from '../checks/lifetimes.ts';
 import { Connection, type Result, shown, type Words } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { spreadPrefix } from '../keys.ts';
@@ -80,7 +81,10 @@ function decoded({ reply }: Result): Decoded {
 
 /** `asked`: without prefixes and scripts, as the comparison knows them. */
 function agrees(run: Run, asked: readonly Words[], got: Decoded, expected: Decoded): boolean {
-  const isFarFromModel = run.now > COMPARABLE_MS || run.conditions.held(['wrong-clock'], 0);
+  const isFarFromModel =
+    run.now > COMPARABLE_MS ||
+    run.state(newAdvances).length > 0 ||
+    run.conditions.held(['wrong-clock'], 0);
   const same = (words: Words, a: Decoded, b: Decoded): boolean =>
     sameReply(words, a, b) || (TELLS_TIME.test(words[0]) && isFarFromModel);
   if (asked.length === 1) return same(asked[0], got, expected);
