@@ -15,6 +15,7 @@ import {
   missingFileProblem,
 } from './world/service/install-problems.ts';
 import { type LaunchInput, ownLaunchInput } from './world/service/launch-input.ts';
+import type { OwnerOrder } from './world/service/owner.ts';
 import { relaunchIfNeeded } from './world/service/relaunch.ts';
 import { Service, type ServiceMessage, type ServiceStart } from './world/service/service.ts';
 import { startWatchdog } from './world/service/watchdog.ts';
@@ -71,17 +72,17 @@ class MainThread {
     if (start.isOwned) this.#followOwner();
   }
 
-  /** The only order that an owner sends is to stop. The channel closes when the owner ends. */
+  /** The channel closes when the owner ends. */
   #followOwner(): void {
-    const stop = (): void => {
-      this.#isSignalled = true;
-      this.#server.postMessage({ kind: 'stop' } satisfies ToServer);
+    const pass = (order: OwnerOrder): void => {
+      this.#isSignalled ||= order.kind === 'stop';
+      this.#server.postMessage(order);
     };
     const orphaned = (): void => {
-      stop();
+      pass({ kind: 'stop' });
       setTimeout(() => endSurely(0), ORPHAN_TIMEOUT);
     };
-    process.on('message', stop).on('disconnect', orphaned);
+    process.on('message', pass).on('disconnect', orphaned);
     if (!process.connected) orphaned();
   }
 

@@ -15,13 +15,14 @@ import { VERSION } from './base/version.ts';
 import { addressChoice } from './config/address.ts';
 import type { Config } from './config/config.ts';
 import { type Launch, launch } from './config/launch.ts';
-import { redisDataWarning } from './config/redis/data-files.ts';
+import { hasTemporaryData } from './config/owned.ts';
+import { redisDataPath, redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { watchLoad } from './server/observe/load.ts';
+import { OwnedNode } from './server/owner/owned-node.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
-import { reportToOwner } from './server/status/owner-reports.ts';
 import type {
   ConfigChanges,
   FromServer,
@@ -42,8 +43,10 @@ import { addressesOf } from './world/network/host-lookups.ts';
 import { openRealWorld } from './world/real.ts';
 import { unsyncableFolder } from './world/real-files.ts';
 import { listDirectory, readConfigFile } from './world/service/launch-input.ts';
+import type { OwnerOrder } from './world/service/owner.ts';
 import type { ServiceMessage, ServiceStart } from './world/service/service.ts';
 import { isUnderSystemd } from './world/service/systemd.ts';
+import { declareTemporary } from './world/service/temporary-data.ts';
 import type { World } from './world/world.ts';
 
 export const hooks: LoaderHooks = {
@@ -58,7 +61,12 @@ export const hooks: LoaderHooks = {
  */
 async function main(start: ServerStart & ServiceStart): Promise<void> {
   const { input } = start;
-  const asked = launch(input.args, (file) => readConfigFile(input, file), listDirectory);
+  const asked = launch(
+    input.args,
+    (file) => readConfigFile(input, file),
+    listDirectory,
+    input.owner,
+  );
   switch (asked.kind) {
     case 'help':
     case 'version':
@@ -113,8 +121,7 @@ async function serve(
   }
   await findAddress(config, world.network.localAddresses());
   await takeFolder(config, logger);
-  findTlsFiles(config);
-  warnOfRedisData(config, logger);
+  prepareFiles(config, logger);
   const exited = (code: number, why?: string): void => {
     if (why !== undefined) reportFailure('EXITED', why);
     tell({ kind: 'ends', code });
@@ -135,15 +142,35 @@ async function serve(
     );
     process.exit(1);
   }
-  if (start.isOwned) reportToOwner(server, (report) => tell({ kind: 'report', report }));
+  followOwner(server);
   if (settings.httpPort > 0) await openHttpPort(server);
   watch(server, logger);
   server.events.ready.add(() => tell({ kind: 'ready' }));
   callHooks(server);
   server.start((error) => {
     exitOn(error, logger);
-    const hasPidFile = settings.pidfile !== '' && writePidFile(settings.pidfile, logger);
+    const hasPidFile = settings.pidfile !== '' && writePidFile(config, logger);
     tell({ kind: 'started', pidFile: hasPidFile ? settings.pidfile : '' });
+  });
+}
+
+function prepareFiles(config: Config, logger: Logger): void {
+  const { settings } = config;
+  findTlsFiles(config, settings.dir);
+  useOwnersFiles(config);
+  if (hasTemporaryData(config)) declareTemporary(settings.dir, () => settings.raftLogFsync);
+  warnOfRedisData(config, logger);
+}
+
+function followOwner(server: Server): void {
+  const { owner } = server.config;
+  if (owner === null) return;
+  const node = new OwnedNode(server, owner, (report) => tell({ kind: 'report', report }));
+  parentPort?.on('message', (message: ToServer | OwnerOrder) => {
+    // Between two immediates, the event loop reads all sockets.
+    if (message.kind === 'flush')
+      setImmediate(() => setImmediate(tell, { kind: 'report', report: { kind: 'flushed' } }));
+    if (message.kind === 'link' || message.kind === 'advance') node.follow(message);
   });
 }
 
@@ -212,13 +239,34 @@ async function findAddress(config: Config, local: readonly string[]): Promise<vo
 }
 
 /** Redis resolves these paths in `dir`. A file in the working directory has priority here. */
-function findTlsFiles(config: Config): void {
+function findTlsFiles(config: Config, dir: string): void {
   for (const [name, bytes] of config.get(['tls-*-file', 'tls-*-dir'])) {
     const given = fromByteString(bytes);
-    const inDir = path.resolve(config.settings.dir, given);
+    const inDir = path.resolve(dir, given);
     if (given !== '' && !existsSync(given) && existsSync(inDir))
       config.supply(name, toByteString(inDir));
   }
+}
+
+/** The caller of `start()` knows one `dir`, and several nodes have their own below it. */
+function useOwnersFiles(config: Config): void {
+  const { owner, settings } = config;
+  if (owner === null || owner.dir === settings.dir) return;
+  const shared = (file: string): string =>
+    path.resolve(owner.dir, path.relative(settings.dir, file));
+  findTlsFiles(config, owner.dir);
+  const users = path.resolve(settings.dir, settings.aclfile);
+  if (!existsSync(users) && existsSync(shared(users)))
+    config.supply('aclfile', toByteString(shared(users)));
+  const data = owner.isNew
+    ? redisDataPath(config, { exists: (file) => existsSync(shared(file)) })
+    : null;
+  if (data === null) return;
+  const remedy = owner.groups.length > 1 ? 'away, and use balsa-admin import' : 'into node1';
+  failStart(
+    'BAD_CONFIG',
+    `Several nodes would not load ${shared(data)}. Move Redis's files ${remedy}`,
+  );
 }
 
 /** Better to learn now than later that the log file cannot be written. */
@@ -247,14 +295,17 @@ function checkLuaProgram(): void {
 }
 
 /** Not before the port is taken: a second server, started by mistake, must not overwrite it. */
-function writePidFile(file: string, logger: Logger): boolean {
+function writePidFile({ settings: { pidfile: file }, owner }: Config, logger: Logger): boolean {
   try {
     writeFileSync(file, `${process.pid}\n`, { mode: 0o644 });
     // Other users may need to know the process id.
     chmodSync(file, 0o644);
     return true;
   } catch (error) {
-    logger.warning(`Cannot write the pidfile: ${String(error)}`);
+    const text = `Cannot write the pidfile: ${String(error)}`;
+    if (owner?.options.includes('pidfile'))
+      failStart((error as NodeJS.ErrnoException).code ?? 'EXITED', text);
+    logger.warning(text);
     return false;
   }
 }

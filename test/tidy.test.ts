@@ -81,7 +81,7 @@ const SERVER_LAYERS: readonly string[] = [
     'replication',
     'dispatch',
   ],
-  ...['status', 'local', 'standalone', 'sentinel', 'witness', 'http'],
+  ...['status', 'local', 'standalone', 'sentinel', 'witness', 'http', 'owner'],
 ];
 
 /** Entry points of a process or thread: they know its arguments and end it. */

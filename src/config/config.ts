@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import type { Ownership } from '../base/ownership.ts';
 import { localBudget } from '../commands/budget.ts';
 import { Glob, globMatches } from '../commands/glob.ts';
 import { Renames } from '../commands/policy/renames.ts';
@@ -49,6 +50,8 @@ export class Config {
   readonly settings: Settings;
   /** The configuration file this node was started with, which CONFIG REWRITE writes. */
   readonly file: string | null;
+  /** Null: no program has started this node with `start()`. */
+  readonly owner: Ownership | null;
   /** The `user` directives, as a file of users would have them. */
   readonly userLines: string[] = [];
   /** The `rename-command` directives. */
@@ -71,7 +74,8 @@ export class Config {
   check: SettingsCheck = () => null;
 
   /** All defaults. */
-  constructor(file: string | null = null) {
+  constructor(file: string | null = null, owner: Ownership | null = null) {
+    this.owner = owner;
     this.file = file;
     for (const parameter of PARAMETERS)
       this.#put({ parameter, reading: defaultReading(parameter) });

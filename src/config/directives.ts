@@ -24,6 +24,7 @@ export class LaunchError extends Error {
   }
 }
 
+const COMMAND_LINE = 'Reading the command line';
 const TITLE = `*** FATAL CONFIG FILE ERROR (balsa ${VERSION}) ***`;
 
 /** The arguments of balsa-server, parsed as Redis does. */
@@ -83,7 +84,7 @@ function option(words: readonly string[], shown: readonly string[]): Directive {
   return {
     words,
     shown: withoutSecrets(words, shown.join(' ')),
-    place: 'Reading the command line',
+    place: COMMAND_LINE,
   };
 }
 
@@ -108,9 +109,17 @@ const MAX_PROBLEMS = 200;
 /** Collects everything that is wrong with a configuration, so that one start reports it all. */
 export class Problems {
   readonly #reports: Set<string> = new Set();
+  readonly #isForLibrary: boolean;
+
+  /** With `isForLibrary`, the command line is made from the options of `start()`, and reports name those. */
+  constructor(isForLibrary = false) {
+    this.#isForLibrary = isForLibrary;
+  }
 
   add(directive: Directive, ...reasons: readonly string[]): void {
-    this.addText([directive.place, `>>> '${directive.shown}'`, ...reasons].join('\n'));
+    if (this.#isForLibrary && directive.place === COMMAND_LINE)
+      this.addText(`Bad option ${directive.shown}: ${reasons.join('. ')}`);
+    else this.addText([directive.place, `>>> '${directive.shown}'`, ...reasons].join('\n'));
   }
 
   addText(report: string): void {
@@ -122,6 +131,7 @@ export class Problems {
 
   throwIfAny(): void {
     if (this.#reports.size === 0) return;
+    if (this.#isForLibrary) throw new LaunchError([...this.#reports]);
     throw new LaunchError(['', TITLE, ...[...this.#reports].join('\n\n').split('\n')]);
   }
 }

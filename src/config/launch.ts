@@ -1,3 +1,4 @@
+import type { Ownership } from '../base/ownership.ts';
 import { REDIS_VERSION, VERSION } from '../base/version.ts';
 import { Config, conflictIn } from './config.ts';
 import { type Directive, LaunchError, Problems, readCommandLine } from './directives.ts';
@@ -5,6 +6,7 @@ import { type ConfigFiles, FileReader } from './file-reader.ts';
 import { helpText } from './help.ts';
 import { launchNotices, launchWarnings } from './launch-messages.ts';
 import { isLegacyName, translateLegacy } from './legacy.ts';
+import { isUnsyncedByDefault, ownedProblems } from './owned.ts';
 import type { Parameter } from './parameter.ts';
 import { findParameter } from './parameters.ts';
 import { parameterFromFile, readPasswordFile } from './password-file.ts';
@@ -30,6 +32,7 @@ export function launch(
   args: readonly (string | Uint8Array)[],
   read: ConfigFiles['read'],
   list: ConfigFiles['list'] = () => [],
+  owner: Ownership | null = null,
 ): Launch {
   const argv = args.map((arg) =>
     typeof arg === 'string' ? toByteString(arg) : Buffer.from(arg).latin1Slice(),
@@ -40,7 +43,7 @@ export function launch(
     return { kind: 'version', text: `balsa-server v=${VERSION} redis=${REDIS_VERSION}` };
   }
   try {
-    return run(argv, { read, list });
+    return run(argv, { read, list }, owner);
   } catch (error) {
     if (error instanceof LaunchError) return { kind: 'fatal', lines: error.lines };
     throw error;
@@ -76,10 +79,10 @@ const SENTINEL_LINE =
   'balsa needs no Sentinel processes, because its nodes elect a leader themselves. For Sentinel ' +
   'clients, set raft.sentinel-port and raft.sentinel-names on each node';
 
-function run(argv: readonly string[], files: ConfigFiles): Launch {
+function run(argv: readonly string[], files: ConfigFiles, owner: Ownership | null): Launch {
   const { file, standardInput, options } = readCommandLine(argv);
-  const config = new Config(file);
-  const problems = new Problems();
+  const config = new Config(file, owner);
+  const problems = new Problems(owner !== null);
   const reader = new FileReader(files, problems, () => config.settings.dir);
   const launching: Launching = {
     config,
@@ -118,9 +121,12 @@ function run(argv: readonly string[], files: ConfigFiles): Launch {
   implyStandalonePort(config);
   const conflict = conflictIn(config.settings);
   if (conflict !== null) problems.addText(conflict);
+  if (owner !== null) for (const text of ownedProblems(config, owner)) problems.addText(text);
   problems.throwIfAny();
   const notices = [...launching.notices, ...launchNotices(config)];
   const warnings = [...launching.warnings, ...launchWarnings(config)];
+  // This default deserves no warning.
+  if (isUnsyncedByDefault(config)) config.supply('raft.log-fsync', 'no');
   return { kind: 'run', config, notices, warnings };
 }
 
@@ -195,7 +201,11 @@ function apply(launching: Launching, directive: Directive): readonly string[] {
 
 function applyParameter(config: Config, name: string, words: readonly string[]): readonly string[] {
   const parameter = findParameter(name);
-  if (parameter === undefined) return ['Bad directive or wrong number of arguments', ...hint(name)];
+  if (parameter === undefined)
+    return [
+      config.owner ? 'there is no such parameter' : 'Bad directive or wrong number of arguments',
+      ...hint(name),
+    ];
   if (words.length !== 1 && !takesWords(parameter)) return ['wrong number of arguments'];
   const reason = config.assign(parameter.name, words.join(' '));
   return reason === null ? [] : [reason];

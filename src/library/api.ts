@@ -21,11 +21,13 @@ export interface ServerParameters {
 }
 
 export interface StartOptions extends ServerParameters {
-  /** How many nodes the cluster has, from 1 (the default) to 9. Each is a process. */
+  /** How many nodes each group has, from 1 (the default) to 9. Each is a process. */
   readonly nodes?: number | undefined;
+  /** How many Raft groups (shards) share the keys, from 1 (the default) to 16. */
+  readonly groups?: number | undefined;
   /** Gets each line of the nodes' logs, unless `logfile` is set. By default they are dropped. */
   readonly log?: ((line: string, node: ServerNode) => void) | undefined;
-  /** Milliseconds that `start()`, `leader()` and `restart()` wait before they reject; 60,000 by default. */
+  /** Milliseconds that `start()` and the methods of the server wait before they reject; 60,000 by default. */
   readonly startTimeout?: number | undefined;
 }
 
@@ -40,8 +42,13 @@ export interface Server {
   /** The absolute path of the data directory. */
   readonly dir: string;
   readonly nodes: readonly ServerNode[];
-  /** The node that leads. During an election it waits for the winner. */
-  leader(): Promise<ServerNode>;
+  /** The node that leads this group, by default group 0. During an election it waits for the winner. */
+  leader(group?: number): Promise<ServerNode>;
+  /**
+   * Moves the server's time forward, so that keys expire and blocking commands time out. It resolves when
+   * all running nodes have the new time. It needs the option `'enable-advance-time': true`.
+   */
+  advanceTime(milliseconds: number): Promise<void>;
   /** Resolves when all processes have ended and temporary data is deleted. It may be called again. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -56,6 +63,8 @@ export interface ServerNode {
   /** All its ports by parameter, such as `ports['http-port']`. */
   readonly ports: Readonly<Partial<Record<PortName, number>>>;
   readonly dir: string;
+  /** The number of its group, from 0. */
+  readonly group: number;
   /** The id of its process; undefined while it is down. */
   readonly pid: number | undefined;
   /** Crashes it with SIGKILL, and resolves when the process has ended. */
@@ -82,8 +91,9 @@ export interface Exit {
 /** What the promises of this library reject with. The message has the cause. */
 export interface ServerError extends Error {
   /**
-   * `BAD_CONFIG`, `LOCKED` (another server uses `dir`), `TIMEOUT`, `NO_MAJORITY`, `STOPPED`, a code of
-   * the system such as `EADDRINUSE`, or `EXITED` if a node has ended for another reason.
+   * `BAD_CONFIG`, `LOCKED` (another server uses `dir`), `TIMEOUT`, `NO_MAJORITY`, `STOPPED`,
+   * `BAD_ARGUMENT`, `BAD_INSTALL`, `NOT_ALLOWED`, a code of the system such as `EADDRINUSE`, or `EXITED`
+   * if a node has ended for another reason.
    */
   readonly code: string;
 }

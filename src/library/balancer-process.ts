@@ -4,6 +4,8 @@ import { type Failure, unexplainedExit, withRemedy } from './failure.ts';
 export interface BalancerOrder {
   /** The ports to forward new connections to, the preferred one first. */
   readonly targets: readonly number[];
+  /** The nodes' `bind`. The first order opens the port on these addresses. */
+  readonly bind: readonly string[];
 }
 
 export type BalancerReport =
@@ -19,7 +21,7 @@ export class BalancerProcess {
   readonly port: number;
   #isListening = false;
   #unconfirmed = 0;
-  #targets = '';
+  #order: BalancerOrder | null = null;
 
   /** `changed` is called when `failure` or `isCurrent` may have changed. */
   constructor(port: number, changed: () => void) {
@@ -47,11 +49,17 @@ export class BalancerProcess {
     return this.#isListening && this.#unconfirmed === 0;
   }
 
-  route(targets: readonly number[]): void {
-    if (targets.join() === this.#targets) return;
-    this.#targets = targets.join();
+  route(order: BalancerOrder): void {
+    if (order.targets.join() === this.#order?.targets.join()) return;
+    this.#order = order;
+    this.flush();
+  }
+
+  /** Once it is current again, it has forwarded what its clients had sent before. */
+  flush(): void {
+    if (this.#order === null) return;
     this.#unconfirmed++;
-    this.#child.send({ targets } satisfies BalancerOrder);
+    this.#child.send(this.#order);
   }
 
   async stop(): Promise<void> {

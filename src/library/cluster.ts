@@ -1,26 +1,20 @@
-import type { Exit, ServerNode } from './api.ts';
+import { inspect } from 'node:util';
+import type { Ownership } from '../base/ownership.ts';
+import type { Access } from '../world/service/owner.ts';
+import type { ServerNode } from './api.ts';
 import { BalancerProcess } from './balancer-process.ts';
+import { addressesByGroup, choosePorts, commandLine } from './command-line.ts';
 import { DataFolder } from './data-folder.ts';
 import { Failure } from './failure.ts';
 import { Janitor } from './janitor.ts';
+import { type Endpoint, Member } from './member.ts';
 import { NodeProcess } from './node-process.ts';
-import { choosePorts, commandLine, type Plan, type Ports } from './options.ts';
+import type { Plan, Ports } from './options.ts';
 import { LOOPBACK, ReservedPorts } from './ports.ts';
 import { clearRealTimeout, setRealTimeout } from './timers.ts';
 
-/** A node across its restarts. */
-interface Member {
-  readonly handle: ServerNode;
-  readonly args: readonly string[];
-  process: NodeProcess | null;
-}
-
-/** Where clients connect. */
-interface Endpoint {
-  readonly url: string;
-  readonly host: string;
-  readonly port: number;
-}
+/** A hundred years, in ms. Scripts count the time in microseconds, which must stay exact. */
+const MAX_TIME_OFFSET: number = 36_525 * 86_400_000;
 
 /** The processes, ports and data of one `start()`. */
 export class Cluster {
@@ -35,13 +29,15 @@ export class Cluster {
   #balancer: BalancerProcess | null = null;
   readonly #janitor: Janitor | null;
   #stopped: Promise<void> | null = null;
-  /** Of every URL: the scheme and the login. */
-  #prefix = '';
-  #host = LOOPBACK;
+  #addresses: Ownership['groups'] = [];
+  /** Null until the first node listens. */
+  #access: Access | null = null;
+  /** The sum of all advances of the time, in milliseconds. */
+  #timeOffset = 0;
 
   constructor(plan: Plan) {
     this.#plan = plan;
-    this.folder = new DataFolder(plan.dir, plan.count);
+    this.folder = new DataFolder(plan.dir, plan);
     this.#janitor = this.folder.isTemporary ? new Janitor(this.folder.path) : null;
   }
 
@@ -57,35 +53,94 @@ export class Cluster {
   async start(): Promise<void> {
     const plan = this.#plan;
     const all = await choosePorts(plan, this.#ports);
-    if (plan.count > 1) {
+    this.#addresses = addressesByGroup(plan, all);
+    if (all.length > 1) {
       const given = plan.ports.get(plan.urlPort);
       const port = typeof given === 'number' ? given : await this.#ports.take();
       this.#balancer = new BalancerProcess(port, () => this.#changed());
     }
-    for (const [i, dir] of this.folder.nodes.entries()) this.#add(dir, all[i] ?? {}, all);
+    for (const [i, dir] of this.folder.nodes.entries())
+      this.#add(dir, all[i] ?? {}, Math.floor(i / plan.nodes));
     const processes = this.#members.map((member) => this.#launch(member));
-    const access = await this.#until('the server to start', () => {
+    let isLinking = false;
+    await this.#until('the server to start', () => {
       for (const { failure } of processes) if (failure !== null) throw failure;
-      if (plan.count > 1 && (processes[0]?.access?.host ?? LOOPBACK) !== LOOPBACK)
-        throw new Failure('BAD_CONFIG', `Several nodes meet at ${LOOPBACK}. Add it to bind`);
-      return (processes.every(({ role }) => role.serves) && processes[0]?.access) || undefined;
+      if (!processes.every(({ access, role }) => access !== null && role.isMember))
+        return undefined;
+      if (!isLinking) for (const process of processes) process.link();
+      isLinking = true;
+      if (!processes.every(({ role }) => role.serves && role.isPrepared)) return undefined;
+      if (this.#access?.mayAdvanceTime !== true) return true;
+      // An earlier program may have ended when only some groups had advanced their time.
+      this.#timeOffset = Math.max(...processes.map(({ role }) => role.timeOffset));
+      return this.#spreadTime() || undefined;
     });
-    const isTls = all[0]?.port === undefined;
-    const login = access.password === '' ? '' : `default:${percentEncoded(access.password)}@`;
-    this.#prefix = `${isTls ? 'rediss' : 'redis'}://${login}`;
-    this.#host = access.host;
+    this.folder.markFormed();
   }
 
-  leader(): Promise<ServerNode> {
+  leader(group = 0): Promise<ServerNode> {
     return this.#until('a leader', () => {
-      if (!this.#hasMajority) {
-        const running = `${this.#running.length} of ${this.#members.length} nodes run`;
-        throw new Failure('NO_MAJORITY', `There is no leader: ${running}. Restart another`);
-      }
+      const { groups } = this.#plan;
+      if (!Number.isInteger(group) || group < 0 || group >= groups)
+        throw badArgument(`leader() takes a group from 0 to ${groups - 1}`, group);
+      this.#requireMajority(group);
       const termOf = ({ process }: Member): number => process?.role.leadsTerm ?? 0;
-      const [newest] = this.#running.toSorted((a, b) => termOf(b) - termOf(a));
+      const [newest] = this.#runningIn(group).toSorted((a, b) => termOf(b) - termOf(a));
       return newest !== undefined && termOf(newest) > 0 ? newest.handle : undefined;
     });
+  }
+
+  async advanceTime(milliseconds: number): Promise<void> {
+    if (this.#access?.mayAdvanceTime !== true)
+      throw new Failure(
+        'NOT_ALLOWED',
+        "advanceTime() is off. Use start({ 'enable-advance-time': true })",
+      );
+    if (!Number.isInteger(milliseconds) || milliseconds < 0)
+      throw badArgument(
+        'advanceTime() takes a whole number of milliseconds, 0 or more',
+        milliseconds,
+      );
+    await this.#flush();
+    const left = MAX_TIME_OFFSET - this.#timeOffset;
+    if (milliseconds > left)
+      throw badArgument(
+        `The time can advance by 100 years in all, so now by ${left} ms`,
+        milliseconds,
+      );
+    if (this.#running.some(({ process }) => process?.role.leadsTerm && process.role.hasOutsiders))
+      throw new Failure(
+        'NOT_ALLOWED',
+        'advanceTime() cannot reach nodes that have joined from elsewhere. Remove them',
+      );
+    for (const group of this.#addresses.keys()) this.#requireMajority(group);
+    this.#timeOffset += milliseconds;
+    const timeOffset = this.#timeOffset;
+    await this.#until('the time to advance', () => {
+      const hasSpread = this.#spreadTime(timeOffset);
+      for (const group of this.#addresses.keys()) this.#requireMajority(group);
+      return hasSpread || undefined;
+    });
+  }
+
+  /** The caller cannot await a blocking command before an advance, so this waits until the nodes have it. */
+  async #flush(): Promise<void> {
+    await Promise.all(this.#addresses.map((_, group) => this.leader(group)));
+    // Some clients write their commands in a later turn of the event loop.
+    for (let turn = 0; turn < 2; turn++) await new Promise((resolve) => setRealTimeout(resolve, 0));
+    this.#balancer?.flush();
+    await this.#until('the load balancer', () => true);
+    for (const { process } of this.#running) process?.flush();
+    await this.#until(
+      'the nodes to answer',
+      () => this.#running.every(({ process }) => process?.flushing === 0) || undefined,
+    );
+  }
+
+  /** Tells the running nodes of all advances, and returns whether they have applied those up to `wanted`. */
+  #spreadTime(wanted: number = this.#timeOffset): boolean {
+    for (const { process } of this.#running) process?.advanceTo(this.#timeOffset);
+    return this.#running.every(({ process }) => (process?.role.timeOffset ?? 0) >= wanted);
   }
 
   stop(): Promise<void> {
@@ -104,31 +159,12 @@ export class Cluster {
     }
   }
 
-  #add(dir: string, ports: Ports, all: readonly Ports[]): void {
-    const port = ports[this.#plan.urlPort] ?? 0;
-    const endpoint = (): Endpoint => this.#endpointAt(port);
-    const member: Member = {
-      args: commandLine(this.#plan, dir, ports, all),
-      process: null,
-      handle: {
-        get url(): string {
-          return endpoint().url;
-        },
-        get host(): string {
-          return endpoint().host;
-        },
-        get pid(): number | undefined {
-          return member.process?.pid;
-        },
-        port,
-        ports,
-        dir,
-        kill: async () => member.process?.kill(),
-        restart: () => this.#restart(member),
-        exited: async (): Promise<Exit> => member.process?.exited() ?? { code: null, signal: null },
-      },
-    };
-    this.#members.push(member);
+  #add(dir: string, ports: Ports, group: number): void {
+    const server = { dir: this.folder.path, groups: this.#addresses, group };
+    const args = commandLine(this.#plan, dir, ports, server);
+    const endpoint = (): Endpoint => this.#endpointAt(ports[this.#plan.urlPort] ?? 0);
+    const restart = (member: Member): Promise<void> => this.#restart(member);
+    this.#members.push(new Member({ args, group, dir, ports, endpoint, restart }));
   }
 
   #launch(member: Member): NodeProcess {
@@ -136,6 +172,16 @@ export class Cluster {
     const { log } = this.#plan;
     member.process = new NodeProcess({
       args: member.args,
+      owner: {
+        options: [...this.#plan.parameters.keys()],
+        dir: this.folder.path,
+        isTemporary: this.folder.isTemporary,
+        isNew: this.folder.isNew && member.process === null,
+        groups: this.#addresses,
+        group: member.handle.group,
+        isRestart: member.process !== null,
+        timeOffset: this.#timeOffset,
+      },
       cwd: this.#cwd,
       lifeline: this.#janitor?.lifeline ?? null,
       log: log === undefined ? null : (line) => log(line, member.handle),
@@ -149,9 +195,11 @@ export class Cluster {
     await old?.kill();
     // Of two calls at once, the second waits for the process of the first.
     const next = member.process === old ? this.#launch(member) : member.process;
+    const timeOffset = this.#timeOffset;
     await this.#until('the node to restart', () => {
       if (next?.failure) throw next.failure;
-      return (next?.access && (next.role.serves || !this.#hasMajority)) || undefined;
+      const isBack = next?.role.serves === true && next.role.timeOffset >= timeOffset;
+      return (next?.access && (isBack || !this.#hasMajority(member.handle.group))) || undefined;
     });
   }
 
@@ -159,18 +207,37 @@ export class Cluster {
     return this.#members.filter(({ process }) => process?.isRunning === true);
   }
 
-  get #hasMajority(): boolean {
-    return this.#running.length * 2 > this.#members.length;
+  #runningIn(group: number): Member[] {
+    return this.#running.filter(({ handle }) => handle.group === group);
+  }
+
+  #hasMajority(group: number): boolean {
+    const { nodes } = this.#plan;
+    const running = this.#runningIn(group).length;
+    // A pair gets its third vote from a witness in a node of another group.
+    const mayHaveWitness = nodes === 2 && this.#running.length > running;
+    return (running + Number(mayHaveWitness)) * 2 > nodes;
+  }
+
+  #requireMajority(group: number): void {
+    if (this.#hasMajority(group)) return;
+    const { nodes, groups } = this.#plan;
+    const running = `${this.#runningIn(group).length} of ${nodes} nodes run`;
+    const where = groups > 1 ? ` in group ${group}` : '';
+    throw new Failure('NO_MAJORITY', `There is no leader${where}: ${running}. Restart another`);
   }
 
   #changed(): void {
-    // Followers come first, because their connections survive the leader's death.
+    this.#access ??= this.#members[0]?.process?.access ?? null;
+    this.#spreadTime();
+    // Followers and later groups come first, because their connections survive the death of `leader()`.
     const rank = ({ process }: Member): number =>
       process?.role.serves !== true ? 2 : Math.sign(process.role.leadsTerm);
-    const listening = this.#running.filter(({ process }) => process?.access !== null);
-    this.#balancer?.route(
-      listening.sort((a, b) => rank(a) - rank(b)).map(({ handle }) => handle.port),
-    );
+    const targets = this.#running
+      .filter(({ process }) => process?.access !== null)
+      .sort((a, b) => rank(a) - rank(b) || b.handle.group - a.handle.group)
+      .map(({ handle }) => handle.port);
+    if (this.#access !== null) this.#balancer?.route({ targets, bind: this.#access.bind });
     for (const check of [...this.#waits]) check();
   }
 
@@ -204,13 +271,19 @@ export class Cluster {
 
   #timedOut(what: string): Failure {
     const warnings = new Set(this.#members.flatMap(({ process }) => process?.warning || []));
-    const text = `Waited ${this.#plan.timeout} ms (startTimeout) for ${what}`;
+    const text = `Waited ${this.#plan.timeout} ms for ${what}. Raise startTimeout, or pass a log function to see why`;
     return new Failure('TIMEOUT', [text, ...warnings].join('\n'));
   }
 
   #endpointAt(port: number): Endpoint {
-    const host = this.#host;
-    return { host, port, url: `${this.#prefix}${host.includes(':') ? `[${host}]` : host}:${port}` };
+    const { host = LOOPBACK, password = '' } = this.#access ?? {};
+    const scheme = this.#plan.ports.has('port') ? 'redis' : 'rediss';
+    const login = password === '' ? '' : `default:${percentEncoded(password)}@`;
+    return {
+      host,
+      port,
+      url: `${scheme}://${login}${host.includes(':') ? `[${host}]` : host}:${port}`,
+    };
   }
 }
 
@@ -221,6 +294,10 @@ function workingDirectory(): string {
   } catch {
     return '';
   }
+}
+
+function badArgument(rule: string, value: unknown): Failure {
+  return new Failure('BAD_ARGUMENT', `${rule}, not ${inspect(value)}`);
 }
 
 function stopped(): Failure {

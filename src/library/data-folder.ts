@@ -1,35 +1,67 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../base/message-of.ts';
-import { Failure } from './failure.ts';
+import { withRemedy } from './failure.ts';
+import type { Plan } from './options.ts';
 
 const NODE_FOLDER = /^node\d+$/;
 /** The lock beside a Raft log has the log's name, whatever `raft.log-filename` is. */
 const LOCK = /^\.(.+)\.lock$/;
 const DEFAULT_LOG = 'redisraft.db';
+const GROUP_FOLDER = /^group\d+$/;
+/** This empty file exists once all groups have been formed. From then on, none may be missing. */
+const FORMED = /^formed-(\d+)x(\d+)$/;
 
-/** Where a server keeps its data: a lone node in the directory itself, several in `node1`, `node2` … */
+type Shape = Pick<Plan, 'groups' | 'nodes'>;
+
+/**
+ * Where a server keeps its data: a lone node in the directory itself, several in `node1`, `node2` …, and
+ * several groups in `group1/node1` …
+ */
 export class DataFolder {
   readonly path: string;
   readonly isTemporary: boolean;
   /** Each node's `dir`. */
   readonly nodes: readonly string[];
+  /** No node has any data yet. */
+  readonly isNew: boolean;
+  readonly #shape: Shape;
   /** The outermost directory that was created for `dir`. */
   readonly #created: string | undefined;
 
-  constructor(dir: string | undefined, count: number) {
+  constructor(dir: string | undefined, shape: Shape) {
+    this.#shape = shape;
     this.isTemporary = dir === undefined;
     try {
       this.path = path.resolve(dir ?? mkdtempSync(path.join(tmpdir(), 'balsa-')));
       this.#created = createFolder(this.path);
-      checkLayout(this.path, count);
+      checkGroups(this.path, shape);
+      if (shape.groups === 1) checkLayout(this.path, shape.nodes);
+      this.nodes = nodeFolders(this.path, shape);
+      this.isNew = !this.nodes.some(hasLog);
+      for (const folder of this.nodes) createFolder(path.dirname(folder));
     } catch (cause) {
       const { code = 'BAD_CONFIG' } = cause as NodeJS.ErrnoException;
-      throw new Failure(code, `Cannot use ${dir ?? tmpdir()}: ${messageOf(cause)}`, { cause });
+      throw withRemedy(code, `Cannot use ${dir ?? tmpdir()}: ${messageOf(cause)}`, { cause });
     }
-    const folderOf = (i: number): string => path.join(this.path, `node${i + 1}`);
-    this.nodes = count === 1 ? [this.path] : Array.from({ length: count }, (_, i) => folderOf(i));
+  }
+
+  markFormed(): void {
+    const { groups, nodes } = this.#shape;
+    if (groups === 1) return;
+    const mark = `formed-${groups}x${nodes}`;
+    for (const name of readdirSync(this.path))
+      if (FORMED.test(name) && name !== mark) rmSync(path.join(this.path, name));
+    writeFileSync(path.join(this.path, mark), '');
   }
 
   removeIfTemporary(): void {
@@ -39,7 +71,7 @@ export class DataFolder {
   /** After a failed start: removes the directories that it has created, unless they hold data. */
   undoCreation(): void {
     if (this.#created === undefined || !existsSync(this.path)) return;
-    if (this.nodes.some((folder) => existsSync(folder) && hasLog(folder))) return;
+    if (this.nodes.some(hasLog)) return;
     removeFolder(this.path);
     const isCreated = (folder: string): boolean => folder.length >= (this.#created?.length ?? 0);
     for (let up = path.dirname(this.path); isCreated(up); up = path.dirname(up)) {
@@ -70,15 +102,64 @@ function removeFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 }
 
+function nodeFolders(root: string, { groups, nodes }: Shape): string[] {
+  if (groups > 1)
+    return numbered(root, 'group', groups).flatMap((group) => numbered(group, 'node', nodes));
+  return nodes > 1 ? numbered(root, 'node', nodes) : [root];
+}
+
+function numbered(folder: string, word: string, count: number): string[] {
+  return Array.from({ length: count }, (_, i) => path.join(folder, `${word}${i + 1}`));
+}
+
+/** Keys are spread over the groups, so their number cannot change from one start to the next. */
+function checkGroups(root: string, { groups, nodes }: Shape): void {
+  if (groups > 1 && (hasLog(root) || lastNode(root) > 0))
+    throw new Error('it has the data of one group. Leave out groups, or use another dir');
+  const formed = readdirSync(root)
+    .map((name) => FORMED.exec(name))
+    .find((match) => match !== null);
+  const last = lastWithData(root, GROUP_FOLDER, (folder) => lastNode(folder) > 0);
+  if (last === 0) return;
+  const had = formed
+    ? { groups: Number(formed[1]), nodes: Number(formed[2]) }
+    : {
+        groups: Math.max(2, last, groups),
+        nodes: Math.max(nodes, ...numbered(root, 'group', last).map(lastNode)),
+      };
+  if (had.groups !== groups || had.nodes !== nodes)
+    throw new Error(
+      `it has the data of a sharded cluster. Use groups: ${had.groups} and nodes: ${had.nodes}, or another dir`,
+    );
+  const lost = formed && numbered(root, 'group', groups).find((folder) => lastNode(folder) === 0);
+  if (lost)
+    throw new Error(
+      `the data of ${path.basename(lost)} is missing. Put it back, or use another dir`,
+    );
+}
+
+function lastNode(folder: string): number {
+  return lastWithData(folder, NODE_FOLDER, hasLog);
+}
+
+/** Returns the highest number among the subfolders with such a name and with data, or 0. */
+function lastWithData(
+  folder: string,
+  pattern: RegExp,
+  hasData: (folder: string) => boolean,
+): number {
+  const numbers = (existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [])
+    .filter((entry) => !entry.isFile() && pattern.test(entry.name))
+    .filter(({ name }) => hasData(path.join(folder, name)))
+    .map(({ name }) => Number(name.replace(/\D+/, '')));
+  return Math.max(0, ...numbers);
+}
+
 /** With too few nodes, or in the other layout, the server would ignore data that is there. */
 function checkLayout(folder: string, count: number): void {
   if (count > 1 && hasLog(folder))
     throw new Error('it has the data of one node. Use nodes: 1, or move its files into node1');
-  const numbers = readdirSync(folder, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && NODE_FOLDER.test(entry.name))
-    .filter(({ name }) => hasLog(path.join(folder, name)))
-    .map(({ name }) => Number(name.slice('node'.length)));
-  const had = Math.max(0, ...numbers);
+  const had = lastNode(folder);
   if (had > (count === 1 ? 0 : count))
     throw new Error(
       `it has the data of a cluster, up to node${had}. Use nodes: ${Math.max(had, 2)} or more`,
@@ -86,7 +167,7 @@ function checkLayout(folder: string, count: number): void {
 }
 
 function hasLog(folder: string): boolean {
-  const names = readdirSync(folder);
+  const names = existsSync(folder) ? readdirSync(folder) : [];
   const logs = [DEFAULT_LOG, ...names.flatMap((name) => LOCK.exec(name)?.[1] ?? [])];
   return logs.some((log) => names.includes(log));
 }

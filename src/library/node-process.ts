@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
+import type { Ownership } from '../base/ownership.ts';
 import { MALLOC_SETTINGS } from '../world/service/malloc.ts';
 import {
   type Access,
   type DaemonReport,
+  NO_ROLE,
   type NodeRole,
   OWNED_ENV,
   type OwnerOrder,
@@ -23,6 +25,7 @@ const MAY_USE_TLS = /^--(include|ldap\.|tls-(?!port "0")|raft\.tls-)/;
 
 interface NodeSetup {
   readonly args: readonly string[];
+  readonly owner: Ownership;
   /** Where relative paths among `args` begin. */
   readonly cwd: string;
   /** See `janitor.ts`. */
@@ -36,19 +39,23 @@ interface NodeSetup {
 export class NodeProcess {
   /** Null until it listens. */
   access: Access | null = null;
-  role: NodeRole = { serves: false, leadsTerm: 0 };
+  role: NodeRole = NO_ROLE;
   /** Null while it runs. */
   exit: Exit | null = null;
   /** The host has asked it to end. */
   isEnding = false;
   /** The last warning in its log. */
   warning = '';
+  /** How many calls of {@link flush} it has yet to answer. */
+  flushing = 0;
   readonly #child: Child;
+  /** The sum of the advances that it has been told of. */
+  #timeOffset: number;
   #output = '';
   /** The first reason that it has given for its end. */
   #reported: { readonly code: string; readonly text: string } | null = null;
 
-  constructor({ args, cwd, lifeline, log, changed }: NodeSetup) {
+  constructor({ args, owner, cwd, lifeline, log, changed }: NodeSetup) {
     const env: NodeJS.ProcessEnv = { ...OWNED_ENV };
     for (const [name, value] of Object.entries(MALLOC_SETTINGS))
       env[name] = process.env[name] ?? value;
@@ -56,6 +63,7 @@ export class NodeProcess {
     env['MSGPACKR_NATIVE_ACCELERATION_DISABLED'] = 'true';
     // With this variable, Node.js parses all its root certificates before it runs any code.
     if (!args.some((arg) => MAY_USE_TLS.test(arg))) env['NODE_EXTRA_CA_CERTS'] = undefined;
+    this.#timeOffset = owner.timeOffset;
     const output = log === null ? 'ignore' : 'pipe';
     this.#child = new Child('main', {
       stdio: ['ignore', output, 'pipe', 'ipc', lifeline ?? 'ignore'],
@@ -76,7 +84,7 @@ export class NodeProcess {
       changed();
     });
     // Not as arguments of the process, where every user could read a password.
-    this.#child.send({ args, files: new Map() });
+    this.#child.send({ args, owner, files: new Map() });
   }
 
   get pid(): number | undefined {
@@ -100,6 +108,23 @@ export class NodeProcess {
     return unexplainedExit('The node', exit, said);
   }
 
+  flush(): void {
+    if (this.access === null) return;
+    this.flushing++;
+    this.#child.send({ kind: 'flush' } satisfies OwnerOrder);
+  }
+
+  link(): void {
+    this.#child.send({ kind: 'link' } satisfies OwnerOrder);
+  }
+
+  /** Does nothing until the node listens. */
+  advanceTo(timeOffset: number): void {
+    if (this.access === null || timeOffset <= this.#timeOffset) return;
+    this.#timeOffset = timeOffset;
+    this.#child.send({ kind: 'advance', timeOffset } satisfies OwnerOrder);
+  }
+
   exited(): Promise<Exit> {
     return this.#child.exited();
   }
@@ -121,6 +146,7 @@ export class NodeProcess {
   #receive(report: DaemonReport): void {
     if (report.kind === 'warning') this.warning = report.text;
     else if (report.kind === 'access') this.access = report.access;
+    else if (report.kind === 'flushed') this.flushing--;
     else if (report.kind === 'role') this.role = report.role;
     else if (report.kind === 'failed') this.#reported ??= report;
   }

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import path from 'node:path';
 import type { PortName, StartOptions } from './api.ts';
 import { Failure } from './failure.ts';
-import { LOOPBACK, type ReservedPorts } from './ports.ts';
 
 const MAX_NODES = 9;
+const MAX_GROUPS = 16;
+const MAX_PORT = 65_535;
 const START_TIMEOUT = 60_000;
 /** The longest delay of Node's timers. */
 const MAX_TIMEOUT = 2 ** 31 - 1;
@@ -17,17 +17,31 @@ export const PORT_NAMES: readonly PortName[] = [
   'raft.standalone-port',
 ];
 /** Directives of several words, which may be repeated. */
-const LINES: readonly string[] = ['user', 'rename-command', 'loadmodule'];
+export const LINES: readonly string[] = ['user', 'rename-command', 'loadmodule'];
 /** What makes several nodes one cluster, or must differ between them. */
 const OF_ONE_NODE = ['raft.peers', 'raft.addr', 'raft.id', 'raft.init', 'raft.witness'];
-const FILES_OF_ONE_NODE = ['unixsocket', 'pidfile', 'raft.log-filename'];
+const OFF_FOR_SEVERAL = [
+  'pidfile',
+  'cluster-announce-ip',
+  'cluster-announce-hostname',
+  'cluster-announce-port',
+  'cluster-announce-tls-port',
+  'replica-announce-port',
+  'slave-announce-port',
+];
+/** With these, nodes may be unable to log in to each other by `requirepass`. */
+const OTHER_LOGINS = ['user', 'aclfile', 'include', 'masterauth', 'primaryauth', 'masterauth-file'];
+/** URLs name the first of these that is open. */
+const URL_PORTS: readonly PortName[] = ['raft.standalone-port', 'port', 'tls-port'];
 
 export type Ports = Partial<Record<PortName, number>>;
-type Value = string | readonly string[];
+export type Value = string | readonly string[];
 
 /** The options of `start()`, checked as far as the server does not check them itself. */
 export interface Plan {
-  readonly count: number;
+  readonly groups: number;
+  /** How many nodes each group has. */
+  readonly nodes: number;
   readonly dir: string | undefined;
   readonly log: StartOptions['log'];
   readonly timeout: number;
@@ -43,8 +57,17 @@ export interface Plan {
 export function readOptions(options: StartOptions): Plan {
   if (typeof options !== 'object' || options === null || Array.isArray(options))
     throw bad('start() takes an object of options, such as { dir }');
-  const { nodes: count = 1, dir, log, startTimeout: timeout = START_TIMEOUT, ...others } = options;
-  if (!isBetween(count, 1, MAX_NODES)) throw bad(`nodes must be an integer from 1 to ${MAX_NODES}`);
+  const {
+    nodes = 1,
+    groups = 1,
+    dir,
+    log,
+    startTimeout: timeout = START_TIMEOUT,
+    ...others
+  } = options;
+  if (!isBetween(nodes, 1, MAX_NODES)) throw bad(`nodes must be an integer from 1 to ${MAX_NODES}`);
+  if (!isBetween(groups, 1, MAX_GROUPS))
+    throw bad(`groups must be an integer from 1 to ${MAX_GROUPS}`);
   if (!isBetween(timeout, 1, MAX_TIMEOUT))
     throw bad(`startTimeout must be an integer from 1 to ${MAX_TIMEOUT}`);
   if (dir !== undefined && (typeof dir !== 'string' || dir === ''))
@@ -58,16 +81,31 @@ export function readOptions(options: StartOptions): Plan {
     parameters.set(name, Array.isArray(value) ? value.map(textOf(name)) : textOf(name)(value));
   }
   checkFixed(parameters);
-  if (count > 1) checkShared(parameters);
+  const count = groups * nodes;
+  if (count > 1) checkShared(parameters, groups);
   const ports = takePorts(parameters);
-  const urlPort = (['raft.standalone-port', 'port'] as const).find((name) => ports.has(name));
+  const urlPort = URL_PORTS.find((name) => ports.has(name)) ?? 'port';
+  checkRanges(ports, urlPort, count);
+  // Cluster clients need main ports, where each node answers for its own group.
+  if (groups > 1 && urlPort !== 'raft.standalone-port')
+    ports.set('raft.standalone-port', ports.get(urlPort) ?? 'auto').set(urlPort, 'auto');
   const defaults = new Map<string, Value>();
-  // With ACL users, nodes cannot log in to each other by `requirepass`.
-  if (count > 1 && ['user', 'aclfile', 'include'].some((name) => parameters.has(name)))
+  // Groups log in to each other all the time, also after a client has changed the users.
+  if (groups > 1 || (nodes > 1 && OTHER_LOGINS.some((name) => parameters.has(name))))
     defaults.set('raft.cluster-password', randomUUID());
   if (!mayBeKnown({ parameters, ports, dir }))
     defaults.set('raft.founding-delay', '0').set('raft.address-change-delay', '0');
-  return { count, dir, log, timeout, ports, urlPort: urlPort ?? 'tls-port', defaults, parameters };
+  return {
+    groups,
+    nodes,
+    dir,
+    log,
+    timeout,
+    ports,
+    urlPort: groups > 1 ? 'raft.standalone-port' : urlPort,
+    defaults,
+    parameters,
+  };
 }
 
 function checkFixed(parameters: ReadonlyMap<string, Value>): void {
@@ -77,26 +115,30 @@ function checkFixed(parameters: ReadonlyMap<string, Value>): void {
     throw bad('raft.standalone-port cannot be 0: url is a standalone port');
   if ((parameters.get('daemonize') ?? 'no') !== 'no')
     throw bad('daemonize cannot be turned on: the server ends with this program. Use balsa-server');
+  if (['systemd', 'upstart'].includes(String(parameters.get('supervised'))))
+    throw bad('supervised cannot be set: this program supervises the nodes. Use balsa-server');
 }
 
-function checkShared(parameters: ReadonlyMap<string, Value>): void {
+function checkShared(parameters: ReadonlyMap<string, Value>, groups: number): void {
   for (const name of OF_ONE_NODE)
-    if (parameters.has(name)) throw bad(`${name} cannot be set for several nodes. Use nodes: 1`);
-  for (const name of FILES_OF_ONE_NODE) {
-    const file = String(parameters.get(name) ?? '');
-    // A relative pidfile is in the working directory, and the other two are in each node's dir.
-    if (name === 'pidfile' ? file !== '' : path.isAbsolute(file))
-      throw bad(`Several nodes cannot share the ${name} ${file}`);
+    if (parameters.has(name))
+      throw bad(`${name} cannot be set for several nodes. Leave it out, or start one node`);
+  if (groups > 1 && parameters.has('raft.slot-config'))
+    throw bad('raft.slot-config cannot be set for several groups: they share the slots evenly');
+  for (const name of OFF_FOR_SEVERAL) {
+    const value = String(parameters.get(name) ?? '');
+    if (value !== '' && value !== '0')
+      throw bad(`Several nodes cannot share the ${name} ${value}. Leave it out`);
   }
 }
 
 /** Moves the ports that are in use out of `parameters`. */
-function takePorts(parameters: Map<string, Value>): Plan['ports'] {
+function takePorts(parameters: Map<string, Value>): Map<PortName, number | 'auto'> {
   const ports = new Map<PortName, number | 'auto'>();
   for (const name of PORT_NAMES) {
     const text = String(parameters.get(name) ?? (name === 'port' ? 'auto' : 0));
     parameters.delete(name);
-    if (text !== 'auto' && !(/^\d+$/.test(text) && Number(text) <= 65535))
+    if (text !== 'auto' && !(/^\d+$/.test(text) && Number(text) <= MAX_PORT))
       throw bad(`${name} must be an integer from 0 to 65535 or 'auto', not '${text}'`);
     if (Number(text) !== 0) ports.set(name, text === 'auto' ? text : Number(text));
   }
@@ -108,40 +150,22 @@ function takePorts(parameters: Map<string, Value>): Plan['ports'] {
   return ports;
 }
 
-/**
- * Each node's ports. With several nodes, the number given for the URL's port is the load balancer's,
- * and any other number counts up from node to node.
- */
-export async function choosePorts(plan: Plan, reserved: ReservedPorts): Promise<Ports[]> {
-  const all: Ports[] = [];
-  for (let i = 0; i < plan.count; i++) {
-    const ports: Ports = {};
-    for (const [name, given] of plan.ports) {
-      const isFree = given === 'auto' || (plan.count > 1 && name === plan.urlPort);
-      ports[name] = isFree ? await reserved.take() : given + i;
+/** With several nodes, a number stands for as many ports, except that of the URL. */
+function checkRanges(ports: Plan['ports'], urlPort: PortName, count: number): void {
+  const users = new Map<number, PortName>();
+  const why = count > 1 ? `, because ports count up for ${count} nodes` : '';
+  for (const [name, given] of ports) {
+    for (let i = 0; given !== 'auto' && i < (name === urlPort ? 1 : count); i++) {
+      const other = users.get(given + i);
+      if (given + i > MAX_PORT)
+        throw bad(`${name} ${given} is too high${why}. Use a lower one, or 'auto'`);
+      if (other !== undefined)
+        throw bad(
+          `${other} and ${name} both need port ${given + i}${why}. Change one, or use 'auto'`,
+        );
+      users.set(given + i, name);
     }
-    all.push(ports);
   }
-  return all;
-}
-
-/** The command line of the node with the ports `own`, in a cluster with the ports `all`. */
-export function commandLine(plan: Plan, dir: string, own: Ports, all: readonly Ports[]): string[] {
-  const { parameters } = plan;
-  const addressOf = (ports: Ports): string => `${LOOPBACK}:${ports.port ?? ports['tls-port']}`;
-  // Later lines win.
-  const lines = new Map<string, Value>([['include', []], ...parameters]);
-  lines.set('standalone', 'yes').set('dir', dir);
-  for (const name of PORT_NAMES) lines.set(name, String(own[name] ?? 0));
-  lines.set('raft.standalone-port', String(own[plan.urlPort]));
-  if (all.length > 1)
-    lines.set('raft.addr', addressOf(own)).set('raft.peers', all.map(addressOf).join(','));
-  return [...plan.defaults, ...lines].flatMap(([name, value]) => {
-    const values = [value].flat();
-    if (LINES.includes(name)) return values.map((line) => `--${name} ${line}`);
-    const joined = name === 'include' ? values : [values.join(' ')];
-    return joined.map((text) => `--${name} ${quoted(text)}`);
-  });
 }
 
 /**
@@ -155,13 +179,6 @@ function mayBeKnown({
 }: Pick<Plan, 'parameters' | 'ports' | 'dir'>): boolean {
   const isLasting = dir !== undefined && (ports.get('port') ?? ports.get('tls-port')) !== 'auto';
   return parameters.has('raft.peers') || (isLasting && parameters.has('bind'));
-}
-
-/** One word of redis.conf, whatever it holds. */
-function quoted(text: string): string {
-  const escaped = (char: string): string =>
-    `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
-  return `"${text.replace(/["\\]|[^ -\uffff]/g, escaped)}"`;
 }
 
 function textOf(name: string): (value: unknown) => string {

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import * as net from 'node:net';
+import { withRemedy } from './failure.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
@@ -23,6 +24,9 @@ export class ReservedPorts {
       const client = this.#keep(net.connect(port, LOOPBACK));
       await Promise.all([once(listener, 'connection'), once(client, 'connect')]);
       return port;
+    } catch (cause) {
+      const { code = 'EXITED', message } = cause as NodeJS.ErrnoException;
+      throw withRemedy(code, `Cannot reserve a port: ${message}`, { cause });
     } finally {
       listener.close();
     }

@@ -25,7 +25,8 @@ export async function start(options: StartOptions = {}): Promise<Server> {
     ...cluster.endpoint,
     dir: cluster.folder.path,
     nodes: cluster.nodes,
-    leader: () => cluster.leader(),
+    leader: (group) => cluster.leader(group),
+    advanceTime: (milliseconds) => cluster.advanceTime(milliseconds),
     stop,
     [dispose]: stop,
   };

@@ -132,8 +132,9 @@ export class Listeners {
           const text = `Cannot listen on unixsocket ${path}: ${error.message}. Check its directory`;
           // With a port the node is still useful, and balsa 0.1 starts with such a line.
           const hasPort = settings.port > 0 || settings.tlsPort > 0;
-          if (hasPort) logger.warning(text);
-          ready(hasPort ? null : new Error(text));
+          const mayGoOn = hasPort && !this.#server.config.owner?.options.includes('unixsocket');
+          if (mayGoOn) logger.warning(text);
+          ready(mayGoOn ? null : new Error(text));
         },
         accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#mainHandler }),
       },

@@ -5,6 +5,7 @@ import { promisify } from 'node:util';
 import { flushDirectory, openDirectory } from '../../raftlog/nodejs-directory.ts';
 import { damagedStore } from './level-errors.ts';
 import { LogCheck } from './level-log.ts';
+import { needsSync } from './service/temporary-data.ts';
 
 /** Names of data files. LevelDB has other files before it has ever stored anything. */
 const DATA_FILE = /^\d+\.(log|ldb|sst|blob)$/;
@@ -70,6 +71,7 @@ function doomedName(folder: string): string {
 }
 
 export async function syncFolder(folder: string): Promise<void> {
+  if (!needsSync(folder)) return;
   const descriptor = openDirectory(folder);
   try {
     await promisify(flushDirectory)(descriptor);

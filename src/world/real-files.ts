@@ -1,5 +1,6 @@
 import * as fs from 'node:fs';
 import { NodeFile, nodeFiles } from '../../raftlog/nodejs-files.ts';
+import { needsSync } from './service/temporary-data.ts';
 import type { File, Files } from './world.ts';
 
 /** The files of this machine. Failing calls throw Node's own error, which has a `code`. */
@@ -10,7 +11,14 @@ export const realFiles: Files = {
     const flags = access | (options.create ? fs.constants.O_CREAT : 0);
     const descriptor = fs.openSync(path, flags, 0o644);
     if (options.like !== undefined) copyAccess(options.like, descriptor);
-    return new RealFile(descriptor);
+    return new RealFile(descriptor, path);
+  },
+  syncDirectory(path: string): void {
+    if (needsSync(path)) nodeFiles.syncDirectory(path);
+  },
+  syncDirectoryCallback(path: string, done: (error: Error | null) => void): void {
+    if (needsSync(path)) nodeFiles.syncDirectoryCallback?.(path, done);
+    else setImmediate(done, null);
   },
 };
 
@@ -18,7 +26,7 @@ export const realFiles: Files = {
 export function unsyncableFolder(folder: string): Error | null {
   try {
     fs.accessSync(folder, fs.constants.W_OK);
-    realFiles.syncDirectory(folder);
+    nodeFiles.syncDirectory(folder);
     return null;
   } catch (cause) {
     const { code = '' } = cause as NodeJS.ErrnoException;
@@ -41,6 +49,22 @@ function copyAccess(from: string, to: number): void {
 }
 
 class RealFile extends NodeFile implements File {
+  readonly #path: string;
+
+  constructor(descriptor: number, path: string) {
+    super(descriptor);
+    this.#path = path;
+  }
+
+  override sync(): void {
+    if (needsSync(this.#path)) super.sync();
+  }
+
+  override syncCallback(done: (error: Error | null) => void): void {
+    if (needsSync(this.#path)) super.syncCallback(done);
+    else setImmediate(done, null);
+  }
+
   isAt(path: string): boolean {
     try {
       const there = fs.statSync(path);

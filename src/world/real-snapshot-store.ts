@@ -15,6 +15,7 @@ import { TableScan } from './level-files/table-scan.ts';
 import { checkLevel, holdsLevel, makeSafeFolder, removeFolder } from './level-folder.ts';
 import { endOfSlice } from './level-slices.ts';
 import { LevelView } from './level-view.ts';
+import { needsSync } from './service/temporary-data.ts';
 import type {
   ReclaimRange,
   SnapshotBatch,
@@ -141,7 +142,7 @@ async function scanStore(path: string): Promise<StoreView> {
 async function openFolder(path: string): Promise<number> {
   const folder = openDirectory(path);
   try {
-    await syncDescriptor(folder);
+    if (needsSync(path)) await syncDescriptor(folder);
     return folder;
   } catch (error) {
     fs.closeSync(folder);
@@ -317,10 +318,11 @@ class RealSnapshotStore implements SnapshotStore {
       await batch.close();
       throw this.#failure;
     }
-    await batch._write({ sync: true });
+    const sync = needsSync(this.#path);
+    await batch._write({ sync });
     await this.#batches.give(batch, bytes);
     // LevelDB may have started another log for this batch, and does not make its name durable.
-    await syncDescriptor(this.#folder);
+    if (sync) await syncDescriptor(this.#folder);
   }
 
   #use(): void {

@@ -14,19 +14,46 @@ function putLog(folder: string): void {
 
 t.test('a number of nodes that would ignore data is refused', async (t) => {
   putLog(path.join(base, 'one'));
-  t.throws(() => new DataFolder(path.join(base, 'one'), 3), /data of one node/);
+  t.throws(
+    () => new DataFolder(path.join(base, 'one'), { groups: 1, nodes: 3 }),
+    /data of one node/,
+  );
   putLog(path.join(base, 'three', 'node3'));
   for (const count of [1, 2])
-    t.throws(() => new DataFolder(path.join(base, 'three'), count), /Use nodes: 3 or more/);
-  t.equal(new DataFolder(path.join(base, 'three'), 5).nodes.length, 5);
+    t.throws(
+      () => new DataFolder(path.join(base, 'three'), { groups: 1, nodes: count }),
+      /Use nodes: 3 or more/,
+    );
+  t.equal(new DataFolder(path.join(base, 'three'), { groups: 1, nodes: 5 }).nodes.length, 5);
+});
+
+t.test('a sharded cluster opens only in its own shape, and with all its groups', async (t) => {
+  const dir = path.join(base, 'groups');
+  const shape = { groups: 2, nodes: 3 };
+  t.throws(() => new DataFolder(path.join(base, 'one'), shape), /data of one group/);
+  putLog(path.join(dir, 'group1', 'node1'));
+  const interrupted = new DataFolder(dir, shape);
+  for (const folder of interrupted.nodes) putLog(folder);
+  interrupted.markFormed();
+  for (const [groups, nodes] of [
+    [1, 1],
+    [1, 3],
+    [3, 3],
+    [2, 1],
+    [2, 5],
+  ])
+    t.throws(() => new DataFolder(dir, { groups, nodes }), /Use groups: 2 and nodes: 3/);
+  t.notOk(new DataFolder(dir, shape).isNew);
+  rmSync(path.join(dir, 'group2'), { recursive: true });
+  t.throws(() => new DataFolder(dir, shape), /data of group2 is missing/);
 });
 
 t.test('a failed start removes only directories that are new and hold no data', async (t) => {
-  new DataFolder(path.join(base, 'a', 'b'), 1).undoCreation();
+  new DataFolder(path.join(base, 'a', 'b'), { groups: 1, nodes: 1 }).undoCreation();
   t.notOk(existsSync(path.join(base, 'a')));
-  new DataFolder(base, 1).undoCreation();
+  new DataFolder(base, { groups: 1, nodes: 1 }).undoCreation();
   t.ok(existsSync(base));
-  const used = new DataFolder(path.join(base, 'used'), 1);
+  const used = new DataFolder(path.join(base, 'used'), { groups: 1, nodes: 1 });
   putLog(used.path);
   used.undoCreation();
   used.removeIfTemporary();
@@ -34,5 +61,8 @@ t.test('a failed start removes only directories that are new and hold no data', 
 });
 
 t.test('a directory that cannot be created is refused with the code of the system', async (t) => {
-  t.throws(() => new DataFolder('/proc/balsa', 1), { code: /^E/, message: /Cannot use \/proc/ });
+  t.throws(() => new DataFolder('/proc/balsa', { groups: 1, nodes: 1 }), {
+    code: /^E/,
+    message: /Cannot use \/proc/,
+  });
 });

@@ -1,4 +1,6 @@
 import type { Copies, CopiesWanted } from '../../commands/local.ts';
+import type { Config } from '../../config/config.ts';
+import { isUnsyncedByDefault } from '../../config/owned.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
@@ -17,6 +19,7 @@ const UNBLOCKED = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK'
 
 interface CopiesHost extends OwnSessionHost {
   readonly world: World;
+  readonly config: Config;
   readonly node: Node;
   readonly replication: { readonly replicas: Pick<Replicas, 'countWith'> };
 }
@@ -86,7 +89,7 @@ export class CopyWaits {
   #look(): void {
     const { replica } = this.#host.node;
     if (replica?.isLeader === true) {
-      this.#stored = storedBy(replica);
+      this.#stored = storedBy(replica, this.#host.config);
       this.#settle(true);
     } else {
       this.#settle(false);
@@ -140,8 +143,8 @@ export class CopyWaits {
 }
 
 /** Up to which entry the log is on the disk of each node, the leader first. */
-export function storedBy({ raft, settings }: Replica): readonly number[] {
+export function storedBy({ raft, settings }: Replica, config: Config): readonly number[] {
   const others = [...raft.progress()].map(({ match }) => match);
-  // Without fsync, nobody knows what is on the leader's disk.
-  return [settings.raftLogFsync ? raft.durable : 0, ...others];
+  // Without fsync, nobody knows what is on the leader's disk. Temporary data outlasts no power cut anyway.
+  return [settings.raftLogFsync || isUnsyncedByDefault(config) ? raft.durable : 0, ...others];
 }

@@ -47,8 +47,10 @@ export class NodeFacts implements GateFacts {
   #toldAt = Number.NEGATIVE_INFINITY;
   #toldLimit = 0;
   #tellLimitAt = 0;
+  readonly showsCluster: boolean;
 
   constructor(server: FactsHost) {
+    this.showsCluster = server.config.owner !== null && server.settings.clusterEnabled;
     this.#server = server;
     this.#leaderSeenAt = server.now();
     this.evictor = new Evictor(server, () => this.memory.ceiling.bytes);

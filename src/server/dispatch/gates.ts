@@ -26,6 +26,8 @@ export interface GateFacts {
   isForOtherGroups(command: Command, session: Session, args: Args): boolean;
   /** The groups share a `maxmemory` that even an empty dataset exceeds, as when a test provokes OOM. */
   readonly areAllGroupsFull: boolean;
+  /** The standalone port answers CLUSTER, so that cluster clients can begin at the URL of `start()`. */
+  readonly showsCluster: boolean;
   readonly access: {
     /** Why the client's user may not run this; null: it may. */
     refuse(session: Session, command: Command, args: Args): ErrorReply | null;
@@ -100,8 +102,10 @@ function servesSubscribers(command: Command, session: Session): ErrorReply | nul
     : null;
 }
 
-function clusterEnabled(command: Command, session: Session): ErrorReply | null {
-  return session.isStandalone && command.group === 'cluster' ? CLUSTER_DISABLED : null;
+function clusterEnabled(command: Command, session: Session, facts: GateFacts): ErrorReply | null {
+  return session.isStandalone && command.group === 'cluster' && !facts.showsCluster
+    ? CLUSTER_DISABLED
+    : null;
 }
 
 /**
@@ -156,7 +160,7 @@ function canBeServed(
   return (
     notListening(command, session) ??
     servesSubscribers(command, session) ??
-    clusterEnabled(command, session) ??
+    clusterEnabled(command, session, facts) ??
     obeysRenames(command, session, facts) ??
     (command.kind === 'read' ? null : mayWrite(command, session, facts, args))
   );

@@ -42,7 +42,9 @@ import {
 
 const NO_QUORUM = new ErrorReply('TIMEOUT no quorum for read');
 
-interface ReadsHost extends ReadRunnerHost, Pick<Shared, 'events' | 'settings' | 'clients'> {
+interface ReadsHost
+  extends ReadRunnerHost,
+    Pick<Shared, 'events' | 'config' | 'settings' | 'clients'> {
   readonly facts: Pick<NodeFacts, 'evictor'>;
   readonly proxy: ProxyClient;
   readonly groups: { readonly proxy: { readonly policy: { isPlain(session: Session): boolean } } };
@@ -101,7 +103,7 @@ export class Reads {
 
   attach(replica: Replica): void {
     this.#host.pubsub.attach(replica.keyspace);
-    replica.keyspace.storedBy = () => storedBy(replica);
+    replica.keyspace.storedBy = () => storedBy(replica, this.#host.config);
     this.#attached = { replica, runner: new ReadRunner(replica, this.#host) };
   }
 
@@ -272,7 +274,7 @@ export class Reads {
     // A read that will run all the same does not wait for a lock that is stuck.
     const waited = isLockedOut(keyspace, pending)
       ? now - pending.arrivedAt
-      : clock.read() - lock.time;
+      : clock.ageOf(lock.time);
     return waited < lockWaitTime(this.#host.settings);
   }
 

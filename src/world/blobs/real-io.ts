@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { withoutFirst } from '../../../raftlog/nodejs-files.ts';
 import { settle } from '../level-errors.ts';
 import { syncFolder } from '../level-folder.ts';
+import { needsSync } from '../service/temporary-data.ts';
 import { type BlobIo, blobNumber } from './io.ts';
 
 /** Blob files on this machine. Like LevelDB, it reads and writes in other threads. */
@@ -40,7 +41,7 @@ async function append(path: string, pieces: readonly Buffer[], position: number)
       rest = withoutFirst(rest, bytesWritten);
       at += bytesWritten;
     }
-    await file.datasync();
+    if (needsSync(path)) await file.datasync();
   } catch (error) {
     await file.truncate(position).catch(() => {});
     throw error;

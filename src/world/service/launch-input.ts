@@ -1,10 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import type { Ownership } from '../../base/ownership.ts';
 
 /** What a launch has read. A daemon gets it from its parent, because a pipe can be read only once. */
 export interface LaunchInput {
   readonly args: readonly (string | Uint8Array)[];
   /** Byte strings by path. */
   readonly files: Map<string, string>;
+  /** Present if a program has started this node with `start()`. */
+  readonly owner?: Ownership;
 }
 
 /** The arguments of this process. Node.js replaces bytes that are not UTF-8; Linux still has them. */

@@ -12,8 +12,11 @@ export const OWNED_ENV: Readonly<Record<string, string>> = { [MARK]: OWNED };
 /** What a client on this machine needs besides a port. */
 export interface Access {
   readonly host: string;
+  /** The addresses on which the node listens, as in `bind`. */
+  readonly bind: readonly string[];
   /** Of the default user, one byte per character; empty if there is none, or only its hash is known. */
   readonly password: string;
+  readonly mayAdvanceTime: boolean;
 }
 
 export interface NodeRole {
@@ -21,13 +24,31 @@ export interface NodeRole {
   readonly serves: boolean;
   /** The term in which it leads; 0 if it does not. */
   readonly leadsTerm: number;
+  /** It has a log, and so belongs to a group. */
+  readonly isMember: boolean;
+  /** It knows the other groups, and the options of `start()` are in force. */
+  readonly isPrepared: boolean;
+  /** The sum of the advances of the time that it has applied, in milliseconds. */
+  readonly timeOffset: number;
+  /** Its cluster has nodes that the owner has not started, and whose time the owner cannot advance. */
+  readonly hasOutsiders: boolean;
 }
+
+export const NO_ROLE: NodeRole = {
+  serves: false,
+  leadsTerm: 0,
+  isMember: false,
+  isPrepared: false,
+  timeOffset: 0,
+  hasOutsiders: false,
+};
 
 export type OwnerReport =
   /** The start has failed. `text` is empty if the reason is on standard error. */
   | { readonly kind: 'failed'; readonly code: string; readonly text: string }
   /** The ports are open. */
   | { readonly kind: 'access'; readonly access: Access }
+  | { readonly kind: 'flushed' }
   | { readonly kind: 'role'; readonly role: NodeRole };
 
 export type DaemonReport =
@@ -35,6 +56,11 @@ export type DaemonReport =
   | { readonly kind: 'warning'; readonly text: string }
   | OwnerReport;
 
-export interface OwnerOrder {
-  readonly kind: 'stop';
-}
+/** Only `stop` may be sent before the node has reported its `access`. */
+export type OwnerOrder =
+  | { readonly kind: 'stop' }
+  /** All nodes are members of their groups, so the groups can meet. */
+  | { readonly kind: 'link' }
+  /** The node reads what its clients have sent, and then reports `flushed`. */
+  | { readonly kind: 'flush' }
+  | { readonly kind: 'advance'; readonly timeOffset: number };

@@ -20,6 +20,9 @@ t.test('servers that start at once are separate, and leave nothing behind', asyn
   t.equal(await call(one, 'INCR', 'a'), 1);
   t.equal(await call(two, 'GET', 'a'), null);
   t.equal(readdirSync(temporary).length, 2);
+  await t.rejects(one.advanceTime(1), { code: 'NOT_ALLOWED', message: /enable-advance-time/ });
+  await t.rejects(call(one, 'CONFIG', 'SET', 'enable-advance-time', 'yes'), /immutable/);
+  t.same(await call(one, 'WAITAOF', '1', '0', '0'), [1, 0]);
   await Promise.all([one.stop(), one.stop(), two.stop()]);
   t.same(pids.filter(isAlive), []);
   t.same(readdirSync(temporary), []);
@@ -30,12 +33,14 @@ t.test('servers that start at once are separate, and leave nothing behind', asyn
 t.test('a dir is locked while it is in use, and reopens with its data', async (t) => {
   const dir = path.join(base, 'new', 'dätä "1"');
   {
-    await using server = await start({ dir });
+    await using server = await start({ dir, maxmemory: '64mb' });
     await call(server, 'SET', 'a', '1');
     await t.rejects(start({ dir }), { code: 'LOCKED', message: /another server is running/ });
     t.equal(await call(server, 'INCR', 'a'), 2);
+    await call(server, 'CONFIG', 'SET', 'maxmemory', '1');
   }
-  await using again = await start({ dir });
+  await using again = await start({ dir, maxmemory: '64mb' });
+  t.equal(await call(again, 'INCR', 'b'), 1, 'an option beats an old CONFIG SET');
   t.equal(await call(again, 'GET', 'a'), '2');
   t.ok(existsSync(path.join(dir, 'redisraft.db')));
 });
