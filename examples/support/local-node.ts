@@ -1,22 +1,18 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Reply } from '../../src/resp/reply.ts';
 import { addressSpaceOptions } from '../../src/world/service/address-space.ts';
 import { MALLOC_SETTINGS } from '../../src/world/service/malloc.ts';
+import { type Exit, LaunchedProcess } from './launcher.ts';
 import { RespClient } from './resp-client.ts';
 
 /** Relative to dist/examples/support. */
 const SERVER = fileURLToPath(new URL('../../../bin/balsa-server', import.meta.url));
 const HOST = '127.0.0.1';
 
-/** How a process ended: one of the two is null. */
-export interface Exit {
-  readonly code: number | null;
-  readonly signal: NodeJS.Signals | null;
-}
+export type { Exit };
 
 /** One balsa process of a local cluster. Its output goes to `log` in its folder. */
 export class LocalNode {
@@ -32,7 +28,7 @@ export class LocalNode {
   isSharded = false;
   /** Resolves when the process started by {@link start} has ended. */
   exited: Promise<Exit> = new Promise(() => {});
-  #process: ChildProcess | null = null;
+  #process: LaunchedProcess | null = null;
 
   constructor(number: number, port: number, folder: string, certificates: string | null) {
     this.number = number;
@@ -59,11 +55,11 @@ export class LocalNode {
   }
 
   get running(): boolean {
-    return this.#process !== null;
+    return this.#process?.isRunning === true;
   }
 
   get pid(): number {
-    return this.#process?.pid ?? 0;
+    return this.#process?.isRunning === true ? this.#process.pid : 0;
   }
 
   get #options(): string[] {
@@ -87,22 +83,10 @@ export class LocalNode {
 
   start(): void {
     mkdirSync(this.folder, { recursive: true });
-    const log = openSync(this.log, 'a');
-    // A process group of its own: Ctrl-C in the terminal must reach only the parent process.
-    const child = spawn(process.execPath, [...addressSpaceOptions(), SERVER, ...this.#options], {
-      stdio: ['ignore', log, log],
-      detached: true,
-      env: { ...MALLOC_SETTINGS, ...process.env },
-    });
-    closeSync(log);
-    this.#process = child;
-    this.exited = new Promise((resolve, reject) => {
-      child.once('error', reject);
-      child.once('exit', (code, signal) => {
-        this.#process = null;
-        resolve({ code, signal });
-      });
-    });
+    const command = [process.execPath, ...addressSpaceOptions(), SERVER, ...this.#options];
+    const env = { ...MALLOC_SETTINGS, ...process.env };
+    this.#process = new LaunchedProcess(command, { env, logFile: this.log, detached: true });
+    this.exited = this.#process.ended;
   }
 
   #connect(): Promise<RespClient> {
@@ -155,7 +139,7 @@ export class LocalNode {
   }
 
   signal(signal: NodeJS.Signals): void {
-    this.#process?.kill(signal);
+    this.#process?.signal(signal);
   }
 
   lastLines(count: number): string[] {

@@ -25,6 +25,7 @@ import {
   world,
   writeBackup,
 } from '../support/admin-fixture.ts';
+import { launchFor } from '../support/launch.ts';
 
 const folder = folderOf(t);
 const good = path.join(folder, 'good');
@@ -110,17 +111,13 @@ t.test('nothing in the folder changes, sound or not', async (t) => {
 });
 
 t.test('a snapshot that a server has open is not looked at', async (t) => {
-  const { spawn } = await import('node:child_process');
   const { dir, snapshot } = copy('locked');
   const holder = `
     import { RealSnapshotStores } from ${JSON.stringify(compiledUrl('src/world/real-snapshot-store.ts'))};
     new RealSnapshotStores().open(${JSON.stringify(snapshot)}, (error) => console.log(error?.message ?? 'open'));
-    setTimeout(() => {}, 20000);`;
-  const child = spawn(process.execPath, ['--input-type=module', '-e', holder]);
-  t.teardown(() => child.kill('SIGKILL'));
-  const said = await new Promise<string>((resolve) => {
-    child.stdout.once('data', (chunk: Buffer) => resolve(chunk.toString().trim()));
-  });
+    setInterval(() => {}, 1000);`;
+  const child = launchFor(t, [process.execPath, '--input-type=module', '-e', holder]);
+  const said = await child.until('the store to open', () => child.output.trim() || undefined);
   t.equal(said, 'open');
   const { status, out, error } = await admin(['verify', '--dir', dir]);
   t.same([status, out], [2, '']);

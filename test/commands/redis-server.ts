@@ -1,11 +1,8 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { freePort } from '../support/real-cluster.ts';
-
-const START_MS = 10_000;
+import { type LaunchedProcess, launchRedis } from '../support/launch.ts';
+import { freePort, temporaryFolder } from '../support/real-cluster.ts';
 
 /** Why tests against a real Redis are skipped, or false if one is installed. */
 export function skipWithoutRedis(): string | false {
@@ -17,18 +14,16 @@ export function skipWithoutRedis(): string | false {
 export class RedisServer {
   readonly port: number;
   /** Null: somebody else's. */
-  readonly #process: ChildProcess | null;
-  readonly #folder: string;
+  readonly #process: LaunchedProcess | null;
   readonly #socket: Socket;
   #received = '';
   #wanted = 0;
   #replies: unknown[] = [];
   #settle: ((replies: unknown[] | Error) => void) | undefined;
 
-  private constructor(process: ChildProcess | null, folder: string, port: number, socket: Socket) {
+  private constructor(process: LaunchedProcess | null, port: number, socket: Socket) {
     this.port = port;
     this.#process = process;
-    this.#folder = folder;
     this.#socket = socket;
     socket.setEncoding('latin1');
     socket.on('data', (chunk: string) => this.#receive(chunk));
@@ -38,33 +33,19 @@ export class RedisServer {
 
   /** `program`: another than the one on the PATH, such as `redis8()`. */
   static async start(program: string = 'redis-server', extra: string[] = []): Promise<RedisServer> {
-    const folder = mkdtempSync(join(tmpdir(), 'balsa-redis-'));
-    const deadline = Date.now() + START_MS;
-    let port = await freePort();
-    let server = startOn(program, port, folder, extra);
-    for (;;) {
-      // If another process took the port first, ours has exited, and the answer is not from it.
-      const socket = await tryConnect(port);
-      if (server.exitCode !== null) {
-        socket?.destroy();
-        port = await freePort();
-        server = startOn(program, port, folder, extra);
-      } else if (socket !== undefined) {
-        return new RedisServer(server, folder, port, socket);
-      }
-      if (Date.now() > deadline) {
-        server.kill('SIGKILL');
-        throw new Error('redis-server did not start');
-      }
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    const port = await freePort();
+    const server = await launchRedis({
+      program,
+      port,
+      dir: temporaryFolder('redis'),
+      options: extra,
+    });
+    return new RedisServer(server, port, await connectTo(port));
   }
 
   /** A connection to a server that runs already. */
   static async to(port: number): Promise<RedisServer> {
-    const socket = await tryConnect(port);
-    if (socket === undefined) throw new Error(`nothing listens on port ${port}`);
-    return new RedisServer(null, '', port, socket);
+    return new RedisServer(null, port, await connectTo(port));
   }
 
   async call(...words: readonly string[]): Promise<unknown> {
@@ -92,8 +73,7 @@ export class RedisServer {
   stop(): void {
     this.#settle = undefined;
     this.#socket.destroy();
-    this.#process?.kill('SIGKILL');
-    if (this.#folder !== '') rmSync(this.#folder, { recursive: true, force: true });
+    void this.#process?.stop();
   }
 
   #receive(chunk: string): void {
@@ -108,11 +88,6 @@ export class RedisServer {
     this.#received = this.#received.slice(at);
     if (this.#replies.length === this.#wanted) this.#settle?.(this.#replies);
   }
-}
-
-function startOn(program: string, port: number, folder: string, extra: string[]): ChildProcess {
-  const options = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder];
-  return spawn(program, [...options, ...extra], { stdio: 'ignore' });
 }
 
 /** Parses one RESP2 reply; undefined if it is incomplete. */
@@ -163,10 +138,8 @@ function integer(text: string): number | bigint {
   return Number.isSafeInteger(value) ? value : BigInt(text);
 }
 
-function tryConnect(port: number): Promise<Socket | undefined> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1');
-    socket.once('connect', () => resolve(socket));
-    socket.once('error', () => resolve(undefined));
-  });
+async function connectTo(port: number): Promise<Socket> {
+  const socket = connect(port, '127.0.0.1');
+  await once(socket, 'connect');
+  return socket;
 }

@@ -1,9 +1,10 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
 import { compiled } from '../checkout.ts';
+import { launch } from '../support/launch.ts';
 import { eventually } from '../support/real-cluster.ts';
 import { RespClient } from '../support/resp-client.ts';
 
@@ -30,17 +31,8 @@ function start(
   const own = ['--time', `${seconds}`, '--faults', faults, '--report', folder];
   const words = [PROGRAM, ...SETTINGS, ...own];
   const env = { ...process.env, TMPDIR: data };
-  const child = spawn(process.execPath, words, { detached: true, env });
-  let text = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk: Buffer) => {
-      text += chunk.toString();
-    });
-  }
-  const ended = new Promise<{ code: number | null; text: string }>((resolve) => {
-    child.once('close', (code) => resolve({ code, text }));
-  });
-  return { pid: child.pid ?? 0, ended };
+  const run = launch([process.execPath, ...words], { detached: true, env });
+  return { pid: run.pid, ended: run.ended.then(({ code }) => ({ code, text: run.output })) };
 }
 
 function nodePort(): string | undefined {

@@ -1,32 +1,15 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import type { ChildProcess } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { SecureContextOptions } from 'node:tls';
 import type { Reply } from '../../src/resp/reply.ts';
 import { inCheckout } from '../checkout.ts';
+import { type LaunchedProcess, launch } from './launch.ts';
 import { RespClient } from './resp-client.ts';
 
 export const SERVER: string = inCheckout('bin/balsa-server');
 
-const START_TIMEOUT = 15_000;
-const LOG_CHARACTERS = 200_000;
-
-/** Live processes started from here: none outlives the test that started it. */
-const children: Set<ChildProcess> = new Set();
-
-let guarded = false;
-
-/** However this process ends, its children end with it. */
-function guard(): void {
-  if (guarded) return;
-  guarded = true;
-  process.once('exit', () => {
-    for (const child of children) child.kill('SIGKILL');
-  });
-  for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) {
-    process.once(signal, () => process.exit(1));
-  }
-}
+const EXIT_TIMEOUT = 60_000;
 
 /** One balsa process. */
 export class RealNode {
@@ -42,12 +25,9 @@ export class RealNode {
   password: string | null = null;
   /** What {@link client} encrypts its connection with; null: it does not. */
   certificates: SecureContextOptions | null = null;
-  process: ChildProcess | null = null;
-  /** Stopped by SIGSTOP: it keeps its connections and says nothing. */
-  paused = false;
-  /** Both output streams. */
+  /** Both output streams of all its runs. */
   log = '';
-  exitCode: number | null = null;
+  #launched: LaunchedProcess | null = null;
   #endExpected = false;
 
   constructor(port: number, dir: string, extra: readonly string[] = []) {
@@ -56,51 +36,47 @@ export class RealNode {
     this.words = ['--port', `${port}`, '--dir', dir, '--raft.addr', `127.0.0.1:${port}`, ...extra];
   }
 
+  /** Null unless it runs. */
+  get process(): ChildProcess | null {
+    return this.#launched?.isRunning ? this.#launched.process : null;
+  }
+
+  get pid(): number {
+    return this.process?.pid ?? 0;
+  }
+
+  /** Stopped by SIGSTOP: it keeps its connections and says nothing. */
+  get paused(): boolean {
+    return this.#launched?.isPaused === true;
+  }
+
+  /** Null until it has ended, and -1 if a signal has ended it. */
+  get exitCode(): number | null {
+    const exit = this.#launched?.exit;
+    return exit ? (exit.code ?? -1) : null;
+  }
+
   /** Starts the process without waiting for anything. */
   spawn(): ChildProcess {
-    guard();
     mkdirSync(this.dir, { recursive: true });
-    const child = spawn(this.program, this.words, {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      cwd: this.dir,
-      // Node.js would parse a system's whole bundle at every start. Tests name their own authorities.
-      env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
-    });
-    children.add(child);
-    this.process = child;
-    this.paused = false;
-    this.exitCode = null;
-    this.#endExpected = false;
-    const note = (chunk: Buffer): void => {
-      this.log = (this.log + chunk.toString()).slice(-LOG_CHARACTERS);
+    const onOutput = (text: string): void => {
+      this.log += text;
     };
-    child.stdout?.on('data', note);
-    child.stderr?.on('data', note);
-    // Not 'exit': its last lines may come after that.
-    child.once('close', (code) => {
-      children.delete(child);
-      if (this.process !== child) return;
-      this.exitCode = code ?? -1;
-      this.process = null;
-      if (this.#endExpected) return;
+    const launched = launch([this.program, ...this.words], { cwd: this.dir, onOutput });
+    this.#launched = launched;
+    this.#endExpected = false;
+    void launched.ended.then(() => {
+      if (this.#launched !== launched || this.#endExpected) return;
       console.error(`The node on port ${this.port} ended with ${this.exitCode}, nobody knows why:`);
       console.error(this.log.slice(-3000));
     });
-    return child;
+    return launched.process;
   }
 
   /** Starts the process and waits until it answers PING. */
   async start(): Promise<void> {
     this.spawn();
-    const deadline = performance.now() + START_TIMEOUT;
-    for (;;) {
-      if (this.process === null) throw new Error(`it exited with ${this.exitCode}: ${this.log}`);
-      const answered = await this.call('PING').catch(() => null);
-      if (answered !== null) return;
-      if (performance.now() > deadline)
-        throw new Error(`no answer on port ${this.port}: ${this.log}`);
-      await sleep(20);
-    }
+    await this.#launched?.until(`an answer on port ${this.port}`, () => this.call('PING'));
   }
 
   async client(): Promise<RespClient> {
@@ -148,37 +124,24 @@ export class RealNode {
 
   /** Returns once the process has stopped: data sent from then on is not read. */
   pause(): void {
-    suspend(this.process);
-    this.paused = true;
+    this.#launched?.pause();
   }
 
   proceed(): void {
-    this.process?.kill('SIGCONT');
-    this.paused = false;
+    this.#launched?.resume();
   }
 
   /** Waits for the process to end for another reason; null: it still runs. */
-  async exited(timeoutMs = 10_000): Promise<number | null> {
+  async exited(timeoutMs = EXIT_TIMEOUT): Promise<number | null> {
     this.#endExpected = true;
-    const deadline = performance.now() + timeoutMs;
-    while (this.process !== null && performance.now() < deadline) await sleep(10);
-    return this.process === null ? this.exitCode : null;
+    await Promise.race([this.#launched?.ended, sleep(timeoutMs, null, { ref: false })]);
+    return this.exitCode;
   }
 
   /** Sends a signal and waits for the end of the process. */
   async stop(signal: 'SIGKILL' | 'SIGTERM' = 'SIGTERM'): Promise<number | null> {
-    const child = this.process;
     this.#endExpected = true;
-    if (child === null) return this.exitCode;
-    const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
-    child.kill(signal);
-    await ended;
+    await this.#launched?.stop(signal);
     return this.exitCode;
   }
-}
-
-/** Returns once the process has stopped. Its threads run on until one of them takes the signal. */
-export function suspend(child: ChildProcess | null): void {
-  child?.kill('SIGSTOP');
-  while (!/^\d+ \(.*\) T/.test(readFileSync(`/proc/${child?.pid}/stat`, 'latin1')));
 }

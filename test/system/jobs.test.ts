@@ -1,6 +1,7 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
+import { launch } from '../support/launch.ts';
 import { eventually, RealCluster, type RealNode } from '../support/real-cluster.ts';
 import { skipWithout } from '../support/redis-tools.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -28,14 +29,12 @@ class Worker {
 
   constructor(port: number, taken: (job: string) => void) {
     this.#port = port;
-    this.process = spawn('redis-cli', ['-p', `${port}`, '-r', '-1', 'BLPOP', 'jobs', '0'], {
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
+    this.process = launch(['redis-cli', '-p', `${port}`, '-r', '-1', 'BLPOP', 'jobs', '0']).process;
     this.process.once('exit', () => {
       this.isAlive = false;
     });
-    this.process.stdout?.on('data', (chunk: Buffer) => {
-      const lines = (this.#rest + chunk.toString()).split('\n');
+    this.process.stdout?.on('data', (text: string) => {
+      const lines = (this.#rest + text).split('\n');
       this.#rest = lines.pop() ?? '';
       for (const line of lines) if (line.startsWith('job:')) taken(line);
     });

@@ -1,15 +1,12 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { suspend } from '../support/real-node.ts';
+import { type LaunchedProcess, launch } from '../support/launch.ts';
 import type { TestCertificates } from '../support/test-certificates.ts';
 
 const SLAPD = '/usr/sbin/slapd';
 const SCHEMAS = '/etc/ldap/schema';
 const MODULES = '/usr/lib/ldap';
-const ATTEMPTS = 100;
-const BETWEEN_ATTEMPTS = 50;
 
 /** Why there can be no directory here; false: there can. */
 export const NO_SLAPD: string | false = existsSync(SLAPD) ? false : 'slapd is not installed';
@@ -35,7 +32,7 @@ export class Slapd {
   readonly #folder: string;
   readonly #port: number;
   readonly #certificates: TestCertificates;
-  #process: ChildProcess | null = null;
+  #process: LaunchedProcess | null = null;
 
   constructor(folder: string, port: number, certificates: TestCertificates) {
     this.#folder = folder;
@@ -92,16 +89,11 @@ export class Slapd {
     const options = ['-T', 'add', '-f', config];
     execFileSync(SLAPD, options, { input: entries.join('\n'), stdio: ['pipe', 'ignore', 'pipe'] });
     const urls = `${this.url} ${this.secureUrl}`;
-    this.#process = spawn(SLAPD, ['-d', '0', '-f', config, '-h', urls], { stdio: 'ignore' });
-    for (let left = ATTEMPTS; left > 0; left--) {
-      try {
-        this.run('ldapsearch', ['-b', BASE, '-s', 'base'], '');
-        return;
-      } catch {
-        await sleep(BETWEEN_ATTEMPTS);
-      }
-    }
-    throw new Error('slapd does not answer');
+    this.#process = launch([SLAPD, '-d', '0', '-f', config, '-h', urls]);
+    await this.#process.until('slapd to answer', () => {
+      this.run('ldapsearch', ['-b', BASE, '-s', 'base'], '');
+      return true;
+    });
   }
 
   /** One of the programs in `ldap-utils`, as the account that may do everything. */
@@ -118,7 +110,7 @@ export class Slapd {
 
   /** SIGSTOP: it takes connections and says nothing. */
   signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
-    if (name === 'SIGSTOP') suspend(this.#process);
-    else this.#process?.kill(name);
+    if (name === 'SIGSTOP') this.#process?.pause();
+    else this.#process?.signal(name);
   }
 }

@@ -1,10 +1,11 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import * as path from 'node:path';
 import t from 'tap';
 import { RealSnapshotStores } from '../../src/world/real-snapshot-store.ts';
 import type { SnapshotEntry, SnapshotStore } from '../../src/world/snapshot-store.ts';
 import { compiledUrl } from '../checkout.ts';
+import { launchFor } from '../support/launch.ts';
 import {
   all,
   bytes,
@@ -137,25 +138,18 @@ t.test('a block that cannot be read is told to who reads on to the end', async (
 
 t.test('a store that another process has open is refused at once', async (t) => {
   const at = driver(t as Tap);
-  const other = spawn(
+  const other = launchFor(t, [
     process.execPath,
-    [
-      '--input-type=module',
-      '-e',
-      `import { RealSnapshotStores } from '${SOURCE}';
+    '--input-type=module',
+    '-e',
+    `import { RealSnapshotStores } from '${SOURCE}';
        new RealSnapshotStores().open(process.argv[1], (error) => console.log(String(error)));
        setTimeout(() => {}, 60_000);`,
-      at.folder,
-    ],
-    { stdio: ['ignore', 'pipe', 'inherit'] },
-  );
-  t.teardown(() => other.kill('SIGKILL'));
-  const said = await new Promise((resolve) => other.stdout.once('data', resolve));
-  t.equal(String(said), 'null\n');
+    at.folder,
+  ]);
+  t.equal(await other.until('the store to open', () => other.output || undefined), 'null\n');
   t.match(await openError(at), { code: 'LOCKED', message: /in use/ });
-  const gone = new Promise((resolve) => other.once('exit', resolve));
-  other.kill('SIGKILL');
-  await gone;
+  await other.stop();
   await close(at, await open(at));
 });
 

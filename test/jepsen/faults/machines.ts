@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { closeSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LaunchedProcess } from '../../../examples/support/launcher.ts';
 import { type Fields, infoOf, type Node } from '../systems/node.ts';
 import { type Fault, type Ground, namesOf, pick } from './fault.ts';
 
@@ -134,16 +134,18 @@ export const machineFaults: readonly Fault[] = [
     name: 'disk-slow',
     about: 'other programs keep the disk that nodes share busy',
     async begin({ folder }) {
-      const writers = Array.from({ length: BUSY_WRITERS }, (_, i) =>
-        spawn('sh', ['-c', BUSY, path.join(folder, `busy${i}`)], {
-          stdio: 'ignore',
-          detached: true,
-        }),
+      const writers = Array.from(
+        { length: BUSY_WRITERS },
+        (_, i) =>
+          new LaunchedProcess(['sh', '-c', BUSY, path.join(folder, `busy${i}`)], {
+            detached: true,
+            killsGroup: true,
+          }),
       );
       return {
         detail: '',
-        end: () => {
-          for (const { pid } of writers) if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+        end: async () => {
+          await Promise.all(writers.map((writer) => writer.stop()));
           for (const i of writers.keys()) rmSync(path.join(folder, `busy${i}`), { force: true });
         },
       };

@@ -1,6 +1,5 @@
-import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { LaunchedProcess } from '../../../examples/support/launcher.ts';
 import { isError, type Reply } from '../../../src/resp/reply.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 import type { Host } from '../hosts/hosts.ts';
@@ -21,9 +20,8 @@ export class Node {
   readonly host: Host;
   readonly folder: string;
   readonly #launch: () => Launch;
-  #process: ChildProcess | null = null;
-  isPaused = false;
-  /** The end of what it printed. */
+  #process: LaunchedProcess | null = null;
+  /** The end of what it printed in all its runs. */
   log = '';
   /** When and how it ended without being asked to, or reported a divergence. */
   readonly surprises: string[] = [];
@@ -40,43 +38,37 @@ export class Node {
     return this.host.name;
   }
 
+  get isPaused(): boolean {
+    return this.#process?.isPaused === true;
+  }
+
   get isUp(): boolean {
-    return this.#process !== null && !this.isPaused;
+    return this.#process?.isRunning === true && !this.isPaused;
   }
 
   /** Starts the process; resolves when it answers. */
   async start(): Promise<void> {
-    if (this.#process !== null) return;
+    if (this.#process?.isRunning) return;
     mkdirSync(this.folder, { recursive: true });
     const { program, words, environment } = this.#launch();
-    const [command = '', ...rest] = [...this.host.prefix, program, ...words];
-    const env = { ...process.env, ...environment };
-    const child = spawn(command, rest, {
-      stdio: ['ignore', 'pipe', 'pipe'],
+    const launched = new LaunchedProcess([...this.host.prefix, program, ...words], {
       cwd: this.folder,
-      env,
+      env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined, ...environment },
+      onOutput: (text) => {
+        this.log = (this.log + text).slice(-LOG_CHARACTERS);
+        const [report] = /^.*(diverged|Checksum mismatch at entry).*/m.exec(text) ?? [];
+        if (report !== undefined) this.surprises.push(`${this.name} logged: ${report}`);
+      },
     });
-    this.#process = child;
-    this.isPaused = false;
+    this.#process = launched;
     this.mayEnd = false;
-    const note = (chunk: Buffer): void => {
-      this.log = (this.log + chunk.toString()).slice(-LOG_CHARACTERS);
-      const [report] = /^.*(diverged|Checksum mismatch at entry).*/m.exec(chunk.toString()) ?? [];
-      if (report !== undefined) this.surprises.push(`${this.name} logged: ${report}`);
-    };
-    child.stdout.on('data', note);
-    child.stderr.on('data', note);
-    child.once('close', (code, signal) => {
-      if (this.#process === child) this.#process = null;
+    void launched.ended.then(({ code, signal }) => {
       if (this.mayEnd) return;
       const last = this.log.trim().split('\n').slice(-3).join(' / ');
       this.surprises.push(`${this.name} ended by itself (${code ?? signal}): ${last}`);
     });
-    const deadline = performance.now() + START_PATIENCE;
-    while (this.#process === child && performance.now() < deadline) {
-      if ((await this.call('PING').catch(() => null)) !== null) return;
-      await sleep(50);
-    }
+    // A fault may keep it from answering. The recovery finds a node that stays down.
+    await launched.until('an answer', () => this.call('PING'), START_PATIENCE).catch(() => {});
   }
 
   /** One command on a connection of its own. Rejects if there is no answer, not if it is an error. */
@@ -108,24 +100,17 @@ export class Node {
   }
 
   pause(): void {
-    this.#process?.kill('SIGSTOP');
-    this.isPaused = this.#process !== null;
+    this.#process?.pause();
   }
 
   proceed(): void {
-    this.#process?.kill('SIGCONT');
-    this.isPaused = false;
+    this.#process?.resume();
   }
 
   /** Ends the process and waits for that. */
   async stop(signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-    const child = this.#process;
     this.mayEnd = true;
-    if (child === null) return;
-    if (this.isPaused) this.proceed();
-    const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
-    child.kill(signal);
-    await ended;
+    await this.#process?.stop(signal);
   }
 }
 

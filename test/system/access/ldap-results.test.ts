@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, freePort, RealCluster, temporaryFolder } from '../../support/real-cluster.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 import { TestCertificates } from '../../support/test-certificates.ts';
@@ -28,9 +28,8 @@ async function serverWith(t: Test, folder: string, directive: string): Promise<s
   const [url, file] = [`ldap://127.0.0.1:${port}`, `${folder}/${port}.conf`];
   const config = readFileSync(`${folder}/slapd.conf`, 'utf8');
   writeFileSync(file, `${config.replace('to * by * none', 'to * by * read')}${directive}\n`);
-  const child = spawn('/usr/sbin/slapd', ['-d', '0', '-f', file, '-h', url], { stdio: 'ignore' });
-  t.teardown(() => child.kill('SIGKILL'));
-  (await eventually('slapd to listen', () => RespClient.connect(port))).close();
+  const slapd = launchFor(t, ['/usr/sbin/slapd', '-d', '0', '-f', file, '-h', url]);
+  (await slapd.until('slapd to listen', () => RespClient.connect(port))).close();
   return url;
 }
 

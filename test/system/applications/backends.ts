@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { RedisServer } from '../../commands/redis-server.ts';
-import { Daemon, workFolder } from '../daemon.ts';
+import { startDaemon, workFolder } from '../daemon.ts';
 import { killLeader, startCluster } from '../libraries/clients.ts';
 
 /** The server that an application uses. */
@@ -70,7 +70,7 @@ export function daemon(
   prepare: (dir: string) => readonly string[],
 ): () => string {
   const dir = workFolder(t);
-  const started = new Daemon(t, [program, ...prepare(dir)], dir);
+  const started = startDaemon(t, [program, ...prepare(dir)], dir);
   return () => started.output;
 }
 

@@ -1,10 +1,11 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, freePort, RealNode } from '../../support/real-cluster.ts';
 import { run, skipWithout } from '../../support/redis-tools.ts';
 import { mailbox } from './mailbox.ts';
@@ -20,17 +21,12 @@ async function startStore(t: Test, folder: string): Promise<void> {
   const address = `127.0.0.1:${await freePort()}`;
   mkdirSync(folder, { recursive: true });
   const words = ['--addr', address, '--auth-key', 'KEY,SECRET', '--dir-cache-time', '0s'];
-  const server = spawn('rclone', ['serve', 's3', folder, ...words], { stdio: 'ignore' });
-  const exited = once(server, 'exit');
-  t.teardown(async () => {
-    server.kill('SIGKILL');
-    await exited;
-  });
+  const server = launchFor(t, ['rclone', 'serve', 's3', folder, ...words]);
   for (const [, name = '', value] of ENVIRONMENT.matchAll(/^(\w+)=(.*)/gm))
     process.env[name] = value;
   process.env['RCLONE_CONFIG_STORE_ENDPOINT'] = `http://${address}`;
   Object.assign(process.env, { RCLONE_RETRIES: '1', RCLONE_LOW_LEVEL_RETRIES: '1' });
-  await eventually('the S3 server', () => fetch(`http://${address}/`));
+  await server.until('the S3 server', () => fetch(`http://${address}/`));
 }
 
 t.test('a scheduled backup goes to S3, replaces the oldest, and restores', { skip }, async (t) => {

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { eventually, freePort, ROOT } from '../../support/real-cluster.ts';
 import { RespClient } from '../../support/resp-client.ts';
-import { Daemon, workFolder } from '../daemon.ts';
+import { startDaemon, workFolder } from '../daemon.ts';
 import { PATIENCE } from './faults.ts';
 
 /** Debian's place is not on an ordinary user's PATH. */
@@ -40,7 +40,7 @@ export async function startHaproxy(
     .replace(/127\.0\.0\.1:[56]00([1-3])$/gm, (_, n) => `127.0.0.1:${nodePorts[n - 1]}`);
   writeFileSync(path.join(dir, 'haproxy.cfg'), configuration);
   // -dW: a warning about the file is an error.
-  const daemon = new Daemon(t, [PROGRAM ?? 'haproxy', '-dW', '-f', 'haproxy.cfg'], dir);
+  const daemon = startDaemon(t, [PROGRAM ?? 'haproxy', '-dW', '-f', 'haproxy.cfg'], dir);
   (await eventually('HAProxy to listen', () => RespClient.connect(port), PATIENCE)).close();
   const isUp = (name: string): boolean =>
     daemon.output.lastIndexOf(`/${name} is UP`) >= daemon.output.lastIndexOf(`/${name} is DOWN`);

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import type { Page } from 'playwright-core';
 import t from 'tap';
+import { launchFor } from '../../support/launch.ts';
 import { freePort, type RealNode } from '../../support/real-cluster.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
 import { logIn, MARKUP, NEEDS_BROWSER, open, openConsole, see } from './browser.ts';
@@ -97,8 +97,7 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
       const port = `${await freePort()}`;
       const follows = ['--replicaof', '127.0.0.1', `${first.port}`, '--masterauth', PASSWORD];
       const words = ['--bind', '127.0.0.1', '--port', port, '--dir', cluster.folder, ...follows];
-      const redis = spawn('redis-server', words, { stdio: 'ignore' });
-      t.teardown(() => void redis.kill('SIGKILL'));
+      launchFor(t, ['redis-server', ...words]);
       const table = page.getByRole('table', { name: 'Replication' });
       await table.getByText('online').waitFor();
       t.match(await table.innerText(), `127.0.0.1:${port}\nreplica of ${addressOf(first)}`);

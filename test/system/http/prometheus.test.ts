@@ -1,9 +1,9 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { TestAuthority } from '../../../examples/support/certificates.ts';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, freePort, type RealCluster, ROOT } from '../../support/real-cluster.ts';
 import { run, skipWithout } from '../../support/redis-tools.ts';
 import { mailbox } from '../deploy/mailbox.ts';
@@ -20,15 +20,7 @@ const skip = skipWithout('prometheus') || (!alertmanager && 'Alertmanager is not
 /** Runs a program of Prometheus on the loopback interface. Returns its address. */
 async function serve(t: Test, cwd: string, program: string, words: string[]): Promise<string> {
   const address = `127.0.0.1:${await freePort()}`;
-  const child = spawn(program, [...words, `--web.listen-address=${address}`], {
-    cwd,
-    stdio: 'ignore',
-  });
-  const exited = once(child, 'exit');
-  t.teardown(async () => {
-    child.kill('SIGKILL');
-    await exited;
-  });
+  launchFor(t, [program, ...words, `--web.listen-address=${address}`], { cwd });
   return address;
 }
 

@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import t from 'tap';
+import { launch } from '../../support/launch.ts';
 import { eventually, ROOT } from '../../support/real-cluster.ts';
 import { isAlive } from './calls.ts';
 
@@ -14,12 +13,10 @@ const START = `require('balsa').start().then(({ dir, nodes }) =>
 
 /** Runs a host program to its end, then waits until its server and its data are gone. */
 async function runHost(program: string) {
-  const host = spawn(process.execPath, ['-e', program], { cwd: ROOT });
-  let output = '';
-  for (const stream of [host.stdout, host.stderr]) stream.on('data', (text) => (output += text));
-  const [code, signal] = await once(host, 'close');
+  const host = launch([process.execPath, '-e', program], { cwd: ROOT });
+  const { code, signal } = await host.ended;
   // This fails if anything else was printed.
-  const { dir, pid, listeners } = JSON.parse(output);
+  const { dir, pid, listeners } = JSON.parse(host.output);
   const isGone = () => (isAlive(pid) || existsSync(dir) ? undefined : true);
   await eventually('the server and its data are gone', isGone);
   return { code, signal, listeners };

@@ -1,11 +1,12 @@
 /** `balsa-admin follow` prints and archives a server's writes, and `import --until` restores them. */
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { inCheckout } from '../../checkout.ts';
 import { admin, folderOf } from '../../support/admin-fixture.ts';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, RealCluster } from '../../support/real-cluster.ts';
 import { REDIS_7, REWRITTEN, RedisProcess } from './redis-process.ts';
 
@@ -24,14 +25,13 @@ class Follower {
   readonly #process: ChildProcess;
 
   constructor(t: Test, ...args: string[]) {
-    this.#process = spawn(process.execPath, [ADMIN, 'follow', ...args]);
-    this.#process.stdout?.setEncoding('utf8').on('data', (text) => {
+    this.#process = launchFor(t, [process.execPath, ADMIN, 'follow', ...args]).process;
+    this.#process.stdout?.on('data', (text) => {
       this.#out += text;
     });
     this.#process.stderr?.on('data', (text) => {
       this.error += text;
     });
-    t.teardown(() => this.kill());
   }
 
   lines(count: number): Promise<Line[]> {
@@ -256,12 +256,9 @@ t.test('older tools read what balsa sends', { skip: REDIS_7.skip }, async (t) =>
     /^REDIS0010/,
   );
 
-  let printed = '';
-  const cli = spawn('redis-cli', ['-p', `${node.port}`, '--replica']);
-  t.teardown(() => cli.kill());
-  cli.stdout.on('data', (text) => (printed += text));
+  const cli = launchFor(t, ['redis-cli', '-p', `${node.port}`, '--replica']);
   await eventually('redis-cli --replica prints a write', async () => {
     await node.call('SET', 'k', 'v'.repeat(5000));
-    return printed.includes('"SET","k"') || undefined;
+    return cli.output.includes('"SET","k"') || undefined;
   });
 });

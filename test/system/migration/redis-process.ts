@@ -1,16 +1,13 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { inCheckout } from '../../checkout.ts';
-import { eventually, freePort, temporaryFolder } from '../../support/real-cluster.ts';
+import { type LaunchedProcess, launchRedis } from '../../support/launch.ts';
+import { freePort, temporaryFolder } from '../../support/real-cluster.ts';
 import { redis8, skipWithoutRedis8 } from '../../support/redis-8.ts';
 import { skipWithout } from '../../support/redis-tools.ts';
 import { RespClient, replyText } from '../../support/resp-client.ts';
 
 export const VALKEY: string =
   process.env['VALKEY_SERVER'] ?? inCheckout('.valkey/bin/valkey-server');
-
-const LOAD_MS = 60_000;
 
 /** A real server to exchange data with. */
 export interface Peer {
@@ -61,9 +58,9 @@ export class RedisProcess {
   readonly port: number;
   readonly dir: string;
   readonly client: RespClient;
-  readonly #process: ChildProcess;
+  readonly #process: LaunchedProcess;
 
-  private constructor(port: number, dir: string, client: RespClient, process: ChildProcess) {
+  private constructor(port: number, dir: string, client: RespClient, process: LaunchedProcess) {
     this.port = port;
     this.dir = dir;
     this.client = client;
@@ -78,25 +75,17 @@ export class RedisProcess {
     fixedPort?: number,
   ): Promise<RedisProcess> {
     const port = fixedPort ?? (await freePort());
-    const fixed = ['--port', `${port}`, '--bind', '127.0.0.1', '--save', '', '--dir', dir];
-    const child = spawn(peer.program(), [...fixed, '--logfile', 'log', ...options], {
-      stdio: 'ignore',
-    });
+    const child = await launchRedis({ program: peer.program(), port, dir, options });
     try {
-      const client = await eventually(
-        `${peer.name} serves from ${dir}`,
-        async () => {
-          const tried = await RespClient.connect(port).catch(() => null);
-          if (tried !== null && !/LOADING/.test(replyText(await tried.call('DBSIZE'))))
-            return tried;
-          tried?.close();
-          return undefined;
-        },
-        LOAD_MS,
-      );
+      const client = await child.until(`${peer.name} serves from ${dir}`, async () => {
+        const tried = await RespClient.connect(port).catch(() => null);
+        if (tried !== null && !/LOADING/.test(replyText(await tried.call('DBSIZE')))) return tried;
+        tried?.close();
+        return undefined;
+      });
       return new RedisProcess(port, dir, client, child);
     } catch (error) {
-      child.kill('SIGKILL');
+      await child.stop();
       throw error;
     }
   }
@@ -111,9 +100,7 @@ export class RedisProcess {
 
   async stop(): Promise<void> {
     this.client.close();
-    const isRunning = this.#process.exitCode === null && this.#process.signalCode === null;
-    if (isRunning && this.#process.kill('SIGKILL')) await once(this.#process, 'exit');
-    rmSync(this.dir, { recursive: true, force: true });
+    await this.#process.stop();
   }
 }
 

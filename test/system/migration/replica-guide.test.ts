@@ -1,9 +1,8 @@
-/** What the guides to a master and its replica type, with configuration files, and through stunnel. */
-import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { admin, folderOf } from '../../support/admin-fixture.ts';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, freePort, RealNode } from '../../support/real-cluster.ts';
 import { TestCertificates } from '../../support/test-certificates.ts';
 
@@ -44,10 +43,8 @@ async function tunnel(t: Test, to: number): Promise<number> {
 [server]\naccept = 127.0.0.1:${middle}\nconnect = 127.0.0.1:${to}
 [client]\nclient = yes\naccept = 127.0.0.1:${entrance}\nconnect = 127.0.0.1:${middle}\n`,
   );
-  const child = spawn(STUNNEL, [certificates.file('stunnel.conf')], { stdio: 'ignore' });
-  t.teardown(() => {
-    child.kill('SIGKILL');
-    rmSync(certificates.folder, { recursive: true });
+  launchFor(t, [STUNNEL, certificates.file('stunnel.conf')], {
+    temporaryFolder: certificates.folder,
   });
   return entrance;
 }

@@ -1,9 +1,8 @@
-/** What operators and their tools do with a real Redis around a migration. */
-import { spawn } from 'node:child_process';
 import { copyFileSync, readdirSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { admin } from '../../support/admin-fixture.ts';
+import { launchFor } from '../../support/launch.ts';
 import { eventually, freePort, RealCluster, RealNode, ROOT } from '../../support/real-cluster.ts';
 import { REDIS_7, RedisProcess } from './redis-process.ts';
 
@@ -165,8 +164,14 @@ t.test('an append-only file may use the names of rename-command', { skip }, asyn
 t.test('follow neither reads nor acknowledges ahead of its reader', { skip }, async (t) => {
   const redis = await started(t, '--repl-backlog-size', '64mb');
   const program = path.join(ROOT, 'bin/balsa-admin');
-  const tool = spawn(process.execPath, [program, 'follow', '--from', redis.address]);
-  t.teardown(() => tool.kill('SIGKILL'));
+  const { stdout } = launchFor(t, [
+    process.execPath,
+    program,
+    'follow',
+    '--from',
+    redis.address,
+  ]).process;
+  stdout.pause();
   await shows(redis, /state=online/);
   const writes = Array.from({ length: 400 }, () => ['SET', 'k', 'v'.repeat(100_000)]);
   await redis.run(writes);
@@ -174,8 +179,8 @@ t.test('follow neither reads nor acknowledges ahead of its reader', { skip }, as
   const [replicas = ''] = await redis.run([['CLIENT', 'LIST', 'TYPE', 'replica']]);
   t.ok(Number(/omem=(\d+)/.exec(replicas)?.[1]) > 20e6, 'most of it waits at the source');
   let lines = 0;
-  tool.stdout.on('data', (chunk: Buffer) => {
-    lines += chunk.toString('latin1').split('\n').length - 1;
+  stdout.resume().on('data', (text: string) => {
+    lines += text.split('\n').length - 1;
   });
   t.same(await redis.run([['WAIT', '1', '30000']]), ['1']);
   await eventually('all lines are read', async () => lines === writes.length + 1 || undefined);

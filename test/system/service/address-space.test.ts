@@ -1,7 +1,7 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { Redis } from 'ioredis';
 import t from 'tap';
+import { launchFor } from '../../support/launch.ts';
 import { freePort } from '../../support/real-cluster.ts';
 
 const skip = spawnSync('prlimit', ['--version']).status !== 0 && 'needs prlimit';
@@ -25,12 +25,9 @@ for (const [bytes, ...launch] of [
   t.test(`all that uses WebAssembly works in ${bytes} bytes of addresses`, { skip }, async (t) => {
     const port = await freePort();
     const options = ['--standalone', '--port', `${port}`, '--dir', t.testdir()];
-    const server = spawn('prlimit', [`--as=${bytes}`, ...launch, ...options], { stdio: 'ignore' });
+    const server = launchFor(t, ['prlimit', `--as=${bytes}`, ...launch, ...options]);
     const client = new Redis(port, '127.0.0.1', { protocol: 2 }).on('error', () => {});
-    t.teardown(() => {
-      client.disconnect();
-      server.kill('SIGKILL');
-    });
+    t.teardown(() => client.disconnect());
     const call = (line) => client.call(...line.split(' '));
     t.equal(await client.eval('return 1', 0), 1);
     t.equal(await client.eval("return #string.rep('x', 5e7)", 0), 5e7);
@@ -40,8 +37,7 @@ for (const [bytes, ...launch] of [
     await call(`FT.CREATE i SCHEMA ${VECTORS.join(' ')}`);
     const rest = 'NOCONTENT PARAMS 2 q ab DIALECT 2'.split(' ');
     t.same(await client.call('FT.SEARCH', 'i', '*=>[KNN 1 @v39 $q]', ...rest), [1, 'd']);
-    server.kill();
-    t.same(await once(server, 'exit'), [0, null]);
+    t.same(await server.stop('SIGTERM'), { code: 0, signal: null });
   });
 }
 

@@ -1,10 +1,10 @@
 /** A node as a system service. `logger` and `systemd-notify` are stand-ins, alone on the PATH. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
+import { launchFor } from '../../support/launch.ts';
 import { freePort, SERVER, temporaryFolder } from '../../support/real-cluster.ts';
 
 t.setTimeout(120_000);
@@ -98,8 +98,7 @@ t.test('under systemd a node stays in the foreground, notifies, and logs to sysl
   // The second start finds the socket of the first.
   for (const [i, signal] of (['SIGKILL', 'SIGTERM'] as const).entries()) {
     writeFileSync(`${dir}/notified`, '');
-    const child = spawn(process.execPath, [SERVER, ...args], { cwd: dir, env, stdio: 'ignore' });
-    t.teardown(() => child.kill('SIGKILL'));
+    const child = launchFor(t, [process.execPath, SERVER, ...args], { cwd: dir, env });
     await shows(t, `${dir}/notified`, /^READY=1/);
     t.equal(await talk(`${dir}/s`, 'INCR n', 'SAVE'), `:${i + 1}\r\n+OK\r\n+OK\r\n`);
     await shows(
@@ -107,8 +106,7 @@ t.test('under systemd a node stays in the foreground, notifies, and logs to sysl
       `${dir}/syslog`,
       new RegExp(`-t db\\[${child.pid}\\] -p local3.notice Ready to accept`),
     );
-    child.kill(signal);
-    await once(child, 'exit');
+    await child.stop(signal);
   }
   await shows(t, `${dir}/notified`, /STOPPING=1/);
   await shows(t, `${dir}/syslog`, /local3.warning Received SIGTERM/);

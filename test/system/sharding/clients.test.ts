@@ -1,6 +1,5 @@
 /** Cluster clients with their default settings, through a rebalance in which leaders are killed. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,6 +7,7 @@ import { Queue, Worker } from 'bullmq';
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import t from 'tap';
+import { launch } from '../../support/launch.ts';
 import { eventually, ROOT } from '../../support/real-cluster.ts';
 import { RealGroups } from './real-groups.ts';
 
@@ -42,15 +42,14 @@ function appender(name, push) {
 
 function redisPy(ports) {
   const script = path.join(ROOT, 'test/system/sharding/append.py');
-  const child = spawn(PYTHON, [script, `${LISTS}`, ...ports.map(String)], {
-    stdio: ['pipe', 'pipe', 'ignore'],
+  const { process: child, ended } = launch([PYTHON, script, `${LISTS}`, ...ports.map(String)], {
+    hasInput: true,
   });
   const calls = [];
   createInterface({ input: child.stdout }).on('line', (line) => calls.push(JSON.parse(line)));
-  const closed = once(child, 'close');
   const stop = () => {
     child.stdin.end();
-    return closed;
+    return ended;
   };
   return { name: 'redis-py', calls, stop };
 }

@@ -2,7 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Test } from 'tap';
-import { Daemon, workFolder } from '../../daemon.ts';
+import type { LaunchedProcess } from '../../../support/launch.ts';
+import { startDaemon, workFolder } from '../../daemon.ts';
 import { environment, type Programs } from './programs.ts';
 
 const BATCH = 3;
@@ -19,6 +20,8 @@ export class JobQueue {
   readonly name: string;
   readonly enqueued: number[] = [];
   readonly producerErrors: string[] = [];
+  /** Workers catch most errors, and only log them. */
+  readonly workerErrors: string[] = [];
   /** A worker that exits is started again, as a service manager would do. */
   workerExits = 0;
   isProducing = true;
@@ -28,29 +31,38 @@ export class JobQueue {
   /** Of one enqueue, except the first. A client that times out may send a job again. */
   #slowestMs = 0;
   readonly #file: string;
-  readonly #producer: Daemon;
-  #worker: Daemon;
+  readonly #producer: LaunchedProcess;
+  #worker: LaunchedProcess;
 
   constructor(t: Test, { name, worker, producer }: Programs, port: number) {
     this.name = name;
     const dir = workFolder(t);
     this.#file = path.join(dir, 'completed');
     writeFileSync(this.#file, '');
-    const start = (command: readonly string[]): Daemon =>
-      new Daemon(t, command, dir, environment(`redis://127.0.0.1:${port}`));
-    this.#worker = start(worker);
+    const start = (command: readonly string[]): LaunchedProcess =>
+      startDaemon(t, command, dir, environment(`redis://127.0.0.1:${port}`));
+    this.#worker = this.#watch(start(worker));
     this.#producer = start(producer);
     const { stdin, stdout } = this.#producer.process;
     stdin.on('error', (error) => this.producerErrors.push(String(error)));
     createInterface({ input: stdout }).on('line', (line) => this.#hear(line));
     const timer = setInterval(() => {
-      if (this.#worker.exited) {
+      if (!this.#worker.isRunning) {
         this.workerExits++;
-        this.#worker = start(worker);
+        this.#worker = this.#watch(start(worker));
       }
       this.#produce();
     }, TICK_MS);
     t.teardown(() => clearInterval(timer));
+  }
+
+  #watch(worker: LaunchedProcess): LaunchedProcess {
+    for (const input of [worker.process.stdout, worker.process.stderr]) {
+      createInterface({ input }).on('line', (line) => {
+        if (/error|CROSSSLOT|TRYAGAIN/i.test(line)) this.workerErrors.push(line);
+      });
+    }
+    return worker;
   }
 
   #hear(line: string): void {
@@ -88,11 +100,6 @@ export class JobQueue {
   missing(): number[] {
     const completed = new Set(this.completed());
     return this.enqueued.filter((job) => !completed.has(job));
-  }
-
-  /** Workers catch most errors, and only log them. */
-  get workerErrors(): string[] {
-    return this.#worker.output.split('\n').filter((line) => /error|CROSSSLOT|TRYAGAIN/i.test(line));
   }
 
   get isProducerIdle(): boolean {
