@@ -11,6 +11,7 @@ import { Args } from '../src/resp/args.ts';
 import { ReplyWriter } from '../src/resp/encoder.ts';
 import { isError, type Reply } from '../src/resp/reply.ts';
 import { Meter } from '../test/commands/twin-keyspaces.ts';
+import { cpuClock } from './kit/usage.ts';
 import { budgetCases } from './loads/budget-cases.ts';
 
 /**
@@ -137,13 +138,12 @@ class Trial {
       '0',
       ...steps.flatMap((words) => ['0', String(words.length), ...words]),
     ]);
-    const start = process.cpuUsage();
+    const spent = cpuClock(process.pid);
     const request = exec.parse(args);
     if (isError(request)) throw new Error(request.text);
     const reply = exec.run(this.#context(), request);
     new ReplyWriter().fits(reply, 2);
-    const { user, system } = process.cpuUsage(start);
-    return Math.max(1, user + system);
+    return Math.max(1, 1e6 * spent());
   }
 
   #context() {

@@ -1,6 +1,5 @@
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
 import { RespClient, replyText } from '../test/support/resp-client.ts';
-import { median } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import {
   costOf,
@@ -11,6 +10,7 @@ import {
   syncedBalsa,
   syncedRedis,
 } from './compare/sides.ts';
+import { median } from './kit/statistics.ts';
 import { bloomLoads, type CallLoad, callLoads, send } from './loads/calls.ts';
 
 /**

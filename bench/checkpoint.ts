@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster, type RealNode } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
-import { cpuSeconds, residentBytes } from './compare/peers.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
-import { fill, keyOf, percentile, SteadyWrites } from './loads/steady.ts';
+import { percentile } from './kit/statistics.ts';
+import { cpuSeconds, residentBytes } from './kit/usage.ts';
+import { fill, keyOf, SteadyWrites } from './loads/steady.ts';
 
 /**
  * The cost of checkpoints: KEYS keys of 16 bytes with 64-byte values; latency of RATE writes a
@@ -55,7 +56,7 @@ function latencies(name: string, sorted: readonly number[]): number {
 
 /** A checkpoint under load, compared with the same load without one. */
 async function underLoad(node: RealNode, client: RespClient): Promise<void> {
-  const pid = node.process?.pid ?? 0;
+  const pid = node.pid;
   const before = residentBytes(pid);
   let most = before;
   const watch = setInterval(() => {
@@ -108,7 +109,7 @@ async function increments(port: number, client: RespClient): Promise<void> {
 
 /** CPU time of all threads, for keys that change all over the dataset. */
 async function costPerKey(node: RealNode, client: RespClient): Promise<void> {
-  const pid = node.process?.pid ?? 0;
+  const pid = node.pid;
   let seconds = 0;
   await sleep(2 * AFTERMATH_MS);
   for (let round = 0; round < SCATTERED_ROUNDS; round++) {

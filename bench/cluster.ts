@@ -1,12 +1,12 @@
-import { spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
 import os from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { launchRedis } from '../test/support/launch.ts';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { TestCertificates } from '../test/support/test-certificates.ts';
-import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
+import { type Benchmark, requestsPerSecond } from './compare/peers.ts';
 import { recordRatios } from './compare/ratios.ts';
 import { counter, NOT_COUNTED, systemCalls } from './compare/system-calls.ts';
+import { median } from './kit/statistics.ts';
+import { cpuClock } from './kit/usage.ts';
 
 /**
  * A three-node balsa cluster with fsync against one redis-server that fsyncs each write, measured
@@ -69,25 +69,30 @@ class Costs {
   calls = Number.NaN;
 
   measure({ port, pid, others }: Side, load: Load): void {
-    const own = cpuSeconds(pid);
-    const theirs = others.map(cpuSeconds);
+    const [own, theirs] = [cpuClock(pid), cpuClock(...others)];
     this.rates.push(requestsPerSecond(port, load));
-    this.cpu.push(((cpuSeconds(pid) - own) * 1e6) / load.requests);
-    const spent = others.map((other, i) => cpuSeconds(other) - (theirs[i] ?? 0));
-    const mean = spent.reduce((sum, one) => sum + one, 0) / others.length;
-    this.cpuOfOthers.push((mean * 1e6) / load.requests);
+    this.cpu.push((own() * 1e6) / load.requests);
+    this.cpuOfOthers.push((theirs() * 1e6) / others.length / load.requests);
   }
 }
 
-async function startRedis(dir: string, tls: readonly string[]): Promise<Side & { stop(): void }> {
+async function startRedis(
+  dir: string,
+  tls: readonly string[],
+): Promise<Side & { stop(): Promise<unknown> }> {
   const port = await freePort();
-  const ports = IS_ENCRYPTED ? `--port 0 --tls-port ${port}` : `--port ${port}`;
-  const words = `${ports} --appendonly yes --appendfsync always --daemonize no --loglevel warning`;
-  const child = spawn('redis-server', ['--dir', dir, '--save', '', ...words.split(' '), ...tls], {
-    stdio: 'ignore',
-  });
-  await sleep(500);
-  return { port, pid: child.pid ?? 0, others: [], stop: () => child.kill('SIGKILL') };
+  const options = [
+    '--appendonly',
+    'yes',
+    '--appendfsync',
+    'always',
+    '--loglevel',
+    'warning',
+    ...tls,
+  ];
+  if (IS_ENCRYPTED) options.push('--port', '0', '--tls-port', `${port}`);
+  const redis = await launchRedis({ port, dir, options });
+  return { port, pid: redis.pid, others: [], stop: () => redis.stop() };
 }
 
 async function sideOf(cluster: RealCluster): Promise<Side> {
@@ -95,8 +100,8 @@ async function sideOf(cluster: RealCluster): Promise<Side> {
   const others = cluster.nodes.filter((node) => node !== leader);
   return {
     port: leader.port,
-    pid: leader.process?.pid ?? 0,
-    others: others.map((node) => node.process?.pid ?? 0),
+    pid: leader.pid,
+    others: others.map((node) => node.pid),
   };
 }
 
@@ -181,8 +186,7 @@ async function main(): Promise<void> {
     print(await compare(redis, await sideOf(cluster), rounds), rounds);
   } finally {
     await cluster.stop();
-    redis.stop();
-    rmSync(dir, { recursive: true, force: true });
+    await redis.stop();
   }
 }
 

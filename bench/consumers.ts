@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RespClient } from '../test/support/resp-client.ts';
-import { cpuSeconds, type Peer, startBalsa, startRedis } from './compare/peers.ts';
+import { type Peer, startBalsa, startRedis } from './compare/peers.ts';
+import { costOf } from './compare/sides.ts';
 
 /**
  * CPU time of a server while many consumers of one group block in XREADGROUP: for all to start
@@ -10,12 +11,6 @@ const CONSUMERS: number = Number(process.env['CONSUMERS'] ?? 2000);
 const ENTRIES: number = Math.ceil(CONSUMERS / 10);
 const POLL_MS = 100;
 
-async function cpuMs({ pid }: Peer, work: () => Promise<void>): Promise<number> {
-  const before = cpuSeconds(pid);
-  await work();
-  return (cpuSeconds(pid) - before) * 1000;
-}
-
 async function measure(peer: Peer): Promise<void> {
   const { client } = peer;
   await client.ok('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
@@ -23,7 +18,7 @@ async function measure(peer: Peer): Promise<void> {
   while (consumers.length < CONSUMERS) consumers.push(await RespClient.connect(peer.port));
   // Accepting the connections is not measured.
   await Promise.all(consumers.map((consumer) => consumer.ok('PING')));
-  const waiting = await cpuMs(peer, async () => {
+  const { leader: waiting } = await costOf({ pids: [peer.pid] }, async () => {
     for (const [i, consumer] of consumers.entries()) {
       consumer.send('XREADGROUP', 'GROUP', 'g', `c${i}`, 'BLOCK', '0', 'STREAMS', 's', '>');
     }
@@ -32,10 +27,10 @@ async function measure(peer: Peer): Promise<void> {
     // A write is answered after all earlier ones are applied.
     await client.ok('DEL', 'none');
   });
-  const adding = await cpuMs(peer, async () => {
+  const { leader: adding } = await costOf({ pids: [peer.pid] }, async () => {
     for (let i = 1; i <= ENTRIES; i++) await client.ok('XADD', 's', `${i}`, 'f', 'v');
   });
-  const finishing = await cpuMs(peer, async () => {
+  const { leader: finishing } = await costOf({ pids: [peer.pid] }, async () => {
     for (let i = 1; i <= ENTRIES; i++) {
       if ((await client.ok('XACK', 's', 'g', `${i}`)) !== 1)
         throw new Error(`Entry ${i} was not delivered`);
@@ -43,8 +38,8 @@ async function measure(peer: Peer): Promise<void> {
     }
   });
   console.log(
-    `${peer.name}: ${CONSUMERS} consumers start waiting in ${waiting.toFixed(0)} ms of CPU; ` +
-      `XADD ${(adding / ENTRIES).toFixed(2)} ms; XACK and XDEL ${(finishing / ENTRIES).toFixed(2)} ms`,
+    `${peer.name}: ${CONSUMERS} consumers start waiting in ${(waiting / 1000).toFixed(0)} ms of CPU; ` +
+      `XADD ${(adding / 1000 / ENTRIES).toFixed(2)} ms; XACK and XDEL ${(finishing / 1000 / ENTRIES).toFixed(2)} ms`,
   );
   for (const connection of [client, ...consumers]) connection.close();
   await peer.stop();

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster } from '../test/support/real-cluster.ts';
 import { redis8 } from '../test/support/redis-8.ts';
-import { cpuSeconds, type Peer, residentBytes, startRedis } from './compare/peers.ts';
+import { type Peer, startRedis } from './compare/peers.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
+import { cpuSeconds, residentBytes, writtenBytes } from './kit/usage.ts';
 import { DiskPeaks, directoryBytes, writeValues } from './loads/disk-use.ts';
 import { keyOf } from './loads/steady.ts';
 
@@ -64,7 +64,7 @@ async function start(name: string): Promise<Measured> {
   const cluster = await RealCluster.start(1);
   const node = await cluster.leader();
   const { port, dir } = node;
-  const pid = node.process?.pid ?? 0;
+  const pid = node.pid;
   return { name: 'balsa', client: await node.client(), port, pid, dir, stop: () => cluster.stop() };
 }
 
@@ -73,11 +73,6 @@ async function cpuOf({ name, pid, client }: Measured): Promise<number> {
   if (name === 'balsa') return cpuSeconds(pid);
   const lines = String(await client.ok('INFO', 'cpu')).matchAll(/_children:([\d.]+)/g);
   return [...lines].reduce((sum, [, seconds]) => sum + Number(seconds), cpuSeconds(pid));
-}
-
-/** Bytes that it, and its children that have ended, have sent to the disk. */
-function writtenBy({ pid }: Measured): number {
-  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1]);
 }
 
 /** `costs` gets the peer's. */
@@ -94,7 +89,7 @@ async function writes(
   const seconds = (performance.now() - started) / 1000;
   const each = Math.round((((await cpuOf(peer)) - cpu) / sent) * 1e6);
   peaks.stop();
-  const amplification = writtenBy(peer) / (sent * valueBytes);
+  const amplification = writtenBytes(peer.pid) / (sent * valueBytes);
   costs.set(peer.name, { each, amplification, longest });
   const cost = `${each} µs of CPU a SET, ${amplification.toFixed(2)} bytes written per byte`;
   const pace = `${megabytes(WRITTEN / seconds)}/s, longest wait ${Math.round(longest)} ms`;

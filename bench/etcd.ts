@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { etcdClient, etcdVersion, syncedEtcd } from './compare/etcd-cluster.ts';
-import { median } from './compare/peers.ts';
 import { type Ratio, recordRatios } from './compare/ratios.ts';
 import { costOf, countFrom, SCALE, type Side, syncedBalsa } from './compare/sides.ts';
+import { median } from './kit/statistics.ts';
 
 /**
  * Three balsa nodes beside three of etcd, which gives the same guarantee: writes are synced on a

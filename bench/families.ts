@@ -1,7 +1,8 @@
 import { Prng } from '../src/base/prng.ts';
 import { isError } from '../src/resp/reply.ts';
-import { cpuSeconds, type Peer, startBalsa, startRedis } from './compare/peers.ts';
+import { type Peer, startBalsa, startRedis } from './compare/peers.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
+import { cpuSeconds } from './kit/usage.ts';
 import { hashes } from './loads/hashes.ts';
 import { keys } from './loads/keys.ts';
 import { lists } from './loads/lists.ts';
@@ -14,7 +15,7 @@ import { bitmaps, hyperloglogs, strings } from './loads/strings.ts';
 /**
  * CPU time per command of one balsa node, without fsync, compared with redis-server, on collections
  * of 100 k elements: one client sends the same batches to each alternately; the median of the
- * rounds. The time of all threads counts (/proc/PID/stat), so waiting does not. FAMILY=name,
+ * rounds. The time of all threads counts, so waiting does not. FAMILY=name,
  * ONLY=part of a load's name, SECONDS=CPU time of each round, AOF=no: Redis writes no append-only
  * file.
  */

@@ -1,12 +1,13 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { linkSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isError } from '../src/resp/reply.ts';
+import { launch } from '../test/support/launch.ts';
 import { RealCluster, type RealNode, ROOT, temporaryFolder } from '../test/support/real-cluster.ts';
 import { replyText } from '../test/support/resp-client.ts';
 import { REDIS_7, RedisProcess } from '../test/system/migration/redis-process.ts';
+import { peakResidentBytes, residentBytes } from './kit/usage.ts';
 
 /**
  * An RDB file of about MEGABYTES=150 into one node and into redis-server: time and memory. Then back out,
@@ -53,26 +54,21 @@ async function redisSeconds(file: string): Promise<number> {
   return Number(times.at(-1)?.[1]);
 }
 
-function megabytesOf(pid: number | undefined, field: 'VmRSS' | 'VmHWM'): number {
-  try {
-    const kilobytes = new RegExp(`${field}:\\s*(\\d+)`).exec(
-      readFileSync(`/proc/${pid}/status`, 'utf8'),
-    );
-    return Math.round((Number(kilobytes?.[1] ?? 0) * 1024) / 1e6);
-  } catch {
-    return 0;
-  }
+function megabytes(bytes: number): number {
+  return Math.round(bytes / 1e6);
 }
 
 /** Runs balsa-admin. The time includes its start. */
 async function admin(...args: string[]): Promise<{ seconds: number; peak: number }> {
   const started = performance.now();
-  const child = spawn(path.join(ROOT, 'bin/balsa-admin'), args, { stdio: 'inherit' });
+  const child = launch([path.join(ROOT, 'bin/balsa-admin'), ...args], {
+    onOutput: (text) => process.stdout.write(text),
+  });
   let peak = 0;
   const timer = setInterval(() => {
-    peak = Math.max(peak, megabytesOf(child.pid, 'VmHWM'));
+    peak = Math.max(peak, megabytes(peakResidentBytes(child.pid)));
   }, 100);
-  const [code] = await once(child, 'exit');
+  const [code] = await once(child.process, 'exit');
   clearInterval(timer);
   if (code !== 0) throw new Error(`balsa-admin ${args[0]} failed`);
   return { seconds: (performance.now() - started) / 1000, peak };
@@ -112,12 +108,12 @@ try {
   );
   // A snapshot that the import has caused may be under way.
   while (isError(await node.say('SAVE'))) await sleep(200);
-  const peak = megabytesOf(node.process?.pid, 'VmHWM');
+  const peak = megabytes(peakResidentBytes(node.pid));
   await node.stop();
   await node.start();
   await cluster.leader(120_000);
   await node.call('DBSIZE');
-  const loaded = megabytesOf(node.process?.pid, 'VmRSS');
+  const loaded = megabytes(residentBytes(node.pid));
   console.log(
     `memory: peak ${peak} MB, ${loaded} MB after a restart: ${peak - loaded} MB more ` +
       `(bar: ${BAR_MEGABYTES}); the tool took ${imported.peak} MB`,

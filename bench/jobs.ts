@@ -1,6 +1,5 @@
 import { Queue, Worker } from 'bullmq';
 import { skipWithoutRedis8 } from '../test/support/redis-8.ts';
-import { median } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import {
   type Cost,
@@ -12,6 +11,7 @@ import {
   syncedBalsa,
   syncedRedis,
 } from './compare/sides.ts';
+import { median } from './kit/statistics.ts';
 
 /**
  * BullMQ jobs a second, from the first `add` to the last completion: three balsa nodes beside Redis 8

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { launchRedis } from '../test/support/launch.ts';
 import { freePort, RealCluster, temporaryFolder } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
-import { fill, keyOf, percentile, SteadyWrites } from './loads/steady.ts';
+import { percentile } from './kit/statistics.ts';
+import { fill, keyOf, SteadyWrites } from './loads/steady.ts';
 
 /**
  * A large dataset in one node and in one redis-server: how long a start from the snapshot takes, and how
@@ -20,7 +20,7 @@ interface Server {
   readonly name: string;
   readonly port: number;
   stop(): Promise<unknown>;
-  start(): void;
+  start(): unknown;
 }
 
 /** Waits until a GET is answered, with a value or without. */
@@ -69,7 +69,7 @@ async function measure(server: Server): Promise<number> {
   first.close();
   await server.stop();
   const started = performance.now();
-  server.start();
+  await server.start();
   const client = await serving(port);
   const seconds = (performance.now() - started) / 1000;
   console.log(
@@ -83,14 +83,11 @@ async function measure(server: Server): Promise<number> {
 async function ofRedis(): Promise<number> {
   const port = await freePort();
   const dir = temporaryFolder('redis');
-  const words = ['--port', `${port}`, '--bind', '127.0.0.1', '--dir', dir, '--save', ''];
-  let child = spawn('redis-server', words, { stdio: 'ignore' });
-  const start = (): void => {
-    child = spawn('redis-server', words, { stdio: 'ignore' });
+  let redis = await launchRedis({ port, dir, keepsDir: true });
+  const start = async (): Promise<void> => {
+    redis = await launchRedis({ port, dir, keepsDir: true });
   };
-  const stop = async (): Promise<void> => {
-    if (child.kill('SIGKILL')) await once(child, 'close');
-  };
+  const stop = (): Promise<unknown> => redis.stop();
   try {
     return await measure({ name: 'redis', port, start, stop });
   } finally {

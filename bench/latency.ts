@@ -4,7 +4,8 @@ import { RespClient } from '../test/support/resp-client.ts';
 import { requestsPerSecond } from './compare/peers.ts';
 import { meetsBar, type Ratio, recordRatios } from './compare/ratios.ts';
 import { countFrom, SCALE, syncedBalsa, syncedRedis } from './compare/sides.ts';
-import { fill, percentile, SteadyWrites } from './loads/steady.ts';
+import { percentile } from './kit/statistics.ts';
+import { fill, SteadyWrites } from './loads/steady.ts';
 
 /**
  * Latency of SET at 50 clients and half of what the cluster can take, snapshots included; then that of

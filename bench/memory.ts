@@ -10,8 +10,9 @@ import { dataCommands } from '../src/commands/data-commands.ts';
 import { Keyspace } from '../src/keyspace/keyspace.ts';
 import { Args } from '../src/resp/args.ts';
 import { isError } from '../src/resp/reply.ts';
-import { type Peer, residentBytes, startBalsa, startRedis } from './compare/peers.ts';
+import { type Peer, startBalsa, startRedis } from './compare/peers.ts';
 import { batchOf, Pipeline } from './compare/pipeline.ts';
+import { residentBytes } from './kit/usage.ts';
 
 /**
  * Resident memory per key for a million keys of 16 bytes, of one balsa node compared with

@@ -1,8 +1,9 @@
-import { spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type LaunchedProcess, launch } from '../test/support/launch.ts';
 import { freePort, RealCluster, type RealNode } from '../test/support/real-cluster.ts';
+import { mean, standardError } from './kit/statistics.ts';
+import { cpuSeconds } from './kit/usage.ts';
 
 /**
  * What monitoring costs. A *look* is a scrape of three nodes, and the two polls of a console that
@@ -31,7 +32,7 @@ interface Use {
 }
 
 const clusters: RealCluster[] = [];
-const loads: (() => void)[] = [];
+const loads: LaunchedProcess[] = [];
 
 async function start(): Promise<Subject> {
   const cluster = await RealCluster.unformed(0);
@@ -58,21 +59,12 @@ async function start(): Promise<Subject> {
 
 function load({ leader }: Subject): void {
   const words = `-p ${leader.port} -t set -c 50 -d 64 -r 100000 -n 1000000000 -q`.split(' ');
-  const child = spawn('redis-benchmark', words, { stdio: 'ignore' });
-  loads.push(() => child.kill());
-}
-
-/** Of all threads. Unlike `stat`, `schedstat` counts nanoseconds. */
-function cpuMilliseconds({ process: child }: RealNode): number {
-  const threads = `/proc/${child?.pid}/task`;
-  return readdirSync(threads)
-    .map((id) => Number.parseInt(readFileSync(`${threads}/${id}/schedstat`, 'latin1'), 10) / 1e6)
-    .reduce((sum, one) => sum + one);
+  loads.push(launch(['redis-benchmark', ...words]));
 }
 
 async function totals({ cluster, leader }: Subject): Promise<Use> {
   const requests = Number((await leader.info('raft_log'))['raft_commit_index']);
-  const milliseconds = cluster.nodes.reduce((sum, node) => sum + cpuMilliseconds(node), 0);
+  const milliseconds = cluster.nodes.reduce((sum, node) => sum + 1000 * cpuSeconds(node.pid), 0);
   return { requests, milliseconds };
 }
 
@@ -103,9 +95,10 @@ async function inTurns(
 }
 
 function meanOf(values: readonly number[]): { readonly mean: number; readonly text: string } {
-  const mean = values.reduce((sum, one) => sum + one) / values.length;
-  const variance = values.reduce((sum, one) => sum + (one - mean) ** 2, 0) / (values.length - 1);
-  return { mean, text: `${mean.toFixed(1)} ± ${Math.sqrt(variance / values.length).toFixed(1)}` };
+  return {
+    mean: mean(values),
+    text: `${mean(values).toFixed(1)} ± ${standardError(values).toFixed(1)}`,
+  };
 }
 
 const perRequest = ({ milliseconds, requests }: Use): number => (1000 * milliseconds) / requests;
@@ -125,7 +118,7 @@ try {
     [Math.max(4, (LOADED_SECONDS * 1000) / turnMs), turnMs],
     (watched, other) => 100 * Math.log(perRequest(watched) / perRequest(other)),
   );
-  for (const stop of loads) stop();
+  for (const child of loads) await child.stop();
   await sleep(2000);
   const look = meanOf(
     await inTurns(both, [IDLE_TURNS, 600], (one, other) => one.milliseconds - other.milliseconds),
@@ -140,6 +133,6 @@ try {
     `A look without load: ${look.text} ms of CPU, ${share.toFixed(1)} % of a loaded second`,
   );
 } finally {
-  for (const stop of loads) stop();
+  for (const child of loads) await child.stop();
   await Promise.all(clusters.map((cluster) => cluster.stop()));
 }

@@ -1,6 +1,8 @@
 import os from 'node:os';
 import { OWN_STANDALONE_PORT, RealCluster } from '../test/support/real-cluster.ts';
-import { type Benchmark, cpuSeconds, median, requestsPerSecond } from './compare/peers.ts';
+import { type Benchmark, requestsPerSecond } from './compare/peers.ts';
+import { median } from './kit/statistics.ts';
+import { cpuSeconds } from './kit/usage.ts';
 
 /**
  * Clients of a follower beside clients of the leader, alternately on one three-node cluster with fsync:
@@ -26,7 +28,7 @@ const cluster = await RealCluster.start(3, [OWN_STANDALONE_PORT]);
 try {
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader) ?? leader;
-  const pids = [leader, follower].map((node) => node.process?.pid ?? 0);
+  const pids = [leader, follower].map((node) => node.pid);
   /** Requests a second, and µs of CPU per request on the leader and the follower. */
   const measure = (port: number, load: Load): number[] => {
     const before = pids.map(cpuSeconds);

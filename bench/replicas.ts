@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type LaunchedProcess, launch } from '../test/support/launch.ts';
 import { eventually, RealCluster, type RealNode } from '../test/support/real-cluster.ts';
 import { REDIS_7, RedisProcess } from '../test/system/migration/redis-process.ts';
+import { mean, standardError } from './kit/statistics.ts';
+import { cpuSeconds } from './kit/usage.ts';
 
 /**
  * What the replication stream costs: CPU time of all nodes per SET.
@@ -25,40 +26,24 @@ interface Subject {
 }
 
 const clusters: RealCluster[] = [];
-const loads: ChildProcess[] = [];
+const loads: LaunchedProcess[] = [];
 
 async function start(program?: string): Promise<Subject> {
-  const cluster = await RealCluster.unformed(0);
-  clusters.push(cluster);
   const options = ['--repl-backlog-ttl', '1', '--raft.election-timeout', '10000'];
-  for (let i = 0; i < 3; i++) {
-    const node = await cluster.newcomer(options);
-    node.program = program ?? node.program;
-    await node.start();
-    const how = i === 0 ? ['INIT'] : ['JOIN', `127.0.0.1:${cluster.ports[0]}`];
-    await node.call('RAFT.CLUSTER', ...how);
-  }
-  await cluster.voting(3);
+  const cluster = await RealCluster.start(3, options, null, program);
+  clusters.push(cluster);
   return { cluster, leader: await cluster.leader() };
 }
 
 function load({ leader }: Subject): void {
   const words = `-p ${leader.port} -t set -c 50 -P ${PIPELINE} -d 64 -r 10000 -n 2000000000 -q`;
-  loads.push(spawn('redis-benchmark', words.split(' '), { stdio: 'ignore' }));
-}
-
-/** Of all threads. */
-function cpuMicroseconds({ process: child }: RealNode): number {
-  const threads = `/proc/${child?.pid}/task`;
-  return readdirSync(threads)
-    .map((id) => Number.parseInt(readFileSync(`${threads}/${id}/schedstat`, 'latin1'), 10) / 1e3)
-    .reduce((sum, one) => sum + one);
+  loads.push(launch(['redis-benchmark', ...words.split(' ')]));
 }
 
 async function perRequest({ cluster, leader }: Subject): Promise<number> {
   const totals = async (): Promise<[number, number]> => [
     Number((await leader.info('raft_log'))['raft_commit_index']),
-    cluster.nodes.reduce((sum, node) => sum + cpuMicroseconds(node), 0),
+    cluster.nodes.reduce((sum, node) => sum + 1e6 * cpuSeconds(node.pid), 0),
   ];
   const before = await totals();
   await sleep(SECONDS * 1000);
@@ -78,10 +63,8 @@ async function attach(redis: RedisProcess, to: Subject, other: Subject): Promise
 }
 
 function report(what: string, pairs: readonly (readonly number[])[]): void {
-  const mean = (values: readonly number[]): number =>
-    values.reduce((a, b) => a + b) / values.length;
   const logs = pairs.map(([without = 0, within = 0]) => Math.log(within / without));
-  const error = Math.sqrt(mean(logs.map((one) => (one - mean(logs)) ** 2)) / (logs.length - 1));
+  const error = standardError(logs);
   const [before, after] = [0, 1].map((i) => mean(pairs.map((pair) => pair[i] ?? 0)).toFixed(1));
   const percent = `${(100 * Math.expm1(mean(logs))).toFixed(1)} ± ${(100 * error).toFixed(1)} %`;
   console.log(`${os.cpus().length} cores, Node ${process.version}; ± is the standard error`);
@@ -101,6 +84,6 @@ try {
   }
   report(BASELINE === undefined ? 'Without and with a replica' : 'BASELINE and this build', pairs);
 } finally {
-  for (const child of loads) child.kill();
+  for (const child of loads) await child.stop();
   await Promise.all([redis.stop(), ...clusters.map((cluster) => cluster.stop())]);
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RealCluster, type RealNode } from '../test/support/real-cluster.ts';
+import { cpuClock } from './kit/usage.ts';
 
 const SECONDS = Number(process.env['DURATION'] ?? 120);
 /** About as many as a pass reads in that time, so that the scrubber hardly rests. */
@@ -19,11 +20,6 @@ async function fill(node: RealNode): Promise<void> {
   client.close();
 }
 
-async function cpuSeconds(node: RealNode): Promise<number> {
-  const info = await node.info('cpu');
-  return Number(info['used_cpu_user']) + Number(info['used_cpu_sys']);
-}
-
 const clusters = [
   await RealCluster.start(1),
   await RealCluster.start(1, ['--raft.scrub-rate', '0']),
@@ -33,10 +29,9 @@ try {
   await Promise.all(nodes.map(fill));
   // Compactions and garbage collections end first.
   await sleep(SECONDS * 250);
-  const before = await Promise.all(nodes.map(cpuSeconds));
+  const clocks = nodes.map(({ pid }) => cpuClock(pid));
   await sleep(SECONDS * 1000);
-  const after = await Promise.all(nodes.map(cpuSeconds));
-  const [on, off] = after.map((used, i) => (100 * (used - before[i])) / SECONDS);
+  const [on, off] = clocks.map((spent) => (100 * spent()) / SECONDS);
   console.log(`${KEYS} keys, idle for ${SECONDS} s, in % of a core:`);
   console.log(`scrubbing ${on.toFixed(2)}, not ${off.toFixed(2)}, cost ${(on - off).toFixed(2)}`);
 } finally {

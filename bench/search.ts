@@ -8,6 +8,7 @@ import { Prng } from '../src/base/prng.ts';
 import { isError } from '../src/resp/reply.ts';
 import { RespClient } from '../test/support/resp-client.ts';
 import { Server } from './datasets/server.ts';
+import { cpuClock } from './kit/usage.ts';
 
 const KEYS = Number(process.env['KEYS'] ?? 1_000_000);
 const ONLY = process.env['ONLY'];
@@ -123,9 +124,9 @@ async function vectors(server: Server, count: number): Promise<void> {
       ]);
     equal(String((await run())[1]), `v:${rounds - 1}`);
     const search = await measure(server, `the 10 nearest, ${metric}`, rounds, run);
-    const before = process.cpuUsage();
+    const spent = cpuClock(process.pid);
     for (let i = 0; i < rounds; i++) equal(memory.indexOf(0), -1);
-    const read = process.cpuUsage(before).user / rounds;
+    const read = (1e6 * spent()) / rounds;
     console.log(
       `  reading them once takes ${read.toFixed(0)} µs: ratio ${(search / read).toFixed(2)}`,
     );

@@ -1,7 +1,7 @@
-import { execFile, spawn } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { slotOfKey } from '../src/slots/key-slot.ts';
+import { launchRedis } from '../test/support/launch.ts';
 import {
   eventually,
   freePort,
@@ -12,7 +12,8 @@ import {
 import { RespClient } from '../test/support/resp-client.ts';
 import { RealGroups } from '../test/system/sharding/real-groups.ts';
 import { across } from './compare/cross-group.ts';
-import { cpuSeconds } from './compare/peers.ts';
+import { percentile } from './kit/statistics.ts';
+import { cpuClock, cpuSeconds } from './kit/usage.ts';
 
 /**
  * Real processes, groups of three with fsync. PARTS='cpu scripts keys queue across', KEYS=1000000, ROUNDS=4.
@@ -51,7 +52,7 @@ async function cpu(): Promise<void> {
   console.log('µs of CPU per request  one group  of three  ratio');
   for (const [name, pipeline, requests] of LOADS) {
     const command = `${name} ${TAG}__rand_int__${name === 'SET' ? ` ${'v'.repeat(64)}` : ''}`;
-    const measure = async ({ port, process: { pid } }): Promise<number> => {
+    const measure = async ({ port, pid }): Promise<number> => {
       const before = cpuSeconds(pid);
       await run(
         'redis-benchmark',
@@ -83,8 +84,6 @@ async function scripts(): Promise<void> {
   const [group] = cluster.groups;
   const leader = await group.leader();
   const ports = [leader.port, group.standalonePorts[group.nodes.indexOf(leader)]];
-  const cpuOfGroup = () =>
-    group.nodes.reduce((sum, { process }) => sum + cpuSeconds(process.pid), 0);
   console.log('µs of CPU per script   main port standalone  ratio');
   for (const [name, source] of Object.entries(SCRIPTS)) {
     const hash = await callAt(leader.port, 'SCRIPT', 'LOAD', source);
@@ -95,9 +94,9 @@ async function scripts(): Promise<void> {
       // The first round compiles the code.
       for (let round = 0; round <= ROUNDS; round++) {
         for (const [i, port] of ports.entries()) {
-          const before = cpuOfGroup();
+          const spent = cpuClock(...group.nodes.map(({ pid }) => pid));
           await run('redis-benchmark', `-p ${port} ${load}`.split(' '));
-          if (round > 0) sums[i] += ((cpuOfGroup() - before) * 1e6) / requests / ROUNDS;
+          if (round > 0) sums[i] += (spent() * 1e6) / requests / ROUNDS;
         }
       }
       const cells = [...sums, sums[1] / sums[0]].map((value) => value.toFixed(2).padStart(9));
@@ -139,14 +138,14 @@ async function reshard(from: number, to: number): Promise<number> {
 }
 
 async function reshardRedis(): Promise<number> {
-  const dir = temporaryFolder('redis');
   const ports = [await freePort(), await freePort()];
   const buses = [await freePort(), await freePort()];
-  const children = ports.map((port, i) => {
-    const files = `--dir ${dir} --cluster-config-file ${port}.conf --appenddirname ${port}`;
-    const words = `--port ${port} --bind 127.0.0.1 --cluster-enabled yes --cluster-port ${buses[i]} ${files} --appendonly yes --appendfsync always`;
-    return spawn('redis-server', [...words.split(' '), '--save', ''], { stdio: 'ignore' });
-  });
+  const children = await Promise.all(
+    ports.map((port, i) => {
+      const options = `--cluster-enabled yes --cluster-port ${buses[i]} --appendonly yes --appendfsync always`;
+      return launchRedis({ port, dir: temporaryFolder('redis'), options: options.split(' ') });
+    }),
+  );
   try {
     for (const [i, port] of ports.entries()) {
       const slots = [`${i * HALF}`, `${(i + 1) * HALF - 1}`];
@@ -164,8 +163,7 @@ async function reshardRedis(): Promise<number> {
     await fill(ports[0]);
     return await reshard(ports[0], ports[1]);
   } finally {
-    for (const child of children) child.kill('SIGKILL');
-    rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
+    for (const child of children) await child.stop();
   }
 }
 
@@ -212,9 +210,7 @@ async function queue(): Promise<void> {
   })();
   const report = (what: string, time: number): void => {
     const sorted = waits.sort((x, y) => x - y);
-    const [median, p99, most] = [0.5, 0.99, 1].map((at) =>
-      sorted[Math.ceil(at * sorted.length) - 1].toFixed(1),
-    );
+    const [median, p99, most] = [0.5, 0.99, 1].map((at) => percentile(sorted, at).toFixed(1));
     console.log(
       `${what.padEnd(8)} ${time.toFixed(1)} s, ${sorted.length} commands, ms: median ${median}, p99 ${p99}, longest ${most}`,
     );

@@ -16,6 +16,8 @@ import {
   temporaryFolder,
 } from '../test/support/real-cluster.ts';
 import { RespClient } from '../test/support/resp-client.ts';
+import { median } from './kit/statistics.ts';
+import { cpuClock, cpuSeconds } from './kit/usage.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const IS_AT_LEADER = process.env['AT'] === 'leader';
@@ -34,18 +36,11 @@ interface Cost {
   readonly cpu: number;
 }
 
-interface Listener {
-  readonly port: number;
-}
-
-async function cpuMilliseconds({ port }: Listener): Promise<number> {
-  const client = await RespClient.connect(port);
-  const info = await client.info('cpu');
-  client.close();
-  return 1000 * (Number(info['used_cpu_user']) + Number(info['used_cpu_sys']));
-}
-
-async function firstWrite(began: number, port: number, nodes: readonly Listener[]): Promise<Cost> {
+async function firstWrite(
+  began: number,
+  port: number,
+  nodes: readonly { readonly pid: number }[],
+): Promise<Cost> {
   for (;;) {
     try {
       const client = await RespClient.connect(port);
@@ -57,8 +52,7 @@ async function firstWrite(began: number, port: number, nodes: readonly Listener[
     }
   }
   const wall = performance.now() - began;
-  const used = await Promise.all(nodes.map(cpuMilliseconds));
-  return { wall, cpu: used.reduce((sum, one) => sum + one) };
+  return { wall, cpu: 1000 * nodes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0) };
 }
 
 async function startLibrary(nodes: number): Promise<Cost> {
@@ -68,11 +62,11 @@ async function startLibrary(nodes: number): Promise<Cost> {
 }
 
 async function firstScript(node: RealNode): Promise<Cost> {
-  const before = await cpuMilliseconds(node);
+  const spent = cpuClock(node.pid);
   const began = performance.now();
   await node.call('EVAL', "return redis.call('INCR', KEYS[1])", '1', 'a');
   const wall = performance.now() - began;
-  return { wall, cpu: (await cpuMilliseconds(node)) - before };
+  return { wall, cpu: 1000 * spent() };
 }
 
 /** The cost of starting `balsa-server`s; or with `next`, of that. */
@@ -98,13 +92,11 @@ async function startServers(count: number, next?: typeof firstScript): Promise<C
 async function report(title: string, measure: () => Promise<Cost>): Promise<void> {
   const runs: Cost[] = [];
   for (let round = 0; round < ROUNDS; round++) runs.push(await measure());
-  const median = (field: keyof Cost): string =>
-    runs
-      .map((run) => run[field])
-      .sort((a, b) => a - b)
-      [ROUNDS >> 1].toFixed(0)
+  const cell = (field: keyof Cost): string =>
+    median(runs.map((run) => run[field]))
+      .toFixed(0)
       .padStart(5);
-  console.log(`${title.padEnd(36)}${median('wall')} ms ${median('cpu')} ms of CPU`);
+  console.log(`${title.padEnd(36)}${cell('wall')} ms ${cell('cpu')} ms of CPU`);
 }
 
 async function reportStarts(): Promise<void> {
@@ -131,10 +123,9 @@ async function idleClient(node: RealNode, i: number): Promise<RespClient> {
 
 async function reportIdle(title: string, nodes: readonly RealNode[]): Promise<void> {
   await sleep(SETTLE_MS);
-  const before = await Promise.all(nodes.map(cpuMilliseconds));
+  const clocks = nodes.map(({ pid }) => cpuClock(pid));
   await sleep(IDLE_MS);
-  const after = await Promise.all(nodes.map(cpuMilliseconds));
-  const shares = after.map((used, i) => ((100 * (used - before[i])) / IDLE_MS).toFixed(1));
+  const shares = clocks.map((spent) => ((100 * 1000 * spent()) / IDLE_MS).toFixed(1));
   console.log(`${title.padEnd(36)}${shares.map((share) => `${share.padStart(5)} %`).join(' ')}`);
 }
 

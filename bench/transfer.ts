@@ -3,7 +3,7 @@ import { digest } from '../src/keyspace/digest.ts';
 import { copyInParts } from '../src/keyspace/transfer/large-value.ts';
 import { Store } from '../test/keyspace/store.ts';
 import { apply, valueIn } from '../test/keyspace/transfer/move.ts';
-import { percentile } from './loads/steady.ts';
+import { percentile } from './kit/statistics.ts';
 
 /**
  * Copies a busy value of MB megabytes in patches of PATCH bytes, with JOBS jobs added and finished

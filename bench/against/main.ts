@@ -1,8 +1,10 @@
 import os from 'node:os';
 import path from 'node:path';
-import { type Benchmark, median, requestsPerSecond } from '../compare/peers.ts';
+import { type Benchmark, requestsPerSecond } from '../compare/peers.ts';
 import { costOf, countFrom, quiet, type Side, syncedBalsa } from '../compare/sides.ts';
-import { counter, NOT_COUNTED, systemCalls, wakeUps } from '../compare/system-calls.ts';
+import { counter, NOT_COUNTED, systemCalls } from '../compare/system-calls.ts';
+import { median } from '../kit/statistics.ts';
+import { wakeUps } from '../kit/usage.ts';
 
 /**
  * This build beside the one in the folder that the argument names: three nodes each, with fsync,

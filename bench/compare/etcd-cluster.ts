@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { Etcd3 } from 'etcd3';
+import { launch } from '../../test/support/launch.ts';
 import { eventually, freePort, temporaryFolder } from '../../test/support/real-cluster.ts';
-import { type Side, startProgram } from './sides.ts';
+import type { Side } from './sides.ts';
 
 const PROGRAM: string = process.env['ETCD'] || 'etcd';
 /** It keeps every version of a key, and refuses writes beyond its quota, which is 2 GB by default. */
@@ -46,7 +47,10 @@ export async function syncedEtcd(nodes: number): Promise<Side> {
     const options = `--name ${name} --initial-cluster ${cluster} --quota-backend-bytes ${QUOTA_BYTES}
       --listen-client-urls ${url(port)} --advertise-client-urls ${url(port)}
       --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}`;
-    return { port, ...startProgram(PROGRAM, [...options.split(/\s+/), '--data-dir', dir], dir) };
+    const etcd = launch([PROGRAM, ...options.split(/\s+/), '--data-dir', dir], {
+      temporaryFolder: dir,
+    });
+    return { port, pid: etcd.pid, stop: () => etcd.stop() };
   });
   const leader = await eventually('a leader of etcd', async () => {
     for (const node of running) if (await leads(node.port)) return node;

@@ -1,15 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  eventually,
-  freePort,
-  RealCluster,
-  temporaryFolder,
-} from '../../test/support/real-cluster.ts';
+import { launchRedis } from '../../test/support/launch.ts';
+import { freePort, RealCluster, temporaryFolder } from '../../test/support/real-cluster.ts';
 import { redis8 } from '../../test/support/redis-8.ts';
-import { RespClient } from '../../test/support/resp-client.ts';
+import { mean } from '../kit/statistics.ts';
+import { cpuClock } from '../kit/usage.ts';
 
 /** One of the systems that are compared. All of them sync a write before they answer it. */
 export interface Side {
@@ -17,7 +11,7 @@ export interface Side {
   readonly port: number;
   /** The leader first. */
   readonly pids: readonly number[];
-  stop(): Promise<void>;
+  stop(): Promise<unknown>;
 }
 
 /** SCALE=10 runs a load at ten times its usual size. */
@@ -30,15 +24,6 @@ export function countFrom(name: string, usual: number): number {
   throw new Error(`${name}=${process.env[name]} is not a positive integer`);
 }
 
-/** CPU time of a process's threads so far, in µs. Finer than the ticks of /proc/PID/stat. */
-function cpuMicros(pid: number): number {
-  let nanos = 0;
-  for (const task of readdirSync(`/proc/${pid}/task`)) {
-    nanos += Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1'), 10);
-  }
-  return nanos / 1000;
-}
-
 export interface Cost {
   readonly seconds: number;
   /** CPU time in µs: of the leader, the mean of the other nodes, and of this process. */
@@ -47,16 +32,16 @@ export interface Cost {
   readonly client: number;
 }
 
-export async function costOf({ pids }: Side, work: () => Promise<unknown>): Promise<Cost> {
-  const before = pids.map(cpuMicros);
-  const usage = process.cpuUsage();
+export async function costOf(
+  { pids }: Pick<Side, 'pids'>,
+  work: () => Promise<unknown>,
+): Promise<Cost> {
+  const clocks = [process.pid, ...pids].map((pid) => cpuClock(pid));
   const start = performance.now();
   await work();
   const seconds = (performance.now() - start) / 1000;
-  const [leader = 0, ...others] = pids.map((pid, i) => cpuMicros(pid) - (before[i] ?? 0));
-  const follower = others.reduce((sum, one) => sum + one, 0) / others.length;
-  const { user, system } = process.cpuUsage(usage);
-  return { seconds, leader, follower, client: user + system };
+  const [client = 0, leader = 0, ...others] = clocks.map((spent) => spent() * 1e6);
+  return { seconds, leader, follower: mean(others), client };
 }
 
 const QUIET_MS = 100;
@@ -71,42 +56,17 @@ export async function quiet(side: Side): Promise<void> {
   }
 }
 
-/** Starts a program that ends with this process at the latest, and then removes `dir`. */
-export function startProgram(
-  program: string,
-  words: readonly string[],
-  dir: string,
-): { readonly pid: number; stop(): Promise<void> } {
-  const child = spawn(program, words, { stdio: 'ignore' });
-  const closed = once(child, 'close');
-  const end = (): void => {
-    child.kill('SIGKILL');
-    rmSync(dir, { recursive: true, force: true, maxRetries: 3 });
-  };
-  process.once('exit', end);
-  return {
-    pid: child.pid ?? 0,
-    async stop() {
-      process.off('exit', end);
-      child.kill('SIGKILL');
-      await closed;
-      end();
-    },
-  };
-}
-
 /** Redis 8 with `appendfsync always`. */
 export async function syncedRedis(more: readonly string[] = []): Promise<Side> {
   const port = await freePort();
-  const dir = temporaryFolder('redis');
-  const options = `--port ${port} --bind 127.0.0.1 --appendonly yes --appendfsync always`;
-  const words = [...options.split(' '), '--save', '', '--dir', dir, ...more];
-  const { pid, stop } = startProgram(redis8(), words, dir);
-  const client = await eventually('Redis to listen', () =>
-    RespClient.connect(port).catch(() => undefined),
-  );
-  client.close();
-  return { port, pids: [pid], stop };
+  const options = ['--appendonly', 'yes', '--appendfsync', 'always', ...more];
+  const redis = await launchRedis({
+    program: redis8(),
+    port,
+    dir: temporaryFolder('redis'),
+    options,
+  });
+  return { port, pids: [redis.pid], stop: () => redis.stop() };
 }
 
 /** A balsa cluster with its default settings, and OPTIONS='more options of the nodes'. */
@@ -117,7 +77,7 @@ export async function syncedBalsa(nodes: number, program?: string): Promise<Side
   const all = [leader, ...cluster.nodes.filter((node) => node !== leader)];
   return {
     port: leader.port,
-    pids: all.map((node) => node.process?.pid ?? 0),
+    pids: all.map((node) => node.pid),
     stop: () => cluster.stop(),
   };
 }

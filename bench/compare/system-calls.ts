@@ -1,8 +1,6 @@
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
+import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { launch } from '../../test/support/launch.ts';
 
 /** Time for a counter to take hold of all threads, in ms. */
 const ATTACH = 300;
@@ -32,23 +30,12 @@ export const NOT_COUNTED =
 export async function systemCalls(pids: readonly number[], work: () => void): Promise<number[]> {
   if (counter === undefined) return pids.map(() => Number.NaN);
   const { program, options, total } = counter;
-  const children = pids.map((pid) => spawn(program, [...options, '-p', String(pid)]));
-  const reports = children.map((child) => Promise.all([text(child.stderr), once(child, 'close')]));
+  const children = pids.map((pid) => launch([program, ...options, '-p', String(pid)]));
   try {
     await sleep(ATTACH);
     work();
   } finally {
-    for (const child of children) child.kill('SIGINT');
+    await Promise.all(children.map((child) => child.stop('SIGINT')));
   }
-  return (await Promise.all(reports)).map(([report]) => Number(total.exec(report)?.[1]));
-}
-
-/** How often the threads of a process have gone to sleep so far, and so had to be woken. */
-export function wakeUps(pid: number): number {
-  let count = 0;
-  for (const task of readdirSync(`/proc/${pid}/task`)) {
-    const status = readFileSync(`/proc/${pid}/task/${task}/status`, 'latin1');
-    count += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]);
-  }
-  return count;
+  return children.map(({ output }) => Number(total.exec(output)?.[1]));
 }

@@ -1,13 +1,12 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type LaunchedProcess, launch } from '../../test/support/launch.ts';
 import { freePort, SERVER, temporaryFolder } from '../../test/support/real-cluster.ts';
 import { redis8 } from '../../test/support/redis-8.ts';
 import { RespClient, replyText } from '../../test/support/resp-client.ts';
 import { VALKEY } from '../../test/system/migration/redis-process.ts';
-import { cpuSeconds } from '../compare/peers.ts';
+import { cpuSeconds, peakResidentBytes, residentBytes, writtenBytes } from '../kit/usage.ts';
 
 export type ServerName = 'redis' | 'valkey' | 'balsa';
 
@@ -22,9 +21,9 @@ export class Server {
   readonly #dir: string = temporaryFolder('datasets');
   readonly #options: readonly string[];
   readonly #pauses: string = path.join(this.#dir, 'pauses');
-  #process: ChildProcess | null = null;
+  #process: LaunchedProcess | null = null;
   readonly #end = (): void => {
-    this.#process?.kill('SIGKILL');
+    this.#process?.signal('SIGKILL');
     rmSync(this.#dir, { recursive: true, force: true, maxRetries: 5 });
   };
 
@@ -57,20 +56,20 @@ export class Server {
   }
 
   get cpuSeconds(): number {
-    return cpuSeconds(this.#process?.pid ?? 0);
+    return cpuSeconds(this.#pid);
   }
 
   /** Bytes that it has sent to the disk. */
   get written(): number {
-    return this.#field('io', 'write_bytes');
+    return writtenBytes(this.#pid);
   }
 
   get resident(): number {
-    return this.#field('status', 'VmRSS') * 1024;
+    return residentBytes(this.#pid);
   }
 
   get peakResident(): number {
-    return this.#field('status', 'VmHWM') * 1024;
+    return peakResidentBytes(this.#pid);
   }
 
   /** The longest pause since the last call in ms; 0 for Redis, which is not watched. */
@@ -120,7 +119,7 @@ export class Server {
     const words = ['--port', `${this.port}`, '--bind', '127.0.0.1', '--dir', this.#dir];
     words.push(...this.#options);
     const probe = isWatched ? { NODE_OPTIONS: `--import=${PROBE}` } : {};
-    const [program, ...args] =
+    const command =
       this.name !== 'balsa'
         ? [
             this.name === 'redis' ? redis8() : VALKEY,
@@ -133,33 +132,27 @@ export class Server {
             'always',
           ]
         : [process.env['BALSA_SERVER'] ?? SERVER, ...words];
-    this.#process = spawn(program as string, args, {
-      stdio: 'ignore',
+    this.#process = launch(command, {
       env: { ...process.env, ...probe, PAUSES: this.#pauses },
     });
   }
 
   async #kill(): Promise<void> {
     // Its child would go on rewriting.
-    if (this.name !== 'balsa' && this.#isRunning) {
+    if (this.name !== 'balsa' && this.#process?.isRunning) {
       await this.#until(['INFO', 'persistence'], /aof_rewrite_in_progress:0/);
     }
-    if (this.#isRunning && this.#process?.kill('SIGKILL')) await once(this.#process, 'exit');
-  }
-
-  get #isRunning(): boolean {
-    return this.#process?.exitCode === null && this.#process.signalCode === null;
+    await this.#process?.stop();
   }
 
   async #until(words: readonly string[], wanted: Pick<RegExp, 'test'>): Promise<void> {
     while (!wanted.test(await this.call(...words).catch(() => ''))) {
-      if (!this.#isRunning) throw new Error(`${this.name} has ended`);
+      if (!this.#process?.isRunning) throw new Error(`${this.name} has ended`);
       await sleep(100);
     }
   }
 
-  #field(file: string, name: string): number {
-    const text = readFileSync(`/proc/${this.#process?.pid}/${file}`, 'latin1');
-    return Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(text)?.[1]);
+  get #pid(): number {
+    return this.#process?.pid ?? 0;
   }
 }

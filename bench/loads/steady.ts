@@ -76,10 +76,6 @@ export class SteadyWrites {
   }
 }
 
-export function percentile(sorted: readonly number[], p: number): number {
-  return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * p))] ?? Number.NaN;
-}
-
 export function keyOf(i: number): string {
   return `key:${String(i).padStart(12, '0')}`;
 }
