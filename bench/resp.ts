@@ -11,6 +11,7 @@ import { DEFAULT_PARSER_LIMITS } from '../src/resp/parser-limits.ts';
 const CHUNK_BYTES = 16 * 1024;
 const COMMANDS = 4000;
 const REPLIES = 1000;
+const MALFORMED = 256;
 const ROUNDS = 15;
 const TURNS = 40;
 
@@ -107,6 +108,19 @@ function report(what: string, ours: number, peer: { name: string; ns: number }):
   console.log(`${what}: ${ours.toFixed(0)} ns, ${other}, ratio ${ratio}`);
 }
 
+/** Spoils each byte of a command in turn. Errors are permanent, so each input gets a new parser. */
+function parseMalformed(args: Args): number {
+  const command = encodeCommand(['SET', 'key', 'value']);
+  for (let i = 0; i < MALFORMED; i++) {
+    const input = Buffer.from(command);
+    input[i % input.length] = i;
+    const parser = new CommandParser(DEFAULT_PARSER_LIMITS);
+    parser.push(input);
+    while (parser.next(args) === 'command');
+  }
+  return MALFORMED;
+}
+
 function main(): void {
   const input = chunks();
   const args = new Args();
@@ -124,6 +138,8 @@ function main(): void {
   report('encode 64-byte bulk', written, { name: 'by buffers', ns: buffers });
   const joined = best(REPLIES, () => encodeByConcatenating(values));
   report('encode 64-byte bulk', written, { name: 'by one string', ns: joined });
+  const malformed = best(MALFORMED, () => parseMalformed(args));
+  console.log(`parse a malformed command: ${malformed.toFixed(0)} ns (bar 60000)`);
 }
 
 main();

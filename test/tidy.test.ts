@@ -2,7 +2,12 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { readSourceTree, type SourceFile } from './support/source-tree.ts';
-import { LONG_FILES, LONG_FUNCTIONS, TESTS_WITHOUT_A_SOURCE } from './support/tidy-exceptions.ts';
+import {
+  CLOCK_READERS,
+  LONG_FILES,
+  LONG_FUNCTIONS,
+  TESTS_WITHOUT_A_SOURCE,
+} from './support/tidy-exceptions.ts';
 
 /**
  * The project rules that a program can check. Violations are listed by file and line; the
@@ -387,6 +392,22 @@ rule('only client/, the links between members and the PSYNC links open connectio
     .filter(({ lines }) => /\bnetwork\s*\.connect\b/.test(lines.join('\n')))
     .map(({ path }) => path),
 );
+
+// Tests use virtual time, counted work or an order of events. Claims about speed belong in bench/.
+rule('no test reads a real clock, unless it is listed with its reason', () => {
+  const clock = /^(Date\.now|performance\.now|process\.(hrtime|cpuUsage|resourceUsage|uptime))$/;
+  const readers = files
+    .filter(
+      ({ path, uses }) => path.endsWith('.test.ts') && uses.some(({ name }) => clock.test(name)),
+    )
+    .map(({ path }) => path);
+  return [
+    ...readers.filter((file) => !(file in CLOCK_READERS)).map((file) => `${file} reads a clock`),
+    ...Object.keys(CLOCK_READERS)
+      .filter((file) => !readers.includes(file))
+      .map((file) => `${file} needs no exception any more`),
+  ];
+});
 
 rule('every helper of the tests is used', () =>
   unused(

@@ -1,7 +1,6 @@
 import t from 'tap';
 import { Budget } from '../../src/commands/budget.ts';
 import { Glob, globMatches } from '../../src/commands/glob.ts';
-import { cpuClock } from '../support/cpu-clock.ts';
 import { Meter } from './twin-keyspaces.ts';
 
 const CASES: readonly [string, readonly string[], readonly string[]][] = [
@@ -32,11 +31,13 @@ t.test('patterns match what Redis matches', async (t) => {
   }
 });
 
-t.test('hostile patterns take no longer than pattern times text', async (t) => {
-  const spent = cpuClock();
-  t.equal(globMatches(`${'a*'.repeat(500)}b`, 'a'.repeat(20_000)), false);
-  t.equal(globMatches(`${'*a'.repeat(1000)}c`, 'a'.repeat(20_000)), false);
-  t.ok(spent() < 2000);
+t.test('hostile patterns take fewer steps than pattern times text', async (t) => {
+  const text = 'a'.repeat(20_000);
+  for (const pattern of [`${'a*'.repeat(500)}b`, `${'*a'.repeat(1000)}c`]) {
+    const budget = new Budget();
+    t.equal(new Glob(pattern, budget).matches(text), false);
+    t.ok(budget.spentSteps < pattern.length * text.length, `${budget.spentSteps} steps`);
+  }
 });
 
 t.test('more than a thousand stars match nothing', async (t) => {
@@ -45,10 +46,9 @@ t.test('more than a thousand stars match nothing', async (t) => {
 });
 
 t.test('what a match costs depends on its chars alone, and is counted', async (t) => {
-  const spent = cpuClock();
-  const glob = new Glob(`*[${'b'.repeat(3000)}]`, new Budget());
+  // Reading the class again for each char would take hours.
+  const glob = new Glob(`*[${'b'.repeat(2_000_000)}]`, new Budget());
   t.equal(glob.matches(`${'a'.repeat(1_000_000)}b`), true);
-  t.ok(spent() < 2000);
   const limits = { steps: 20_000_000, bytes: Number.POSITIVE_INFINITY };
   const worst = new Glob(`*${'a'.repeat(100_000)}b`, new Meter(limits));
   t.throws(() => worst.matches('a'.repeat(1_000_000)), { message: /no steps/ });

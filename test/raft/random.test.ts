@@ -1,9 +1,7 @@
 import t from 'tap';
-import { cpuClock } from '../support/cpu-clock.ts';
 import { Chaos } from './support/chaos.ts';
 
-/** Of CPU: as many rounds on a busy machine. */
-const DEFAULT_SECONDS = 8;
+const DEFAULT_ROUNDS = 100;
 const seedText = process.env['SEED'];
 const roundsText = process.env['ROUNDS'];
 
@@ -22,12 +20,10 @@ function runSeed(seed: number): ReturnType<Chaos['run']> {
 
 t.test('a cluster under random faults keeps all invariants and works again after them', (t) => {
   const first = seedText === undefined ? 1 : Number(seedText);
-  const rounds = roundsText === undefined ? Number.POSITIVE_INFINITY : Number(roundsText);
-  const limit = roundsText === undefined ? DEFAULT_SECONDS * 1000 : Number.POSITIVE_INFINITY;
-  const spent = cpuClock();
+  const rounds = Number(roundsText ?? DEFAULT_ROUNDS);
   let seed = first;
   const totals = { turns: 0, committed: 0, reads: 0, leasedReads: 0, elections: 0, snapshots: 0 };
-  for (; seed < first + rounds && spent() < limit; seed++) {
+  for (; seed < first + rounds; seed++) {
     const outcome = runSeed(seed);
     totals.turns += outcome.turns;
     totals.committed += outcome.committed;

@@ -7,7 +7,6 @@ import {
   type ParserLimits,
   unauthenticatedLimits,
 } from '../../src/resp/parser-limits.ts';
-import { cpuClock } from '../support/cpu-clock.ts';
 
 interface Outcome {
   readonly commands: readonly (readonly string[])[];
@@ -228,19 +227,17 @@ t.test(
   },
 );
 
+// To read or copy all earlier chunks for each new one would mean terabytes, and outlast the test.
 t.test('a command of many chunks costs time in proportion to its size', (t) => {
-  const command = encodeCommand(['DEL', ...Array.from({ length: 100_000 }, (_, i) => `key:${i}`)]);
+  const command = encodeCommand(['DEL', ...Array.from({ length: 500_000 }, (_, i) => `key:${i}`)]);
   const parser = new CommandParser(DEFAULT_PARSER_LIMITS);
   const args = new Args();
-  const spent = cpuClock();
   const answers: [count: number, last: string][] = [];
-  for (let at = 0; at < command.length; at += 10) {
-    parser.push(command.subarray(at, at + 10));
-    while (parser.next(args) === 'command') answers.push([args.count, args.string(100_000)]);
+  for (let at = 0; at < command.length; at += 5) {
+    parser.push(command.subarray(at, at + 5));
+    while (parser.next(args) === 'command') answers.push([args.count, args.string(500_000)]);
   }
-  const seconds = spent() / 1000;
-  t.same(answers, [[100_001, 'key:99999']]);
-  t.ok(seconds < 5, `${seconds} s for ${command.length / 10} chunks`);
+  t.same(answers, [[500_001, 'key:499999']]);
   t.end();
 });
 

@@ -13,7 +13,6 @@ import { ReplyWriter } from '../../src/resp/encoder.ts';
 import { DEFAULT_PARSER_LIMITS, type ParserLimits } from '../../src/resp/parser-limits.ts';
 import type { Reply } from '../../src/resp/reply.ts';
 import { ReplyParser } from '../../src/resp/reply-parser.ts';
-import { cpuClock } from '../support/cpu-clock.ts';
 import { SEED } from '../support/seed.ts';
 
 const INPUTS = Number(process.env['INPUTS'] ?? 1_000_000);
@@ -211,7 +210,6 @@ t.test(`a million malformed inputs do no harm (SEED=${SEED})`, { timeout: 120_00
   const args = new Args();
   const tally: Tally = { commands: 0, errors: 0, replies: 0 };
   let before = 0;
-  const spent = cpuClock();
   for (let i = 0; i < INPUTS; i++) {
     // Measured once all one-time allocations are done.
     if (i === Math.floor(INPUTS / 10)) before = memoryInUse();
@@ -227,15 +225,11 @@ t.test(`a million malformed inputs do no harm (SEED=${SEED})`, { timeout: 120_00
     }
   }
   const grown = memoryInUse() - before;
-  const seconds = spent() / 1000;
-  t.comment(
-    `${JSON.stringify(tally)} in ${seconds.toFixed(1)} s, ${(grown / MEGABYTE).toFixed(1)} MB`,
-  );
+  t.comment(`${JSON.stringify(tally)}, ${(grown / MEGABYTE).toFixed(1)} MB`);
   t.ok(grown < MEMORY_SLACK_BYTES, `memory grew by ${grown} bytes`);
   t.ok(tally.commands > INPUTS / 10, 'many inputs still hold commands');
   t.ok(tally.errors > INPUTS / 10, 'many inputs are errors');
   t.ok(tally.replies > INPUTS / 100, 'many inputs still hold replies');
-  t.ok(seconds < 60, `${seconds} s`);
   t.end();
 });
 

@@ -84,11 +84,10 @@ t.test('doubles are read as strtod reads them', (t) => {
 });
 
 t.test('a long text that is no double is refused in linear time', (t) => {
-  const start = process.hrtime.bigint();
+  // In quadratic time this would take hours.
   for (const prefix of ['', '0x', '.', '1e']) {
-    t.equal(parseDouble(`${prefix}${'1'.repeat(1_000_000)}z`), undefined);
+    t.equal(parseDouble(`${prefix}${'1'.repeat(4_000_000)}z`), undefined);
   }
-  t.ok(Number(process.hrtime.bigint() - start) / 1e9 < 2);
   t.end();
 });
 

@@ -14,7 +14,6 @@ import {
   VerbatimReply,
 } from '../../src/resp/reply.ts';
 import { ReplyParser } from '../../src/resp/reply-parser.ts';
-import { cpuClock } from '../support/cpu-clock.ts';
 
 interface Outcome {
   readonly replies: readonly Reply[];
@@ -137,20 +136,18 @@ t.test('a reply larger than the parser may keep is an error', (t) => {
   t.end();
 });
 
+// To read or copy all earlier chunks for each new one would mean terabytes, and outlast the test.
 t.test('a reply of many chunks costs time in proportion to its size', (t) => {
   const writer = new ReplyWriter();
-  writer.write(['x'.repeat(1_000_000), Array.from({ length: 100_000 }, (_, i) => `item:${i}`)], 2);
+  writer.write(['x'.repeat(10_000_000), Array.from({ length: 300_000 }, (_, i) => `item:${i}`)], 2);
   const bytes = writer.view();
-  const spent = cpuClock();
   const parser = new ReplyParser();
   let replies = 0;
   for (let at = 0; at < bytes.length; at += 10) {
     parser.push(bytes.subarray(at, at + 10));
     while (parser.next().kind === 'reply') replies++;
   }
-  const seconds = spent() / 1000;
   t.equal(replies, 1);
   t.equal(parser.buffered, 0);
-  t.ok(seconds < 5, `${seconds} s`);
   t.end();
 });

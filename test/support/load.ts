@@ -1,8 +1,10 @@
+import { eventually } from '../../examples/support/eventually.ts';
+
 /** Runs tasks over and over, each again as soon as it is done, and collects their errors. */
 export class Load {
   readonly errors: string[] = [];
-  /** When each task was done, by `performance.now()`. */
-  readonly times: number[] = [];
+  /** How often a task has succeeded. */
+  completed = 0;
   readonly #loops: Promise<void>[] = [];
   #running = true;
 
@@ -15,7 +17,7 @@ export class Load {
     while (this.#running) {
       try {
         await task();
-        this.times.push(performance.now());
+        this.completed++;
       } catch (error) {
         this.errors.push(error instanceof Error ? error.message : String(error));
         await new Promise((resolve) => setTimeout(resolve, 10));
@@ -28,15 +30,9 @@ export class Load {
     await Promise.all(this.#loops);
   }
 
-  /** The longest time in which no task finished, from `since` on, in ms. */
-  longestPause(since: number): number {
-    let longest = 0;
-    let before = since;
-    for (const time of this.times) {
-      if (time < since) continue;
-      longest = Math.max(longest, time - before);
-      before = time;
-    }
-    return Math.round(longest);
+  /** Resolves once more than `count` further tasks have succeeded. */
+  async progress(count: number): Promise<void> {
+    const goal = this.completed + count;
+    await eventually('tasks to go on', () => this.completed > goal || undefined);
   }
 }

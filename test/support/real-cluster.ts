@@ -172,7 +172,7 @@ export class RealCluster {
   }
 
   /** The running node that leads; if two say so, the one with the higher term. */
-  leader(timeoutMs = 15_000): Promise<RealNode> {
+  leader(timeoutMs?: number): Promise<RealNode> {
     return eventually(
       'a leader',
       async () => {
@@ -214,7 +214,7 @@ export class RealCluster {
   }
 
   /** Waits until all running nodes have applied everything that any of them has; returns that index. */
-  converged(timeoutMs = 15_000): Promise<number> {
+  converged(timeoutMs?: number): Promise<number> {
     return eventually(
       'all nodes to have applied the same',
       async () => {

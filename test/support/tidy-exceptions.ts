@@ -4,6 +4,23 @@ export const LONG_FILES: Readonly<Record<string, number>> = {};
 /** Functions that are too long, by file and name. */
 export const LONG_FUNCTIONS: Readonly<Record<string, number>> = {};
 
+/** Tests that read a real clock, and what for. None of them asserts how long something takes. */
+export const CLOCK_READERS: Readonly<Record<string, string>> = {
+  'test/commands/events.test.ts': 'gives balsa the date that Redis has',
+  'test/conformance/changes.test.ts': 'gives balsa the date that Redis has',
+  'test/conformance/known-differences.test.ts': 'gives balsa the date that Redis has',
+  'test/server/eviction/victims.test.ts': 'gives balsa the date that Redis has',
+  'test/system/applications/standalone.test.ts': 'dates cache entries, and prints figures',
+  'test/system/expiry.test.ts': "compares the server's date with its own",
+  'test/system/libraries/bullmq.test.ts': "orders events by BullMQ's timestamps",
+  'test/system/libraries/redlock.test.ts': 'gives up a lock that is about to expire',
+  'test/system/migration/change-feed.test.ts': 'chooses a date to restore',
+  'test/system/migration/source-habits.test.ts': 'chooses a date to restore',
+  'test/system/sharding/clients.test.ts': 'orders the events of two processes',
+  'test/world/level-files/orphans.test.ts': 'sets the date of a file',
+  'test/world/real-snapshot-store.test.ts': 'replaces the clock',
+};
+
 /** Tests about a whole folder, or about one aspect of it. */
 export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/commands/connection/local-differential.test.ts',

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { eventually } from '../../examples/support/eventually.ts';
 import { isError, type Reply } from '../../src/resp/reply.ts';
 import { RespClient } from './resp-client.ts';
 
@@ -40,8 +41,7 @@ export class Writer {
   readonly wrong: string[] = [];
   /** Why the outcomes of the unknown writes are unknown. */
   readonly doubts: string[] = [];
-  /** Time of each acknowledgement, by `performance.now()`. */
-  readonly times: number[] = [];
+  acknowledged = 0;
   readonly #ports: readonly number[];
   readonly #pace: number;
   #port: number;
@@ -55,10 +55,6 @@ export class Writer {
     this.#ports = setup.ports;
     this.#pace = setup.pace ?? 0;
     this.#port = setup.ports[0] ?? 0;
-  }
-
-  get acknowledged(): number {
-    return this.times.length;
   }
 
   get unknown(): number {
@@ -112,7 +108,7 @@ export class Writer {
       const reply = await this.#ask(client, words);
       if (!isError(reply) && reply !== null) {
         ledger.acknowledged.push(n);
-        this.times.push(performance.now());
+        this.acknowledged++;
         return reply;
       }
       if (reply === null || reply.text.startsWith('TIMEOUT')) {
@@ -140,14 +136,13 @@ export class Writer {
 
   /** Null: the command was sent, but the connection ended or no reply came. */
   async #ask(client: RespClient, words: string[]): Promise<Reply> {
-    const late = new AbortController();
-    const silence = sleep(REPLY_TIMEOUT, null, { signal: late.signal }).catch(() => null);
+    const timer = setTimeout(() => client.close(), REPLY_TIMEOUT);
     try {
-      return await Promise.race([client.call(...words), silence]);
+      return await client.call(...words);
     } catch {
       return null;
     } finally {
-      late.abort();
+      clearTimeout(timer);
     }
   }
 
@@ -176,6 +171,15 @@ export class Writer {
     this.#client = null;
     this.#port = port;
   }
+}
+
+/** Resolves once each writer has had more than `count` further writes acknowledged. */
+export async function acknowledgedMore(writers: readonly Writer[], count = 20): Promise<void> {
+  const goals = writers.map(({ acknowledged }) => acknowledged + count);
+  await eventually(
+    'every writer to go on',
+    () => writers.every(({ acknowledged }, i) => acknowledged > goals[i]) || undefined,
+  );
 }
 
 /** What the dataset behind `client` lacks or has too much of, by the ledger; empty: it is correct. */

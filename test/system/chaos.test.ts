@@ -49,8 +49,8 @@ for (const proxy of ['no', 'yes']) {
     });
     for (const writer of writers) writer.start();
     const done: string[] = [];
-    const end = performance.now() + SECONDS * 1000;
-    while (performance.now() < end) {
+    const end = AbortSignal.timeout(SECONDS * 1000);
+    while (!end.aborted) {
       const names = Object.keys(FAULTS);
       const name = names[prng.below(names.length)] ?? '';
       const node = prng.below(2) === 0 ? await cluster.leader() : cluster.nodes[prng.below(3)];

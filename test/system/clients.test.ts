@@ -2,7 +2,7 @@ import { Cluster, Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import t, { type Test } from 'tap';
 import { Load } from '../support/load.ts';
-import { eventually, RealCluster } from '../support/real-cluster.ts';
+import { RealCluster } from '../support/real-cluster.ts';
 import { cli, run, skipWithout } from '../support/redis-tools.ts';
 
 t.setTimeout(300_000);
@@ -44,12 +44,6 @@ function counting(
   return { load, counts };
 }
 
-async function goesOn(load: Load, since: number): Promise<void> {
-  await eventually('tasks to go on', () =>
-    load.times.filter((time) => time > since).length > 4 * LOOPS ? true : undefined,
-  );
-}
-
 t.test('ioredis writes and reads on the leader', async (t) => {
   const client = new Redis({ host: '127.0.0.1', port: (await cluster.leader()).port });
   t.teardown(() => client.disconnect());
@@ -80,14 +74,12 @@ t.test('ioredis Cluster reads from followers too', async (t) => {
 t.test('ioredis Cluster does not notice a change of leader', async (t) => {
   const client = ioredisCluster(t);
   const { load, counts } = counting('transfer', client);
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   const leader = await cluster.leader();
-  const begin = performance.now();
   await leader.call('RAFT.TRANSFER_LEADER');
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   await load.stop();
   t.same(load.errors, []);
-  t.comment(`longest pause ${load.longestPause(begin)} ms, ${load.times.length} commands`);
   for (const [i, count] of counts.entries()) {
     t.equal(Number(await client.get(`transfer:${i}`)), count, 'no increment ran twice');
   }
@@ -96,20 +88,16 @@ t.test('ioredis Cluster does not notice a change of leader', async (t) => {
 t.test('ioredis Cluster does not notice that the leader is killed', async (t) => {
   const client = ioredisCluster(t);
   const { load, counts } = counting('kill', client);
-  const pauses: number[] = [];
   for (let kill = 0; kill < KILLS; kill++) {
-    await goesOn(load, performance.now());
+    await load.progress(4 * LOOPS);
     const leader = await cluster.leader();
-    const begin = performance.now();
     await leader.stop('SIGKILL');
-    await goesOn(load, performance.now());
-    pauses.push(load.longestPause(begin));
+    await load.progress(4 * LOOPS);
     await leader.start();
   }
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   await load.stop();
   t.same(load.errors, []);
-  t.comment(`longest pauses ${pauses.join(', ')} ms, ${load.times.length} commands`);
   for (const [i, count] of counts.entries()) {
     // The client resends commands that got no reply.
     const value = Number(await client.get(`kill:${i}`));
@@ -120,12 +108,12 @@ t.test('ioredis Cluster does not notice that the leader is killed', async (t) =>
 t.test('ioredis Cluster does not notice a follower that is killed', async (t) => {
   const client = ioredisCluster(t);
   const { load } = counting('follower', client);
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   const follower = await cluster.follower();
   await follower.stop('SIGKILL');
-  await goesOn(load, performance.now() + 300);
+  await load.progress(40 * LOOPS);
   await follower.start();
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   await load.stop();
   t.same(load.errors, []);
 });
@@ -152,27 +140,23 @@ for (const RESP of [2, 3] as const) {
 t.test('node-redis Cluster does not notice a change of leader', async (t) => {
   const client = await nodeRedisCluster(t);
   const { load } = counting('node-transfer', client);
-  await goesOn(load, performance.now());
-  const begin = performance.now();
+  await load.progress(4 * LOOPS);
   await (await cluster.leader()).call('RAFT.TRANSFER_LEADER');
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   await load.stop();
   t.same(load.errors, []);
-  t.comment(`longest pause ${load.longestPause(begin)} ms, ${load.times.length} commands`);
 });
 
 t.test('node-redis Cluster recovers when the leader is killed', async (t) => {
   const client = await nodeRedisCluster(t);
   const { load } = counting('node-kill', client);
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   const leader = await cluster.leader();
-  const begin = performance.now();
   await leader.stop('SIGKILL');
   await cluster.leader();
   await leader.start();
-  await goesOn(load, performance.now());
+  await load.progress(4 * LOOPS);
   await load.stop();
-  t.comment(`longest pause ${load.longestPause(begin)} ms, ${load.errors.length} errors`);
   // This client reports an error for exactly the commands that were under way: when the connection
   // breaks, and again when it learns the new leader and itself closes its connection to the old one.
   const dropped = load.errors.filter((error) => error === 'Disconnects client');

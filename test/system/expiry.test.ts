@@ -4,8 +4,7 @@ import { eventually, RealCluster, type RealNode } from '../support/real-cluster.
 
 t.setTimeout(60_000);
 
-/** Milliseconds a key may outlive its deadline, until a time entry is committed. */
-const LATE = 250;
+const HOUR_MS = 3_600_000;
 
 let cluster: RealCluster;
 
@@ -23,52 +22,49 @@ async function stale(node: RealNode, ...words: string[]): Promise<unknown> {
   return reply;
 }
 
-/** Polls until the key is gone, and returns when that was. */
-async function goneAt(node: RealNode, key: string): Promise<number> {
-  const client = await node.client();
-  await client.ok('READONLY');
-  for (;;) {
-    const value = await client.ok('GET', key);
-    const now = Date.now();
-    if (value === null) {
-      client.close();
-      return now;
-    }
-    await sleep(2);
-  }
+/** `sim/timing` checks at which moment that happens. */
+function vanishes(node: RealNode, key: string): Promise<true> {
+  return eventually(
+    `${key} to expire`,
+    async () => (await stale(node, 'GET', key)) === null || undefined,
+  );
 }
 
-t.test('a key vanishes at its deadline, on the leader and on followers', async (t) => {
+function shrinksTo(node: RealNode, keys: number): Promise<true> {
+  return eventually(
+    `${keys} keys on port ${node.port}`,
+    async () => (await stale(node, 'DBSIZE')) === keys || undefined,
+  );
+}
+
+t.test('a key expires and is deleted, on the leader and on followers', async (t) => {
   const leader = await cluster.leader();
-  const followers = await cluster.followers();
-  const deadline = Date.now() + 500;
-  await leader.call('SET', 'short', 'lived', 'PXAT', `${deadline}`);
+  await leader.call('SET', 'short', 'lived', 'PXAT', `${Date.now() + 500}`);
   await cluster.converged();
-  const times = await Promise.all([leader, ...followers].map((node) => goneAt(node, 'short')));
-  for (const [i, time] of times.entries()) {
-    const late = time - deadline;
-    t.ok(late >= 0 && late < LATE, `${i === 0 ? 'leader' : 'follower'}: ${late} ms late`);
+  for (const node of cluster.nodes) {
+    await t.resolves(vanishes(node, 'short'));
+    await t.resolves(shrinksTo(node, 0));
   }
-  await sleep(LATE);
-  for (const node of cluster.nodes) t.equal(await stale(node, 'DBSIZE'), 0);
 });
 
-t.test('a key vanishes at its deadline after a change of leader', async (t) => {
+t.test('keys keep their deadlines through a change of leader', async (t) => {
   const leader = await cluster.leader();
-  const deadline = Date.now() + 1500;
-  await leader.call('SET', 'handed', 'on', 'PXAT', `${deadline}`);
+  const deadline = Date.now() + HOUR_MS;
+  await leader.call('SET', 'long', 'lived', 'PXAT', `${deadline}`);
+  await leader.call('SET', 'short', 'lived', 'PX', '1000');
   await leader.call('RAFT.TRANSFER_LEADER');
   const next = await cluster.leader();
   t.not(next, leader);
-  t.equal(await next.call('PEXPIRETIME', 'handed'), deadline);
-  const late = (await goneAt(next, 'handed')) - deadline;
-  t.ok(late >= 0 && late < LATE, `${late} ms late`);
+  t.equal(await next.call('PEXPIRETIME', 'long'), deadline);
+  await t.resolves(vanishes(next, 'short'));
+  t.equal(await next.call('GETDEL', 'long'), 'lived');
 });
 
 t.test('a key vanishes while there is no leader, and stays gone', async (t) => {
   const leader = await cluster.leader();
   await leader.call('SET', 'orphan', '1', 'PX', '100');
   await leader.stop('SIGKILL');
+  await sleep(100);
   const next = await cluster.leader();
   t.equal(await next.call('GET', 'orphan'), null);
   t.equal(await next.call('EXISTS', 'orphan'), 0);
@@ -83,7 +79,7 @@ t.test('deadlines are the same to the millisecond on all nodes and after a resta
   const client = await leader.client();
   const deadlines: unknown[] = [];
   for (let i = 0; i < 20; i++) {
-    await client.ok('SET', `ttl:${i}`, 'x', 'PX', `${60_000 + i * 7}`);
+    await client.ok('SET', `ttl:${i}`, 'x', 'PX', `${HOUR_MS + i * 7}`);
     deadlines.push(await client.ok('PEXPIRETIME', `ttl:${i}`));
   }
   await client.ok('SET', 'short', 'x', 'PX', '300');
@@ -99,29 +95,27 @@ t.test('deadlines are the same to the millisecond on all nodes and after a resta
   t.equal(await next.call('GET', 'short'), null, 'what was due meanwhile is gone');
   await cluster.converged();
   for (const node of cluster.nodes) t.same(await asked(node), deadlines);
-  const ttl = Number(await next.call('PTTL', 'ttl:0'));
-  t.ok(Math.abs(ttl - (Number(deadlines[0]) - Date.now())) < 50, `${ttl} ms are left`);
+  const before = Date.now();
+  const now = Number(deadlines[0]) - Number(await next.call('PTTL', 'ttl:0'));
+  t.ok(now > before - 50 && now < Date.now() + 50, 'PTTL counts from the date of its call');
 });
 
 t.test('many keys with the same deadline vanish together', async (t) => {
   const leader = await cluster.leader();
   const client = await leader.client();
-  const herd = Array.from({ length: 5000 }, (_, i) => ['SET', `herd:${i}`, 'x']);
-  const begin = performance.now();
-  await client.pipeline(herd);
-  // All of them must be there before it: a busy machine gets more time.
-  const deadline = Date.now() + 500 + Math.round(4 * (performance.now() - begin));
-  await client.pipeline(herd.map((words) => [...words, 'PXAT', `${deadline}`]));
-  t.equal(await client.ok('EXISTS', 'herd:0', 'herd:4999'), 2);
-  await sleep(deadline - Date.now() + LATE);
-  t.equal(await client.ok('EXISTS', 'herd:0', 'herd:4999'), 0);
+  const herd = Array.from({ length: 5000 }, (_, i) => ['SET', `herd:${i}`, 'x', 'PX', '500']);
+  const count = ['EXISTS', 'herd:0', 'herd:4999'];
+  // The commands of a transaction all see the same time.
+  const replies = await client.pipeline([['MULTI'], ...herd, count, ['EXEC']]);
+  t.equal(replies.flat().at(-1), 2);
+  const left = await eventually('a key to expire', async () => {
+    const found = await client.ok(...count);
+    return found === 2 ? undefined : found;
+  });
+  t.equal(left, 0);
   client.close();
   await cluster.converged();
   // They are deleted a thousand at a time.
-  for (const node of cluster.nodes) {
-    await eventually(`${node.port} to be rid of them`, async () =>
-      (await stale(node, 'DBSIZE')) === 20 ? true : undefined,
-    );
-  }
+  for (const node of cluster.nodes) await shrinksTo(node, 20);
   t.match(await cluster.digest(), /^[0-9a-f]{40}$/);
 });

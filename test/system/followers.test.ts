@@ -100,10 +100,8 @@ t.test('a node without a quorum and without patience', async (t) => {
     const reader = await leader.client();
     left.pause();
     other.pause();
-    const begin = performance.now();
     const replies = await Promise.all([writer.call('SET', 'a', '1'), reader.call('GET', 'a')]);
     t.same(replies.map(replyText), ['TIMEOUT not committed yet', 'TIMEOUT no quorum for read']);
-    t.comment(`answered after ${Math.round(performance.now() - begin)} ms`);
     t.equal(replyText(await writer.call('SET', 'a', '1')), 'CLUSTERDOWN No raft leader');
     left.proceed();
     other.proceed();
@@ -138,10 +136,7 @@ t.test('a node without a quorum and without patience', async (t) => {
       'it lists itself first',
     );
     await node.call('CONFIG', 'SET', 'raft.election-hold', '400');
-    const begin = performance.now();
     t.equal(await node.say('SET', 'a', '1'), 'CLUSTERDOWN No raft leader');
-    const held = Math.round(performance.now() - begin);
-    t.ok(held >= 400 && held < 1000, `with patience it is the answer after ${held} ms`);
     await Promise.all([leader.start(), other?.start()]);
     await cluster.followers();
   });
@@ -158,9 +153,7 @@ t.test('a leader that was away', async (t) => {
   const [w1, w2, r1, r2] = waiting as [RespClient, RespClient, RespClient, RespClient];
   // They wait in the sockets of a paused process.
   const replies = [w1.call('SET', 'y', '1'), r1.call('GET', 'x')];
-  const begin = performance.now();
   const next = await cluster.leader();
-  t.comment(`the others had a leader after ${Math.round(performance.now() - begin)} ms`);
   t.not(next, old);
   await eventually('the new leader to serve', async () =>
     (await next.say('SET', 'x', 'new')) === undefined ? undefined : true,

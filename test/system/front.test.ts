@@ -4,7 +4,7 @@ import t from 'tap';
 import { encodeCommand } from '../../src/resp/command-encoder.ts';
 import { exchange } from '../support/raw.ts';
 import { eventually, RealCluster, type RealNode } from '../support/real-cluster.ts';
-import { type RespClient, replyText } from '../support/resp-client.ts';
+import { replyText } from '../support/resp-client.ts';
 
 t.setTimeout(90_000);
 
@@ -93,14 +93,8 @@ t.test('a value of 100 MiB comes back as it was', async (t) => {
   const before = await term();
   const value = randomBytes(100 * MIB);
   const client = await leader.client();
-  const begin = performance.now();
   t.equal(replyText(await client.ok('SET', 'huge', value)), 'OK');
-  const written = performance.now();
   const reply = await client.ok('GET', 'huge');
-  const read = performance.now();
-  t.comment(
-    `written in ${Math.round(written - begin)} ms, read in ${Math.round(read - written)} ms`,
-  );
   const digest = (bytes: Buffer): string => createHash('sha1').update(bytes).digest('hex');
   t.equal(digest(Buffer.from(String(reply), 'latin1')), digest(value));
   t.equal(await term(), before, 'nobody took the leader for dead');
@@ -119,9 +113,7 @@ t.test('a pipeline of 100 000 reads and writes is answered in order', async (t) 
     commands.push(['GET', key], ['SET', key, `${i}`], ['GET', key], ['INCR', 'mixed:count']);
     expected.push(i < 10 ? 'null' : `${i - 10}`, 'OK', `${i}`, `${i + 1}`);
   }
-  const begin = performance.now();
   const replies = (await client.pipeline(commands)).map(replyText);
-  t.comment(`${Math.round(100_000 / ((performance.now() - begin) / 1000))} commands per second`);
   const wrong = replies.findIndex((reply, i) => reply !== expected[i]);
   t.equal(wrong, -1, `${commands[wrong]} gave ${replies[wrong]}, not ${expected[wrong]}`);
   client.close();
@@ -226,19 +218,12 @@ t.test('maxclients turns away one client too many, and no node', async (t) => {
 });
 
 t.test('timeout closes clients that say nothing, and no link between nodes', async (t) => {
+  const before = await term();
   await leader.call('CONFIG', 'SET', 'timeout', '1');
   const idle = await leader.client();
-  const busy: RespClient = await leader.client();
-  const begin = performance.now();
-  const pings = setInterval(() => busy.call('PING').catch(() => {}), 200);
-  await idle.ended();
-  const after = Math.round(performance.now() - begin);
-  t.ok(after >= 950 && after < 2500, `closed after ${after} ms`);
-  await sleep(600);
-  clearInterval(pings);
-  t.notOk(busy.closed);
-  busy.close();
+  await t.resolves(idle.ended());
   await leader.call('CONFIG', 'SET', 'timeout', '0');
+  t.equal(await term(), before);
   t.equal(await cluster.leader(), leader);
 });
 

@@ -124,13 +124,18 @@ t.test(
       const length = await (await cluster.leader()).call('LLEN', 'jobs');
       return length === 0 ? 0 : undefined;
     });
-    await sleep(500);
-    const lost = names.filter((name) => !taken.has(name));
-    t.comment(`${JOBS} jobs, ${JSON.stringify(deaths)} deaths, ${left} left, ${lost.length} lost`);
     // A cut worker costs one job until its silence is noticed. A killed one does so only if the job
     // was under way at that very moment, which is long on a busy machine; if its end went
     // unnoticed, each would.
     const killed = deaths.SIGKILL + deaths.SIGTERM;
-    t.ok(lost.length <= deaths.cut + killed / 4, `lost: ${lost.slice(0, 20).join(' ')}`);
+    const lost = (): string[] => names.filter((name) => !taken.has(name));
+    const areFew = (): boolean => lost().length <= deaths.cut + killed / 4;
+    await eventually('the workers to print their jobs', () => areFew() || undefined).catch(
+      () => {},
+    );
+    t.comment(
+      `${JOBS} jobs, ${JSON.stringify(deaths)} deaths, ${left} left, ${lost().length} lost`,
+    );
+    t.ok(areFew(), `lost: ${lost().slice(0, 20).join(' ')}`);
   },
 );

@@ -6,9 +6,6 @@ import { cannotDrop, Firewall } from './firewall.ts';
 
 /** Duration of each outage in seconds: OUTAGES='10 60 180'. */
 const OUTAGES = (process.env['OUTAGES'] ?? '4').split(' ').map(Number);
-const ELECTION_TIMEOUT = 1000;
-/** Milliseconds allowed for a slow machine, besides the network. */
-const SLACK = 1500;
 
 t.setTimeout(60_000 + 1000 * OUTAGES.reduce((sum, seconds) => sum + seconds + 10, 0));
 
@@ -20,20 +17,17 @@ t.test('nodes behind a firewall', { skip: cannotDrop() }, async (t) => {
     await cluster.stop();
   });
   const ports = cluster.nodes.map(({ port }) => port);
-  /** Milliseconds from now until a write is answered. */
-  const recovery = async (): Promise<number> => {
-    const begin = performance.now();
+  // `sim/scenes/links` checks how long this takes.
+  const recovery = async (): Promise<void> => {
     await eventually('a write', async () => {
       const leader = await cluster.leader();
       return replyText(await leader.say('SET', 'a', '1')) === 'OK' ? true : undefined;
     });
-    return Math.round(performance.now() - begin);
   };
 
   await t.test('that forgets all connections', async (t) => {
     firewall.forget(ports);
-    const took = await recovery();
-    t.ok(took < 5 * ELECTION_TIMEOUT + SLACK, `a write after ${took} ms`);
+    await t.resolves(recovery(), 'a write is answered');
     firewall.open();
   });
 
@@ -42,8 +36,7 @@ t.test('nodes behind a firewall', { skip: cannotDrop() }, async (t) => {
       firewall.cut(ports);
       await sleep(seconds * 1000);
       firewall.open();
-      const took = await recovery();
-      t.ok(took < 3 * ELECTION_TIMEOUT + SLACK, `a leader after ${took} ms`);
+      await t.resolves(recovery(), 'a write is answered');
       await cluster.converged();
     });
   }

@@ -1,5 +1,3 @@
-/** Publishing and subscribing, on real nodes and through a change of leader. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import { eventually, RealCluster } from '../support/real-cluster.ts';
 import { RespClient } from '../support/resp-client.ts';
@@ -68,10 +66,11 @@ t.test(
       return String(count) === 'again,1' ? true : undefined;
     });
     await follower.call('PUBLISH', 'again', 'new');
-    await eventually('the message', () => subscriber.received.length > 0 || undefined);
-    await sleep(50);
-    t.same(subscriber.received, ['pmessage a* again new']);
-    t.same(other.received, ['message again new']);
+    await follower.call('PUBLISH', 'again', 'last');
+    for (const { received } of [subscriber, other])
+      await eventually('the messages', () => received.find((text) => text.endsWith('last')));
+    t.same(subscriber.received, ['pmessage a* again new', 'pmessage a* again last']);
+    t.same(other.received, ['message again new', 'message again last']);
     subscriber.close();
     other.close();
   },

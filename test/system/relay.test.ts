@@ -90,9 +90,7 @@ t.test('a follower that relays', async (t) => {
       const clients = await Promise.all(Array.from({ length: 5 }, () => follower.client()));
       await leader.stop('SIGKILL');
       await missesLeader(follower);
-      const begin = performance.now();
       const replies = await Promise.all(clients.map((client) => client.call('INCR', 'waiting')));
-      t.comment(`answered after ${Math.round(performance.now() - begin)} ms`);
       t.same(replies.map(replyText).sort(), ['1', '2', '3', '4', '5']);
       for (const client of clients) client.close();
       await leader.start();

@@ -1,21 +1,14 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from 'ioredis';
 import t from 'tap';
 import { Load } from '../support/load.ts';
 import { eventually, RealCluster, type RealNode } from '../support/real-cluster.ts';
 import type { RespClient } from '../support/resp-client.ts';
-import { audit, Writer } from '../support/writer.ts';
+import { acknowledgedMore, audit, Writer } from '../support/writer.ts';
 
 t.setTimeout(120_000);
 
-const SHUTDOWN_LIMIT = 3000;
-
-async function acknowledgedMore(writers: readonly Writer[]): Promise<void> {
-  const before = writers.map(({ acknowledged }) => acknowledged);
-  await eventually('every writer to go on', () =>
-    writers.every(({ acknowledged }, i) => acknowledged > (before[i] ?? 0) + 20) ? true : undefined,
-  );
-}
+/** A shutdown that waited for this timeout would outlast the test. */
+const ONE_HOUR = ['--shutdown-timeout', '3600'];
 
 /** Sends SHUTDOWN, which has no reply if it succeeds; resolves when the connection has ended. */
 async function shutdown(node: RealNode, ...words: string[]): Promise<void> {
@@ -25,7 +18,7 @@ async function shutdown(node: RealNode, ...words: string[]): Promise<void> {
 }
 
 t.test('a leader that is asked to stop', async (t) => {
-  const cluster = await RealCluster.start(3);
+  const cluster = await RealCluster.start(3, ONE_HOUR);
   t.teardown(() => cluster.stop());
   const writers = Array.from(
     { length: 6 },
@@ -43,11 +36,8 @@ t.test('a leader that is asked to stop', async (t) => {
       const leader = await cluster.leader();
       const doubts = writers.flatMap((writer) => writer.doubts).length;
       const { raft_current_term: term } = await leader.info('raft_general');
-      const begin = performance.now();
       await stop(leader);
       t.equal(await leader.exited(), 0);
-      const took = Math.round(performance.now() - begin);
-      t.ok(took < SHUTDOWN_LIMIT, `it stopped after ${took} ms`);
       const next = await cluster.leader();
       await acknowledgedMore(writers);
       const { raft_current_term: nextTerm } = await next.info('raft_general');
@@ -66,23 +56,23 @@ t.test('a leader that is asked to stop', async (t) => {
     await cluster.digest();
   });
 
-  await t.test('a follower stops at once', async (t) => {
+  await t.test('a follower stops without waiting for the timeout', async (t) => {
     const follower = await cluster.follower();
-    const begin = performance.now();
     t.equal(await follower.stop('SIGTERM'), 0);
-    t.ok(performance.now() - begin < 1000);
     await follower.start();
   });
 
   await t.test('a second SIGTERM ends a shutdown that waits', async (t) => {
     const leader = await cluster.leader();
     const followers = await cluster.followers();
+    // Otherwise it would give up on its successor by itself.
+    await leader.call('CONFIG', 'SET', 'raft.election-timeout', '3600000');
     for (const follower of followers) follower.pause();
+    leader.log = '';
     leader.process?.kill('SIGTERM');
-    t.equal(await leader.exited(300), null, 'it waits for a successor');
-    const begin = performance.now();
+    await eventually('the transfer', () => /Transferring leadership/.test(leader.log) || undefined);
+    t.match(await leader.info('raft_general'), { raft_role: 'leader' }, 'it waits for a successor');
     t.equal(await leader.stop('SIGTERM'), 0);
-    t.ok(performance.now() - begin < 500);
     for (const follower of followers) follower.proceed();
     await leader.start();
     await cluster.followers();
@@ -92,9 +82,7 @@ t.test('a leader that is asked to stop', async (t) => {
     const leader = await cluster.leader();
     const followers = await cluster.followers();
     for (const follower of followers) follower.pause();
-    const begin = performance.now();
     t.equal(await leader.stop('SIGTERM'), 0);
-    t.comment(`it stopped after ${Math.round(performance.now() - begin)} ms`);
     for (const follower of followers) follower.proceed();
     await leader.start();
     await cluster.followers();
@@ -144,17 +132,15 @@ t.test('a rolling restart goes unnoticed by ioredis Cluster', async (t) => {
     });
     load.add(() => client.get(`rolling:${i}`));
   }
-  await sleep(300);
-  const begin = performance.now();
+  await load.progress(200);
   for (const node of cluster.nodes) {
     t.equal(await node.stop('SIGTERM'), 0);
     await node.start();
     await cluster.followers();
-    await sleep(200);
+    await load.progress(200);
   }
   await load.stop();
   t.same(load.errors, []);
-  t.comment(`longest pause ${load.longestPause(begin)} ms, ${load.times.length} commands`);
   for (const [i, count] of counts.entries()) {
     t.equal(Number(await client.get(`rolling:${i}`)), count, 'no increment ran twice');
   }

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { freePort, RealNode, temporaryFolder } from '../support/real-cluster.ts';
+import { eventually, freePort, RealNode, temporaryFolder } from '../support/real-cluster.ts';
 
 t.setTimeout(120_000);
 
@@ -9,7 +9,8 @@ const folder = temporaryFolder('signals');
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
 t.test('signals', async (t) => {
-  const node = new RealNode(await freePort(), folder);
+  const httpPort = await freePort();
+  const node = new RealNode(await freePort(), folder, ['--http-port', `${httpPort}`]);
   t.teardown(() => node.stop('SIGKILL'));
   await node.start();
 
@@ -21,19 +22,24 @@ t.test('signals', async (t) => {
     t.notMatch(node.log, /Debugger/);
   });
 
-  await t.test('a second SIGTERM ends a server that is busy, at once', async (t) => {
+  await t.test('a second signal ends a server that is busy, at once', async (t) => {
     await node.call('RAFT.CLUSTER', 'INIT');
     for (const key of ['a', 'b']) await node.call('SETRANGE', key, '11000', 'x');
     const client = await node.client();
     // Several seconds of work.
     const steps = Array.from({ length: 400 }, () => ['LCS', 'a', 'b', 'LEN']);
-    client.pipeline([['MULTI'], ...steps, ['EXEC']]).catch(() => {});
-    await sleep(300);
-    const begin = performance.now();
-    node.process?.kill('SIGTERM');
-    await sleep(100);
+    const unanswered = t.rejects(
+      client.pipeline([['MULTI'], ...steps, ['EXEC']]),
+      'the work is cut short',
+    );
+    await eventually('the server to be busy', async () => {
+      const response = await fetch(`http://127.0.0.1:${httpPort}/readyz`);
+      return (await response.text()).startsWith('busy') || undefined;
+    });
+    // The system may merge two signals of one kind.
+    node.process?.kill('SIGINT');
     t.equal(await node.stop('SIGTERM'), 0);
-    t.ok(performance.now() - begin < 2000);
-    t.match(node.log, /# Received SIGTERM again, exiting now\n$/);
+    await unanswered;
+    t.match(node.log, /# Received SIG(TERM|INT) again, exiting now\n$/);
   });
 });

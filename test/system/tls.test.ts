@@ -192,11 +192,15 @@ t.test('a client that leaves during the handshake does not keep its connection',
   const cluster = await RealCluster.start(1, certificates.options());
   t.teardown(() => cluster.stop());
   const [node] = cluster.nodes as [RealNode];
-  const began = Date.now();
+  const hello = Buffer.from([0x16, 3, 1]);
+  const silent = net.connect(node.port, '127.0.0.1').resume();
+  t.teardown(() => silent.destroy());
+  await new Promise((resolve) => silent.write(hello, resolve));
+  await node.call('PING');
   const client = net.connect({ port: node.port, host: '127.0.0.1', allowHalfOpen: true });
-  client.resume().end(Buffer.from([0x16, 3, 1]));
-  await once(client, 'close');
-  t.ok(Date.now() - began < 5000, 'long before the handshake would time out');
+  await once(client.resume().end(hello), 'close');
+  await node.call('PING');
+  t.notOk(silent.readableEnded, 'an earlier handshake has not timed out yet');
 });
 
 t.test('a bad record ends an encrypted connection', async (t) => {

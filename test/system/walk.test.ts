@@ -214,11 +214,9 @@ t.test('members that leave', { skip }, async (t) => {
     const id = await leader.id();
     t.equal(await cli(leader.port, 'SET', 'kept', 'yes'), 'OK');
     t.equal(await cli(leader.port, 'RAFT.NODE', 'REMOVE', `${id}`), 'OK');
-    const asked = performance.now();
     t.equal(await leader.exited(), 0);
     t.ok(existsSync(archive(leader, id)));
     const next = await cluster.leader();
-    t.comment(`the next leader was found after ${Math.round(performance.now() - asked)} ms`);
     t.equal(await cli(next.port, 'GET', 'kept'), 'yes');
     t.equal(await cli(next.port, 'SET', 'more', 'yes'), 'OK');
     t.equal(await field(next, 'raft_num_voting_nodes'), '3');

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import * as path from 'node:path';
 import t from 'tap';
 import { openRealWorld } from '../../src/world/real.ts';
@@ -8,9 +9,7 @@ import { compiledUrl } from '../checkout.ts';
 const world = openRealWorld();
 
 t.test('the monotone clock never goes back and counts milliseconds', async (t) => {
-  const start = world.clock.monotonic();
-  const startMicroseconds = world.clock.microseconds();
-  let last: number = start;
+  let last: number = world.clock.monotonic();
   let backwards = 0;
   for (let i = 0; i < 10_000; i++) {
     const now = world.clock.monotonic();
@@ -18,24 +17,23 @@ t.test('the monotone clock never goes back and counts milliseconds', async (t) =
     last = now;
   }
   t.equal(backwards, 0);
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  const elapsed = world.clock.monotonic() - start;
-  t.ok(elapsed >= 19 && elapsed < 5000);
-  t.ok(world.clock.microseconds() - startMicroseconds >= 19_000);
+  t.capture(performance, 'now', () => 20);
+  t.same([world.clock.monotonic(), world.clock.microseconds()], [20, 20_000]);
   t.ok(Number.isInteger(world.clock.wall()));
 });
 
 t.test('a timer never fires before its delay is over', async (t) => {
-  const delays = [0, 0.4, 1, 1.5, 2, 3, 7, 10];
-  const early: number[] = [];
-  for (const delay of delays) {
-    const start = world.clock.monotonic();
-    await new Promise<void>((resolve) => {
-      world.timers.after(delay, resolve);
-    });
-    if (world.clock.monotonic() - start < delay) early.push(delay);
+  let now = 0;
+  t.capture(performance, 'now', () => now);
+  for (const delay of [0, 0.4, 1, 1.5, 2, 3, 7, 10]) {
+    now = 0;
+    const fired = new Promise((resolve) => world.timers.after(delay, () => resolve(now)));
+    // Node's own timer fires meanwhile, which is too early by this clock.
+    now = 0.99 * delay;
+    await new Promise((resolve) => setTimeout(resolve, delay + 2));
+    now = delay;
+    t.equal(await fired, delay);
   }
-  t.same(early, []);
 });
 
 t.test('a cancelled timer never calls back', async (t) => {
@@ -62,6 +60,8 @@ t.test('a delay longer than Node knows does not fire at once', async (t) => {
 
 t.test('turnEnd calls back in order, before timers that come later', async (t) => {
   const order: string[] = [];
+  // After I/O, the end of the turn comes before any timer, however slow the machine is.
+  await stat('.');
   await new Promise<void>((resolve) => {
     world.timers.after(5, () => {
       order.push('timer');

@@ -12,7 +12,6 @@ import {
 } from '../../../src/commands/set/algebra.ts';
 import { SetValue } from '../../../src/keyspace/set/value.ts';
 import { KeyHash } from '../../../src/keyspace/tables/key-hash.ts';
-import { cpuClock } from '../../support/cpu-clock.ts';
 import { SEED } from '../../support/seed.ts';
 
 const hash = new KeyHash({ high: 1, low: 2 });
@@ -68,17 +67,17 @@ t.test('the size of an intersection is counted up to a limit, in sets of any for
 
 t.test('a limit is reached soon where common members were added together', async (t) => {
   const sets = [setOf(...range(0, 100_000)), setOf(...range(90_000, 190_000))];
-  const spent = cpuClock();
-  for (let i = 0; i < 2000; i++) intersectionSize(sets, budget, 10);
-  t.ok(spent() < 1000);
+  const lookups = t.capture(SetValue.prototype, 'has', SetValue.prototype.has);
+  t.equal(intersectionSize(sets, budget, 10), 10);
+  t.ok(lookups().length < 1000, 'in the order of insertion it would take 90,000 lookups');
 });
 
 t.test('an intersection costs what the smallest set costs', async (t) => {
   const large = Array.from({ length: 50 }, () => setOf(...range(0, 5000)));
   const small = setOf('7', 'x');
-  const spent = cpuClock();
-  for (let i = 0; i < 2000; i++) common([...large, small]);
-  t.ok(spent() < 2000);
+  const lookups = t.capture(SetValue.prototype, 'has', SetValue.prototype.has);
+  t.same(common([...large, small]), ['7']);
+  t.equal(lookups().length, large.length + 1);
 });
 
 t.test('a union has what is in any set', async (t) => {

@@ -1,7 +1,6 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import { RawString } from '../../../src/keyspace/string/raw-string.ts';
-import { cpuClock } from '../../support/cpu-clock.ts';
 
 function text(content: string | Uint8Array): string {
   return typeof content === 'string' ? content : Buffer.from(content).toString('latin1');
@@ -141,8 +140,11 @@ t.test('gaps behind a shared or grown end are zeros', async (t) => {
 
 t.test('many small appends to a long string do not copy it each time', async (t) => {
   const raw = RawString.ofBytes(Buffer.alloc(1024 * 1024));
-  const spent = cpuClock();
-  for (let i = 0; i < 200_000; i++) raw.append('0123456789');
+  const buffers = new Set<ArrayBufferLike>();
+  for (let i = 0; i < 200_000 && buffers.size < 100; i++) {
+    raw.append('0123456789');
+    buffers.add(raw.view().buffer);
+  }
   t.equal(raw.length, 1024 * 1024 + 2_000_000);
-  t.ok(spent() < 5000);
+  t.ok(buffers.size < 100, `${buffers.size} copies`);
 });

@@ -6,7 +6,6 @@ import { ByteWriter } from '../../../src/keyspace/snapshot/byte-writer.ts';
 import { Changes } from '../../../src/keyspace/snapshot/changes.ts';
 import { RawString } from '../../../src/keyspace/string/raw-string.ts';
 import { rawStringForm } from '../../../src/keyspace/string/snapshot-form.ts';
-import { cpuClock } from '../../support/cpu-clock.ts';
 import { SEED } from '../../support/seed.ts';
 import { exerciseForm, type Operation } from '../snapshot/part-exercise.ts';
 import { SnapshotHarness, snapshotHash } from '../snapshot/part-harness.ts';
@@ -29,10 +28,14 @@ function saved(value: RawString): SnapshotHarness<RawString> {
   return harness;
 }
 
-function millis(work: () => void): number {
-  const spent = cpuClock();
+/** The bytes of all Buffers that `work` creates. */
+function allocatedBy(work: () => void): number {
+  const spies = (['alloc', 'allocUnsafe', 'allocUnsafeSlow', 'concat', 'from'] as const).map(
+    (name) => t.capture(Buffer, name, Buffer[name]),
+  );
   work();
-  return spent();
+  for (const spy of spies) spy.restore();
+  return spies.flatMap((spy) => spy()).reduce((sum, { returned }) => sum + returned.length, 0);
 }
 
 t.test('strings of every length come back as they were', async (t) => {
@@ -111,21 +114,24 @@ t.test('neither a snapshot of a 100 MB string nor an edit meanwhile copies it', 
   const harness = saved(rawOf(10));
   const value = rawOf(100_000_000);
   harness.put(0, value);
-  const bytes = Buffer.alloc(100_000_000, 1);
-  const copy = millis(() => Buffer.from(bytes));
-  const first = millis(() => {
+  t.equal(
+    allocatedBy(() => value.copy()),
+    value.length,
+    'a copy would be noticed',
+  );
+  const first = allocatedBy(() => {
     harness.begin();
     harness.step(1);
   });
-  t.ok(first < copy / 3, `the first snapshot begins within ${first} ms, a copy takes ${copy} ms`);
+  t.ok(first < value.length / 100, `the first snapshot begins with ${first} bytes`);
   harness.commit();
   harness.get(0)?.setByte(1, 1);
-  const spent = millis(() => {
+  const spent = allocatedBy(() => {
     harness.begin();
     harness.get(0)?.setByte(50_000_000, 1);
     harness.get(0)?.setByte(99_999_999, 1);
   });
-  t.ok(spent < copy / 3, `the second one begins and goes on within ${spent} ms`);
+  t.ok(spent < value.length / 100, `the second one begins and goes on with ${spent} bytes`);
   harness.commit();
   t.equal(harness.records, 2);
 });

@@ -11,7 +11,6 @@ import {
   type SessionHost,
   type Transport,
 } from '../../../src/server/session/session.ts';
-import { cpuClock } from '../../support/cpu-clock.ts';
 
 class Host implements SessionHost {
   readonly access = { acknowledge: (): void => {} };
@@ -82,11 +81,19 @@ t.test('reads before an applied write run, those behind it wait', async (t) => {
 t.test('applied writes cost the same however many commands wait before them', async (t) => {
   const { session: client } = session();
   client.enqueue(new PendingReply(client, REPLY_FROM_ELSEWHERE));
-  const writes = Array.from({ length: 60_000 }, () => new PendingReply(client, REPLY_OF_WRITE));
+  const writes = Array.from({ length: 1000 }, () => new PendingReply(client, REPLY_OF_WRITE));
   for (const write of writes) client.enqueue(write);
-  const spent = cpuClock();
+  let visits = 0;
+  for (const write of writes) {
+    const { state } = write;
+    const get = () => {
+      visits++;
+      return state;
+    };
+    Object.defineProperty(write, 'state', { get });
+  }
   for (const write of writes) write.beforeApply();
-  t.ok(spent() < 500, 'a scan of all that wait would take seconds');
+  t.ok(visits <= 2 * writes.length, `${visits} visits, where scans would make half a million`);
 });
 
 t.test('a reply too large for any buffer closes the connection, not the node', async (t) => {

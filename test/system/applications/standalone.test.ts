@@ -11,8 +11,6 @@ import { exampleText, startHaproxy, WITHOUT_HAPROXY } from '../failover/haproxy.
 
 const HOST = '127.0.0.1';
 const PAUSE_MS = 20;
-/** For an invalidation to arrive once its deletion is answered. */
-const INVALIDATION_MS = 5000;
 const timeout = 120_000 + FAILOVERS * 120_000;
 
 t.setTimeout(timeout);
@@ -86,7 +84,7 @@ async function httpCache(t: Test, port: number, errors: unknown[]) {
     if ((await reader.get(next)) === undefined) throw new Error(`${next.path} is not cached`);
     await writer.delete(old);
     const isGone = async () => (await reader.get(old)) === undefined || undefined;
-    await eventually(`the deleted ${old.path} to be served no more`, isGone, INVALIDATION_MS);
+    await eventually(`the deleted ${old.path} to be served no more`, isGone, PATIENCE);
   };
 }
 

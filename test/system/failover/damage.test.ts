@@ -62,7 +62,6 @@ t.test(`seed ${SEED}: no write is lost, and no operator is needed`, async (t) =>
     const before = await node.info('raft');
     if (how !== 'running') await node.stop(how);
     const title = `${how}: ${harmFolder(node.dir, random)}`;
-    const began = performance.now();
     try {
       if (how !== 'running') await node.start();
       await change(round);
@@ -72,9 +71,8 @@ t.test(`seed ${SEED}: no write is lost, and no operator is needed`, async (t) =>
       t.fail(`${title}: ${error.message}`, { message: node.log.slice(-3000) });
       return;
     }
-    const seconds = ((performance.now() - began) / 1000).toFixed(1);
     const found = await write(cluster, 'MGET', ...values.keys());
-    t.ok(String(found) === String([...values.values()]), `${title}, ${seconds} s`);
+    t.ok(String(found) === String([...values.values()]), title);
   }
 });
 

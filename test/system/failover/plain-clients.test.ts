@@ -73,27 +73,29 @@ class Workload {
 
 /**
  * Starts a timed wait, and returns a way to get its verdict. A second wait begins at its deadline. When
- * that has timed out, the first must be over, or it takes the element that is pushed then.
+ * that has timed out, the first must be over, or it takes the element that is pushed then. A third
+ * wait, of an hour, must still be waiting at the verdict.
  */
 async function timedWait(node: RealNode, key: string): Promise<() => Promise<unknown>> {
-  const [client, other] = [await node.client(), await node.client()];
-  const begin = performance.now();
+  const [client, other, long] = [await node.client(), await node.client(), await node.client()];
+  const popped = long.call('BLPOP', `${key}:long`, '3600').catch(String);
   client.write(`SET ${key}:begun 1\r\nBLPOP ${key} ${TIMED_WAIT_SECONDS}\r\n`);
   const [begun, ended] = [client.next(), client.next()];
   await begun;
-  const outcome = ended.then((reply) => ({
-    reply,
-    isEarly: performance.now() - begin < 0.9 * TIMED_WAIT_SECONDS * 1000,
-  }));
   const probe = async (): Promise<void> => {
     await sleep(TIMED_WAIT_SECONDS * 1000);
     await other.ok('BLPOP', `${key}:other`, '0.5');
     await other.ok('RPUSH', key, 'too late');
   };
-  const verdict = Promise.all([outcome, probe()])
+  const verdict = Promise.all([ended, probe()])
     .then(([first]) => first, String)
     .finally(() => [client, other].map((one) => one.close()));
-  return () => verdict;
+  return async () => {
+    await node.call('RPUSH', `${key}:long`, 'element');
+    const isEarly = String(await popped) !== `${key}:long,element`;
+    long.close();
+    return { reply: await verdict, isEarly };
+  };
 }
 
 /** Connects to `nodes` and kills all but the `spared`. Returns the number of outcomes in doubt. */

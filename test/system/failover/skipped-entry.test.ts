@@ -39,9 +39,10 @@ t.test('the crash message gives the option with which all nodes go on', async (t
   await (await cluster.leader()).call('SET', 'before', '1');
   for (const node of nodes) plantBug(node);
   const leader = await restart();
-  const ended = nodes.map((node) => node.exited(5000));
+  // A follower ends too, if it learns that the entry is committed.
+  for (const node of nodes) void node.exited();
   await leader.say('SET', 'poison', '1');
-  t.ok((await Promise.all(ended)).includes(1));
+  t.equal(await leader.exited(), 1);
   const [, option = '', name = ''] = ADVICE.exec(leader.log) ?? [];
   t.match([name, leader.log], [/^\d+:\d+:[\da-f]{8}$/, POISONED]);
 

@@ -110,12 +110,11 @@ t.test('the console', NEEDS_BROWSER, async (t) => {
   await t.test('it shows a new leader, a lost majority, and a lost node', async (t) => {
     await open(page, 'Overview');
     await leaderRow(page).getByText(addressOf(third)).waitFor();
-    const killedAt = performance.now();
     await third.stop('SIGKILL');
     await leaderRow(page)
       .filter({ hasNotText: addressOf(third) })
       .waitFor();
-    t.pass(`a new leader is shown after ${Math.round(performance.now() - killedAt)} ms`);
+    t.pass('a new leader is shown');
     await see(page, 'degraded', 'the next failure can stop the cluster');
     await first.stop('SIGKILL');
     await see(page, 'no-majority', 'Bring back 1 more');

@@ -22,8 +22,9 @@ t.test('Keyv sets, gets, expires and clears, whichever node it uses', async (t) 
   const [first, second, third] = stores;
   await first?.set('a', { list: [1, 'ä'] });
   t.same(await second?.get('a'), { list: [1, 'ä'] });
-  await second?.set('short', 1, TTL_MS);
-  t.equal(await third?.get('short'), 1);
+  await second?.set('long', 1, 3_600_000);
+  t.equal(await third?.get('long'), 1);
+  t.ok(await second?.set('short', 1, TTL_MS));
   await sleep(TTL_MS + 100);
   t.equal(await third?.get('short'), undefined);
 

@@ -4,7 +4,7 @@ import t, { type Test } from 'tap';
 import { Config } from '../../../src/config/config.ts';
 import { openRealWorld } from '../../../src/world/real.ts';
 import type { Address, Listener, Socket, SocketEvents } from '../../../src/world/world.ts';
-import { freePort } from '../../support/real-cluster.ts';
+import { eventually, freePort } from '../../support/real-cluster.ts';
 import { TestCertificates } from '../../support/test-certificates.ts';
 
 const world = openRealWorld();
@@ -89,16 +89,8 @@ function both(name: string, run: (t: Test, tls: boolean) => Promise<void>): void
   t.test(`${name}, encrypted`, (t) => run(t, true));
 }
 
-function until(condition: () => boolean, what: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const deadline = Date.now() + 10_000;
-    const look = (): void => {
-      if (condition()) resolve();
-      else if (Date.now() > deadline) reject(new Error(`waited too long for ${what}`));
-      else setTimeout(look, 2);
-    };
-    look();
-  });
+function until(condition: () => boolean, what: string): Promise<true> {
+  return eventually(what, () => condition() || undefined);
 }
 
 function length(peer: Peer): number {
