@@ -1,4 +1,17 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../examples/support/eventually.ts';
+import { RealNode } from './real-node.ts';
+
+const TRICKLE_MS = 200;
+
+/**
+ * The pause between two requests of a background load. It is longer while a node's process boots: that node
+ * sees none of the load, which would only take the CPU from it. Its catching up meets the full load again.
+ */
+export async function pace(milliseconds = 0): Promise<void> {
+  if (milliseconds > 0) await sleep(milliseconds);
+  for (let waited = 0; RealNode.starting > 0 && waited < TRICKLE_MS; waited += 50) await sleep(50);
+}
 
 /** Runs tasks over and over, each again as soon as it is done, and collects their errors. */
 export class Load {
@@ -18,9 +31,10 @@ export class Load {
       try {
         await task();
         this.completed++;
+        await pace();
       } catch (error) {
         this.errors.push(error instanceof Error ? error.message : String(error));
-        await new Promise((resolve) => setTimeout(resolve, 10));
+        await pace(10);
       }
     }
   }

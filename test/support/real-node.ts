@@ -13,6 +13,8 @@ const EXIT_TIMEOUT = 60_000;
 
 /** One balsa process. */
 export class RealNode {
+  /** How many nodes are in {@link start}, and do not answer yet. */
+  static starting = 0;
   readonly port: number;
   /** 0: it has none. */
   standalonePort = 0;
@@ -76,7 +78,12 @@ export class RealNode {
   /** Starts the process and waits until it answers PING. */
   async start(): Promise<void> {
     this.spawn();
-    await this.#launched?.until(`an answer on port ${this.port}`, () => this.call('PING'));
+    RealNode.starting++;
+    try {
+      await this.#launched?.until(`an answer on port ${this.port}`, () => this.call('PING'));
+    } finally {
+      RealNode.starting--;
+    }
   }
 
   async client(): Promise<RespClient> {

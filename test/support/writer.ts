@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../examples/support/eventually.ts';
 import { isError, type Reply } from '../../src/resp/reply.ts';
+import { pace } from './load.ts';
 import { RespClient } from './resp-client.ts';
 
 /** Longer than any election, and than commands are held: a silent node is given up. */
@@ -93,7 +94,7 @@ export class Writer {
         this.#counter = count;
       }
       await this.#write(this.appends, n, ['APPEND', this.listKey, `${n},`]);
-      if (this.#pace > 0) await sleep(this.#pace);
+      await pace(this.#pace);
     }
   }
 

@@ -2,6 +2,7 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { logFiles, nodeFiles } from '../../raftlog/index.ts';
+import { pace } from '../support/load.ts';
 import { eventually, freePort, RealCluster, RealNode, ROOT } from '../support/real-cluster.ts';
 import { type Outcome, run } from '../support/redis-tools.ts';
 import type { RespClient } from '../support/resp-client.ts';
@@ -31,7 +32,11 @@ async function fill(client: RespClient): Promise<void> {
   await client.ok('SADD', 'set', ...Array.from({ length: 3000 }, (_, i) => `member ${i}`));
   const scored = Array.from({ length: 3000 }, (_, i) => [`${i / 7}`, `member ${i}`]).flat();
   await client.ok('ZADD', 'zset', ...scored);
-  for (let i = 1; i <= 200; i++) await client.ok('XADD', 'stream', `${i}-0`, 'f', `${i}`);
+  await Promise.all(
+    Array.from({ length: 200 }, (_, i) =>
+      client.ok('XADD', 'stream', `${i + 1}-0`, 'f', `${i + 1}`),
+    ),
+  );
   await client.ok('XGROUP', 'CREATE', 'stream', 'group', '0');
   await client.ok('XREADGROUP', 'GROUP', 'group', 'me', 'COUNT', '5', 'STREAMS', 'stream', '>');
   await client.ok('PFADD', 'hyper', 'a', 'b', 'c');
@@ -52,6 +57,7 @@ function load(node: RealNode): () => Promise<number> {
       await client.ok('HSET', 'hash', `field ${count % 20_000}`, `changed ${count}`);
       await client.ok('RPUSH', 'list', 'more');
       await client.ok('LPOP', 'list');
+      await pace(10);
     }
     client.close();
     return count;
@@ -126,22 +132,13 @@ t.test('what was backed up comes back, and goes on', async (t) => {
   await eventually('the same data', async () =>
     (await digestOf(other)) === after ? true : undefined,
   );
+  await t.test('nodes join the restored cluster', (t) => join(t, cluster, other));
 });
 
-t.test('nodes join a restored cluster', async (t) => {
-  const cluster = await RealCluster.start(1);
-  t.teardown(() => cluster.stop());
-  const [node] = cluster.nodes as [RealNode];
-  await fill(await node.client());
-  const file = path.join(cluster.folder, 'backup');
-  await admin('backup', '--from', `127.0.0.1:${node.port}`, file);
-  const dir = path.join(cluster.folder, 'restored');
-  const port = await freePort();
-  await admin('restore', '--dir', dir, '--addr', `127.0.0.1:${port}`, file);
-  const first = await startOn(t, dir, port);
+async function join(t: Test, cluster: RealCluster, first: RealNode): Promise<void> {
   const second = await cluster.newcomer();
   await second.start();
-  await second.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${port}`);
+  await second.call('RAFT.CLUSTER', 'JOIN', `127.0.0.1:${first.port}`);
   const digest = await digestOf(first);
   await eventually('it has the same data', async () =>
     (await digestOf(second)) === digest ? true : undefined,
@@ -157,7 +154,7 @@ t.test('nodes join a restored cluster', async (t) => {
     (await replica.ok('GET', 'new')) === 'v' ? true : undefined,
   );
   t.equal(await replica.ok('HLEN', 'hash'), 20_000);
-});
+}
 
 t.test('leader and followers can be backed up', async (t) => {
   const cluster = await RealCluster.start(3);

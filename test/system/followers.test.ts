@@ -5,10 +5,10 @@ import { type RespClient, replyText } from '../support/resp-client.ts';
 
 t.setTimeout(90_000);
 
-t.test('a follower that redirects', async (t) => {
-  const cluster = await RealCluster.start(3);
-  t.teardown(() => cluster.stop());
+const cluster = await RealCluster.start(3);
+t.teardown(() => cluster.stop());
 
+t.test('a follower that redirects', async (t) => {
   await t.test(
     'MOVED names the slot of the key and the leader as CLUSTER SLOTS spells it',
     async (t) => {
@@ -88,9 +88,37 @@ t.test('a follower that redirects', async (t) => {
   });
 });
 
+t.test('a leader that was away', async (t) => {
+  await cluster.followers();
+  const old = await cluster.leader();
+  await old.call('SET', 'x', 'old');
+  const waiting = await Promise.all(Array.from({ length: 4 }, () => old.client()));
+  await Promise.all(waiting.map((client) => client.call('PING')));
+  old.pause();
+  const [w1, w2, r1, r2] = waiting as [RespClient, RespClient, RespClient, RespClient];
+  // They wait in the sockets of a paused process.
+  const replies = [w1.call('SET', 'y', '1'), r1.call('GET', 'x')];
+  const next = await cluster.leader();
+  t.not(next, old);
+  await eventually('the new leader to serve', async () =>
+    (await next.say('SET', 'x', 'new')) === undefined ? undefined : true,
+  );
+  old.proceed();
+  replies.push(r2.call('GET', 'x'), w2.call('INCR', 'z'));
+  const texts = (await Promise.all(replies)).map(replyText);
+  t.comment(texts.join(' | '));
+  for (const text of texts) t.match(text, /^(TIMEOUT|MOVED|CLUSTERDOWN|NOTLEADER)/);
+  for (const client of waiting) client.close();
+  await cluster.followers();
+  t.match(await old.say('GET', 'x'), /^MOVED /);
+  t.equal(await next.call('GET', 'x'), 'new');
+  t.equal(await next.call('GET', 'z'), null, 'what was refused has not happened');
+  await cluster.converged();
+  await cluster.digest();
+});
+
 t.test('a node without a quorum and without patience', async (t) => {
-  const cluster = await RealCluster.start(3, ['--raft.election-hold', '0']);
-  t.teardown(() => cluster.stop());
+  for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'raft.election-hold', '0');
   const leader = await cluster.leader();
   const [left, other] = await cluster.followers();
   if (left === undefined || other === undefined) throw new Error('there are followers');
@@ -140,34 +168,4 @@ t.test('a node without a quorum and without patience', async (t) => {
     await Promise.all([leader.start(), other?.start()]);
     await cluster.followers();
   });
-});
-
-t.test('a leader that was away', async (t) => {
-  const cluster = await RealCluster.start(3);
-  t.teardown(() => cluster.stop());
-  const old = await cluster.leader();
-  await old.call('SET', 'x', 'old');
-  const waiting = await Promise.all(Array.from({ length: 4 }, () => old.client()));
-  await Promise.all(waiting.map((client) => client.call('PING')));
-  old.pause();
-  const [w1, w2, r1, r2] = waiting as [RespClient, RespClient, RespClient, RespClient];
-  // They wait in the sockets of a paused process.
-  const replies = [w1.call('SET', 'y', '1'), r1.call('GET', 'x')];
-  const next = await cluster.leader();
-  t.not(next, old);
-  await eventually('the new leader to serve', async () =>
-    (await next.say('SET', 'x', 'new')) === undefined ? undefined : true,
-  );
-  old.proceed();
-  replies.push(r2.call('GET', 'x'), w2.call('INCR', 'z'));
-  const texts = (await Promise.all(replies)).map(replyText);
-  t.comment(texts.join(' | '));
-  for (const text of texts) t.match(text, /^(TIMEOUT|MOVED|CLUSTERDOWN|NOTLEADER)/);
-  for (const client of waiting) client.close();
-  await cluster.followers();
-  t.match(await old.say('GET', 'x'), /^MOVED /);
-  t.equal(await next.call('GET', 'x'), 'new');
-  t.equal(await next.call('GET', 'z'), null, 'what was refused has not happened');
-  await cluster.converged();
-  await cluster.digest();
 });

@@ -20,8 +20,9 @@ async function start(t: Test): Promise<Watched> {
   for (let i = 0; i < 3; i++) {
     const port = await freePort();
     ports.push(port);
-    await (await cluster.newcomer(['--raft.sentinel-port', `${port}`])).start();
+    await cluster.newcomer(['--raft.sentinel-port', `${port}`]);
   }
+  await Promise.all(cluster.nodes.map((node) => node.start()));
   const [first, ...others] = cluster.nodes;
   await first?.call('RAFT.CLUSTER', 'INIT');
   for (const node of others) {
@@ -95,42 +96,10 @@ async function countingThrough(
   t.same(errors, []);
 }
 
-t.test('programs that know Sentinel go on when the leader dies', async (t) => {
-  await countingThrough(t, await start(t), async (leader) => {
-    await leader.stop('SIGKILL');
-  });
-});
-
-t.test('and when another one is to lead, of which subscribers hear', async (t) => {
-  const watched = await start(t);
-  const { cluster, ports } = watched;
-  const heard: string[] = [];
-  const listener = await RespClient.connect(ports[1] ?? 0);
-  await listener.call('HELLO', '3');
-  listener.onPush = (items) => heard.push(items.slice(2).map(replyText).join(' '));
-  listener.send('PSUBSCRIBE', '*');
-  let old = 0;
-  await countingThrough(
-    t,
-    watched,
-    async (leader) => {
-      old = leader.port;
-      const sentinel = await RespClient.connect(ports[0] ?? 0);
-      t.equal(replyText(await sentinel.call('SENTINEL', 'FAILOVER', 'main')), 'OK');
-      sentinel.close();
-    },
-    true,
-  );
-  const { port } = await cluster.leader();
-  await eventually(
-    'the switch is told',
-    () => heard.includes(`+switch-master mymaster 127.0.0.1 ${old} 127.0.0.1 ${port}`) || undefined,
-  );
-  listener.close();
-});
+const watched = await start(t);
 
 t.test('programs that read from replicas see what was just written', async (t) => {
-  const { ports } = await start(t);
+  const { ports } = watched;
   const sentinels = ports.map((port) => ({ host: '127.0.0.1', port }));
   const writer = new Redis({ sentinels, name: 'mymaster' });
   const reader = new Redis({ sentinels, name: 'mymaster', role: 'slave' });
@@ -150,6 +119,44 @@ t.test('programs that read from replicas see what was just written', async (t) =
     t.equal(await reader.get('a'), `${i}`);
     t.equal(await both.get('a'), `${i}`);
   }
+});
+
+t.test(
+  'programs that know Sentinel go on when another node is to lead, of which subscribers hear',
+  async (t) => {
+    const { cluster, ports } = watched;
+    const heard: string[] = [];
+    const listener = await RespClient.connect(ports[1] ?? 0);
+    await listener.call('HELLO', '3');
+    listener.onPush = (items) => heard.push(items.slice(2).map(replyText).join(' '));
+    listener.send('PSUBSCRIBE', '*');
+    let old = 0;
+    await countingThrough(
+      t,
+      watched,
+      async (leader) => {
+        old = leader.port;
+        const sentinel = await RespClient.connect(ports[0] ?? 0);
+        t.equal(replyText(await sentinel.call('SENTINEL', 'FAILOVER', 'main')), 'OK');
+        sentinel.close();
+      },
+      true,
+    );
+    const { port } = await cluster.leader();
+    await eventually(
+      'the switch is told',
+      () =>
+        heard.includes(`+switch-master mymaster 127.0.0.1 ${old} 127.0.0.1 ${port}`) || undefined,
+    );
+    listener.close();
+  },
+);
+
+t.test('programs that know Sentinel go on when the leader dies', async (t) => {
+  t.teardown(() => watched.cluster.stop());
+  await countingThrough(t, watched, async (leader) => {
+    await leader.stop('SIGKILL');
+  });
 });
 
 t.test('who must log in, and where not', async (t) => {

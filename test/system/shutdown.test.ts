@@ -17,9 +17,10 @@ async function shutdown(node: RealNode, ...words: string[]): Promise<void> {
   await client.ended();
 }
 
+const cluster = await RealCluster.start(3, ONE_HOUR);
+t.teardown(() => cluster.stop());
+
 t.test('a leader that is asked to stop', async (t) => {
-  const cluster = await RealCluster.start(3, ONE_HOUR);
-  t.teardown(() => cluster.stop());
   const writers = Array.from(
     { length: 6 },
     (_, i) => new Writer({ name: `writer${i}`, ports: cluster.ports, pace: 1 }),
@@ -117,8 +118,7 @@ t.test('a leader that is asked to stop', async (t) => {
 });
 
 t.test('a rolling restart goes unnoticed by ioredis Cluster', async (t) => {
-  const cluster = await RealCluster.start(3);
-  t.teardown(() => cluster.stop());
+  await cluster.followers();
   const client = new Cluster(cluster.ports.map((port) => ({ host: '127.0.0.1', port })));
   client.on('error', () => {});
   t.teardown(() => client.disconnect());

@@ -49,7 +49,7 @@ t.test(
     t.test('and again after a restart of all, from what each has on disk', async (t) => {
       const digest = await cluster.digest();
       for (const node of cluster.nodes) await node.stop('SIGKILL');
-      for (const node of cluster.nodes) await node.start();
+      await Promise.all(cluster.nodes.map((node) => node.start()));
       t.equal(await inStep(cluster), digest);
     });
 
@@ -86,21 +86,21 @@ t.test(
     await client.ok('RAFT.DEBUG', 'COMPACT');
     t.ok(Number((await snapshots(leader))['raft_snapshot_last_idx']) > 0);
 
+    let later = '';
     t.test('to a node that has to be sent all of it', async (t) => {
       await follower.stop('SIGKILL');
       await client.ok('SETRANGE', 'value', String(15 * MB), 'changed');
       await client.ok('SET', 'small', 'value');
       await client.ok('RAFT.DEBUG', 'COMPACT');
       await follower.start();
-      const later = await inStep(cluster);
+      later = await inStep(cluster);
       t.not(later, digest);
       t.equal((await snapshots(follower))['raft_snapshots_received'], '1');
     });
 
     t.test('back from the snapshots on disk', async (t) => {
-      const later = await cluster.digest();
       for (const node of cluster.nodes) await node.stop();
-      for (const node of cluster.nodes) await node.start();
+      await Promise.all(cluster.nodes.map((node) => node.start()));
       t.equal(await inStep(cluster), later);
     });
   },

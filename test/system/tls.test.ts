@@ -5,6 +5,7 @@ import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import t from 'tap';
+import { pace } from '../support/load.ts';
 import { eventually, freePort, RealCluster, type RealNode } from '../support/real-cluster.ts';
 import { RespClient, replyText } from '../support/resp-client.ts';
 import { TestCertificates } from '../support/test-certificates.ts';
@@ -24,6 +25,7 @@ async function counting(nodes: readonly RealNode[], isOver: () => boolean): Prom
       const reply = await client.call('INCR', 'n').catch(() => null);
       if (typeof reply !== 'number') break;
       acknowledged++;
+      await pace();
     }
     client?.close();
     await sleep(5);
@@ -78,8 +80,8 @@ t.test('with two ports each client is sent to the one of its kind', async (t) =>
     const options = [...certificates.options(), '--tls-port', `${tlsPort}`, '--tls-cluster', 'yes'];
     const node = await cluster.newcomer([...options, '--raft.follower-proxy', 'no']);
     tlsPorts.set(node.port, tlsPort);
-    await node.start();
   }
+  await Promise.all(cluster.nodes.map((node) => node.start()));
   const [first, second, third] = cluster.nodes as [RealNode, RealNode, RealNode];
   await first.call('RAFT.CLUSTER', 'INIT');
   for (const node of [second, third]) {
@@ -171,56 +173,61 @@ t.test('a node joins where certificates name users, and those of nodes name none
   }
 });
 
-t.test('who is refused is told why, and so is the operator', async (t) => {
+t.test('clients that misbehave', async (t) => {
   const cluster = await RealCluster.start(1, certificates.options());
   t.teardown(() => cluster.stop());
-  const [node] = cluster.nodes as [RealNode];
-  await certificates.issue('expired', 'too old', -1);
-  const refusals = [
-    ['expired', /the certificate is refused: CERT_HAS_EXPIRED/],
-    [undefined, /a certificate is needed/],
-  ] as const;
-  for (const [name, reason] of refusals) {
-    const client = await RespClient.connect(node.port, '127.0.0.1', certificates.client(name));
-    t.match(replyText(await client.call('PING')), reason);
-    client.close();
-    await eventually('the reason is logged', () => (reason.test(node.log) ? true : undefined));
-  }
-});
+  const node = await cluster.leader();
 
-t.test('a client that leaves during the handshake does not keep its connection', async (t) => {
-  const cluster = await RealCluster.start(1, certificates.options());
-  t.teardown(() => cluster.stop());
-  const [node] = cluster.nodes as [RealNode];
-  const hello = Buffer.from([0x16, 3, 1]);
-  const silent = net.connect(node.port, '127.0.0.1').resume();
-  t.teardown(() => silent.destroy());
-  await new Promise((resolve) => silent.write(hello, resolve));
-  await node.call('PING');
-  const client = net.connect({ port: node.port, host: '127.0.0.1', allowHalfOpen: true });
-  await once(client.resume().end(hello), 'close');
-  await node.call('PING');
-  t.notOk(silent.readableEnded, 'an earlier handshake has not timed out yet');
-});
+  await t.test('who is refused is told why, and so is the operator', async (t) => {
+    await certificates.issue('expired', 'too old', -1);
+    const refusals = [
+      ['expired', /the certificate is refused: CERT_HAS_EXPIRED/],
+      [undefined, /a certificate is needed/],
+    ] as const;
+    for (const [name, reason] of refusals) {
+      const client = await RespClient.connect(node.port, '127.0.0.1', certificates.client(name));
+      t.match(replyText(await client.call('PING')), reason);
+      client.close();
+      await eventually('the reason is logged', () => (reason.test(node.log) ? true : undefined));
+    }
+  });
 
-t.test('a bad record ends an encrypted connection', async (t) => {
-  const cluster = await RealCluster.start(1, certificates.options());
-  t.teardown(() => cluster.stop());
-  const raw = net.connect((await cluster.leader()).port, '127.0.0.1');
-  // Through a stream of its own, so that the socket below can still be written to.
-  const socket = Duplex.from({ readable: raw, writable: raw }).on('error', () => {});
-  const secure = tls.connect({ ...certificates.client('node'), socket, rejectUnauthorized: false });
-  secure.on('error', () => {}).write('PING\r\n');
-  await once(secure, 'data');
-  raw.write(Buffer.alloc(1000, 'garbage'));
-  await eventually('it is closed', async () => raw.destroyed || raw.readableEnded || undefined);
-});
+  await t.test(
+    'a client that leaves during the handshake does not keep its connection',
+    async (t) => {
+      const hello = Buffer.from([0x16, 3, 1]);
+      const silent = net.connect(node.port, '127.0.0.1').resume();
+      t.teardown(() => silent.destroy());
+      await new Promise((resolve) => silent.write(hello, resolve));
+      await node.call('PING');
+      const client = net.connect({ port: node.port, host: '127.0.0.1', allowHalfOpen: true });
+      await once(client.resume().end(hello), 'close');
+      await node.call('PING');
+      t.notOk(silent.readableEnded, 'an earlier handshake has not timed out yet');
+    },
+  );
 
-t.test('after RESET, the limits for strangers hold again', async (t) => {
-  const cluster = await RealCluster.start(1, []);
-  t.teardown(() => cluster.stop());
-  const client = await (await cluster.leader()).client();
-  await client.call('CONFIG', 'SET', 'requirepass', 'secret');
-  await client.call('RESET');
-  t.match(replyText(await client.call('DEL', ...'abcdefghijklmnopqrstuvwxyz')), /Protocol error/);
+  await t.test('a bad record ends an encrypted connection', async (t) => {
+    const raw = net.connect(node.port, '127.0.0.1');
+    // Through a stream of its own, so that the socket below can still be written to.
+    const socket = Duplex.from({ readable: raw, writable: raw }).on('error', () => {});
+    const secure = tls.connect({
+      ...certificates.client('node'),
+      socket,
+      rejectUnauthorized: false,
+    });
+    secure.on('error', () => {}).write('PING\r\n');
+    await once(secure, 'data');
+    raw.write(Buffer.alloc(1000, 'garbage'));
+    await t.resolves(
+      eventually('it is closed', async () => raw.destroyed || raw.readableEnded || undefined),
+    );
+  });
+
+  await t.test('after RESET, the limits for strangers hold again', async (t) => {
+    const client = await node.client();
+    await client.call('CONFIG', 'SET', 'requirepass', 'secret');
+    await client.call('RESET');
+    t.match(replyText(await client.call('DEL', ...'abcdefghijklmnopqrstuvwxyz')), /Protocol error/);
+  });
 });

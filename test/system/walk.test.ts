@@ -29,9 +29,11 @@ function archive(node: RealNode, id: number): string {
   return path.join(node.dir, `redisraft.db.${id}.bak`);
 }
 
+// The first test forms this cluster, and the next two go on with it.
+const cluster = await RealCluster.unformed(skip ? 0 : 3);
+t.teardown(() => cluster.stop());
+
 t.test('the walk through the deployment guide', { skip }, async (t) => {
-  const cluster = await RealCluster.unformed(3);
-  t.teardown(() => cluster.stop());
   const [one, two, three] = cluster.nodes as [RealNode, RealNode, RealNode];
 
   await t.test('a node without a cluster says so', async (t) => {
@@ -137,9 +139,6 @@ t.test('the walk through the deployment guide', { skip }, async (t) => {
 });
 
 t.test('leadership by command', { skip }, async (t) => {
-  const cluster = await RealCluster.start(3);
-  t.teardown(() => cluster.stop());
-
   await t.test('TRANSFER_LEADER moves it to the node that is named', async (t) => {
     const leader = await cluster.leader();
     const target = await cluster.follower();
@@ -182,8 +181,12 @@ t.test('leadership by command', { skip }, async (t) => {
 });
 
 t.test('members that leave', { skip }, async (t) => {
-  const cluster = await RealCluster.start(4);
   t.teardown(() => cluster.stop());
+  const fourth = await cluster.newcomer();
+  await fourth.start();
+  await fourth.call('RAFT.CLUSTER', 'JOIN', address(await cluster.leader()));
+  await cluster.voting(4);
+  await cluster.converged();
 
   await t.test('a removed follower stops by itself and puts its files aside', async (t) => {
     const leader = await cluster.leader();

@@ -64,18 +64,24 @@ async function content(client: RespClient, key: string, type: unknown): Promise<
       return filterChunks(client, key);
     case 'hash': {
       const fields = await sorted(client, 'HKEYS', key);
-      const read = async (field: string): Promise<[string, unknown]> => [
-        field,
-        await Promise.all([
-          ask(client, 'HGET', key, field),
-          ask(client, 'HPEXPIRETIME', key, 'FIELDS', '1', field),
-        ]),
-      ];
-      return Object.fromEntries(await Promise.all(fields.map(read)));
+      const [values, deadlines] = (await Promise.all([
+        ask(client, 'HMGET', key, ...fields),
+        ask(client, 'HPEXPIRETIME', key, 'FIELDS', `${fields.length}`, ...fields),
+      ])) as unknown[][];
+      return Object.fromEntries(fields.map((field, i) => [field, [values[i], [deadlines[i]]]]));
     }
     default:
       throw new Error(`${key} has the unknown type ${JSON.stringify(type)}`);
   }
+}
+
+async function readKey(client: RespClient, key: string): Promise<unknown> {
+  const [type, encoding, deadline] = await Promise.all([
+    ask(client, 'TYPE', key),
+    ask(client, 'OBJECT', 'ENCODING', key),
+    ask(client, 'PEXPIRETIME', key),
+  ]);
+  return { type, encoding, deadline, value: await content(client, key, type) };
 }
 
 /** Reads every key of every database, and then runs `commands` on the same connection. */
@@ -86,19 +92,9 @@ export async function readValues(node: RealNode, commands: readonly Words[]): Pr
   try {
     for (let db = 0; db < DATABASES; db++) {
       await client.ok('SELECT', String(db));
-      for (const key of await sorted(client, 'KEYS', '*')) {
-        const [type, encoding, deadline] = await Promise.all([
-          ask(client, 'TYPE', key),
-          ask(client, 'OBJECT', 'ENCODING', key),
-          ask(client, 'PEXPIRETIME', key),
-        ]);
-        keys[`db${db} ${key}`] = {
-          type,
-          encoding,
-          deadline,
-          value: await content(client, key, type),
-        };
-      }
+      const names = await sorted(client, 'KEYS', '*');
+      const found = await Promise.all(names.map((key) => readKey(client, key)));
+      for (const [i, key] of names.entries()) keys[`db${db} ${key}`] = found[i];
     }
     await client.ok('SELECT', '0');
     for (const words of commands) probes.push({ words, reply: await ask(client, ...words) });

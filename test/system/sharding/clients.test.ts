@@ -8,6 +8,7 @@ import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import t from 'tap';
 import { launch } from '../../support/launch.ts';
+import { pace } from '../../support/load.ts';
 import { eventually, ROOT } from '../../support/real-cluster.ts';
 import { RealGroups } from './real-groups.ts';
 
@@ -26,7 +27,7 @@ function repeat(act) {
       const start = Date.now();
       const error = await act(number).then(() => null, String);
       calls.push({ number, start, end: Date.now(), error });
-      await sleep(10);
+      await pace(10);
     }
   })();
   const stop = () => {

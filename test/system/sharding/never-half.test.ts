@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import t from 'tap';
+import { pace } from '../../support/load.ts';
 import { eventually, OWN_STANDALONE_PORT, RealCluster } from '../../support/real-cluster.ts';
 import { RealGroups } from './real-groups.ts';
 import { cloneOf, sayPlainly } from './staging.ts';
@@ -33,7 +34,7 @@ async function repeat(act) {
   const client = connect();
   for (let n = 1; !isOver; n++) {
     await act(client, n).catch(() => {});
-    await sleep(10);
+    await pace(10);
   }
 }
 

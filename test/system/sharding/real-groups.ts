@@ -14,15 +14,11 @@ export class RealGroups {
   ): Promise<RealGroups> {
     const all = new RealGroups();
     const bound = (i: number): number => Math.round((i * SLOTS) / count);
-    for (let i = 0; i < count; i++) {
-      all.groups.push(
-        await RealCluster.start(typeof size === 'number' ? size : size[i], [
-          '--raft.slot-config',
-          `${bound(i)}:${bound(i + 1) - 1}`,
-          ...options,
-        ]),
-      );
-    }
+    const groups = Array.from({ length: count }, (_, i) => {
+      const slots = ['--raft.slot-config', `${bound(i)}:${bound(i + 1) - 1}`];
+      return RealCluster.start(typeof size === 'number' ? size : size[i], [...slots, ...options]);
+    });
+    all.groups.push(...(await Promise.all(groups)));
     const [first] = all.ports;
     for (const { nodes } of all.groups.slice(1))
       await nodes[0].call('CLUSTER', 'MEET', '127.0.0.1', `${first}`);

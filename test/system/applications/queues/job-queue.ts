@@ -3,14 +3,16 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Test } from 'tap';
 import type { LaunchedProcess } from '../../../support/launch.ts';
+import { RealNode } from '../../../support/real-node.ts';
 import { startDaemon, workFolder } from '../../daemon.ts';
 import { environment, type Programs } from './programs.ts';
 
+const IS_FULL = process.env['FULL'] === 'yes';
 const BATCH = 3;
 /** With so few jobs outstanding, workers are now busy and now blocked. */
 const MAX_BACKLOG = 12;
 /** At the full rate of `make apps`, the workers alone keep two cores busy. */
-const TICK_MS = process.env['FULL'] === 'yes' ? 150 : 450;
+const TICK_MS = IS_FULL ? 150 : 450;
 
 /**
  * A worker process and a producer process. Jobs are numbers, which the worker appends to the file
@@ -75,8 +77,16 @@ export class JobQueue {
     else if (line.startsWith('error ')) this.producerErrors.push(line);
   }
 
+  /** Sends jobs at once, and from then on at every tick. */
+  resume(): void {
+    this.isProducing = true;
+    this.#produce();
+  }
+
   #produce(): void {
     if (!this.isProducing || !this.#isReady) return;
+    // A booting node sees none of the jobs, which would only take the CPU from it.
+    if (!IS_FULL && RealNode.starting > 0) return;
     const newest = this.completed().reduce((a, b) => Math.max(a, b), 0);
     if (this.enqueued.filter((job) => job > newest).length >= MAX_BACKLOG) return;
     this.#isReady = false;

@@ -60,10 +60,10 @@ export const QUEUES: readonly Programs[] = [
   },
 ];
 
-/** Its worker gets no input, and only waits. */
+/** A cache has no worker, so `cat` waits in its place. */
 export const DJANGO_CACHE: Programs = {
   name: "Django's cache",
-  worker: [PYTHON, '-m', 'django_cache'],
+  worker: ['cat'],
   producer: [PYTHON, '-m', 'django_cache'],
   skip: skipUnless(hasModule('django_redis'), 'python3-django-redis'),
 };

@@ -27,11 +27,16 @@ function startQueues(t: Test, port: number, all = QUEUES): JobQueue[] {
   return all.filter(({ skip }) => !skip).map((programs) => new JobQueue(t, programs, port));
 }
 
+/** Waits for six more jobs of each queue. All are under load when this returns. */
 async function working(queues: readonly JobQueue[]): Promise<void> {
-  for (const queue of queues) queue.isProducing = true;
-  await Promise.all(
-    queues.map((queue) => progress(queue.name, () => [queue.completed().length], 6)),
-  );
+  const complete = async (queue: JobQueue): Promise<void> => {
+    queue.resume();
+    await progress(queue.name, () => [queue.completed().length], 6);
+    // It leaves the CPU to the slower ones.
+    queue.isProducing = false;
+  };
+  await Promise.all(queues.map(complete));
+  for (const queue of queues) queue.resume();
 }
 
 /** Stops the producers, and gives the workers time for the rest. The verdict names what is left. */
@@ -133,13 +138,8 @@ t.test('the cluster grows from one group to three, and leaders die', { timeout }
   }
 });
 
-t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {
-  const cluster = await threeNodes(t, 'yes');
+async function betweenJobs(t: Test, cluster: RealCluster, queues: JobQueue[]): Promise<void> {
   const faults = new Faults(cluster);
-  const queues = startQueues(
-    t,
-    (await startHaproxy(t, exampleText('any-node'), cluster.standalonePorts)).port,
-  );
   await reporting(t, faults, queues, async () => {
     await working(queues);
     for (let round = 0; round < FAILOVERS; round++) {
@@ -153,15 +153,10 @@ t.test('HAProxy, and leaders die between jobs', { timeout, skip: WITHOUT_HAPROXY
     await drain(queues);
   });
   for (const queue of queues) noticedNothing(t, queue, MISSED_RESULT);
-});
+}
 
-t.test('HAProxy, and leaders die under load', { timeout, skip: WITHOUT_HAPROXY }, async (t) => {
-  const cluster = await threeNodes(t, 'yes');
+async function underLoad(t: Test, cluster: RealCluster, queues: JobQueue[]): Promise<void> {
   const faults = new Faults(cluster);
-  const queues = startQueues(
-    t,
-    (await startHaproxy(t, exampleText('any-node'), cluster.standalonePorts)).port,
-  );
   const inFlight = new Map(queues.map((queue) => [queue, [] as number[]]));
   // The others take a job with a plain BRPOP or BLPOP, so it is gone if the node dies before it replies.
   const due = (queue: JobQueue): number[] =>
@@ -182,4 +177,12 @@ t.test('HAProxy, and leaders die under load', { timeout, skip: WITHOUT_HAPROXY }
     if (queue.name === 'BullMQ') noticedNothing(t, queue);
     else t.same(due(queue), [], `${queue.name}: only a job in flight at a kill can be lost`);
   }
+}
+
+t.test('behind HAProxy', { timeout: 2 * timeout, skip: WITHOUT_HAPROXY }, async (t) => {
+  const cluster = await threeNodes(t, 'yes');
+  const { port } = await startHaproxy(t, exampleText('any-node'), cluster.standalonePorts);
+  const queues = startQueues(t, port);
+  await t.test('leaders die between jobs', { timeout }, (t) => betweenJobs(t, cluster, queues));
+  await t.test('leaders die under load', { timeout }, (t) => underLoad(t, cluster, queues));
 });
