@@ -15,6 +15,13 @@ interface ChildSetup {
   readonly cwd?: string | undefined;
 }
 
+/** The host's environment with these changes, and without what is meant for the host alone. */
+export function childEnvironment(changes: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const inherited = Object.entries(process.env).filter(([name]) => !OF_THE_HOST.test(name));
+  // Node.js passes NODE_V8_COVERAGE on unless it is named.
+  return { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...changes };
+}
+
 /** A process of one of balsa's bundles. It keeps the host alive only while somebody waits for it. */
 export class Child {
   readonly process: ChildProcess;
@@ -24,13 +31,11 @@ export class Child {
   error: (Error & { readonly code?: string }) | null = null;
 
   constructor(program: string, { stdio, env, args = [], cwd }: ChildSetup) {
-    const inherited = Object.entries(process.env).filter(([name]) => !OF_THE_HOST.test(name));
     this.process = fork(programPath(program), args, {
       stdio,
       cwd,
       execArgv: addressSpaceOptions(),
-      // Node.js passes NODE_V8_COVERAGE on unless it is named.
-      env: { ...Object.fromEntries(inherited), NODE_V8_COVERAGE: '', ...env },
+      env: childEnvironment(env),
       // Ctrl-C must reach only the host, which may still need the server while it shuts down.
       detached: true,
       serialization: 'advanced',
