@@ -7,6 +7,7 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { workerData } from 'node:worker_threads';
+import { gunzipSync } from 'node:zlib';
 import type { LoaderHooks } from './threads.ts';
 import { CodeCache, userCacheFolders } from './world/service/code-cache.ts';
 import {
@@ -20,6 +21,8 @@ import type { ServiceStart } from './world/service/service.ts';
 
 /** In ms after the server is ready. V8 compiles a function when it first runs, and by then most have. */
 const SAVE_DELAY = 2000;
+/** About the size of the server's bundle, so that it is decompressed in one piece. */
+const SOURCE_BYTES: number = 4 * 1024 * 1024;
 
 /** What tools/bundle.js wraps the bundle in. */
 type Program = (
@@ -33,7 +36,7 @@ if (!(workerData as ServiceStart).isOwned) resetHeapFlags();
 setCompilerFlags(USUAL_FLAGS);
 const url = new URL('./server-script.js', import.meta.url);
 const filename = fileURLToPath(url);
-const source = readFileSync(filename, 'latin1');
+const source = readSource();
 const cache = new CodeCache({
   folders: [fileURLToPath(new URL('../cache', url)), ...userCacheFolders(process.env)],
   source,
@@ -42,6 +45,14 @@ const cache = new CodeCache({
 });
 const script = compile();
 let flags = CALM_FLAGS;
+
+/** In the package the file is empty, and a compressed one stands beside it (tools/shrink.js). */
+function readSource(): string {
+  return (
+    readFileSync(filename, 'latin1') ||
+    gunzipSync(readFileSync(`${filename}.gz`), { chunkSize: SOURCE_BYTES }).toString('latin1')
+  );
+}
 
 function compile(): Script {
   const cachedData = cache.read();

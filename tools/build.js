@@ -6,12 +6,17 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { npmCommand } from './npm.js';
 
 async function run(program, ...args) {
   const [code] = await once(spawn(program, args, { stdio: ['ignore', 2, 2] }), 'exit');
   if (code === 0) return;
   console.error(`Build failed: ${program} ${args.join(' ')}`);
   process.exit(1);
+}
+
+function runTools(...tools) {
+  return Promise.all(tools.map((tool) => run(process.execPath, `tools/${tool}.js`)));
 }
 
 function modified(file) {
@@ -27,9 +32,10 @@ async function installTools() {
     '--location=project',
     '--dry-run=false',
     '--include=optional',
+    '--ignore-scripts',
   ];
   const quiet = ['--no-audit', '--no-fund', '--loglevel=error'];
-  await run('npm', 'ci', '--prefix=tools', ...overrides, ...quiet);
+  await run(...npmCommand(), 'ci', '--prefix=tools', ...overrides, ...quiet);
 }
 
 /** Empties `outputs` first, so that nothing remains of a deleted source. */
@@ -48,22 +54,18 @@ async function compileSources() {
     'bundle',
     'cache',
   ]);
-  await Promise.all(['lua', 'schemas'].map((tool) => run(process.execPath, `tools/${tool}.js`)));
+  await runTools('lua', 'schemas', 'vendor');
 }
 
-async function bundle() {
-  const small = ['main', 'server-loader', 'library/start', 'library/balancer'];
-  await Promise.all([
-    run(process.execPath, 'tools/bundle.js', 'server-thread'),
-    run(process.execPath, 'tools/bundle.js', ...small, 'admin/main'),
-  ]);
+async function runInOrder(...tools) {
+  for (const tool of tools) await runTools(tool);
 }
 
 const STEPS = {
   tools: installTools,
   sources: compileSources,
-  bundle,
-  package: () => compileSources().then(bundle),
+  bundle: () => runInOrder('bundle', 'trace'),
+  package: () => compileSources().then(() => runInOrder('bundle', 'shrink', 'trace')),
   tests: () => compile('tools/tsconfig.tests.json', ['test', 'bench']),
 };
 

@@ -1,139 +1,169 @@
 /**
- * `node tools/bundle.js main ...` turns each entry point in dist/src into one file in dist/bundle.
- * That loads in half the time of 500 modules, and V8 can treat its constants, classes and functions
- * as fixed.
+ * Turns each entry point in dist/src into one file in dist/bundle. That loads in half the time of its
+ * modules, and V8 can treat its constants, classes and functions as fixed.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { rollup } from 'rollup';
+import { build, transform } from 'esbuild';
+import { declarations } from '../dist/src/library/declarations.js';
 import { plainMembers } from './plain-members.js';
 
 /** What the main thread loads on demand. Each keeps its depth below dist/, from which it finds files. */
 const ON_DEMAND = ['keepalive', 'world/folder-lock', 'world/http/real-http'];
 
-/**
- * The files of an entry point, if it is not one module of its own name. What a server's start waits for
- * is CommonJS, because Node's loader of modules takes a tenth of a start.
- */
-const OUTPUTS = {
-  ...Object.fromEntries(ON_DEMAND.map((name) => [name, [commonJs(name)]])),
-  main: [commonJs('main', commonJsThread())],
-  'server-thread': [
-    { name: 'server-script.js', inlineDynamicImports: true, plugins: [asScript()] },
-  ],
-  'server-loader': [commonJs('server-thread')],
-  'library/start': [{ name: 'library/start.js' }, commonJs('library/start')],
-  'library/balancer': [commonJs('library/balancer')],
-};
+const IMPORT = /^import ([^;]*) from (".*");$/gm;
 
-const compiledSources = {
-  name: 'compiled-sources',
-  // Imports name exact files. The default resolver lists a directory for each of them.
-  resolveId: (id, importer) => path.resolve(path.dirname(importer ?? '.'), id),
-  resolveDynamicImport(id, importer) {
-    if (typeof id !== 'string' || !id.startsWith('.')) return false;
-    const file = path.resolve(path.dirname(importer), id);
-    const name = path.relative('dist/src', file).replace(/\.js$/, '');
-    if (!ON_DEMAND.includes(name)) return file;
-    return { id: path.resolve(`dist/bundle/${name}.cjs`), external: true };
+/** The global is a getter, which would run with every use. */
+const INTRO = 'const { Buffer } = globalThis;';
+
+/** What a server's start waits for is CommonJS, because Node's loader of modules takes a tenth of a start. */
+const COMMON_JS = {
+  format: 'cjs',
+  supported: { 'dynamic-import': false },
+  define: { 'import.meta.url': '$url' },
+  banner: {
+    js: `'use strict';\n${INTRO}\nconst $url = require('node:url').pathToFileURL(__filename).href;`,
   },
-  load: (file) => ({
-    code: toAscii(readFileSync(file, 'utf8')),
-    map: readFileSync(`${file}.map`, 'utf8'),
-  }),
+  // Tests can replace plain properties, unlike the bundler's getters.
+  footer: { js: 'module.exports = { ...module.exports };' },
 };
 
-const fastClasses = {
-  name: 'fast-classes',
-  transform: (code) => ({ code: plainMembers(code), map: null }),
+/** For programs that use a little of modules which import the whole server. */
+const onlyWhatIsUsed = {
+  name: 'only-what-is-used',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\..*\.js$/ }, ({ resolveDir, path: id }) => ({
+      path: path.resolve(resolveDir, id),
+      sideEffects: false,
+    })),
 };
 
-/** V8 keeps the source in memory, at two bytes a character if one of them needs that. */
-function toAscii(code) {
-  const escaped = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return code.replace(/[\u0080-\uffff]/g, escaped);
+function rewriting(rewrite) {
+  return {
+    name: 'rewrite',
+    setup: ({ onLoad }) =>
+      onLoad({ filter: /\.js$/ }, (file) => ({
+        contents: rewrite(readFileSync(file.path, 'utf8')),
+      })),
+  };
 }
 
-/** Makes a module the function that src/server-loader.ts calls. Every line keeps its number. */
-function asScript() {
-  const required = (_line, names, id) =>
+/** Points the main thread to the other bundles. */
+function withBundlePaths(code) {
+  const names = [...ON_DEMAND, 'server-thread'].join('|');
+  return code.replace(new RegExp(`(\\(['"]\\./(?:${names}))\\.js`, 'g'), '$1.cjs');
+}
+
+/** The bundler would make variables of all that a lazy module imports. Packages still load on demand. */
+function withoutLazyModules(code) {
+  const imports = [];
+  const body = code.replace(/\bimport\((['"](.).*?['"])\)/g, (_call, id, first) => {
+    if (first !== '.') return `$load(${id})`;
+    const name = `$lazy${imports.length}`;
+    imports.push(`import * as ${name} from ${id};`);
+    return `Promise.resolve(${name})`;
+  });
+  return [body, ...imports].join('\n');
+}
+
+/** The bundler declares all top-level names with `var`. It begins each module with its path in a comment. */
+function withConstants(code) {
+  const restore = (section) => {
+    const file = /^\/\/ (dist\/.*\.js)\n/.exec(section)?.[1];
+    if (file === undefined) return section;
+    const variables = readFileSync(file, 'utf8').matchAll(/^(?:export )?(?:let|var) ([\w$]+)/gm);
+    // A name that several modules use gets a number.
+    const exceptions = [...variables].map(([, name]) => `(?!${name}\\d*\\b)`).join('');
+    return section.replace(new RegExp(`^var ${exceptions}`, 'gm'), 'const ');
+  };
+  return code
+    .split(/^(?=\/\/ dist\/)/m)
+    .map(restore)
+    .join('');
+}
+
+async function bundle(entry, options = {}) {
+  const { outputFiles } = await build({
+    entryPoints: [`./dist/src/${entry}.js`],
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+    banner: { js: INTRO },
+    ...options,
+  });
+  return outputFiles[0].text;
+}
+
+/** Top-level functions, classes and methods keep their names, for stack traces. */
+async function minified(source) {
+  // With an import in the text, the minifier would shorten those too.
+  const imports = source.match(IMPORT) ?? [];
+  const { code } = await transform(source.replace(IMPORT, ''), {
+    minifyWhitespace: true,
+    minifyIdentifiers: true,
+    lineLimit: 500,
+    logOverride: { 'assign-to-constant': 'error' },
+  });
+  // V8 keeps the source in memory, at two bytes a character if one of them needs that.
+  const escaped = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  return [...imports, code].join('').replace(/[\u0080-\uffff]/g, escaped);
+}
+
+/** The server, as the function that src/server-loader.ts calls. */
+async function serverScript() {
+  const module = await bundle('server-thread', {
+    define: { 'import.meta.url': '$url' },
+    plugins: [rewriting((code) => withoutLazyModules(plainMembers(code)))],
+  });
+  const required = (_statement, names, id) =>
     names
-      .match(/\{.*\}|\* as [\w$]+|[\w$]+/g)
+      .match(/\{[^}]*\}|\* as [\w$]+|[\w$]+/g)
       .map((name) => name.replace('* as ', '').replaceAll(' as ', ': '))
       .map((name) => `const ${name} = $require(${id});`)
       .join(' ');
-  return {
-    name: 'as-script',
-    resolveImportMeta: (property) => (property === 'url' ? '$url' : null),
-    renderDynamicImport: () => ({ left: '$load(', right: ')' }),
-    renderChunk(code) {
-      const body = code
-        .replace(/^import (.*) from ('.*');$/gm, required)
-        .replace(/^export \{/m, 'return {');
-      const hash = createHash('sha1').update(body).digest('hex');
-      const head = "(async function ($require, $load, $url) { 'use strict'; ";
-      return { code: `${head}${body}\n}) // ${hash}`, map: null };
-    },
-  };
+  const body = await minified(
+    withConstants(module)
+      .replace(IMPORT, required)
+      .replace(/^export \{/m, 'const $exports = {'),
+  );
+  const hash = createHash('sha1').update(body).digest('hex');
+  return `(async function ($require, $load, $url) { 'use strict';\n${body}return $exports;\n}) // ${hash}\n`;
 }
 
-function commonJs(name, ...plugins) {
-  // Rollup's own replacement takes a test with a simulated DOM for a browser.
-  const url = {
-    name: 'url-of-commonjs',
-    resolveImportMeta: () => "require('node:url').pathToFileURL(__filename).href",
-  };
-  return {
-    name: `${name}.cjs`,
-    format: 'cjs',
-    dynamicImportInCjs: false,
-    plugins: [url, ...plugins],
-  };
-}
+/** Leads tracers to the list that tools/trace.js writes. It does nothing when it runs. */
+const TRACE = {
+  module: `import { join as $join } from 'node:path';
+if (typeof __dirname === 'string') $join(__dirname, 'traced-files.js');\n`,
+  commonJs: `require('node:path').join(__dirname, 'traced-files.js');\n`,
+};
 
-/** Points the main thread to the bundle of src/server-loader.ts. */
-function commonJsThread() {
-  return {
-    name: 'commonjs-thread',
-    renderChunk: (code) => ({
-      code: code.replace("'./server-thread.js'", "'./server-thread.cjs'"),
-      map: null,
-    }),
-  };
-}
+const readTypes = (name) => readFileSync(`dist/src/library/${name}.d.ts`, 'utf8');
+const types = declarations(readTypes('api'), readTypes('start'));
 
-async function writeDeclarations() {
-  const { declarations } = await import('../dist/src/library/declarations.js');
-  const read = (name) => readFileSync(`dist/src/library/${name}.d.ts`, 'utf8');
-  const text = declarations(read('api'), read('start'));
-  for (const type of ['ts', 'cts']) writeFileSync(`dist/bundle/library/start.d.${type}`, text);
-}
+const OUTPUTS = [
+  ['server-script.js', serverScript()],
+  ['server-thread.cjs', bundle('server-loader', COMMON_JS)],
+  [
+    'main.cjs',
+    bundle('main', { ...COMMON_JS, external: ['*.cjs'], plugins: [rewriting(withBundlePaths)] }),
+  ],
+  ...ON_DEMAND.map((name) => [
+    `${name}.cjs`,
+    bundle(name, { ...COMMON_JS, plugins: [onlyWhatIsUsed] }),
+  ]),
+  ['admin/main.js', bundle('admin/main', { plugins: [onlyWhatIsUsed] }).then(withConstants).then(minified)],
+  ['library/start.js', bundle('library/start').then((code) => code + TRACE.module)],
+  ['library/start.cjs', bundle('library/start', COMMON_JS).then((code) => code + TRACE.commonJs)],
+  ['library/start.d.ts', "export * from './start.cjs';\n"],
+  ['library/start.d.cts', types],
+  ['library/balancer.cjs', bundle('library/balancer', COMMON_JS)],
+];
 
-const programs = process.argv.slice(2);
-if (programs.includes('main')) programs.push(...ON_DEMAND);
-
-for (const program of programs) {
-  const bundle = await rollup({
-    input: `./dist/src/${program}.js`,
-    external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
-    // These use a little of modules that import the whole server.
-    treeshake: ON_DEMAND.includes(program) && { moduleSideEffects: false },
-    cache: false,
-    // The compiler's helpers look at a module's `this`.
-    context: 'globalThis',
-    plugins: [compiledSources, program === 'server-thread' && fastClasses],
-  });
-  for (const { name, ...options } of OUTPUTS[program] ?? [{ name: `${program}.js` }]) {
-    const file = `dist/bundle/${name}`;
-    await bundle.write({
-      file,
-      paths: (id) => (path.isAbsolute(id) ? `./${path.relative(path.dirname(file), id)}` : id),
-      sourcemap: true,
-      // The global is a getter, which would run with every use.
-      intro: 'const { Buffer } = globalThis;',
-      ...options,
-    });
-  }
-  if (program === 'library/start') await writeDeclarations();
+for (const [name, code] of OUTPUTS) {
+  const file = `dist/bundle/${name}`;
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(file, await code);
 }

@@ -22,6 +22,7 @@ function packageFolder(): string {
   // Some bundlers keep the path that this file had during the build, so the host's program counts too.
   const starts = [own, process.argv[1] ?? ''].filter((file) => path.isAbsolute(file));
   const folders = starts.flatMap(searchedFolders);
+  // Unless it was moved, this code is in dist/bundle/library or dist/src/library.
   if (own !== '') folders.unshift(below(own, '../../../..'));
   const found = folders.find((folder) => versionIn(folder) === VERSION);
   if (found !== undefined) return found;

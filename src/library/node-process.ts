@@ -59,8 +59,6 @@ export class NodeProcess {
     const env: NodeJS.ProcessEnv = { ...OWNED_ENV };
     for (const [name, value] of Object.entries(MALLOC_SETTINGS))
       env[name] = process.env[name] ?? value;
-    // msgpackr's native decoder is slow to load, and serves only a few small records.
-    env['MSGPACKR_NATIVE_ACCELERATION_DISABLED'] = 'true';
     // With this variable, Node.js parses all its root certificates before it runs any code.
     if (!args.some((arg) => MAY_USE_TLS.test(arg))) env['NODE_EXTRA_CA_CERTS'] = undefined;
     this.#timeOffset = owner.timeOffset;

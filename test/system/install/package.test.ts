@@ -10,6 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
@@ -56,22 +57,25 @@ async function useCluster(bin: string): Promise<string> {
 
 t.teardown(() => rmSync(base, { recursive: true, force: true }));
 
-// A repository of the files as they are now, committed or not, with nothing built or installed.
+/** Copies the files as they are now, committed or not, with nothing built or installed. */
+async function copyCheckout(): Promise<void> {
+  const listed = await run(
+    ROOT,
+    'git',
+    'ls-files',
+    '-co',
+    '--exclude-standard',
+    ':!*node_modules',
+    ':!test/*.ts',
+  );
+  for (const file of listed.trim().split('\n'))
+    if (existsSync(path.join(ROOT, file))) cpSync(path.join(ROOT, file), path.join(clone, file));
+}
+
+let installedBytes = 0;
+
 t.before(async () => {
-  const git = [
-    '-c',
-    'user.name=test',
-    '-c',
-    'user.email=test@example.com',
-    '-c',
-    'commit.gpgsign=false',
-  ];
-  const source = path.join(base, 'source.git');
-  await run(base, 'git', 'init', '-q', '--bare', source);
-  git.push('--git-dir', source, '--work-tree', ROOT);
-  await run(ROOT, 'git', ...git, 'add', '-A');
-  await run(ROOT, 'git', ...git, 'commit', '-qm', 'Snapshot');
-  await run(base, 'git', 'clone', '-q', source, clone);
+  await copyCheckout();
   mkdirSync(app);
   chmodSync(base, 0o755);
   if (process.getuid?.() === 0) chownSync(app, NOBODY, NOBODY);
@@ -79,21 +83,60 @@ t.before(async () => {
   await run(clone, 'npm', 'pack', '--pack-destination', base);
   rmSync(clone, { recursive: true });
   await run(app, 'npm', ...INSTALL, `../balsa-${manifest.version}.tgz`);
+  installedBytes = 1024 * Number.parseInt(await run(app, 'du', '-sk', 'node_modules'), 10);
+});
+
+t.test('an install takes at most 25 MB of the disk', async (t) => {
+  t.ok(installedBytes <= 25e6, `${installedBytes} bytes`);
+});
+
+t.test('every import path of release 0.3 resolves', async (t) => {
+  // Each line has a folder of that release's package, and then its files.
+  const lines = readFileSync(path.join(ROOT, 'test/system/install/released-paths.txt'), 'utf8');
+  const { resolve } = createRequire(path.join(app, 'package.json'));
+  const missing: string[] = [];
+  for (const [folder, ...names] of lines
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' '))) {
+    for (const id of names.map((name) => path.join('balsa', folder, name))) {
+      try {
+        resolve(id);
+      } catch {
+        missing.push(id);
+      }
+    }
+  }
+  t.same(missing, [], 'a module that has moved must be listed in tools/shrink.js');
+});
+
+t.test('the smoke test passes', async (t) => {
+  const output = await run(app, process.execPath, path.join(ROOT, 'tools/smoke.js'), app);
+  t.match(output, "ok: npm's launchers");
+});
+
+t.test('Windows gets launchers for Node.js, and Linux the shell script', async (t) => {
+  for (const file of Object.values<string>(manifest.bin))
+    t.match(readFileSync(path.join(ROOT, file), 'utf8'), /^#!\/usr\/bin\/env node\n/, file);
+  const launcher = readFileSync(path.join(app, 'node_modules/.bin/balsa-server'), 'utf8');
+  t.equal(launcher.startsWith('#!/bin/sh'), process.platform === 'linux');
 });
 
 t.test('the programs of a packed fresh clone run', async (t) => {
   const bin = path.join(app, 'node_modules/.bin');
   t.match(await node(path.join(bin, 'balsa-server'), '--version'), manifest.version);
-  for (const name of Object.keys(manifest.bin))
-    t.match(await node(path.join(bin, name), '--help'), name);
   t.match(await useCluster(bin), 'reply :42');
   const options = ['--tls', '--nodes', '1', '--port', String(await freePort())];
   t.match(await node(path.join(bin, 'balsa-cluster'), ...options, '--', 'true'), 'leader');
 });
 
-t.test('balsa/raftlog imports with types, also by its path in dist', async (t) => {
+t.test('balsa/raftlog and the modules in dist import with types', async (t) => {
   const program = `import { createLog, crc32c } from 'balsa/raftlog';
     import * as deep from 'balsa/dist/raftlog/index.js';
+    import { xxh3 } from 'balsa/dist/src/base/xxh3.js';
+    import { fanOut } from 'balsa/dist/src/server/groups/calls/fan-out.js';
+    // @ts-expect-error
+    export const alsoWrong = () => fanOut(xxh3);
     // @ts-expect-error
     export const wrong = () => crc32c(true);
     console.log(typeof createLog, createLog === deep.createLog);`;
@@ -147,10 +190,24 @@ t.test('users get the tested version of each dependency, once', async (t) => {
   }
 });
 
+t.test('the build and the tests use the same version of each package', async (t) => {
+  const tools = JSON.parse(readFileSync(path.join(ROOT, 'tools/package.json'), 'utf8'));
+  // The tests use an older TypeScript, as a parser.
+  const { typescript: _, ...others } = tools.dependencies;
+  for (const name of Object.keys(others).filter((name) => name in manifest.devDependencies))
+    t.equal(others[name], manifest.devDependencies[name], name);
+});
+
 // For a git URL npm installs all test packages and builds twice, which takes a minute.
 const skip = process.env['INSTALL_FROM_GIT'] !== 'yes' && 'set INSTALL_FROM_GIT=yes';
 
 t.test('a global install from a git URL runs', { skip }, async (t) => {
+  await copyCheckout();
+  const git = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap(
+    (setting) => ['-c', setting],
+  );
+  for (const words of ['init -q', 'add -A', 'commit -qm Snapshot'])
+    await run(clone, 'git', ...git, ...words.split(' '));
   const prefix = path.join(base, 'global');
   await run(
     base,
@@ -160,7 +217,7 @@ t.test('a global install from a git URL runs', { skip }, async (t) => {
     '--install-links',
     '--prefix',
     prefix,
-    `git+file://${base}/source.git`,
+    `git+file://${clone}`,
   );
   t.match(await useCluster(path.join(prefix, 'bin')), 'reply :42');
 });
