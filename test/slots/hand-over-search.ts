@@ -105,8 +105,13 @@ function withdrawn(world, i) {
   return { ...next, network: [...new Set([...world.network, message])].sort() };
 }
 
+const parsed = new Map();
+
 function delivered(world, message, rules, isAnswered) {
-  const { from, piece, key, value, asks } = JSON.parse(message);
+  if (!parsed.has(message)) parsed.set(message, JSON.parse(message));
+  const { from, piece, key, value, asks } = parsed.get(message);
+  const { mover, state: source } = world.groups[from];
+  if (isAnswered && (!mover?.isReleased || `${mover.attempt}` !== `${piece.attempt}`)) return null;
   const target = world.groups[1 - from];
   const { state, verdict, isNew } =
     asks === 'decline'
@@ -114,9 +119,7 @@ function delivered(world, message, rules, isAnswered) {
       : rules.receive(target.state, piece, () => Object.keys(target.keys).length > 0);
   const keys = isNew && key !== undefined ? withKey(target.keys, key, value) : target.keys;
   const next = changed(world, 1 - from, { state, keys });
-  const { mover, state: source } = world.groups[from];
   if (!isAnswered) return next;
-  if (!mover?.isReleased || `${mover.attempt}` !== `${piece.attempt}`) return null;
   const returns = asks === 'decline' && verdict === 'declined';
   if (verdict !== 'taken' && !returns) return null;
   const claim = returns
@@ -214,9 +217,27 @@ function assertStep(before, after) {
   }
 }
 
+/** Gives equal objects the same number. Worlds share most of their parts, so each is serialized once. */
+function numbering() {
+  const byText = new Map();
+  const recent = new Map();
+  return (part) => {
+    if (recent.has(part)) return recent.get(part);
+    if (recent.size > 1000) recent.clear();
+    const text = JSON.stringify(part);
+    if (!byText.has(text)) byText.set(text, byText.size);
+    recent.set(part, byText.get(text));
+    return recent.get(part);
+  };
+}
+
 /** Breadth first, so a violation comes with a shortest path. */
 export function search(budget, rules = RULES) {
-  const keyOf = (world) => JSON.stringify([world.groups, world.budget, world.network]);
+  const idOf = numbering();
+  const groupKey = ({ state, keys, term, mover }) =>
+    `${idOf(state)} ${idOf(keys)} ${term} ${mover && idOf(mover)}`;
+  const keyOf = (world) =>
+    `${world.groups.map(groupKey)} ${idOf(world.budget)} ${idOf(world.network)}`;
   let front = [{ world: start(budget), path: [] }];
   const seen = new Set([keyOf(front[0].world)]);
   let thereAndBack = 0;

@@ -1,6 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
-import ts from 'typescript';
+import type TypeScript from 'typescript';
+
+// An import would first scan its 9 MB for exports, and each of those is a getter.
+const ts: typeof TypeScript = { ...createRequire(import.meta.url)('typescript') };
 
 /** A function, method or accessor with a body. */
 export interface FunctionFacts {
@@ -39,6 +43,11 @@ export interface SourceFile {
   readonly uses: readonly Use[];
 }
 
+const PARSING = {
+  languageVersion: ts.ScriptTarget.ES2023,
+  jsDocParsingMode: ts.JSDocParsingMode.ParseNone,
+};
+
 /** Reads and parses all TypeScript files below these folders of the current folder. */
 export function readSourceTree(folders: readonly string[]): readonly SourceFile[] {
   return folders.flatMap(listFiles).map(readSource);
@@ -54,7 +63,7 @@ function listFiles(folder: string): string[] {
 
 function readSource(file: string): SourceFile {
   const text = readFileSync(file, 'utf8');
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.ES2023, true);
+  const source = ts.createSourceFile(file, text, PARSING, true);
   const imports: string[] = [];
   const functions: FunctionFacts[] = [];
   const uses: Use[] = [];
@@ -63,7 +72,7 @@ function readSource(file: string): SourceFile {
   let inner = 0;
   const lineOf = (position: number): number =>
     source.getLineAndCharacterOfPosition(position).line + 1;
-  const visit = (node: ts.Node): void => {
+  const visit = (node: TypeScript.Node): void => {
     const module = importedModule(node);
     if (module !== undefined) imports.push(module);
     if (isDefaultExport(node)) hasDefaultExport = true;
@@ -107,7 +116,7 @@ function readSource(file: string): SourceFile {
   };
 }
 
-function importedModule(node: ts.Node): string | undefined {
+function importedModule(node: TypeScript.Node): string | undefined {
   if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) {
     const module = node.moduleSpecifier;
     return module !== undefined && ts.isStringLiteral(module) ? module.text : undefined;
@@ -119,7 +128,7 @@ function importedModule(node: ts.Node): string | undefined {
   return undefined;
 }
 
-function exportedValues(statement: ts.Statement): string[] {
+function exportedValues(statement: TypeScript.Statement): string[] {
   const isExported =
     ts.canHaveModifiers(statement) &&
     (ts.getModifiers(statement) ?? []).some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword);
@@ -131,7 +140,7 @@ function exportedValues(statement: ts.Statement): string[] {
   return isValue && statement.name !== undefined ? [statement.name.text] : [];
 }
 
-function namesImportedBy(statement: ts.Statement, file: string): string[] {
+function namesImportedBy(statement: TypeScript.Statement, file: string): string[] {
   const module = importedModule(statement);
   if (module === undefined || !module.startsWith('.')) return [];
   const from = path.posix.join(path.posix.dirname(file), module);
@@ -142,11 +151,11 @@ function namesImportedBy(statement: ts.Statement, file: string): string[] {
   return names.elements.map(({ name, propertyName }) => `${from} ${(propertyName ?? name).text}`);
 }
 
-function isReExport(statement: ts.Statement): boolean {
+function isReExport(statement: TypeScript.Statement): boolean {
   return ts.isExportDeclaration(statement) && statement.moduleSpecifier !== undefined;
 }
 
-function isDefaultExport(node: ts.Node): boolean {
+function isDefaultExport(node: TypeScript.Node): boolean {
   if (ts.isExportAssignment(node)) return true;
   if (ts.isExportSpecifier(node)) return node.name.text === 'default';
   return (
@@ -156,7 +165,7 @@ function isDefaultExport(node: ts.Node): boolean {
 }
 
 /** Its own name, or that of the variable, property or test it belongs to. */
-function functionName(node: ts.SignatureDeclaration): string {
+function functionName(node: TypeScript.SignatureDeclaration): string {
   if (ts.isConstructorDeclaration(node)) return 'constructor';
   if (node.name !== undefined) return node.name.getText();
   const { parent } = node;
@@ -170,7 +179,7 @@ function functionName(node: ts.SignatureDeclaration): string {
   return 'a function';
 }
 
-function usedNames(node: ts.Node): string[] {
+function usedNames(node: TypeScript.Node): string[] {
   if (ts.isAwaitExpression(node)) return ['await'];
   if (!ts.isIdentifier(node)) return [];
   const { parent } = node;

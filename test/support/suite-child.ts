@@ -9,15 +9,20 @@ import './strict-same.ts';
 import type { Order, Outcome, Report } from './suite-process.ts';
 
 const { default: t, Test } = await importUntrackedTap();
-if (process.argv[2] === 'rewritten') await import('../sim/shipped/rewrite.ts');
+const isRewritten = process.argv[2] === 'rewritten';
+if (isRewritten) await import('../sim/shipped/rewrite.ts');
 
 /** The inside of a {@link SuiteProcess}: runs the test files that it is sent, one at a time. */
 let file: TestBase;
 let reportedCpuSeconds = 0;
 let fileTimeout = 0;
 const saveCoverage = recordCoverage();
-// Each file runs other code, so V8 would spend a third of the time on optimizing.
-setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+// Unit tests each run other code, so V8 would spend a third of the time on optimizing. Simulations all
+// run the same server.
+setCompilerFlags({
+  ...CALM_FLAGS,
+  ...(isRewritten ? { inlining: 460, checks: 12 } : { inlining: 200 }),
+});
 
 /** A file's own timeout assumes that it runs alone, so it can only extend the runner's. */
 function extendTimeout(milliseconds: number): void {

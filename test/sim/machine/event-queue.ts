@@ -1,7 +1,8 @@
 /** An event in virtual time, at most once in the queue, which sets `time` and `sequence`. */
 export abstract class SimEvent {
-  time = 0;
-  sequence = 0;
+  // Initializers in a base class would be slow, because it has many subclasses.
+  declare time: number;
+  declare sequence: number;
 
   /** Called once when virtual time has reached `time`. */
   abstract fire(): void;
