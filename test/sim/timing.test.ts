@@ -4,6 +4,7 @@ import { formed, send } from '../support/sent.ts';
 import type { SimClient } from './sim-client.ts';
 import type { SimCluster, SimNode } from './sim-cluster.ts';
 
+const TTL = 1500;
 const ELECTION_TIMEOUT = 1000;
 
 /** The milliseconds until `isDone`. */
@@ -40,8 +41,8 @@ for (const change of ['one leader', 'a change of leader']) {
       cluster.client([address], 0, false, [['READONLY']]),
     );
     const client = cluster.client([leader.address]);
-    const deadline = simulation.now + 1500;
-    cluster.ask(client, ['SET', 'k', 'v', 'PX', '1500']);
+    const deadline = simulation.now + TTL;
+    cluster.ask(client, ['SET', 'k', 'v', 'PX', `${TTL}`]);
     if (change !== 'one leader') cluster.ask(client, ['RAFT.TRANSFER_LEADER']);
     simulation.run(deadline - 100);
     const delays: number[] = [];
@@ -54,7 +55,8 @@ for (const change of ['one leader', 'a change of leader']) {
     };
     readers.forEach(poll);
     cluster.until('the key is gone', () => delays.length === readers.length);
-    for (const delay of delays) t.ok(delay >= 0 && delay < 250, `${delay} ms late`);
+    // These machines' clocks differ, and while the log's time converges a TTL may be 1 % short.
+    for (const delay of delays) t.ok(delay >= -TTL / 100 && delay < 250, `${delay} ms late`);
     simulation.run(simulation.now + 250);
     for (const reader of readers) t.equal(cluster.ask(reader, ['DBSIZE']), 0);
   });
