@@ -1,5 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { MessageChannel } from 'node:worker_threads';
+import { IS_BUN } from './memory-limits.ts';
 import type { MemoryUse } from './world.ts';
 
 /**
@@ -86,6 +87,11 @@ export class Garbage {
   }
 
   #now(): { readonly heap: number; readonly external: number } {
+    if (IS_BUN) {
+      // Bun's imitation of V8's statistics visits every object, and its heap includes the external memory.
+      const { heapUsed, external } = process.memoryUsage();
+      return { heap: Math.max(0, heapUsed - external), external };
+    }
     const statistics = getHeapStatistics();
     return { heap: statistics.used_heap_size, external: statistics.external_memory };
   }

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
 import { addressSpaceForData } from './service/address-space.ts';
 import type { MemoryLimits } from './world.ts';
 
+export const IS_BUN: boolean = 'bun' in process.versions;
 const MEGABYTE = 1024 * 1024;
 /** Milliseconds between two readings of the container's limit. */
 const READING_INTERVAL = 5000;
@@ -102,6 +104,11 @@ export function smallerOf(machine: number, constrained: number | undefined): num
 /** Heap size for a node with this much memory, in whole megabytes. */
 export function heapMegabytes(memory: number): number {
   return Math.floor(Math.max(memory * HEAP_PART, SMALLEST_CHOSEN_HEAP) / MEGABYTE);
+}
+
+/** In bytes. Bun's heap has no limit, and what it reports as one grows with the heap. */
+export function heapLimit(memory: number): number {
+  return IS_BUN ? heapMegabytes(memory) * MEGABYTE : getHeapStatistics().heap_size_limit;
 }
 
 /** Bytes that heap and buffers can take together before the system ends the process. */

@@ -1,11 +1,10 @@
 import { randomFillSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { getHeapStatistics } from 'node:v8';
 import { DiskSpace } from './disk-space.ts';
 import { Garbage } from './garbage.ts';
 import { LogOutput } from './log-output.ts';
 import { sharedScripts } from './lua-scripts.ts';
-import { availableMemory, CurrentLimits } from './memory-limits.ts';
+import { availableMemory, CurrentLimits, heapLimit } from './memory-limits.ts';
 import { useNativeCrc } from './native-crc.ts';
 import { RealNetwork } from './network/real-network.ts';
 import { RealClock, RealTimers } from './real-clock.ts';
@@ -94,7 +93,7 @@ class RealProcess implements ProcessFacts {
     this.#output = new LogOutput(logFile ?? '');
     this.#pulse = pulse ?? null;
     const machine = memory ?? availableMemory();
-    this.limits = new CurrentLimits(machine, getHeapStatistics().heap_size_limit);
+    this.limits = new CurrentLimits(machine, heapLimit(machine));
   }
 
   memory(): MemoryUse {
