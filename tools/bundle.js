@@ -133,12 +133,15 @@ async function serverScript() {
   return `(async function ($require, $load, $url) { 'use strict';\n${body}return $exports;\n}) // ${hash}\n`;
 }
 
-/** Leads tracers to the list that tools/trace.js writes. It does nothing when it runs. */
-const TRACE = {
-  module: `import { join as $join } from 'node:path';
-if (typeof __dirname === 'string') $join(__dirname, 'traced-files.js');\n`,
-  commonJs: `require('node:path').join(__dirname, 'traced-files.js');\n`,
-};
+/**
+ * Leads tracers to the module that tools/trace.js writes; nothing calls this function. Both @vercel/nft and
+ * Turbopack follow a worker's imports, while esbuild and webpack leave a path of this form alone.
+ */
+const TRACE = "function $trace() { new $Worker($join(__dirname, 'traced-files.js')); }\n";
+const TRACE_IN_MODULE = `import { join as $join } from 'node:path';
+import { Worker as $Worker } from 'node:worker_threads';\n${TRACE}`;
+const TRACE_IN_COMMON_JS = `const { join: $join } = require('node:path');
+const { Worker: $Worker } = require('node:worker_threads');\n${TRACE}`;
 
 const readTypes = (name) => readFileSync(`dist/src/library/${name}.d.ts`, 'utf8');
 const types = declarations(readTypes('api'), readTypes('start'));
@@ -154,9 +157,17 @@ const OUTPUTS = [
     `${name}.cjs`,
     bundle(name, { ...COMMON_JS, plugins: [onlyWhatIsUsed] }),
   ]),
-  ['admin/main.js', bundle('admin/main', { plugins: [onlyWhatIsUsed] }).then(withConstants).then(minified)],
-  ['library/start.js', bundle('library/start').then((code) => code + TRACE.module)],
-  ['library/start.cjs', bundle('library/start', COMMON_JS).then((code) => code + TRACE.commonJs)],
+  [
+    'admin/main.js',
+    bundle('admin/main', { plugins: [onlyWhatIsUsed] })
+      .then(withConstants)
+      .then(minified),
+  ],
+  ['library/start.js', bundle('library/start').then((code) => code + TRACE_IN_MODULE)],
+  [
+    'library/start.cjs',
+    bundle('library/start', COMMON_JS).then((code) => code + TRACE_IN_COMMON_JS),
+  ],
   ['library/start.d.ts', "export * from './start.cjs';\n"],
   ['library/start.d.cts', types],
   ['library/balancer.cjs', bundle('library/balancer', COMMON_JS)],

@@ -1,4 +1,4 @@
-import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
+import { type ChildProcess, type ForkOptions, fork, type StdioOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { addressSpaceOptions } from '../world/service/address-space.ts';
 import type { Exit } from './api.ts';
@@ -31,15 +31,20 @@ export class Child {
   error: (Error & { readonly code?: string }) | null = null;
 
   constructor(program: string, { stdio, env, args = [], cwd }: ChildSetup) {
-    this.process = fork(programPath(program), args, {
-      stdio,
-      cwd,
-      execArgv: addressSpaceOptions(),
-      env: childEnvironment(env),
-      // Ctrl-C must reach only the host, which may still need the server while it shuts down.
-      detached: true,
-      serialization: 'advanced',
-    });
+    // Turbopack would try to bundle the program of a direct call, and fail.
+    this.process = Reflect.apply(fork, null, [
+      programPath(program),
+      args,
+      {
+        stdio,
+        cwd,
+        execArgv: addressSpaceOptions(),
+        env: childEnvironment(env),
+        // Ctrl-C must reach only the host, which may still need the server while it shuts down.
+        detached: true,
+        serialization: 'advanced',
+      } satisfies ForkOptions,
+    ]);
     this.process.on('error', (error) => {
       this.error ??= error;
     });

@@ -4,17 +4,14 @@ import Module from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { VERSION } from '../base/version.ts';
-import { INSTALL_REMEDY } from '../world/service/install-problems.ts';
+import { INSTALL_REMEDY, MARK_EXTERNAL } from '../world/service/install-problems.ts';
 import { Failure, withRemedy } from './failure.ts';
-
-const EXTERNAL =
-  "mark balsa as external in the bundler (in Next.js: serverExternalPackages: ['balsa'])";
 
 /** The file of a program in dist/bundle. */
 export function programPath(program: string): string {
   const file = below(packageFolder(), 'dist', 'bundle', `${program}.cjs`);
   if (existsSync(file)) return file;
-  throw badInstall(`${file} is missing. ${INSTALL_REMEDY}, and ${EXTERNAL}`);
+  throw badInstall(`${file} is missing. ${INSTALL_REMEDY}`);
 }
 
 function packageFolder(): string {
@@ -29,8 +26,8 @@ function packageFolder(): string {
   const other = folders.find((folder) => versionIn(folder) !== null);
   throw badInstall(
     other === undefined
-      ? `nodes run from the files of the package balsa, which is not installed for ${starts[0] ?? 'this program'}. Install it there, or ${EXTERNAL}`
-      : `this program was bundled with balsa ${VERSION}, but ${other} has ${versionIn(other)}. Bundle it again, or ${EXTERNAL}`,
+      ? `nodes run from the files of the package balsa, which is not installed for ${starts[0] ?? 'this program'}. Install it there, or ${MARK_EXTERNAL}`
+      : `this program was bundled with balsa ${VERSION}, but ${other} has ${versionIn(other)}. Bundle it again, or ${MARK_EXTERNAL}`,
   );
 }
 

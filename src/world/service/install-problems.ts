@@ -1,7 +1,8 @@
 /** What to tell a user whose copy of balsa is incomplete, or does not fit this machine. */
 
-export const INSTALL_REMEDY =
-  'Install balsa again, or deploy its whole folder with its dependencies';
+export const MARK_EXTERNAL =
+  "mark balsa as external in the bundler (in Next.js: serverExternalPackages: ['balsa'])";
+export const INSTALL_REMEDY: string = `Install balsa again. For a deployment, ${MARK_EXTERNAL}`;
 
 const MISSING: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND', 'ENOENT'];
 
