@@ -2,14 +2,23 @@
  * Makes dist/ small for the package. Servers run from bundles, but each module can also be imported by its
  * path. A file takes at least a block of the disk, so modules are minified and their types share one file.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { filesBelow } from './files.js';
 
-/** Released modules that have moved, and where to. */
-const MOVED = { 'dist/src/server/groups/calls/fan-out': '../../../client/fan-out.js' };
+/** Released modules of dist/src whose exports have moved, and where to. */
+const MOVED = [
+  ['library/options', './command-line.js'],
+  ['server/groups/calls/fan-out', '../../../client/fan-out.js'],
+  ['server/groups/cross-group/transaction', './read-round.js'],
+  ['server/groups/cross-group/transaction', './result.js'],
+  ['server/status/owner-reports', '../owner/owned-node.js'],
+];
+
+/** The compiler does not copy this file, which is a source. */
+const VALIDATOR_TYPES = 'src/server/schemas/validators.d.ts';
 
 /** Turns a file of declarations into a block that declares its module by name. */
 function declaredByName(file) {
@@ -26,9 +35,10 @@ function declaredByName(file) {
 
 // Tests need the modules as they were compiled, so make must build again.
 rmSync('dist/.compiled', { force: true });
-for (const [old, target] of Object.entries(MOVED))
+copyFileSync(VALIDATOR_TYPES, `dist/${VALIDATOR_TYPES}`);
+for (const [old, target] of MOVED)
   for (const type of ['js', 'd.ts'])
-    writeFileSync(`${old}.${type}`, `export * from '${target}';\n`);
+    appendFileSync(`dist/src/${old}.${type}`, `\nexport * from '${target}';\n`);
 
 const types = ['dist/src', 'dist/examples']
   .flatMap(filesBelow)

@@ -8,6 +8,8 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -76,6 +78,9 @@ let installedBytes = 0;
 
 t.before(async () => {
   await copyCheckout();
+  // The build takes the checkout's tools as they are, because their lock file is not newer.
+  utimesSync(path.join(clone, 'tools/package-lock.json'), 0, 0);
+  symlinkSync(path.join(ROOT, 'tools/node_modules'), path.join(clone, 'tools/node_modules'));
   mkdirSync(app);
   chmodSync(base, 0o755);
   if (process.getuid?.() === 0) chownSync(app, NOBODY, NOBODY);
