@@ -10,6 +10,8 @@ export interface Directive {
   readonly shown: string;
   /** Where it was found, for messages. */
   readonly place: string;
+  /** Its line seems to end in a comment, which is read as further words. */
+  readonly hasComment?: boolean;
 }
 
 /** Why balsa does not start, as lines for the user. */
@@ -103,6 +105,14 @@ export function configError(directive: Directive, ...reasons: readonly string[])
   return new LaunchError(['', TITLE, directive.place, `>>> '${directive.shown}'`, ...reasons]);
 }
 
+export const COMMENT_HINT =
+  "A comment needs its own line: after a directive, '#' and what follows are arguments";
+
+/** Whether a line has a `#` where other formats begin a comment. In `user` lines it also begins a hash. */
+export function hasTrailingComment(line: string): boolean {
+  return /\s#(?![0-9a-f]{64})/i.test(line.replace(/"(?:\\.|[^"\\])*"|'[^']*'/g, '""'));
+}
+
 /** More bad lines than this mean that the file is no configuration file. */
 const MAX_PROBLEMS = 200;
 
@@ -117,9 +127,11 @@ export class Problems {
   }
 
   add(directive: Directive, ...reasons: readonly string[]): void {
+    const hint = directive.hasComment === true ? [COMMENT_HINT] : [];
     if (this.#isForLibrary && directive.place === COMMAND_LINE)
       this.addText(`Bad option ${directive.shown}: ${reasons.join('. ')}`);
-    else this.addText([directive.place, `>>> '${directive.shown}'`, ...reasons].join('\n'));
+    else
+      this.addText([directive.place, `>>> '${directive.shown}'`, ...reasons, ...hint].join('\n'));
   }
 
   addText(report: string): void {

@@ -2,7 +2,7 @@ import { messageOf } from '../base/message-of.ts';
 import { isAbsolutePath, withSlashes } from '../base/paths.ts';
 import { normalizeTextFile } from '../base/text-file.ts';
 import { globMatches } from '../commands/glob.ts';
-import { type Directive, type Problems, withoutSecrets } from './directives.ts';
+import { type Directive, hasTrailingComment, type Problems, withoutSecrets } from './directives.ts';
 import { fromByteString, splitLine, toByteString, trimSpace } from './words.ts';
 
 export interface ConfigFiles {
@@ -38,7 +38,7 @@ export class FileReader {
       const place = `Reading the configuration file, at line ${i + 1}${included}`;
       const words = splitLine(line);
       const shown = withoutSecrets(words ?? line.split(/\s+/), line);
-      const directive = { words: words ?? [], shown, place };
+      const directive = { words: words ?? [], shown, place, hasComment: hasTrailingComment(line) };
       if (words === null) this.#problems.add(directive, 'Unbalanced quotes in configuration line');
       else if (words.length > 0) yield* this.expand(directive, [...includedBy, path]);
     }
@@ -51,7 +51,10 @@ export class FileReader {
       yield directive;
       return;
     }
-    if (patterns.length === 0) this.#problems.add(directive, 'wrong number of arguments');
+    if (patterns.length === 0 || (directive.hasComment === true && patterns.includes('#'))) {
+      this.#problems.add(directive, 'wrong number of arguments');
+      return;
+    }
     for (const path of patterns.flatMap((word) => this.#find(directive, fromByteString(word)))) {
       if (includedBy.includes(path) || includedBy.length > MAX_INCLUDE_DEPTH) {
         this.#problems.add(directive, 'files include each other too deeply');

@@ -1,7 +1,13 @@
 import type { Ownership } from '../base/ownership.ts';
 import { REDIS_VERSION, VERSION } from '../base/version.ts';
 import { Config, conflictIn } from './config.ts';
-import { type Directive, LaunchError, Problems, readCommandLine } from './directives.ts';
+import {
+  COMMENT_HINT,
+  type Directive,
+  LaunchError,
+  Problems,
+  readCommandLine,
+} from './directives.ts';
 import { type ConfigFiles, FileReader } from './file-reader.ts';
 import { helpText } from './help.ts';
 import { launchNotices, launchWarnings } from './launch-messages.ts';
@@ -170,6 +176,8 @@ function applyAll(launching: Launching, directives: Iterable<Directive>): void {
   for (const directive of directives) {
     const reasons = apply(launching, directive);
     if (reasons.length > 0) launching.problems.add(directive, ...reasons);
+    else if (directive.hasComment === true && directive.words.length > 2)
+      launching.warnings.add(`${directive.place}: '${directive.shown}'. ${COMMENT_HINT}`);
   }
 }
 

@@ -63,7 +63,7 @@ t.test('aliases set the same parameter', async (t) => {
 });
 
 t.test('a feature that balsa lacks is named in a warning', async (t) => {
-  for (const line of ['replica-priority 0', 'loadmodule redistimeseries.so']) {
+  for (const line of ['replica-read-only no', 'loadmodule redistimeseries.so']) {
     t.match(start(line).warnings, [new RegExp(`^${line} has no effect: `)]);
   }
 });
@@ -136,4 +136,20 @@ t.test("the lines for Redis 8's JSON, search and Bloom modules cause no warning"
 t.test('search settings that would change replies are named in a warning', async (t) => {
   t.match(start('search-timeout 1').warnings, [/^search-timeout 1 has no effect/]);
   t.match(start('loadmodule redisearch.so MAXSEARCHRESULTS 10000').warnings, [/its arguments/]);
+});
+
+t.test('a comment behind a directive is told to take its own line', async (t) => {
+  const hint = /A comment needs its own line/;
+  for (const line of [
+    'port 6379  # comment',
+    "port 6379 #don't",
+    'save 900 1 # often',
+    'replicaof a 1 # b',
+    'user a on # b',
+    'include a # b',
+  ])
+    t.match(errors(line), hint, line);
+  t.match(start('loadmodule json.so # b').warnings.join(), hint);
+  t.notMatch(errors('port "1 # 2"'), hint);
+  t.same(start(`requirepass #secret\nuser a on #${'a'.repeat(64)}`).warnings, []);
 });

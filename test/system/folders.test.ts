@@ -44,7 +44,10 @@ async function refused(t: Test, ...words: string[]): Promise<string> {
 t.test('two servers in one folder: the second is refused, and harms nothing', async (t) => {
   const dir = folderFor(t);
   const node = await running(t, dir);
-  t.match(await refused(t, '--dir', dir), /another server is running on .*redisraft.db/);
+  t.match(
+    await refused(t, '--dir', dir),
+    /another server is running on .*redisraft.db.* its own directory with --dir/,
+  );
   await node.call('RAFT.CLUSTER', 'INIT');
   await node.call('SET', 'a', '1');
   t.match(await refused(t, '--dir', dir), /another server is running on/);
