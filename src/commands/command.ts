@@ -17,6 +17,7 @@ import type {
   LocalTransactions,
   LoginOutcome,
   NamedLogin,
+  Postponed,
 } from './local.ts';
 import type { LocalGroups } from './slots/local-groups.ts';
 
@@ -376,8 +377,10 @@ export interface LocalCommand extends CommandFacts {
   /** The database it selects for later commands in a transaction. */
   readonly selects?: (args: Args, databases: number) => number | ErrorReply;
   run(context: LocalContext, args: Args): Reply | Deferred;
-  /** Takes the place of `run` in a transaction, which cannot wait for it. */
-  readonly runQueued?: (context: LocalContext, args: Args) => Reply;
+  /** Takes the place of `run` in a transaction, which can wait only for a `Postponed` reply. */
+  readonly runQueued?: (context: LocalContext, args: Args) => Reply | Postponed;
+  /** Why it may not be queued now, which aborts the transaction; null: it may. */
+  readonly cannotQueue?: (context: LocalContext, args: Args) => ErrorReply | null;
 }
 
 /** A name that holds sub-commands (`client`, `cluster`, …). */

@@ -45,6 +45,16 @@ export const REPLICATION_PARAMETERS: {
     change: 'any-time',
     text: 'Silence after which a replication link is closed.',
   },
+  replicaPriority: {
+    name: 'replica-priority',
+    alias: 'slave-priority',
+    type: 'int',
+    default: 100,
+    min: 0,
+    max: INT32_MAX,
+    change: 'any-time',
+    text: 'Redis Sentinels promote the replica with the lowest number, and never one with 0. Only a lone replica of a lone balsa server reports it; other nodes report 0.',
+  },
   replicaFieldTtls: {
     name: 'replica-field-ttls',
     type: 'bool',

@@ -103,7 +103,7 @@ export const SERVICE_PARAMETERS: {
     min: 0,
     max: INT32_MAX,
     change: 'any-time',
-    text: 'A leader with fewer connected followers refuses writes with NOREPLICAS. A write always needs a majority as well.',
+    text: 'A leader with fewer connected followers refuses writes with NOREPLICAS. A write always needs a majority as well. A lone server counts its replicas instead.',
   },
   stopWritesOnBgsaveError: {
     name: 'stop-writes-on-bgsave-error',
@@ -130,7 +130,7 @@ export const SERVICE_PARAMETERS: {
     alias: 'slave-announce-ip',
     format: 'host',
     change: 'any-time',
-    text: 'Host that Sentinel replies and `INFO replication` give for this node. Empty: that of `raft.addr`.',
+    text: 'Host that Sentinel replies and `INFO replication` give for this node, also at a source that it follows. Empty: that of `raft.addr`.',
   },
   replicaAnnouncePort: {
     name: 'replica-announce-port',

@@ -56,6 +56,7 @@ export interface ReplicationSettings {
   readonly replBacklogTtl: number;
   readonly replPingReplicaPeriod: number;
   readonly replTimeout: number;
+  readonly replicaPriority: number;
   readonly replicaFieldTtls: boolean;
 }
 

@@ -1,3 +1,4 @@
+import { LONE_MARK } from '../commands/feed/local-replicas.ts';
 import type { Position } from '../commands/follow/state.ts';
 import { encodeCommand } from '../resp/command-encoder.ts';
 import { printable } from './problem.ts';
@@ -17,6 +18,8 @@ export interface Greeting {
   readonly password: string;
   /** The port that the source lists this replica with. */
   readonly port: number;
+  /** The host that it is listed with. Absent or empty: that of the connection. */
+  readonly host?: string;
   readonly position: Position | null;
   /** Asks for a file without keys. A source that cannot filter sends them all the same. */
   readonly skipsKeys?: boolean;
@@ -31,7 +34,7 @@ export interface Greeting {
 export interface SourceEvents {
   send(bytes: Buffer): void;
   /** The nodes of its group, as `host:port`; none unless it is balsa. May throw to end the link. */
-  members?(addresses: readonly string[]): void;
+  members?(addresses: readonly string[], isLone: boolean): void;
   continues(id: string): void;
   fileBegins(id: string, offset: number): void;
   fileBytes(bytes: Buffer): void;
@@ -73,7 +76,7 @@ export class SourceProtocol {
 
   /** The connection is open. */
   greet(): void {
-    const { user, password, port, skipsKeys, isPortable } = this.#greeting;
+    const { user, password, host, port, skipsKeys, isPortable } = this.#greeting;
     const portable = isPortable === true ? ['capa', 'portable-rdb'] : [];
     const needed = [
       ...(password === '' ? [] : [['AUTH', ...(user === '' ? [] : [user]), password]]),
@@ -82,6 +85,7 @@ export class SourceProtocol {
     ];
     const wished = [
       ['REPLCONF', 'version', VALKEY_VERSION],
+      ...(host ? [['REPLCONF', 'ip-address', host]] : []),
       ...(skipsKeys === true ? [['REPLCONF', 'rdb-filter-only', '']] : []),
       // The last, so that its answer is known.
       ['REPLCONF', 'members', 'all'],
@@ -123,7 +127,8 @@ export class SourceProtocol {
     else if (this.#phase === 'length') this.#length(line);
     else if (this.#awaited.shift() !== false && !line.startsWith('+')) throw unexpected(line);
     else if (this.#awaited.length === 0) {
-      this.#events.members?.(line.startsWith('+') ? (line.slice(1).match(/\S+:\d+/g) ?? []) : []);
+      const members = line.startsWith('+') ? (line.slice(1).match(/\S+:\d+/g) ?? []) : [];
+      this.#events.members?.(members, line.endsWith(` ${LONE_MARK}`));
       const { position } = this.#greeting;
       const from = position === null ? ['?', '-1'] : [position.id, String(position.offset + 1)];
       this.#phase = 'psync';

@@ -1,5 +1,8 @@
 import type { ErrorReply } from '../../resp/reply.ts';
 
+/** Ends the reply to REPLCONF MEMBERS if the server is a whole cluster, which Sentinels may fail over. */
+export const LONE_MARK = 'lone';
+
 /** What a connection has said with REPLCONF. */
 export interface SyncWishes {
   /** The file may end with a mark, instead of beginning with its length. */
@@ -17,6 +20,8 @@ export interface SyncWishes {
   port: number;
   /** What its handshake shows it to be. `other` may lack deadlines of hash fields. */
   server: 'balsa' | 'redis-8' | 'valkey-9' | 'other';
+  /** Whether a balsa replica was sent {@link LONE_MARK}; absent: it has not asked. */
+  wasToldLone?: boolean;
 }
 
 /** A replica's PSYNC. */
@@ -42,6 +47,8 @@ export interface ReplicaFacts {
 
 /** The servers and tools that follow this node with PSYNC. */
 export interface LocalReplicas {
+  /** This node is a whole cluster, at a feature level at which Sentinels can demote it. */
+  readonly isLoneSource: boolean;
   /** Takes the connection over, and answers on it. Returns why not, or null. */
   attach(session: { readonly id: number }, wishes: SyncWishes, from: Resumption): ErrorReply | null;
   list(): readonly ReplicaFacts[];

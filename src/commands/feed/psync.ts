@@ -4,7 +4,12 @@ import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
 import type { LocalSession } from '../local.ts';
-import type { Resumption, SyncWishes } from './local-replicas.ts';
+import {
+  LONE_MARK,
+  type LocalReplicas,
+  type Resumption,
+  type SyncWishes,
+} from './local-replicas.ts';
 
 const BAD_PORT = new ErrorReply('ERR value is out of range');
 const BAD_HOST = new ErrorReply('ERR REPLCONF ip-address needs a host name or an address');
@@ -61,6 +66,13 @@ function note(wishes: SyncWishes, option: string, value: string): ErrorReply | n
   return null;
 }
 
+function membersReply(replicas: LocalReplicas, session: LocalSession): Reply {
+  const wishes = wishesOf(session);
+  if (wishes.server === 'balsa') wishes.wasToldLone = replicas.isLoneSource;
+  const mark = wishes.wasToldLone === true ? [LONE_MARK] : [];
+  return new SimpleString([...replicas.members(session.isSecure), ...mark].join(' '));
+}
+
 export const replconf: LocalCommand = {
   kind: 'local',
   name: 'replconf',
@@ -76,8 +88,7 @@ export const replconf: LocalCommand = {
     if (args.count % 2 === 0) return SYNTAX_ERROR;
     for (let i = 1; i < args.count; i += 2) {
       if (args.is(i, 'ACK') || args.is(i, 'GETACK')) return NO_REPLY;
-      if (args.is(i, 'MEMBERS'))
-        return new SimpleString(node.replication.replicas.members(session.isSecure).join(' '));
+      if (args.is(i, 'MEMBERS')) return membersReply(node.replication.replicas, session);
       const [option, value] = [args.string(i).toLowerCase(), args.string(i + 1).toLowerCase()];
       const refusal = note(wishesOf(session), option, value);
       if (refusal !== null) return refusal;

@@ -1,7 +1,17 @@
-import type { Reply } from '../../resp/reply.ts';
+import type { ErrorReply, Reply } from '../../resp/reply.ts';
 
 /** `other`: a member of this group that does not lead. */
 export type OwnNode = 'leader' | 'other' | 'other-group';
+
+/** The source that REPLICAOF names; null: NO ONE. */
+export type NewSource = { readonly host: string; readonly port: number } | null;
+
+/** REPLICAOF inside a transaction, which is how Redis Sentinels send it. */
+export interface LocalFailover {
+  /** Why the role cannot be changed in this way; null: it can. */
+  refusal(source: NewSource): ErrorReply | null;
+  changeRole(source: NewSource, done: (reply: Reply) => void): void;
+}
 
 /** The leader's link to the Redis that its cluster follows. */
 export interface LocalFollowing {

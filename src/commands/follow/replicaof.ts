@@ -4,11 +4,15 @@ import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
 import { readNumber } from '../args.ts';
 import type { LocalCommand, LocalContext } from '../command.ts';
 import { SYNTAX_ERROR } from '../errors.ts';
-import { DEFERRED, type Deferred } from '../local.ts';
+import { DEFERRED, type Deferred, Postponed } from '../local.ts';
 import { ALREADY, followArgs } from './follow-entry.ts';
+import type { NewSource } from './local-following.ts';
 
 const BAD_PORT = new ErrorReply('ERR Invalid master port');
 const BAD_HOST = new ErrorReply('ERR Invalid master host');
+const FORCE_IN_TRANSACTION = new ErrorReply(
+  'ERR Command not allowed inside a transaction. Send REPLICAOF NO ONE FORCE outside MULTI',
+);
 const OWN_NODE = new ErrorReply(
   'ERR that is a node of this cluster, and not its leader. To make it the leader, send FAILOVER TO host port to the leader',
 );
@@ -20,35 +24,65 @@ const NEEDS_LEVEL_2 = new ErrorReply(
     'check raft.max-feature-level',
 );
 
-function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
-  const { node, session } = context;
+function parseSource(args: Args): NewSource | ErrorReply {
   const stops = args.is(1, 'NO') && args.is(2, 'ONE');
   const isForced = stops && args.count === 4 && args.is(3, 'FORCE');
   if (args.count > 3 && !isForced) return SYNTAX_ERROR;
-  if (stops) {
-    const refusal = node.admin.leaderError(session.isSecure);
-    if (refusal !== null) return refusal;
-    node.replication.following.promote(isForced, context.defer());
-    return DEFERRED;
-  }
+  if (stops) return null;
   const port = readNumber(args, 2);
   if (isError(port) || port < 1 || port > 65_535) return BAD_PORT;
   const host = args.string(1);
-  if (!/^[\w.:%-]{1,255}$/.test(host)) return BAD_HOST;
+  return /^[\w.:%-]{1,255}$/.test(host) ? { host, port } : BAD_HOST;
+}
+
+/** The reply if the source is a node of this cluster; otherwise null. */
+function ownNodeReply({ node }: LocalContext, source: NewSource): Reply {
+  const member = source && node.replication.following.memberAt(source);
+  if (member === null) return null;
   // Scripts for Redis point each replica at the master. A follower is there already.
-  const member = node.replication.following.memberAt({ host, port });
-  if (member === 'other-group') return OTHER_GROUP;
-  if (member !== null) return member === 'leader' ? ALREADY : OWN_NODE;
-  const refusal =
-    node.admin.stateError() ?? (node.keyspace?.level === FIRST_LEVEL ? NEEDS_LEVEL_2 : null);
-  return refusal ?? context.internal(followArgs({ kind: 'follow', host, port }));
+  return member === 'leader' ? ALREADY : member === 'other' ? OWN_NODE : OTHER_GROUP;
+}
+
+function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
+  const { node, session } = context;
+  const source = parseSource(args);
+  if (isError(source)) return source;
+  if (source === null) {
+    const refusal = node.admin.leaderError(session.isSecure);
+    if (refusal !== null) return refusal;
+    node.replication.following.promote(args.count === 4, context.defer());
+    return DEFERRED;
+  }
+  return (
+    ownNodeReply(context, source) ??
+    node.admin.stateError() ??
+    (node.keyspace?.level === FIRST_LEVEL ? NEEDS_LEVEL_2 : null) ??
+    context.internal(followArgs({ kind: 'follow', ...source }))
+  );
+}
+
+/** A refusal must abort the transaction, or a Sentinel's CLIENT KILL behind it would run at every try. */
+function cannotQueue({ node }: LocalContext, args: Args): ErrorReply | null {
+  const source = parseSource(args);
+  if (isError(source)) return source;
+  if (args.count === 4) return FORCE_IN_TRANSACTION;
+  return node.admin.stateError() ?? node.replication.failover.refusal(source);
+}
+
+function runQueued(context: LocalContext, args: Args): Reply | Postponed {
+  const source = parseSource(args);
+  if (isError(source)) return source;
+  const { failover } = context.node.replication;
+  return (
+    ownNodeReply(context, source) ?? new Postponed((done) => failover.changeRole(source, done))
+  );
 }
 
 export const replicaof: LocalCommand = {
   kind: 'local',
   name: 'replicaof',
   arity: -3,
-  flags: ['admin', 'noscript', 'stale', 'no_async_loading', 'no_multi'],
+  flags: ['admin', 'noscript', 'stale', 'no_async_loading'],
   group: 'server',
   level: 2,
   since: '5.0.0',
@@ -56,6 +90,8 @@ export const replicaof: LocalCommand = {
   complexity: 'O(1)',
   syntax: '<host port | NO ONE [FORCE]>',
   run: runReplicaOf,
+  runQueued,
+  cannotQueue,
 };
 
 export const slaveof: LocalCommand = {

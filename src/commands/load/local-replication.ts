@@ -1,6 +1,6 @@
 import type { ErrorReply, Reply } from '../../resp/reply.ts';
 import type { LocalReplicas, SyncWishes } from '../feed/local-replicas.ts';
-import type { LocalFollowing } from '../follow/local-following.ts';
+import type { LocalFailover, LocalFollowing } from '../follow/local-following.ts';
 
 /** A client's connection. */
 interface Client {
@@ -26,6 +26,7 @@ export interface LocalReplication {
   /** Whether it could also keep the data that the load replaces. */
   fitsBesideData(size: LoadSize): boolean;
   readonly following: LocalFollowing;
+  readonly failover: LocalFailover;
   readonly replicas: LocalReplicas;
   readonly growthRefusal: ErrorReply | null;
   /** Fixes the data of an export. `done` gets its facts, or an error. */

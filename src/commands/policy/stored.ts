@@ -8,6 +8,7 @@ import { type Rename, Renames } from './renames.ts';
 export type PolicyName =
   | 'renames'
   | 'no-replicas'
+  | 'role-control'
   | `announce:${number}`
   | `launched:${number}:${string}`;
 

@@ -11,10 +11,6 @@ export const UNSUPPORTED_PARAMETERS: readonly Parameter[] = [
     'followers keep no writes of their own. Set raft.follower-proxy to forward writes to the leader',
   ),
   warned(
-    int('replica-priority|slave-priority', 100),
-    'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER',
-  ),
-  warned(
     no('cluster-replica-no-failover|cluster-slave-no-failover'),
     'any member can be elected. Move leadership with RAFT.TRANSFER_LEADER',
   ),

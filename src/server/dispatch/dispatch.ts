@@ -162,6 +162,9 @@ export class Dispatcher {
     const refusal =
       this.#router.cannotQueue(session, command, args) ??
       this.#admission.cannotQueue(command, args) ??
+      (command.kind === 'local'
+        ? command.cannotQueue?.(session.port.localContext(session), args)
+        : null) ??
       session.transaction?.queue(command, args);
     if (refusal === null) session.reply(QUEUED);
     else if (refusal !== undefined) this.#refused(session, refusal);

@@ -11,7 +11,7 @@ import { Evictor } from '../eviction/evictor.ts';
 import { evictionOrder } from '../eviction/victims.ts';
 import { heapForData, MemoryGuard } from '../memory-guard.ts';
 import type { Shared } from '../node/shared.ts';
-import { lacksReplicas } from '../policy/min-replicas.ts';
+import { lacksReplicas, type MinReplicasHost } from '../policy/min-replicas.ts';
 import { ScriptPolicy } from '../policy/script-policy.ts';
 import { ReplyRoom } from '../session/reply-room.ts';
 import type { Session } from '../session/session.ts';
@@ -23,7 +23,7 @@ const TELL_CHANGE = 1 / 8;
 /** In ms: between two reports of the measured limit, which swings under load. */
 const TELL_LIMIT_INTERVAL = 60_000;
 
-interface FactsHost extends Shared {
+interface FactsHost extends Shared, MinReplicasHost {
   readonly table: CommandTable;
   readonly access: GateFacts['access'];
   /** Clients of other nodes. */
@@ -173,7 +173,7 @@ export class NodeFacts implements GateFacts {
   }
 
   get lacksReplicas(): boolean {
-    return lacksReplicas(this.#server.settings, this.#server.node.replica);
+    return lacksReplicas(this.#server);
   }
 
   isInternal(command: Command): boolean {

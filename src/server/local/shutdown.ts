@@ -3,6 +3,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { ErrorReply, type Reply } from '../../resp/reply.ts';
 import type { Timer } from '../../world/world.ts';
 import type { Shared } from '../node/shared.ts';
+import type { Replicas } from '../replication/feed/replicas.ts';
 import type { Session } from '../session/session.ts';
 
 const NOT_STOPPING = new ErrorReply('ERR No shutdown in progress.');
@@ -19,6 +20,7 @@ export interface Asker {
 }
 
 interface ShutdownHost extends Shared {
+  readonly replication: { readonly replicas: Replicas };
   /** Clients' commands that may still get a reply. */
   readonly unanswered: number;
   /** Elements that are being put back. */
@@ -39,6 +41,8 @@ export class Shutdown {
   /** Earliest time to stop: clients with a command under way must still be redirected. */
   #farewell = 0;
   #waitsEndBy: number | null = null;
+  /** The offset of the replication stream after the last reply to a client. */
+  #finalOffset: number | null = null;
   #askers: Asker[] = [];
 
   constructor(server: ShutdownHost) {
@@ -118,7 +122,8 @@ export class Shutdown {
     if (this.#state !== 'handing-over' || this.#drainTimer !== null) return;
     const { clients, world, unanswered, node } = this.#server;
     const isOver = this.#server.now() >= this.#farewell;
-    if (isOver && this.#endWaits() && unanswered === 0 && !node.replica?.storage.isOnlyCopy) {
+    const isDrained = isOver && this.#endWaits() && unanswered === 0;
+    if (isDrained && !this.#awaitsReplicas() && !node.replica?.storage.isOnlyCopy) {
       this.finish(false);
       return;
     }
@@ -149,6 +154,22 @@ export class Shutdown {
     return isDone || now >= this.#waitsEndBy || node.replica?.leader === NO_NODE;
   }
 
+  /** A lone server has no successor, but one of its replicas may be promoted, and must have every write. */
+  #awaitsReplicas(): boolean {
+    const { replicas } = this.#server.replication;
+    if (!replicas.isLoneSource || replicas.feed === null) return false;
+    const offset = this.#finalOffset ?? replicas.feed.state.offset;
+    const lags = replicas
+      .servers()
+      .some(({ facts }) => facts.state === 'online' && facts.offset < offset);
+    if (lags && this.#finalOffset === null)
+      this.#server.logger.notice(
+        `Waiting for replicas to reach offset ${offset}, at most for shutdown-timeout`,
+      );
+    this.#finalOffset = offset;
+    return lags;
+  }
+
   finish(archive: boolean): void {
     if (this.#state === 'stopped') return;
     this.#state = 'stopped';
@@ -162,6 +183,7 @@ export class Shutdown {
     this.#state = 'running';
     this.#farewell = 0;
     this.#waitsEndBy = null;
+    this.#finalOffset = null;
     this.#deadline?.cancel();
     this.#drainTimer?.cancel();
     this.#drainTimer = null;

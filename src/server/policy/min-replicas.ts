@@ -1,15 +1,34 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
+import type { ReplicaFacts } from '../../commands/feed/local-replicas.ts';
 import { type Invocation, partsOf, programOf } from '../../commands/scripting/calls.ts';
-import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import type { Replica } from '../../replica/replica.ts';
+import type { Shared } from '../node/shared.ts';
+import { isLoneServer } from './lone-server.ts';
 
-/** Whether this node leads with fewer responsive followers than `min-replicas-to-write`. */
-export function lacksReplicas(settings: Settings, replica: Replica | null): boolean {
+export interface MinReplicasHost extends Pick<Shared, 'settings' | 'node'> {
+  readonly replication: {
+    readonly replicas: { servers(): readonly { readonly facts: ReplicaFacts }[] };
+  };
+}
+
+/**
+ * Whether this node leads with fewer responsive followers than `min-replicas-to-write`. A lone server
+ * counts its PSYNC replicas, as Redis does, and needs none while it is a replica itself.
+ */
+export function lacksReplicas(host: MinReplicasHost): boolean {
+  const {
+    settings,
+    node: { replica },
+  } = host;
   const { minReplicasToWrite, minReplicasMaxLag } = settings;
   if (minReplicasToWrite === 0 || minReplicasMaxLag === 0 || replica?.isLeader !== true)
     return false;
   let good = 0;
+  if (isLoneServer(replica)) {
+    if (replica.keyspace.isFollowing) return false;
+    for (const { facts } of host.replication.replicas.servers())
+      if (facts.state === 'online' && facts.lag <= minReplicasMaxLag) good++;
+  }
   for (const { id, lastContact } of replica.raft.dataProgress()) {
     const lag = Math.floor((replica.now - lastContact) / 1000);
     if (lag <= minReplicasMaxLag && replica.peers.link(id)?.connected === true) good++;

@@ -12,7 +12,7 @@ import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
-import { lacksReplicas } from './min-replicas.ts';
+import { lacksReplicas, type MinReplicasHost } from './min-replicas.ts';
 
 const NEEDS_LEVEL_2 = new ErrorReply(
   'ERR scripts are disabled: rename-command needs feature level 2 to apply to them. Upgrade all nodes',
@@ -21,9 +21,10 @@ const DIFFERENT_NAMES = new ErrorReply(
   "TRYAGAIN this node's rename-command lines do not apply to scripts yet. Use the same on all nodes",
 );
 
-type ScriptPolicyHost = Pick<Shared, 'config' | 'settings' | 'node' | 'events'> & {
-  readonly table: CommandTable;
-};
+type ScriptPolicyHost = MinReplicasHost &
+  Pick<Shared, 'config' | 'events'> & {
+    readonly table: CommandTable;
+  };
 
 /** Every node runs a script, so the leader logs its settings that restrict scripts. */
 export class ScriptPolicy {
@@ -59,7 +60,7 @@ export class ScriptPolicy {
       this.#logged.clear();
     }
     this.#log(replica, 'renames', this.#renames);
-    this.#log(replica, 'no-replicas', lacksReplicas(this.#host.settings, replica) ? 'yes' : '');
+    this.#log(replica, 'no-replicas', lacksReplicas(this.#host) ? 'yes' : '');
     return this.#index;
   }
 

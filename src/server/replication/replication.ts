@@ -10,6 +10,7 @@ import { randomDigits } from '../../world/random-digits.ts';
 import type { Timer } from '../../world/world.ts';
 import { NO_CLUSTER } from '../errors.ts';
 import type { Connection } from '../session/connection.ts';
+import { type FailoverHost, SentinelFailover } from './failover/sentinel-failover.ts';
 import type { FeedHost } from './feed/feed-entries.ts';
 import { NOT_IDLE, Replicas } from './feed/replicas.ts';
 import { fitsBesideData, whyTooLarge } from './files/capacity.ts';
@@ -27,7 +28,7 @@ const TOO_MANY = new ErrorReply(`ERR too many exports in progress (limit: ${MAX_
 const TWICE = new ErrorReply('ERR an export is already in progress on this connection');
 const NONE = new ErrorReply('ERR no export is in progress on this connection');
 
-export interface ReplicationHost extends FoundingLoadHost, FollowHost, FeedHost {
+export interface ReplicationHost extends FoundingLoadHost, FailoverHost, FeedHost {
   readonly facts: FoundingLoadHost['facts'] & FollowHost['facts'];
   forgetClient(connection: Connection): void;
 }
@@ -41,6 +42,7 @@ interface Export {
 export class Replication implements LocalReplication {
   readonly following: Following;
   readonly replicas: Replicas;
+  readonly failover: SentinelFailover;
   readonly #server: ReplicationHost;
   /** By session id. One that has failed stays until its client has heard why. */
   readonly #exports: Map<number, Export> = new Map();
@@ -51,6 +53,7 @@ export class Replication implements LocalReplication {
     new FoundingLoad(server);
     this.following = new Following(server);
     this.replicas = new Replicas(server, this);
+    this.failover = new SentinelFailover(server, this.following, this.replicas);
     server.events.sessionClosed.add(({ id }) => this.#forget(id));
     server.events.closing.add(() => {
       this.#timer?.cancel();

@@ -46,7 +46,7 @@ export function roleStatus(source: StatusSource, replica: Replica): RoleStatus {
   const index = replica.isLeader ? replica.raft.last : replica.applied;
   const offset = replicas.feed?.state.offset ?? followed?.offset ?? index;
   return {
-    master: replica.isLeader ? followedMaster(followed) : leaderOf(replica, offset),
+    master: replica.isLeader ? followedMaster(source, followed) : leaderOf(replica, offset),
     replicas: [...followers, ...attached],
     connectedReplicas: followers.filter(({ state }) => state === 'online').length + attached.length,
     id,
@@ -61,7 +61,10 @@ export function standaloneRole(source: StatusSource): RoleStatus {
   const followed = replicationStatus(source);
   const attached = replicas.list();
   return {
-    master: followedMaster(followed && { ...followed, link: followed.link ?? linkOf(followed) }),
+    master: followedMaster(
+      source,
+      followed && { ...followed, link: followed.link ?? linkOf(followed) },
+    ),
     replicas: attached,
     connectedReplicas: attached.length,
     id: replicas.feed?.state.id ?? followed?.id ?? (replica?.clusterId ?? '').padEnd(40, '0'),
@@ -104,7 +107,10 @@ function leaderOf(replica: Replica, offset: number): MasterStatus {
   };
 }
 
-function followedMaster(followed: ReplicationStatus | null): MasterStatus | null {
+function followedMaster(
+  source: StatusSource,
+  followed: ReplicationStatus | null,
+): MasterStatus | null {
   if (followed === null || followed.link === null) return null;
   const { host, port, offset, link } = followed;
   const { isUp, isSyncing, silentSeconds } = link;
@@ -117,6 +123,6 @@ function followedMaster(followed: ReplicationStatus | null): MasterStatus | null
     silentSeconds,
     downSeconds,
     offset: offset ?? 0,
-    priority: 0,
+    priority: source.replication.failover.priority,
   };
 }

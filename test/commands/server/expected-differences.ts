@@ -6,9 +6,7 @@ const DEPRECATED_LATER = 'newer documentation calls it deprecated';
 /** Intended differences from Redis 7.0 in the facts about commands, each with its reason. */
 export const EXPECTED: Readonly<Record<string, string>> = {
   'replicaof arity': 'NO ONE may be followed by FORCE.',
-  'replicaof flags': 'It waits for an entry, which it cannot inside a transaction.',
   'slaveof arity': 'As REPLICAOF.',
-  'slaveof flags': 'As REPLICAOF.',
   'replconf doc_flags': 'Redis marks it as internal; here it is documented for SYNC.',
   ...Object.fromEntries(
     ['blmove', 'blpop', 'brpop', 'brpoplpush', 'bzpopmax', 'bzpopmin'].map((name) => [

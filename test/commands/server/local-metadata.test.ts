@@ -15,8 +15,6 @@ const MORE_FLAGS: Record<string, readonly string[]> = {
   ping: ['loading', 'stale'],
   asking: ['loading', 'stale'],
   lolwut: [],
-  replicaof: ['no_multi'],
-  slaveof: ['no_multi'],
   'module|list': ['loading', 'stale'],
   'cluster|info': ['loading'],
   'cluster|keyslot': ['loading'],

@@ -7,6 +7,7 @@ import { halfImport, importFile } from './actions/importing.ts';
 import { join, remove, replace, transfer } from './actions/members.ts';
 import { clientPause, minReplicas } from './actions/refusals.ts';
 import { placementRule } from './actions/rules.ts';
+import { sentinelFailover } from './actions/sentinel-failover.ts';
 import { configSet, raiseLevel, snapshot, status } from './actions/settings.ts';
 import {
   addGroup,
@@ -84,7 +85,7 @@ export const CLIENTS: readonly Feature[] = [
 export const ACTIONS: readonly Feature[] = [
   ...[join, remove, replace, transfer],
   ...[move, cancel, addGroup, balance, removeGroup, claim, unshard, placementRule],
-  ...[importFile, halfImport, follow, backup],
+  ...[importFile, halfImport, follow, sentinelFailover, backup],
   ...[configSet, raiseLevel, snapshot, status, clientPause, minReplicas],
   ...DEPLOYMENTS.actions,
   advanceTime,

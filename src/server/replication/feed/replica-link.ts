@@ -84,6 +84,19 @@ export class ReplicaLink implements Upgraded {
     };
   }
 
+  get isBalsa(): boolean {
+    return this.#setup.wishes.server === 'balsa';
+  }
+
+  /** Only a handshake tells a replica whether Sentinels may promote it, so a change needs a new one. */
+  checkLone(isLone: boolean): void {
+    const { wasToldLone = isLone, port } = this.#setup.wishes;
+    if (wasToldLone !== isLone && port > 0 && this.phase === 'online')
+      this.#drop(
+        `it must reconnect to learn that this is ${isLone ? 'now' : 'no longer'} a lone server`,
+      );
+  }
+
   /** What this node has may be old, so only a continuation is decided without asking the leader. */
   start(): void {
     const { replica, entries } = this.#setup;

@@ -1,4 +1,4 @@
-import { SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { FOURTH_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { feedArgs } from '../../../commands/feed/feed-entry.ts';
 import type {
   LocalReplicas,
@@ -12,6 +12,7 @@ import type { RunningFeed } from '../../../replica/feed/feed.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError } from '../../../resp/reply.ts';
 import { announced } from '../../policy/announcements.ts';
+import { isLoneServer } from '../../policy/lone-server.ts';
 import type { ExportFacts, ExportForm, ExportRun } from '../files/export-run.ts';
 import { FeedEntries, type FeedHost } from './feed-entries.ts';
 import { ReplicaLink } from './replica-link.ts';
@@ -101,6 +102,18 @@ export class Replicas implements LocalReplicas {
     return open.map(({ facts }) => facts);
   }
 
+  get isLoneSource(): boolean {
+    const { replica } = this.#host.node;
+    return replica !== null && replica.keyspace.level >= FOURTH_LEVEL && isLoneServer(replica);
+  }
+
+  /** The replicas that listen on a port, as servers do and tools do not. */
+  servers(): readonly Pick<ReplicaLink, 'facts' | 'isBalsa'>[] {
+    return [...this.#links.values()].filter(
+      ({ phase, facts }) => phase !== 'closed' && facts.port > 0,
+    );
+  }
+
   offsetOf(index: number): number {
     const { feed } = this;
     if (feed === null) return index;
@@ -158,6 +171,7 @@ export class Replicas implements LocalReplicas {
     for (const link of [...this.#links.values()]) {
       link.look();
       link.tick();
+      link.checkLone(this.isLoneSource);
     }
     this.feed?.backlog.trim();
     this.#entries.look(replica, this.#links.size > 0);

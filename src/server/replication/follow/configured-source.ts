@@ -42,8 +42,15 @@ export class ConfiguredSource {
       else if (this.#namesMember()) this.#ignore('that is a node of this cluster');
       else if (this.#hasHadPeers || !isAlone(replica)) this.#withPeers(replica);
       else this.#obey(replica);
-    }
+    } else if (this.#line !== '' && isAlone(replica)) this.#reportOverride(replica);
     this.isPending = false;
+  }
+
+  #reportOverride({ keyspace }: Replica): void {
+    const state = followState(keyspace);
+    if (state !== null && sourceName(state) === nameIn(this.#line)) return;
+    const role = state === null ? 'a primary' : `a replica of ${sourceName(state)}`;
+    this.#ignore(`this server has since been made ${role}. The command REPLICAOF changes that`);
   }
 
   #namesMember(): boolean {

@@ -1,6 +1,10 @@
 import { type Connection, NO_TIMEOUT, request } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
-import { FOLLOW_ENTRY, followArgs } from '../../../commands/follow/follow-entry.ts';
+import {
+  FOLLOW_ENTRY,
+  type FollowOperation,
+  followArgs,
+} from '../../../commands/follow/follow-entry.ts';
 import { type FollowState, followState, sourceName } from '../../../commands/follow/state.ts';
 import { printable } from '../../../redis-files/problem.ts';
 import type { Replica } from '../../../replica/replica.ts';
@@ -29,14 +33,27 @@ export function proposePromotion(
   how: { readonly attempt: number; readonly isForced: boolean },
   done: Done,
 ): void {
-  const refusal =
-    replica.servesReads && replica.raft.acceptsProposals ? replica.space.refusal : LEADER_CHANGED;
+  proposeFollowEntry(host, replica, { kind: 'promote', ...how }, done);
+}
+
+/** Why this node cannot append an entry of its own now; null: it can. */
+export function appendRefusal({ servesReads, raft, space }: Replica): ErrorReply | null {
+  return servesReads && raft.acceptsProposals ? space.refusal : LEADER_CHANGED;
+}
+
+export function proposeFollowEntry(
+  host: FollowHost,
+  replica: Replica,
+  operation: FollowOperation,
+  done: Done,
+): void {
+  const refusal = appendRefusal(replica);
   if (refusal !== null) {
     done(refusal);
     return;
   }
   const command = host.table.internal(FOLLOW_ENTRY);
-  const args = followArgs({ kind: 'promote', ...how });
+  const args = followArgs(operation);
   replica.propose(new OwnProposal(command, command.parse(args), done), args);
 }
 

@@ -31,6 +31,9 @@ export class Following implements LocalFollowing {
   readonly configured: ConfiguredSource;
   /** When this leader's link was last up; null: it never was. */
   upAt: number | null = null;
+  /** Called when the link has reached another state. */
+  onLinkChange: (replica: Replica) => void = () => {};
+  #reportedState: LocalFollowing['linkState'] = 'connect';
   /** How the source has answered this process. */
   readonly #syncs = { full: 0, partial: 0 };
   readonly #host: FollowHost;
@@ -59,6 +62,10 @@ export class Following implements LocalFollowing {
       look(replica);
     });
     host.events.closing.add(() => this.#close());
+  }
+
+  get link(): Pick<SourceLink, 'state' | 'sourceKind' | 'isIdle'> | null {
+    return this.#link;
   }
 
   get linkState(): LocalFollowing['linkState'] {
@@ -121,6 +128,8 @@ export class Following implements LocalFollowing {
     if (!isWanted || link?.attempt !== state.attempt || link.term !== replica.raft.term)
       this.#close();
     if (isWanted) this.#follow(replica, state);
+    if (this.#reportedState !== this.linkState) this.onLinkChange(replica);
+    this.#reportedState = this.linkState;
     if (state !== null && state.halt !== null && state.halt !== this.#halt && replica.servesReads) {
       this.#host.logger.warning(`Following ${sourceName(state)} has halted: ${state.halt}`);
     }

@@ -19,6 +19,7 @@ import type { Address, Socket } from '../../../world/world.ts';
 import { MEMORY_FULL } from '../../errors.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
+import type { SourceKind } from '../failover/rules.ts';
 import { NoRoom } from '../files/file-room.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
@@ -60,6 +61,8 @@ export class SourceLink implements SourceEvents {
   failure: string | null = null;
   /** How the source has answered. */
   kind: 'none' | 'full' | 'partial' = 'none';
+  /** Null until the source has answered the greeting. */
+  sourceKind: SourceKind | null = null;
   heardAt: number;
   /** Why what has arrived waits for memory or disk space; empty: it does not. */
   shortage = '';
@@ -92,7 +95,6 @@ export class SourceLink implements SourceEvents {
   /** Applied offsets count from this entry on. */
   #validFrom: number = NO_INDEX;
   #acknowledged = { offset: -1, at: 0 };
-  #isBalsa = false;
   #isConnected = false;
   #isScheduled = false;
   #isPaused = false;
@@ -115,8 +117,10 @@ export class SourceLink implements SourceEvents {
       (size) => this.space.takesStream(size),
     );
     const login = { user: settings.masteruser, password: settings.masterauth };
+    const { replicaAnnounceIp, replicaAnnouncePort, tlsReplication, tlsPort } = settings;
+    const port = replicaAnnouncePort || (tlsReplication && tlsPort) || host.address().port;
     const protocol = new SourceProtocol(
-      { ...login, port: host.address().port, position: state.position },
+      { ...login, host: replicaAnnounceIp, port, position: state.position },
       this,
     );
     this.#socket = world.network.connect(
@@ -159,8 +163,8 @@ export class SourceLink implements SourceEvents {
     this.#socket.write(bytes);
   }
 
-  members(told: readonly string[]): void {
-    this.#isBalsa = told.length > 0;
+  members(told: readonly string[], isLone: boolean): void {
+    this.sourceKind = told.length === 0 ? 'redis' : isLone ? 'lone-balsa' : 'balsa-cluster';
     const members = standIns(
       this.#state,
       { address: this.address, remote: this.#socket.remote },
@@ -180,7 +184,7 @@ export class SourceLink implements SourceEvents {
     this.#validFrom = Number.POSITIVE_INFINITY;
     if (id === this.#replica.keyspace.feed?.id) {
       // Redis passes its master's id on, but a balsa cluster has its own.
-      this.isLoop = this.#isBalsa;
+      this.isLoop = this.sourceKind !== 'redis';
       throw new SourceError('it is this cluster, or one of its replicas');
     }
     this.#answered('full', id, offset);
