@@ -4,6 +4,7 @@ import t from 'tap';
 import { readSourceTree, type SourceFile } from './support/source-tree.ts';
 import {
   CLOCK_READERS,
+  JSON_PARSERS,
   LONG_FILES,
   LONG_FUNCTIONS,
   TESTS_WITHOUT_A_SOURCE,
@@ -134,7 +135,7 @@ const ENTRY_POINTS: readonly string[] = [
   'src/library/declarations.ts',
   'src/library/start.ts',
   'src/server/schemas/schemas.ts',
-  'src/server/schemas/validators.d.ts',
+  'src/base/peer-json/validators.d.ts',
   'src/world/http/bridge.ts',
   'src/world/http/real-http.ts',
   'raftlog/cli.ts',
@@ -408,6 +409,16 @@ rule('no test reads a real clock, unless it is listed with its reason', () => {
       .map((file) => `${file} needs no exception any more`),
   ];
 });
+
+rule('JSON from other nodes is read by readPeerJson, and never by a bare JSON.parse', () =>
+  productive.flatMap(({ path, uses }) => {
+    const count = uses.filter(({ name }) => name === 'JSON.parse').length;
+    const listed = JSON_PARSERS[path] ?? 0;
+    return count === listed
+      ? []
+      : [`${path} has ${count} of JSON.parse, and JSON_PARSERS lists ${listed}`];
+  }),
+);
 
 rule('every helper of the tests is used', () =>
   unused(

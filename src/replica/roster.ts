@@ -1,4 +1,5 @@
 import { asNodeId, type LogIndex, NO_INDEX, type NodeId } from '../base/ids.ts';
+import { Malformed, readPeerJson } from '../base/peer-json/read.ts';
 import {
   type Configuration,
   EMPTY_CONFIGURATION,
@@ -173,8 +174,8 @@ export class Roster {
 
   /** Another node has met members that have moved. False: the frame is malformed. */
   heardPlaces(text: string): boolean {
-    const places = readPlaces(text);
-    if (places === null) return false;
+    const places = readPeerJson<Place[]>('places', text);
+    if (places instanceof Malformed) return false;
     for (const [number, host, port] of places) {
       const id = asNodeId(number);
       const member = findMember(this.#raft.configuration, id);
@@ -244,21 +245,6 @@ export class Roster {
 
 /** Id, host and port. */
 type Place = [number, string, number];
-
-function readPlaces(text: string): Place[] | null {
-  try {
-    const places: unknown = JSON.parse(text);
-    return Array.isArray(places) && places.every(isPlace) ? places : null;
-  } catch {
-    return null;
-  }
-}
-
-function isPlace(value: unknown): value is Place {
-  if (!Array.isArray(value)) return false;
-  const [id, host, port]: unknown[] = value;
-  return typeof id === 'number' && typeof host === 'string' && typeof port === 'number';
-}
 
 function isSame(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;

@@ -49,7 +49,7 @@ function ofDisk({ raft, log, snapshot }: NodeStatus): Finding[] {
   const refused = refuses === 'all' ? 'all writes' : 'writes that add data';
   const misconf = `refuses ${refused} with MISCONF. Check the disks of all members, witnesses included`;
   return [
-    log.disk !== 'ok' && DISK_FAULTS[log.disk],
+    log.disk !== 'ok' && diskFault(log.disk),
     log.room?.state === 'low' && DISK_FAULTS.low,
     log.room?.state === 'failing' && [
       'log-full',
@@ -62,11 +62,18 @@ function ofDisk({ raft, log, snapshot }: NodeStatus): Finding[] {
   ];
 }
 
+/** A node of a later release may report a fault that this one lacks. */
+function diskFault(fault: keyof typeof DISK_FAULTS): Exclude<Finding, false> {
+  return Object.hasOwn(DISK_FAULTS, fault)
+    ? DISK_FAULTS[fault]
+    : [DISK_FAULTS.hangs[0], `has a disk in the state '${fault}'`];
+}
+
 /** A witness is not asked for a report, so its leader speaks for it. */
 function ofWitnesses({ raft }: NodeStatus): Finding[] {
   return raft.members.map((member) => {
     if (raft.role !== 'leader' || member.diskFault === undefined) return false;
-    const [code, text] = DISK_FAULTS[member.diskFault];
+    const [code, text] = diskFault(member.diskFault);
     return [code, `reports that witness ${addressText(member)} ${text}`];
   });
 }

@@ -66,3 +66,36 @@ export const TESTS_WITHOUT_A_SOURCE: readonly string[] = [
   'test/server/hostile-input.test.ts',
   'test/support/suite.test.ts',
 ];
+
+/** How often each file may call JSON.parse. Any message from another node needs a schema instead. */
+export const JSON_PARSERS: Readonly<Record<string, number>> = {
+  'src/base/peer-json/read.ts': 1,
+  // Clients' documents and requests.
+  'src/commands/search/contents/extract.ts': 1,
+  'src/keyspace/json/values.ts': 1,
+  'src/server/http/http-port.ts': 1,
+  // What this node has written itself.
+  'src/commands/cross-group/verdict.ts': 1,
+  'src/server/groups/groups-file.ts': 1,
+  // Log entries and stored state. A stricter check would change how the logs of a release are applied.
+  'src/admin/source/stored-state.ts': 1,
+  'src/admin/source/unfollow.ts': 1,
+  'src/commands/acl/user-sources.ts': 1,
+  'src/commands/cross-group/format.ts': 1,
+  'src/commands/definitions/items.ts': 2,
+  'src/commands/definitions/merge.ts': 1,
+  'src/commands/external/entries.ts': 2,
+  'src/commands/feed/feed-entry.ts': 1,
+  'src/commands/follow/follow-entry.ts': 1,
+  'src/commands/follow/state.ts': 1,
+  'src/commands/load/staged-libraries.ts': 1,
+  'src/commands/load/state.ts': 1,
+  'src/commands/scripting/libraries.ts': 2,
+  'src/commands/search/catalog.ts': 2,
+  'src/commands/search/contents/search-index.ts': 1,
+  'src/commands/slots/placement-entry.ts': 2,
+  'src/commands/slots/slot-entry.ts': 1,
+  'src/keyspace/keyspace.ts': 1,
+  'src/server/replication/files/translation.ts': 1,
+  'src/slots/commit/ledger.ts': 2,
+};

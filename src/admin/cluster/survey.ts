@@ -1,4 +1,5 @@
 import { addressText, parseAddress } from '../../base/address.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import { isError } from '../../resp/reply.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import type { Placement, Suggestion } from '../../slots/placement.ts';
@@ -83,10 +84,18 @@ export function shortId(id: string): string {
   return id.slice(0, 8);
 }
 
+export function readSlotFacts(address: string, reply: string): SlotFacts {
+  const facts = readPeerJson<SlotFacts>('slotFacts', reply);
+  if (!(facts instanceof Malformed)) return facts;
+  throw new AdminError(
+    `${address} has sent a malformed reply: ${facts.describe('RAFT.SLOTS STATE')}. Use the balsa-admin of that server's release`,
+  );
+}
+
 export async function slotFacts(nodes: Nodes, address: string): Promise<SlotFacts> {
   const reply = await nodes.call(address, ['RAFT.SLOTS', 'STATE']);
   if (typeof reply === 'string') {
-    const facts: SlotFacts = JSON.parse(reply);
+    const facts = readSlotFacts(address, reply);
     const { state, clusterId } = facts.status.raft;
     if (state === 'up') nodes.recognize(address, clusterId);
     return facts;

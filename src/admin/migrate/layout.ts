@@ -1,3 +1,4 @@
+import { addressText } from '../../base/address.ts';
 import { isTransient } from '../../client/errors.ts';
 import { ONE_GROUP, type Routing } from '../../redis-files/pieces.ts';
 import { isError } from '../../resp/reply.ts';
@@ -5,6 +6,7 @@ import { SLOTS } from '../../slots/key-slot.ts';
 import { RuleTable } from '../../slots/placement.ts';
 import { type GroupNode, heldBy, type SlotState } from '../../slots/state.ts';
 import type { Address } from '../../world/world.ts';
+import { readSlotFacts } from '../cluster/survey.ts';
 import { Client, listOf, textOf, Unreachable } from '../connection.ts';
 import type { Login } from '../login.ts';
 
@@ -69,7 +71,7 @@ export async function readLayout(
 async function slotState(login: Login, given: Address): Promise<SlotState | null> {
   const connection = await Client.open(login, given);
   const reply = await connection.call(['RAFT.SLOTS', 'STATE']).finally(() => connection.close());
-  return typeof reply === 'string' ? JSON.parse(reply).state : null;
+  return typeof reply === 'string' ? readSlotFacts(addressText(given), reply).state : null;
 }
 
 /** The groups of a balsa cluster that hold no slots, which CLUSTER SLOTS leaves out. */

@@ -1,6 +1,7 @@
 /** FT.SEARCH and FT.INFO in a sharded cluster: what each group answers, and how the answers become one. */
 
 import { assert } from '../../base/assert.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import { replyBytes } from '../../resp/encoder.ts';
 import { parseDouble } from '../../resp/numbers.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -107,7 +108,12 @@ function sortKeyIn(text: string | null): LoadedHit['sortKey'] {
 /** `words`: the client's command, which the groups have accepted. */
 export function mergeParts(words: readonly string[], replies: readonly string[]): Reply {
   const { index, search } = readPart(words);
-  const answers = replies.flatMap((text): Answer[] => JSON.parse(text) ?? []);
+  const answers: Answer[] = [];
+  for (const text of replies) {
+    const one = readPeerJson<Answer | null>(search === null ? 'infoPart' : 'searchPart', text);
+    if (one instanceof Malformed) return new ErrorReply(`ERR ${one.describe("a group's answer")}`);
+    if (one !== null) answers.push(one);
+  }
   const [first] = answers;
   if (first === undefined)
     return new ErrorReply(search === null ? UNKNOWN_INDEX : noSuchIndex(index));
@@ -120,7 +126,10 @@ export function mergeParts(words: readonly string[], replies: readonly string[])
     assert(counts !== undefined, 'a group answers FT.INFO with its counts');
     for (const what of Object.keys(counts) as (keyof Counts)[])
       counts[what] = sum((one) => one.counts?.[what]);
-    return infoReply(name, readSchema(JSON.parse(definition)), counts);
+    const fields = readPeerJson<string[]>('texts', definition);
+    if (fields instanceof Malformed)
+      return new ErrorReply(`ERR ${fields.describe("a group's index definition")}`);
+    return replying(() => infoReply(name, readSchema(fields), counts));
   }
   const total = Math.min(
     sum((one) => one.total),

@@ -1,4 +1,5 @@
 import { asLogIndex, type LogIndex } from '../../base/ids.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import type { Message } from '../../keyspace/outbox.ts';
 import {
   FRAME_MESSAGE_STATE,
@@ -120,10 +121,6 @@ export function* subscriberFrames({ isWhole, counts }: SubscriberReport): Iterab
 
 /** Null: no other node sends this. */
 export function readSubscribers({ header }: Frame): SubscriberReport | null {
-  try {
-    const report: SubscriberReport = JSON.parse(header.toString('utf8'));
-    return Array.isArray(report.counts) ? report : null;
-  } catch {
-    return null;
-  }
+  const report = readPeerJson<SubscriberReport>('subscribers', header.toString('utf8'));
+  return report instanceof Malformed ? null : report;
 }

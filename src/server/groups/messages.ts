@@ -1,8 +1,8 @@
+import { Malformed, readPeerJson, type SchemaName } from '../../base/peer-json/read.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import type { Piece } from '../../slots/hand-over.ts';
 import { isOrdered, type SlotRange } from '../../slots/ranges.ts';
 import type { News } from '../../slots/state.ts';
-import { type Validator, validators } from '../schemas/validators.js';
 
 /** Slots that a group is about to take without a move. */
 export interface Claim {
@@ -68,20 +68,12 @@ export interface PieceMessage {
 
 export function reader<T>(
   what: string,
-  validate: Validator,
+  schema: SchemaName,
   rangesOf: (value: T) => readonly (readonly SlotRange[])[] = () => [],
 ): (text: string) => T | ErrorReply {
   return (text) => {
-    let value: unknown;
-    try {
-      value = JSON.parse(text);
-    } catch {
-      return new ErrorReply(`ERR ${what} is not JSON`);
-    }
-    if (!validate<T>(value)) {
-      const problem = validate.errors?.[0];
-      return new ErrorReply(`ERR ${what}${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
-    }
+    const value = readPeerJson<T>(schema, text);
+    if (value instanceof Malformed) return new ErrorReply(`ERR ${value.describe(what)}`);
     const isSorted = rangesOf(value).every(isOrdered);
     return isSorted ? value : new ErrorReply(`ERR ${what} has unsorted or overlapping slots`);
   };
@@ -89,13 +81,13 @@ export function reader<T>(
 
 export const readNews: (text: string) => NewsMessage | ErrorReply = reader<NewsMessage>(
   'the slot map',
-  validators.news,
+  'news',
   ({ ranges, claim }) => [ranges, claim?.slots ?? []],
 );
 
 export const readPiece: (text: string) => PieceMessage | ErrorReply = reader<PieceMessage>(
   'the piece',
-  validators.piece,
+  'piece',
   ({ piece }) => [piece.slots],
 );
 

@@ -87,7 +87,7 @@ export class ClusterHealth {
     const timer = timeout === null ? null : world.timers.after(timeout, giveUp);
     for (const id of ids) {
       const take = (result: GroupReports | string): void => {
-        results.set(id, checked(result));
+        results.set(id, result);
         finish();
       };
       if (nodesOf(state, id).length === 0) take('its addresses are unknown');
@@ -116,16 +116,6 @@ export class ClusterHealth {
       const others = [...this.#reports.values()].map(({ status }) => status);
       done({ reports: [server.status.read(), ...others], hasAskedAll: true });
     });
-  }
-}
-
-/** Whatever answers at another group's address must not stop this node. */
-function checked(answer: GroupReports | string): GroupReports | string {
-  try {
-    judgeCluster({ groups: [{ id: '', slots: [], nodes: [], answer }], unassigned: [] });
-    return answer;
-  } catch {
-    return 'its answer is malformed';
   }
 }
 

@@ -23,7 +23,8 @@ export class GroupRelay {
   constructor(server: HttpHost) {
     this.#server = server;
     server.standalone.nodes.serve<Relayed>(KIND, {
-      accepts: isRelayed,
+      body: 'relayedCall',
+      value: 'answer',
       serve: (body, done) => this.#serve(body, done),
     });
   }
@@ -91,14 +92,6 @@ export class GroupRelay {
       done({ status: 200, value: { leaderId: server.status.peers.self } });
     } else route.run(call, done);
   }
-}
-
-function isRelayed(body: unknown): body is Relayed {
-  const { name, call } = (body ?? {}) as Partial<Relayed>;
-  if (typeof call?.parameters !== 'object' || call.parameters === null) return false;
-  return [name, call.user, call.from, ...Object.values(call.parameters)].every(
-    (one) => typeof one === 'string',
-  );
 }
 
 function answerIn(answers: Gathered): Answer {

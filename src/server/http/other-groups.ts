@@ -1,8 +1,9 @@
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import type { CallOptions, GroupClient } from '../../client/group-client.ts';
 import type { Reply } from '../../resp/reply.ts';
-import { ofCluster, type Sample } from '../../status/samples.ts';
+import type { Sample } from '../../status/samples.ts';
 import type { GroupReports } from '../../status/types.ts';
-import type { Answer, Question } from '../status/questions.ts';
+import { type Answer, checkedAnswer, malformedAnswer, type Question } from '../status/questions.ts';
 import type { HttpHost } from './host.ts';
 
 /** Milliseconds to wait for a group: the first time, when there is no connection yet, and later. */
@@ -80,9 +81,7 @@ export class OtherGroups {
     const contact = this.#contactOf(id);
     contact.usedAt = Math.max(contact.usedAt, this.#server.now() - MAX_AGE_MS);
     const words = ['RAFT.SLOTS', 'SERIES', id, interval, from, to];
-    // Copying them checks their form.
-    const checked = (value: unknown): Sample[] => ofCluster([value as Sample[]]);
-    contact.seriesClient.call(words, CALL, (reply) => done(read(reply, checked)));
+    contact.seriesClient.call(words, CALL, (reply) => done(read<Sample[]>(reply, 'group-stats')));
   }
 
   #contactOf(id: string): Contact {
@@ -101,22 +100,19 @@ export class OtherGroups {
 
   #call(id: string, contact: Contact): void {
     contact.client.call(['RAFT.SLOTS', 'REPORTS', id], CALL, (reply) => {
-      const result = read(reply, (value) => value as GroupReports);
+      const result = read<GroupReports>(reply, 'group');
       contact.last = { at: this.#server.now(), result };
       for (const finish of contact.waiting) finish();
     });
   }
 }
 
-function read<T>(reply: Reply, convert: (value: unknown) => T): T | string {
+function read<T>(reply: Reply, kind: string): T | string {
   // Not `isError`: the server's class is another copy.
   if (typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'error') {
     return reply.text.replace(/^TIMEOUT .*/, NO_LEADER);
   }
-  try {
-    const answer: Answer = JSON.parse(Buffer.from(`${reply}`, 'latin1').toString('utf8'));
-    return answer.status === 200 ? convert(answer.value) : answer.error;
-  } catch {
-    return 'its answer is malformed';
-  }
+  const sent = readPeerJson<Answer>('answer', Buffer.from(`${reply}`, 'latin1').toString('utf8'));
+  const answer = sent instanceof Malformed ? malformedAnswer(sent) : checkedAnswer(kind, sent);
+  return answer.status === 200 ? (answer.value as T) : answer.error;
 }

@@ -1,5 +1,6 @@
 import { unreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/ids.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import { DEFERRED, type Deferred } from '../../commands/local.ts';
 import {
   type Greeting,
@@ -16,7 +17,6 @@ import { ErrorReply, isError, type Reply, SimpleString } from '../../resp/reply.
 import { isSameProof } from '../../world/proof.ts';
 import type { Socket } from '../../world/world.ts';
 import { JOINING, NO_CLUSTER, NOAUTH } from '../errors.ts';
-import { validators } from '../schemas/validators.js';
 import type { Connection, Upgraded } from '../session/connection.ts';
 import type { Session } from '../session/session.ts';
 import type { FoundingGuard } from './bootstrap/founding-guard.ts';
@@ -40,16 +40,8 @@ type ReceivedHello = PeerHello & { readonly nonce: string; readonly inquiry?: In
 
 /** Another node's greeting, validated; or what is wrong with it. */
 function readHello(text: string): ReceivedHello | ErrorReply {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return new ErrorReply('ERR hello is not JSON');
-  }
-  const validate = validators.hello;
-  if (validate<ReceivedHello>(value)) return value;
-  const problem = validate.errors?.[0];
-  return new ErrorReply(`ERR hello${problem?.instancePath ?? ''} ${problem?.message ?? ''}`);
+  const hello = readPeerJson<ReceivedHello>('hello', text);
+  return hello instanceof Malformed ? new ErrorReply(`ERR ${hello.describe('hello')}`) : hello;
 }
 
 /** A greeting, and the node of this server that it is for. */

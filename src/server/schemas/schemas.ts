@@ -1,50 +1,51 @@
 /**
  * The JSON that servers send each other and store. tools/schemas.js compiles these into `validators.js`,
- * before any package is installed, so this file must not import one.
+ * for `base/peer-json/read.ts`. That runs before any package is installed, so this folder imports none.
  */
+
+import type { SchemaName } from '../../base/peer-json/read.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 import { MAX_PREFIX_BYTES, MAX_RULES } from '../../slots/placement.ts';
+import { MAX_OWN_ADDRESSES, MAX_SERVERS } from './bounds.ts';
+import {
+  GROUP_IDENTITY,
+  INFO_PART,
+  PART_DETAIL,
+  SEARCH_PART,
+  SLOT_FACTS,
+  SLOT_MAP_FACTS,
+} from './group-answers.ts';
+import {
+  ANSWER,
+  ANSWER_FRAME,
+  COMMAND_REQUEST,
+  INVALIDATIONS,
+  NODE_ANSWERS,
+  NODE_REQUEST,
+  QUESTION_FRAME,
+  RELAYED_CALL,
+  TRACKING_COUNTS,
+} from './requests.ts';
+import {
+  COUNT,
+  FLAG,
+  INTEGER,
+  list,
+  nullable,
+  object,
+  type Schema,
+  SLOT,
+  STRING,
+  tuple,
+} from './shapes.ts';
+import { EVENTS, GROUP_REPORTS, LISTING, NODE_STATUS, SAMPLES } from './status.ts';
 
-type Schema = Readonly<Record<string, unknown>>;
-
-export type SchemaName =
-  | 'news'
-  | 'piece'
-  | 'report'
-  | 'hello'
-  | 'greeting'
-  | 'introduction'
-  | 'addressBook';
-
-/** Bounds every list of servers that discovery keeps or sends. */
-export const MAX_SERVERS = 1024;
-export const MAX_OWN_ADDRESSES = 4;
-
-const COUNT = {
-  type: 'integer',
-  minimum: 0,
-  maximum: Number.MAX_SAFE_INTEGER,
-};
-const SLOT = { type: 'integer', minimum: 0, maximum: SLOTS - 1 };
 const EPOCH = { ...COUNT, minimum: 1 };
 const PORT = { type: 'integer', minimum: 1, maximum: 65535 };
 const GROUP: Schema = { type: 'string', minLength: 32, maxLength: 32 };
 const MAX_GROUPS = 4096;
 const MAX_NODES = 256;
 const MAX_HISTORY_NUMBERS = 512;
-
-/** A later release may add fields. */
-function object(properties: Record<string, Schema>, optional: Record<string, Schema> = {}): Schema {
-  return {
-    type: 'object',
-    required: Object.keys(properties),
-    properties: { ...properties, ...optional },
-  };
-}
-
-function list(items: Schema, maxItems: number): Schema {
-  return { type: 'array', items, maxItems };
-}
 
 const ADDRESS: Record<string, Schema> = {
   host: { type: 'string', pattern: '^\\S{1,255}$' },
@@ -106,7 +107,6 @@ const PIECE = object(
   { shift: { type: 'number' }, timeOffset: COUNT, asks: { enum: ['time', 'decline'] } },
 );
 
-const STRING = { type: 'string' };
 const ID = { type: 'integer', minimum: 1, maximum: 2147483647 };
 const MEMBER = { id: ID, host: STRING, port: PORT };
 
@@ -131,8 +131,6 @@ const REPORT = {
   ],
 };
 
-/** Compiled on first use: only empty nodes need it. */
-
 const HELLO = {
   type: 'object',
   // A later release may add fields.
@@ -155,8 +153,6 @@ const HELLO = {
     inquiry: object({ runId: STRING, state: STRING, proof: STRING }),
   },
 };
-
-const FLAG = { type: 'boolean' };
 
 const GREETING = object(
   {
@@ -189,4 +185,34 @@ export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
   greeting: GREETING,
   introduction: INTRODUCTION,
   addressBook: ADDRESS_BOOK,
+  places: list(tuple(ID, STRING, { ...PORT, minimum: 0 })),
+  subscribers: object({ isWhole: FLAG, counts: list(tuple(STRING, STRING, COUNT)) }),
+  nodeStatus: NODE_STATUS,
+  groupReports: GROUP_REPORTS,
+  samples: SAMPLES,
+  events: EVENTS,
+  listing: LISTING,
+  questionFrame: QUESTION_FRAME,
+  answer: ANSWER,
+  answerFrame: ANSWER_FRAME,
+  nodeRequest: NODE_REQUEST,
+  nodeAnswers: NODE_ANSWERS,
+  commandRequest: COMMAND_REQUEST,
+  invalidations: INVALIDATIONS,
+  relayedCall: RELAYED_CALL,
+  trackingCounts: TRACKING_COUNTS,
+  slotFacts: SLOT_FACTS,
+  slotMapFacts: SLOT_MAP_FACTS,
+  groupIdentity: GROUP_IDENTITY,
+  partDetail: PART_DETAIL,
+  searchPart: SEARCH_PART,
+  infoPart: INFO_PART,
+  null: { type: 'null' },
+  flag: FLAG,
+  count: COUNT,
+  text: STRING,
+  textOrNull: nullable(STRING),
+  texts: list(STRING),
+  integers: list(INTEGER),
+  object: object({}),
 };

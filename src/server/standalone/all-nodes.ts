@@ -1,3 +1,10 @@
+import { assert } from '../../base/assert.ts';
+import {
+  checkPeerValue,
+  Malformed,
+  readPeerJson,
+  type SchemaName,
+} from '../../base/peer-json/read.ts';
 import { fanOut } from '../../client/fan-out.ts';
 import type { GroupClient } from '../../client/group-client.ts';
 import { ErrorReply, isError, type Reply } from '../../resp/reply.ts';
@@ -10,7 +17,6 @@ import type { Answer } from '../status/questions.ts';
 import type { Status } from '../status/status.ts';
 
 const KIND = 'standalone';
-const MALFORMED = new ErrorReply('ERR malformed request for the nodes of a group');
 const TOO_OLD = 'it runs an older release. Upgrade all nodes';
 
 export interface AllNodesHost extends Shared {
@@ -38,17 +44,10 @@ export type Gathered = readonly { readonly node: NodeRef; readonly value: unknow
 
 /** How a node answers the requests of one kind. */
 interface RequestServer<Body> {
-  /** An administrator can send requests too, so their form is checked. */
-  accepts(body: unknown): body is Body;
+  /** The schemas of a request's body, and of the value that answers it. */
+  readonly body: SchemaName;
+  readonly value: SchemaName;
   serve(body: Body, done: (value: unknown) => void): void;
-}
-
-export function isListOf<T>(value: unknown, isItem: (item: unknown) => boolean): value is T[] {
-  return Array.isArray(value) && value.every(isItem);
-}
-
-export function isText(value: unknown): value is string {
-  return typeof value === 'string';
 }
 
 /**
@@ -63,13 +62,9 @@ export class AllNodes {
 
   constructor(host: AllNodesHost) {
     this.#host = host;
-    host.status.answerers.set(KIND, ({ parameters }, done) => {
-      const { kind = '', body } = requestIn(parameters.request ?? '');
-      const server = this.#servers.get(kind);
-      if (server === undefined) done({ status: 409, error: TOO_OLD });
-      else if (!server.accepts(body)) done({ status: 400, error: 'the request is malformed' });
-      else server.serve(body, (value) => done({ status: 200, value }));
-    });
+    host.status.answerers.set(KIND, ({ parameters }, done) =>
+      this.#answer(parameters.request ?? '', done),
+    );
     host.groups.requests.add('NODES', 'group', 3, (args, done) => {
       const only = Number(args.string(1));
       const request = Buffer.from(args.string(2), 'latin1').toString('utf8');
@@ -86,6 +81,33 @@ export class AllNodes {
 
   serve<Body>(kind: string, server: RequestServer<Body>): void {
     this.#servers.set(kind, server);
+  }
+
+  #answer(text: string, done: (answer: Answer) => void): void {
+    const refuse = (problem: Malformed): void =>
+      done({ status: 400, error: problem.describe('the request is malformed: request') });
+    const request = readPeerJson<NodeRequest>('nodeRequest', text);
+    if (request instanceof Malformed) {
+      refuse(request);
+      return;
+    }
+    const server = this.#servers.get(request.kind);
+    const body = server && checkPeerValue(server.body, request.body);
+    if (server === undefined) done({ status: 409, error: TOO_OLD });
+    else if (body instanceof Malformed) refuse(body);
+    else server.serve(body, (value) => done({ status: 200, value }));
+  }
+
+  /** One malformed value fails the whole request. */
+  #checked({ kind }: NodeRequest, answers: Gathered): Gathered {
+    const server = this.#servers.get(kind);
+    assert(server !== undefined, 'a node serves every kind of request that it sends');
+    for (const { node, value } of answers instanceof ErrorReply ? [] : answers) {
+      const checked = checkPeerValue(server.value, value);
+      if (checked instanceof Malformed)
+        return new ErrorReply(`ERR ${checked.describe(`node ${node.id}'s answer`)}`);
+    }
+    return answers;
   }
 
   /** Those that share users with this one. */
@@ -117,14 +139,16 @@ export class AllNodes {
     fanOut(groups, ask, (results) => {
       const all = [...results.values()];
       const failure = all.find((result) => result instanceof ErrorReply);
-      done(failure ?? all.flatMap((result) => (result instanceof ErrorReply ? [] : result)));
+      const answers = all.flatMap((result) => (result instanceof ErrorReply ? [] : result));
+      done(failure ?? this.#checked(request, answers));
     });
   }
 
   askOne({ group, id }: NodeRef, request: NodeRequest, done: (answers: Gathered) => void): void {
-    if (group === null) this.#askMembers([id], JSON.stringify(request), done);
+    const check = (answers: Gathered): void => done(this.#checked(request, answers));
+    if (group === null) this.#askMembers([id], JSON.stringify(request), check);
     else if (this.otherGroups.includes(group))
-      this.#askGroup(group, id, JSON.stringify(request), done);
+      this.#askGroup(group, id, JSON.stringify(request), check);
     else done([]);
   }
 
@@ -145,7 +169,7 @@ export class AllNodes {
     this.#clients.set(group, client);
     const words = ['RAFT.SLOTS', 'NODES', group, `${only}`, Buffer.from(request, 'utf8')];
     client.call(words, { timeout: calls.timeout, isIdempotent: true }, (reply) =>
-      done(answersIn(group, reply)),
+      done(answersIn(group, only, reply)),
     );
   }
 
@@ -161,7 +185,7 @@ export class AllNodes {
 function gathered(answers: ReadonlyMap<number, Answer>, request: string): Gathered {
   const values: { node: NodeRef; value: unknown }[] = [];
   for (const [id, answer] of answers) {
-    if (answer === SILENT && requestIn(request).skipsSilent === true) continue;
+    if (answer === SILENT && skipsSilent(request)) continue;
     if (answer.status === 200) values.push({ node: { group: null, id }, value: answer.value });
     else if (answer !== UNREACHABLE && answer !== WITNESS) {
       const why = answer.status === 409 ? TOO_OLD : answer.error;
@@ -171,25 +195,21 @@ function gathered(answers: ReadonlyMap<number, Answer>, request: string): Gather
   return values;
 }
 
-function answersIn(group: string, reply: Reply): Gathered {
+function answersIn(group: string, only: number, reply: Reply): Gathered {
   if (isError(reply)) {
     const why = reply.text.startsWith('ERR unknown subcommand') ? TOO_OLD : reply.text;
     return new ErrorReply(`ERR the command has not reached group ${group}: ${why}`);
   }
-  try {
-    const answers: Exclude<Gathered, ErrorReply> = JSON.parse(
-      Buffer.from(textIn(reply), 'latin1').toString('utf8'),
-    );
-    return answers.map(({ node: { id }, value }) => ({ node: { group, id }, value }));
-  } catch {
-    return MALFORMED;
-  }
+  const text = Buffer.from(textIn(reply), 'latin1').toString('utf8');
+  const answers = readPeerJson<Exclude<Gathered, ErrorReply>>('nodeAnswers', text);
+  if (answers instanceof Malformed)
+    return new ErrorReply(`ERR ${answers.describe(`group ${group}'s answer`)}`);
+  if (only === 0 && answers.length === 0)
+    return new ErrorReply(`ERR the command has reached no node of group ${group}`);
+  return answers.map(({ node: { id }, value }) => ({ node: { group, id }, value }));
 }
 
-function requestIn(text: string): Partial<NodeRequest> {
-  try {
-    return JSON.parse(text) ?? {};
-  } catch {
-    return {};
-  }
+function skipsSilent(text: string): boolean {
+  const request = readPeerJson<NodeRequest>('nodeRequest', text);
+  return !(request instanceof Malformed) && request.skipsSilent === true;
 }

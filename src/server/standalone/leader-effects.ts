@@ -30,7 +30,8 @@ export class LeaderEffects {
     this.#host = host;
     this.#nodes = nodes;
     nodes.serve(KIND, {
-      accepts: (body) => body === null,
+      body: 'null',
+      value: 'trackingCounts',
       serve: (_body, done) => done(host.pubsub.tracking.counts()),
     });
   }

@@ -28,7 +28,7 @@ export class Promotion {
           done(isError(reply) ? reply.text : null),
         );
     };
-    nodes.serve(KIND, { accepts: (body) => typeof body === 'boolean', serve });
+    nodes.serve(KIND, { body: 'flag', value: 'textOrNull', serve });
   }
 
   /** The command as the standalone port runs it; undefined: as it is. */

@@ -2,7 +2,7 @@ import { ErrorReply } from '../../resp/reply.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Tracking } from '../pubsub/tracking.ts';
 import type { RemoteRedirects } from '../pubsub/tracking-across.ts';
-import { type AllNodes, type Gathered, isListOf, isText, type NodeRef } from './all-nodes.ts';
+import type { AllNodes, Gathered, NodeRef } from './all-nodes.ts';
 
 const KIND = 'invalidations';
 /** In ms: between messages without news, and the silence after which invalidations may have been lost. */
@@ -24,15 +24,6 @@ interface Message {
   /** It redirects to no others at this node. */
   readonly isWhole: boolean;
   readonly news: readonly (readonly [client: number, keys: Keys])[];
-}
-
-function isMessage(body: unknown): body is Message {
-  const { from, clients, news } = (body ?? {}) as Partial<Message>;
-  const isNews = (item: unknown): boolean =>
-    Array.isArray(item) &&
-    Number.isSafeInteger(item[0]) &&
-    (item[1] === null || isListOf(item[1], isText));
-  return isText(from) && isListOf(clients, Number.isSafeInteger) && isListOf(news, isNews);
 }
 
 /** A node with clients that get the invalidations of clients here. */
@@ -70,7 +61,11 @@ export class Redirects implements RemoteRedirects {
     this.#host = host;
     this.#nodes = nodes;
     this.#tracking = tracking;
-    nodes.serve(KIND, { accepts: isMessage, serve: (body, done) => done(this.#receive(body)) });
+    nodes.serve<Message>(KIND, {
+      body: 'invalidations',
+      value: 'integers',
+      serve: (body, done) => done(this.#receive(body)),
+    });
     host.events.tick.add(() => {
       if (this.#destinations.size + this.#senders.size > 0) this.#tick();
     });

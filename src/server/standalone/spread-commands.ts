@@ -15,7 +15,7 @@ import { NO_LEADER } from '../errors.ts';
 import { textIn } from '../groups/calls/own-commands.ts';
 import type { Shared } from '../node/shared.ts';
 import { decoded } from '../session/decoded.ts';
-import { type AllNodes, isListOf, isText } from './all-nodes.ts';
+import type { AllNodes } from './all-nodes.ts';
 
 const KIND = 'command';
 const NO_SUCH_CLIENT = 'ERR No such client';
@@ -51,11 +51,6 @@ interface CommandRequest {
   readonly sparesProxied: boolean;
 }
 
-function isCommandRequest(body: unknown): body is CommandRequest {
-  const { words } = (body ?? {}) as Partial<CommandRequest>;
-  return isListOf(words, isText) && words.length > 0;
-}
-
 export interface SpreadHost extends Shared {
   readonly facts: { readonly clusterIsHealthy: boolean };
   readonly dispatcher: { readonly pause: Pause };
@@ -89,7 +84,7 @@ export class SpreadCommands {
       else answer(reply);
       host.touch();
     };
-    nodes.serve(KIND, { accepts: isCommandRequest, serve });
+    nodes.serve(KIND, { body: 'commandRequest', value: 'text', serve });
   }
 
   /** The command as the standalone port runs it; undefined: as it is. */

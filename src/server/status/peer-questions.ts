@@ -1,5 +1,6 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { asNodeId } from '../../base/ids.ts';
+import { Malformed, readPeerJson } from '../../base/peer-json/read.ts';
 import { fanOut } from '../../client/fan-out.ts';
 import type { PeerLink } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -7,8 +8,9 @@ import type { Shared } from '../node/shared.ts';
 import {
   type Answer,
   type Answerer,
+  checkedAnswer,
+  malformedAnswer,
   type Question,
-  readStatusFrame,
   statusFrame,
   ZONE_QUESTION,
 } from './questions.ts';
@@ -81,7 +83,7 @@ export class PeerQuestions {
     const finish = (answer: Answer): void => {
       timer.cancel();
       line.open.delete(number);
-      done(answer);
+      done(checkedAnswer(question.kind, answer));
     };
     const frame = statusFrame(number, question);
     line.usedAt = this.#server.now();
@@ -112,8 +114,11 @@ export class PeerQuestions {
       },
       down: () => this.#close(id),
       frame: (_, { header }) => {
-        const answered = readStatusFrame<Answer>(header);
-        if (answered !== null) open.get(answered[0])?.finish(answered[1]);
+        const answered = readPeerJson<[number, Answer]>('answerFrame', header.toString('utf8'));
+        // Nothing tells which question a malformed frame answers.
+        if (answered instanceof Malformed)
+          for (const { finish } of [...open.values()]) finish(malformedAnswer(answered));
+        else open.get(answered[0])?.finish(answered[1]);
       },
       // The consensus link reports all of this.
       refusedAsRemoved: nothing,

@@ -1,3 +1,9 @@
+import {
+  checkPeerValue,
+  Malformed,
+  readPeerJson,
+  type SchemaName,
+} from '../../base/peer-json/read.ts';
 import { frameHead } from '../../replica/links/frame.ts';
 
 /**
@@ -26,15 +32,39 @@ export function statusFrame(id: number, message: Question | Answer): Buffer {
   return frameHead(FRAME_STATUS, Buffer.from(JSON.stringify([id, message]), 'utf8'), 0);
 }
 
-/** Null: malformed. The sender has proved that it is a member, so its fields are trusted. */
-export function readStatusFrame<T extends Question | Answer>(header: Buffer): [number, T] | null {
-  try {
-    const [id, message] = JSON.parse(header.toString('utf8'));
-    const isSound = typeof id === 'number' && typeof message === 'object' && message !== null;
-    return isSound ? [id, message] : null;
-  } catch {
-    return null;
-  }
+/** The schema of an answer's value, by the kind of its question. */
+const VALUE_SCHEMAS: Readonly<Record<string, SchemaName>> = {
+  node: 'nodeStatus',
+  group: 'groupReports',
+  events: 'events',
+  zone: 'text',
+  commit: 'count',
+  stats: 'samples',
+  'group-stats': 'samples',
+  slowlog: 'listing',
+  clients: 'listing',
+  config: 'listing',
+  commands: 'listing',
+  transfer: 'object',
+  snapshot: 'object',
+};
+
+/** Null: it is malformed. */
+export function readQuestionFrame(header: Buffer): [number, Question] | null {
+  const asked = readPeerJson<[number, Question]>('questionFrame', header.toString('utf8'));
+  return asked instanceof Malformed ? null : asked;
+}
+
+export function malformedAnswer(problem: Malformed): Answer {
+  return { status: 500, error: problem.describe("That node's answer is malformed: answer") };
+}
+
+/** Turns an answer into an error if its value does not fit. `AllNodes` checks those of its own kind. */
+export function checkedAnswer(kind: string, answer: Answer): Answer {
+  const schema = VALUE_SCHEMAS[kind];
+  if (answer.status !== 200 || schema === undefined) return answer;
+  const value = checkPeerValue(schema, answer.value);
+  return value instanceof Malformed ? malformedAnswer(value) : answer;
 }
 
 /** The only question that a witness is asked. A hosted one answers with the zone of its host. */

@@ -15,7 +15,7 @@ import {
   type Answerer,
   FRAME_STATUS,
   type Question,
-  readStatusFrame,
+  readQuestionFrame,
   statusFrame,
   ZONE_QUESTION,
 } from './questions.ts';
@@ -147,10 +147,8 @@ export class Status {
       reader.push(chunk);
       for (let frame = reader.next(); frame !== null; frame = reader.next()) {
         const asked =
-          frame !== 'malformed' &&
-          frame.type === FRAME_STATUS &&
-          readStatusFrame<Question>(frame.header);
-        const isWelcome = asked && (isForThisNode || asked[1]?.kind === ZONE_QUESTION.kind);
+          frame !== 'malformed' && frame.type === FRAME_STATUS && readQuestionFrame(frame.header);
+        const isWelcome = asked && (isForThisNode || asked[1].kind === ZONE_QUESTION.kind);
         if (!isWelcome || socket.buffered > MAX_UNREAD_ANSWERS) {
           socket.destroy();
           return;

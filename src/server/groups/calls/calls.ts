@@ -1,4 +1,5 @@
 import { FIRST_LEVEL, SECOND_LEVEL } from '../../../base/feature-level.ts';
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { NO_TIMEOUT, type Words } from '../../../client/connection.ts';
 import { ConnectionError } from '../../../client/errors.ts';
 import { GroupClient, type IdentityCheck } from '../../../client/group-client.ts';
@@ -163,10 +164,10 @@ function memberOf(group: string): IdentityCheck {
   };
 }
 
-function groupIn(state: Reply): unknown {
-  try {
-    return JSON.parse(textIn(state))?.status?.raft?.groupId;
-  } catch {
-    return undefined;
-  }
+function groupIn(state: Reply): string | null {
+  const facts = readPeerJson<{ status: { raft: { groupId: string } } }>(
+    'groupIdentity',
+    textIn(state),
+  );
+  return facts instanceof Malformed ? null : facts.status.raft.groupId;
 }

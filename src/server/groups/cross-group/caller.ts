@@ -1,3 +1,4 @@
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { fanOut } from '../../../client/fan-out.ts';
 import type { DataCommand } from '../../../commands/command.ts';
 import {
@@ -173,9 +174,11 @@ export class Caller {
       changes,
     };
     if (detail === '') return answer;
-    const details: Detail = JSON.parse(textIn(detail));
+    const details = readPeerJson<Detail>('partDetail', textIn(detail));
+    if (details instanceof Malformed)
+      return answerOfError(new ErrorReply(`ERR ${details.describe("another group's answer")}`));
     if (details.hasRun === true) answer.status = 'ok';
-    return Object.assign(answer, details);
+    return Object.assign(details, answer);
   }
 }
 

@@ -5,8 +5,7 @@ import { isError } from '../../../resp/reply.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { type GroupNode, type GroupRecord, nodeName } from '../../../slots/state.ts';
 import type { Shared } from '../../node/shared.ts';
-import { MAX_OWN_ADDRESSES, MAX_SERVERS } from '../../schemas/schemas.ts';
-import { validators } from '../../schemas/validators.js';
+import { MAX_OWN_ADDRESSES, MAX_SERVERS } from '../../schemas/bounds.ts';
 import { readText, writeText } from '../groups-file.ts';
 import { reader } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
@@ -22,7 +21,7 @@ interface Saved {
   readonly own: readonly HostPort[];
 }
 
-const readSaved = reader<Saved>('it', validators.addressBook);
+const readSaved = reader<Saved>('it', 'addressBook');
 
 /**
  * The names and addresses of a sharded cluster's servers. They are in the slot map, but a restarted node

@@ -6,7 +6,7 @@ import type { Replica } from '../../../replica/replica.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../../resp/reply.ts';
 import { NO_CLUSTER } from '../../errors.ts';
 import { searchMembers } from '../../node/bootstrap/peer-search.ts';
-import { MAX_SERVERS } from '../../schemas/schemas.ts';
+import { MAX_SERVERS } from '../../schemas/bounds.ts';
 import type { Gossip } from '../gossip.ts';
 import type { Done, GroupsHost } from '../host.ts';
 import { NODES_ONLY } from '../requests.ts';

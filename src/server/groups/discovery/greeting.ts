@@ -2,7 +2,6 @@ import { request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { type ErrorReply, isError } from '../../../resp/reply.ts';
 import { type PeerHost, peerSetup } from '../../node/peer-setup.ts';
-import { validators } from '../../schemas/validators.js';
 import { textIn } from '../calls/own-commands.ts';
 import { reader } from '../messages.ts';
 
@@ -31,7 +30,7 @@ export interface Greeting extends Claimant {
 
 export const readGreeting: (text: string) => Greeting | ErrorReply = reader<Greeting>(
   'the greeting',
-  validators.greeting,
+  'greeting',
 );
 
 /** `done` gets null if the server is down, refuses, or is of an older release. */

@@ -5,7 +5,6 @@ import type { IdentityCheck } from '../../../client/group-client.ts';
 import { type ErrorReply, isError, OK, type Reply, SimpleString } from '../../../resp/reply.ts';
 import type { GroupRecord } from '../../../slots/state.ts';
 import { shortId } from '../../../status/problems.ts';
-import { validators } from '../../schemas/validators.js';
 import type { Done, GroupsHost } from '../host.ts';
 import { reader } from '../messages.ts';
 import type { Quarantine } from '../quarantine.ts';
@@ -32,7 +31,7 @@ interface Introduction extends Claimant {
  */
 type Objection = 'copy' | 'replaced' | 'foreign';
 
-const readIntroduction = reader<Introduction>('the introduction', validators.introduction);
+const readIntroduction = reader<Introduction>('the introduction', 'introduction');
 
 const objection = (kind: Objection, why: string): Reply => new SimpleString(`${kind} ${why}`);
 

@@ -1,7 +1,7 @@
 import { addressText } from '../../../base/address.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import type { GroupNode } from '../../../slots/state.ts';
-import { MAX_SERVERS } from '../../schemas/schemas.ts';
+import { MAX_SERVERS } from '../../schemas/bounds.ts';
 import type { Greeting } from './greeting.ts';
 
 /** Milliseconds for which an address is remembered. A server that still searches calls more often. */

@@ -6,7 +6,7 @@ import { type News, newest, outdated, type SlotState } from '../../../slots/stat
 import type { Calls } from '../calls/calls.ts';
 import { textIn } from '../calls/own-commands.ts';
 import type { GroupsHost } from '../host.ts';
-import { newsText, readNews } from '../messages.ts';
+import { newsText, reader } from '../messages.ts';
 import type { SlotStore } from '../slot-store.ts';
 
 /** Milliseconds between two questions to a group, and for which hints are kept after the last. */
@@ -73,13 +73,14 @@ function withNews(state: SlotState, news: News): SlotState {
   };
 }
 
+const readMap = reader<{ state: News & { self: string } }>(
+  'the slot map',
+  'slotMapFacts',
+  ({ state }) => [state.ranges],
+);
+
 /** Null unless it is a valid map of this group. */
 function mapIn(reply: Reply, group: string): News | null {
-  try {
-    const { state } = JSON.parse(textIn(reply));
-    const news = readNews(newsText(state));
-    return state.self === group && !isError(news) ? news : null;
-  } catch {
-    return null;
-  }
+  const facts = readMap(textIn(reply));
+  return isError(facts) || facts.state.self !== group ? null : facts.state;
 }

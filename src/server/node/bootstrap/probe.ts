@@ -1,8 +1,8 @@
 import { addressText } from '../../../base/address.ts';
+import { Malformed, readPeerJson } from '../../../base/peer-json/read.ts';
 import { type ConnectionSetup, request } from '../../../client/connection.ts';
 import type { HostPort } from '../../../commands/local.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
-import { validators } from '../../schemas/validators.js';
 
 /** A node's reply to RAFT.NODE PROBE, as JSON. */
 export type Report = EmptyReport | MemberReport;
@@ -58,12 +58,8 @@ function readReport(reply: Reply): Report | string {
     const isLogin = /^(NOAUTH|WRONGPASS|NOPERM)/.test(reply.text);
     return isLogin ? `${reply.text} Set the same raft.cluster-password on all nodes` : reply.text;
   }
-  try {
-    const value: unknown = JSON.parse(String(reply));
-    return validators.report<Report>(value) ? value : 'unexpected reply';
-  } catch {
-    return 'unexpected reply';
-  }
+  const report = readPeerJson<Report>('report', String(reply));
+  return report instanceof Malformed ? report.describe('unexpected reply: its report') : report;
 }
 
 /** Sends `command` to all addresses at once. `done` gets their answers, in the same order. */

@@ -1,0 +1,48 @@
+/** The module that tools/schemas.js generates from `src/server/schemas`. */
+
+export type SchemaName =
+  | 'hello'
+  | 'report'
+  | 'greeting'
+  | 'introduction'
+  | 'addressBook'
+  | 'places'
+  | 'subscribers'
+  | 'news'
+  | 'piece'
+  | 'slotFacts'
+  | 'slotMapFacts'
+  | 'groupIdentity'
+  | 'partDetail'
+  | 'searchPart'
+  | 'infoPart'
+  | 'questionFrame'
+  | 'answerFrame'
+  | 'answer'
+  | 'nodeStatus'
+  | 'groupReports'
+  | 'samples'
+  | 'events'
+  | 'listing'
+  | 'nodeRequest'
+  | 'nodeAnswers'
+  | 'commandRequest'
+  | 'invalidations'
+  | 'relayedCall'
+  | 'trackingCounts'
+  | 'null'
+  | 'flag'
+  | 'count'
+  | 'text'
+  | 'textOrNull'
+  | 'texts'
+  | 'integers'
+  | 'object';
+
+export interface Validator {
+  (value: unknown): boolean;
+  /** Of the last call. */
+  readonly errors?: readonly { readonly instancePath: string; readonly message?: string }[] | null;
+}
+
+export const validators: Readonly<Record<SchemaName, Validator>>;
