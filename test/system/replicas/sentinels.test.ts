@@ -95,6 +95,13 @@ t.test(
     await follow(b, a, c);
     for (const { log } of [a, b, c]) t.match(log, "Redis's guarantee, not balsa's");
 
+    // A Sentinel accepts SENTINEL FAILOVER by what it saw last, and gives up if the replica turns out unready.
+    for (const one of sentinels) {
+      await until('the Sentinel sees both replicas in sync', async () => {
+        const seen = String(await one.call('SENTINEL', 'REPLICAS', 'main'));
+        return seen.match(/flags,slave,link|master-link-status,ok/g)?.length === 4;
+      });
+    }
     await until(
       'a failover starts',
       async () => (await sentinels[0]?.call('SENTINEL', 'FAILOVER', 'main')) !== undefined,

@@ -46,7 +46,8 @@ export function controlOfReplica(
   isSynced: boolean,
 ): RoleControl {
   const hasSentinels = control.by === 'sentinels';
-  if (kind === 'lone-balsa') return isSynced && !hasSentinels ? BY_SENTINELS : control;
+  if (kind === 'lone-balsa')
+    return control.by === '' || (isSynced && !hasSentinels) ? BY_SENTINELS : control;
   const isTheirChoice = hasSentinels && control.partners[0] === source;
   return kind === 'redis' && isTheirChoice ? control : BY_OPERATOR;
 }

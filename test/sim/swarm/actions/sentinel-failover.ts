@@ -14,7 +14,8 @@ const SYNC_TIMEOUT = 30_000;
 const SETTINGS = { 'raft.max-feature-level': '0', 'cluster-enabled': 'no', maxmemory: '0' };
 
 async function startLone(run: Run): Promise<Node> {
-  const node = run.addNode(SETTINGS, 0);
+  const masterauth = run.scenario.settings['requirepass'] ?? '';
+  const node = run.addNode({ ...SETTINGS, masterauth }, 0);
   node.isForeign = true;
   node.build = THIS_BUILD;
   node.boot();
