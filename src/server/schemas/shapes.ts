@@ -1,4 +1,4 @@
-/** The parts that schemas are built from. Objects and tuples stay open, because later releases add to them. */
+/** The parts of schemas. Objects and tuples stay open, because later releases add to them. */
 import type { SchemaName } from '../../base/peer-json/read.ts';
 import { SLOTS } from '../../slots/key-slot.ts';
 

@@ -8,7 +8,7 @@ import { isError } from '../../../src/resp/reply.ts';
 import { SCHEMAS } from '../../../src/server/schemas/schemas.ts';
 import { judgeCluster } from '../../../src/status/cluster-health.ts';
 import { inCheckout } from '../../checkout.ts';
-import { mutationsOf } from '../../support/json-mutations.ts';
+import { mutationsOf } from './mutations.ts';
 
 /** What a sharded node of that release has answered to RAFT.SLOTS STATE while it followed a source. */
 function recorded(release: string): string {

@@ -2,7 +2,7 @@
 import t from 'tap';
 import { Prng } from '../../../src/base/prng.ts';
 import type { Answer } from '../../../src/server/status/questions.ts';
-import { mutationsOf } from '../../support/json-mutations.ts';
+import { mutationsOf } from '../../base/peer-json/mutations.ts';
 import { sharded } from '../groups/sharded-cluster.ts';
 import { PlainClient, STANDALONE } from '../standalone/plain-client.ts';
 import { HTTP, Web } from './support.ts';

@@ -1,4 +1,4 @@
-/** Real Sentinels, one of each installed release, fail over lone servers that are set up as Redis's guides say. */
+/** Real Sentinels, one of each installed release, fail over lone servers. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { Redis } from 'ioredis';
@@ -95,7 +95,7 @@ t.test(
     await follow(b, a, c);
     for (const { log } of [a, b, c]) t.match(log, "Redis's guarantee, not balsa's");
 
-    // A Sentinel accepts SENTINEL FAILOVER by what it saw last, and gives up if the replica turns out unready.
+    // A Sentinel accepts SENTINEL FAILOVER by what it saw last, and gives up if the replica is not ready.
     for (const one of sentinels) {
       await until('the Sentinel sees both replicas in sync', async () => {
         const seen = String(await one.call('SENTINEL', 'REPLICAS', 'main'));
