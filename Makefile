@@ -4,7 +4,8 @@
 BIN := node_modules/.bin
 TOOLS := tools/node_modules/.package-lock.json
 RUNTIME_PACKAGES := node_modules/.package-lock.json
-ALL_PACKAGES := node_modules/tap
+QUICK_PACKAGES := node_modules/tap
+ALL_PACKAGES := node_modules/bullmq
 COMPILED := dist/.compiled
 PACKAGE := dist/.built
 COMPILED_TESTS := dist/.tests
@@ -82,8 +83,13 @@ $(RUNTIME_PACKAGES): package-lock.json
 	@$(NPM_CI) --omit=dev
 	@touch $@
 
-$(ALL_PACKAGES): package-lock.json
+$(QUICK_PACKAGES): package-lock.json
 	@echo 'Installing the runtime and test packages'
+	@$(NPM_CI) --include=dev --workspaces=false
+	@touch $@
+
+$(ALL_PACKAGES): package-lock.json
+	@echo 'Installing the runtime and test packages, and the applications of the long tests'
 	@$(NPM_CI) --include=dev
 	@touch $@
 
@@ -104,15 +110,15 @@ $(COMPILED_TESTS): $(TOOLS) $(call sources,test bench)
 	@node tools/build.js tests
 	@touch $@
 
-typecheck: $(ALL_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/, examples/ and console/
+typecheck: $(QUICK_PACKAGES) $(TOOLS)  ## checks the types of src/, raftlog/, examples/ and console/
 	@tools/$(BIN)/tsc -p tsconfig.json
 	@tools/$(BIN)/tsc -p console
 
-lint: $(ALL_PACKAGES)  ## checks the format and style of sources and tests
+lint: $(QUICK_PACKAGES)  ## checks the format and style of sources and tests
 	@$(BIN)/biome check --diagnostic-level=warn
 
 test:  ## type check, lint and the quick tests of every area (ONLY=part-of-a-path: just those tests, long ones too; JOBS=)
-	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(ALL_PACKAGES),typecheck lint) \
+	@$(MAKE) $(PARALLEL) $(if $(ONLY),$(if $(PROGRAM_TESTS),$(ALL_PACKAGES),$(QUICK_PACKAGES)),typecheck lint) \
 	  $(if $(PROGRAM_TESTS),$(PACKAGE),$(COMPILED)) $(COMPILED_TESTS)
 	@$(SUITE) $(if $(ONLY),,--set quick) $(TESTS)
 
