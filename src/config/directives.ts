@@ -26,6 +26,11 @@ export class LaunchError extends Error {
   }
 }
 
+/** A parameter has turned out to be unusable while the server starts. */
+export class ConfigError extends Error {
+  readonly code = 'BAD_CONFIG';
+}
+
 const COMMAND_LINE = 'Reading the command line';
 const TITLE = `*** FATAL CONFIG FILE ERROR (balsa ${VERSION}) ***`;
 

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { splitLine } from '../config/words.ts';
 import type { PortName, StartOptions } from './api.ts';
 import { Failure } from './failure.ts';
 
@@ -81,6 +82,9 @@ export function readOptions(options: StartOptions): Plan {
     parameters.set(name, Array.isArray(value) ? value.map(textOf(name)) : textOf(name)(value));
   }
   checkFixed(parameters);
+  for (const name of LINES)
+    if ([parameters.get(name) ?? []].flat().some((line) => splitLine(line) === null))
+      throw bad(`${name} has unbalanced quotes. Write it as a line of redis.conf`);
   const count = groups * nodes;
   if (count > 1) checkShared(parameters, groups);
   const ports = takePorts(parameters);

@@ -1,5 +1,6 @@
 import { isAbsolutePath } from '../base/paths.ts';
 import { advertisedAddress, isWildcard, type Place, sharesMainPort } from '../config/address.ts';
+import { ConfigError } from '../config/directives.ts';
 import { ldapProblem } from '../config/parameters-ldap.ts';
 import { ReplyWriter } from '../resp/encoder.ts';
 import { ErrorReply } from '../resp/reply.ts';
@@ -64,7 +65,7 @@ export class Listeners {
     if (isReachable) this.#warnIfOpen();
     const problem = useCertificates(this.#server, settings);
     if (problem !== null) {
-      ready(new Error(problem));
+      ready(new ConfigError(problem));
       return;
     }
     const { port, tlsPort, raftSentinelPort, raftStandalonePort } = settings;
@@ -134,7 +135,7 @@ export class Listeners {
           const hasPort = settings.port > 0 || settings.tlsPort > 0;
           const mayGoOn = hasPort && !this.#server.config.owner?.options.includes('unixsocket');
           if (mayGoOn) logger.warning(text);
-          ready(mayGoOn ? null : new Error(text));
+          ready(mayGoOn ? null : new ConfigError(text));
         },
         accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#mainHandler }),
       },

@@ -134,6 +134,7 @@ t.test('options that cannot work are refused by name', async (t) => {
     [{ standalone: false }, /standalone cannot/],
     [{ 'raft.standalone-port': 0 }, /standalone-port cannot be 0/],
     [{ nodes: 3, 'raft.id': 1 }, /raft.id cannot be set for several/],
+    [{ user: 'a >"secret' }, /^user has unbalanced quotes/],
     [{ groups: 0 }, /groups must be/],
     [{ groups: 2, pidfile: 'pid' }, /cannot share the pidfile/],
     [{ groups: 2, 'raft.slot-config': '0:9' }, /slot-config cannot be set/],

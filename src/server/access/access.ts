@@ -12,6 +12,7 @@ import type { LocalUsers, LoginOutcome, NamedLogin } from '../../commands/local.
 import { EXEC_READ, EXEC_WRITE, refusedStep } from '../../commands/transactions/exec.ts';
 import { exec } from '../../commands/transactions/multi.ts';
 import type { Config } from '../../config/config.ts';
+import { ConfigError } from '../../config/directives.ts';
 import { ldapProblem } from '../../config/parameters-ldap.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
@@ -101,12 +102,15 @@ export class Access implements LocalUsers {
   load(): Error | null {
     const { logger, settings } = this.#host;
     const problems = this.#effective.readConfigured();
-    for (const problem of problems) logger.warning(Buffer.from(problem, 'latin1').toString());
+    const texts = problems.map((problem) => Buffer.from(problem, 'latin1').toString());
+    for (const text of texts) logger.warning(text);
     if (problems.length > 0) {
-      return new Error(`aclfile ${settings.aclfile} cannot be used. Fix the errors above`);
+      return new ConfigError(
+        `aclfile ${settings.aclfile} cannot be used. Fix its errors, of which the first is: ${texts[0]}`,
+      );
     }
     const problem = ldapProblem(settings);
-    return problem === null ? null : new Error(problem);
+    return problem === null ? null : new ConfigError(problem);
   }
 
   /**

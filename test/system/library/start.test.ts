@@ -79,6 +79,7 @@ t.test('a start that fails rejects with the cause, and leaves nothing behind', a
     code: 'ENOENT',
     message: /no.log/,
   });
+  await t.rejects(start({ aclfile: 'none.acl' }), { code: 'BAD_CONFIG', message: /ENOENT/ });
   await t.rejects(start({ startTimeout: 1 }), { code: 'TIMEOUT' });
   t.same(readdirSync(temporary), []);
 });

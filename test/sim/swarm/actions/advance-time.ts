@@ -48,7 +48,7 @@ export async function advance(run: Run, milliseconds: number): Promise<void> {
 
 export const advanceTime: Feature = {
   name: 'advance-time',
-  chance: 0.3,
+  chance: 0.6,
   maxSteps: 6,
   fits: ({ settings }) => 'enable-advance-time' in settings,
   prepare(run) {
