@@ -1,5 +1,7 @@
 /** The internal commands behind RedisRaft's sharding interface: see FORMAT.md. */
 
+import { FOURTH_LEVEL } from '../../base/feature-level.ts';
+import { sha1 } from '../../base/sha1.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
 import { Args } from '../../resp/args.ts';
 import { ErrorReply, isError, OK, type Reply } from '../../resp/reply.ts';
@@ -31,6 +33,8 @@ export const UNLOCK_KEYS = 'raft.unlock-keys';
 
 /** In the programs, with a slot: the session key and the highest term of its imports. */
 const IMPORT_TERM = 'import-term:';
+/** In the programs, with a slot, a database and a key: the session key and the digest of its import. */
+const IMPORTED = 'imported:';
 /** No DUMP payload begins with this byte. A deadline and a database follow it, then the payload. */
 const ENVELOPE = 0xfc;
 const ENVELOPE_BYTES = 13;
@@ -98,8 +102,8 @@ function forgetEndedMigrations(keyspace: Keyspace): void {
     const slot = slotOfKey(name.slice(name.indexOf(':', LOCK.length) + 1));
     if (ownRange(slots?.state, 'migrating', slot) === undefined) programs.delete(name, 0);
   }
-  for (const name of namesWith(keyspace, IMPORT_TERM)) {
-    const slot = Number(name.slice(IMPORT_TERM.length));
+  for (const name of [...namesWith(keyspace, IMPORT_TERM), ...namesWith(keyspace, IMPORTED)]) {
+    const slot = Number(name.split(':')[1]);
     if (ownRange(slots?.state, 'importing', slot) === undefined) programs.delete(name, 0);
   }
 }
@@ -136,6 +140,8 @@ interface ImportRequest {
   readonly session: string;
   /** `db` null: the selected one. `restoring`: a request of RESTORE. */
   readonly keys: readonly {
+    readonly key: string;
+    readonly bytes: Buffer;
     readonly slot: number;
     readonly db: number | null;
     readonly restoring: unknown;
@@ -159,7 +165,13 @@ function parseImport(args: Args, rejects?: typeof rejectsModuleValue): ImportReq
     const words = Args.of(['restore', key, deadline, payload, 'REPLACE', 'ABSTTL']);
     const restoring = rejects?.(words) ?? restore.parse(words);
     if (isError(restoring)) return restoring;
-    keys.push({ slot: slotOfKey(key), db: isWrapped ? bytes.readUInt32LE(9) : null, restoring });
+    keys.push({
+      key,
+      bytes,
+      slot: slotOfKey(key),
+      db: isWrapped ? bytes.readUInt32LE(9) : null,
+      restoring,
+    });
   }
   return { term: Number(args.string(1)), session: args.string(2), keys };
 }
@@ -175,10 +187,16 @@ function runImport(context: RunContext, { term, session, keys }: ImportRequest):
     if ((db ?? 0) >= keyspace.count) return DATABASE_OUT_OF_RANGE;
   }
   const inner = new StepContext(context);
-  for (const { slot, db, restoring } of keys) {
+  for (const { key, bytes, slot, db, restoring } of keys) {
     inner.db = db === null ? context.db : keyspace.database(db);
-    const reply = restore.run(inner, restoring);
-    if (isError(reply)) return reply;
+    const mark = `${IMPORTED}${slot}:${inner.db.index}:${key}`;
+    const digest = keyspace.level < FOURTH_LEVEL ? null : `${session} ${sha1(bytes)}`;
+    // A repeated or delayed import must not undo what clients have written since the first one.
+    if (digest === null || storedText(keyspace, mark) !== digest) {
+      const reply = restore.run(inner, restoring);
+      if (isError(reply)) return reply;
+      if (digest !== null) keepText(keyspace, mark, digest);
+    }
     keepText(keyspace, IMPORT_TERM + slot, `${session} ${term}`);
   }
   return OK;

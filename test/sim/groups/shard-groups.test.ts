@@ -177,3 +177,25 @@ t.test('keys stay locked after a failure, until MIGRATE or the map ends it', asy
   cancel();
   t.equal(at(0, 'GET', '{b}2'), '2');
 });
+
+t.test('a repeated import does not undo what clients have written since the first', async (t) => {
+  const { at, talk, leader, open, cancel } = orchestrated(4, 1);
+  const asking = (...words) => talk(leader(1), ['ASKING'], words)[1];
+  at(0, 'MSET', 'b', 1, '{b}2', 5);
+  const [one, five] = [at(0, 'DUMP', 'b'), at(0, 'DUMP', '{b}2')];
+  const afterImport = (payload) => {
+    t.equal(at(1, 'RAFT.IMPORT', 1, 7, 'b', payload), 'OK');
+    return asking('GET', 'b');
+  };
+  open();
+  t.equal(afterImport(one), '1');
+  asking('INCR', 'b');
+  t.equal(afterImport(one), '2');
+  asking('DEL', 'b');
+  t.equal(afterImport(one), 'TRYAGAIN', 'a deleted key stays deleted');
+  t.equal(afterImport(five), '5', 'another value is stored');
+  asking('INCR', 'b');
+  cancel();
+  open();
+  t.equal(afterImport(five), '5', 'a new migration stores it again');
+});

@@ -1,4 +1,5 @@
 /** docs/sharding.md, "External sharding": an orchestrator moves one slot from group to group, key by key. */
+import { FOURTH_LEVEL } from '../../../../src/base/feature-level.ts';
 import type { Prng } from '../../../../src/base/prng.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { without } from '../../../../src/slots/ranges.ts';
@@ -8,7 +9,7 @@ import type { Group } from '../fleet.ts';
 import { slotOf } from '../keys.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
-import { hasStandalonePort, keepsLastingKeys } from '../settings.ts';
+import { hasStandalonePort, keepsLastingKeys, levelOf } from '../settings.ts';
 import { newHistory, pipelines } from './counters.ts';
 import { repeat } from './pace.ts';
 
@@ -20,6 +21,7 @@ const [STABLE, IMPORTING, MIGRATING] = [1, 2, 3];
 /** The other features need groups that talk to each other, or change what the orchestrator's map says. */
 const COMPATIBLE: ReadonlySet<string> = new Set([
   ...['external-sharding', 'pipelines', 'readers', 'transactions', 'watchers', 'locks', 'queues'],
+  ...['sorted-queues', 'stream-queues', 'stall'],
   ...['modelled', 'local', 'flood', 'replicas', 'sentinel', 'transfer', 'snapshot'],
   ...[
     'config-set',
@@ -144,6 +146,16 @@ async function moveSlot(run: Run, random: Prng, source: Group, session: number):
   run.count('slots moved key by key');
 }
 
+/**
+ * Below level 4, a repeated import replaces its key again, and the rules of released levels cannot change.
+ * There a client may write to the target only after the source has sent it there.
+ */
+async function mayWriteAtTarget(run: Run, key: string): Promise<boolean> {
+  if (levelOf(run.scenario) >= FOURTH_LEVEL) return true;
+  const source = run.fleet.holder(SLOT)?.leader;
+  return source !== undefined && (await run.ask(source, 'EXISTS', key)).error.startsWith('ASK ');
+}
+
 /** Asks any group, as a client does that has an outdated map or has been redirected by ASK. */
 async function useCounter(run: Run, random: Prng): Promise<void> {
   const node = pick(random, run.fleet.groups).leader;
@@ -157,7 +169,8 @@ async function useCounter(run: Run, random: Prng): Promise<void> {
     node,
     expects: /^ASK |^TRYAGAIN($| slots began to move)/,
   });
-  const results = await connection.send([...(random.chance(0.7) ? [['ASKING']] : []), [name, key]]);
+  const isAsking = random.chance(0.7) && (name === 'GET' || (await mayWriteAtTarget(run, key)));
+  const results = await connection.send([...(isAsking ? [['ASKING']] : []), [name, key]]);
   connection.close();
   const kind = name === 'INCR' ? 'incr' : 'get-counter';
   history.record(run, ++history.clients, { kind, key }, results.at(-1) as Result);
