@@ -10,6 +10,7 @@ import type { PlantedBug } from './planted.ts';
 export const coreBugs: readonly PlantedBug[] = [
   {
     name: 'term and vote are lost in a crash',
+    seed: 4,
     sabotage: {
       crash: (disk) => {
         disk.hardState = { term: asTerm(0), vote: NO_NODE };
@@ -18,6 +19,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the vote is lost in a crash',
+    seed: 15,
     sabotage: {
       crash: (disk) => {
         disk.hardState = { term: disk.hardState.term, vote: NO_NODE };
@@ -26,6 +28,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a durable entry is lost in a crash',
+    seed: 2,
     sabotage: {
       crash: (disk) => {
         if (disk.log.last > Math.max(1, disk.log.base.index)) disk.log.truncate(disk.log.last);
@@ -33,10 +36,15 @@ export const coreBugs: readonly PlantedBug[] = [
     },
   },
   { name: 'steps are reported durable before they are', sabotage: { persistedEarly: true } },
-  { name: 'reads are answered without a barrier', sabotage: { readsAtOnce: true } },
-  { name: 'configurations are proposed without asking', sabotage: { changesUnasked: true } },
+  { name: 'reads are answered without a barrier', seed: 182, sabotage: { readsAtOnce: true } },
+  {
+    name: 'configurations are proposed without asking',
+    seed: 3,
+    sabotage: { changesUnasked: true },
+  },
   {
     name: 'a follower acknowledges entries from its memory',
+    seed: 3,
     sabotage: {
       outgoing: (message, node) => {
         if (message.kind !== 'append-response' || !message.success) return message;
@@ -46,6 +54,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the hint of a refusal is taken as a match',
+    seed: 5,
     sabotage: {
       outgoing: (message) => {
         if (message.kind !== 'append-response' || message.success) return message;
@@ -55,6 +64,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'refused votes are granted',
+    seed: 7,
     sabotage: {
       outgoing: (message) =>
         message.kind === 'vote-response' && !message.preVote
@@ -64,6 +74,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'answers confirm barriers that are not yet asked for',
+    seed: 54,
     sabotage: {
       outgoing: (message) =>
         message.kind === 'heartbeat-response'
@@ -73,6 +84,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'leases are trusted for longer than they were promised',
+    seed: 54,
     sabotage: {
       outgoing: (message, node) =>
         message.kind === 'heartbeat-response' && message.leaseEnd > 0 && node.raft !== null
@@ -82,6 +94,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the leader tells everybody its whole commit index',
+    seed: 6,
     sabotage: {
       outgoing: (message, node) =>
         message.kind === 'heartbeat' && node.raft !== null
@@ -91,6 +104,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'newer configurations are lost in a restart',
+    seed: 4,
     sabotage: {
       restored: (restored) => ({
         ...restored,
@@ -100,6 +114,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the whole log is taken as committed after a restart',
+    seed: 5,
     sabotage: {
       restored: (restored) => ({ ...restored, commit: restored.log.last }),
     },
@@ -123,10 +138,12 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'votes go to any log',
+    seed: 5,
     patch: { prototype: TermIndex.prototype, key: 'isUpToDate', by: { value: () => true } },
   },
   {
     name: 'messages do not wait for term and vote',
+    seed: 2,
     patch: {
       prototype: RaftState.prototype,
       key: 'sendWhenHardStateDurable',
@@ -137,6 +154,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'candidates ask before their vote is durable',
+    seed: 2,
     patch: {
       prototype: RaftState.prototype,
       key: 'hardStateIsDurable',
@@ -147,6 +165,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a node that steps down forgets its vote',
+    seed: 3,
     patch: {
       prototype: RaftState.prototype,
       key: 'resetElectionTimer',
@@ -159,6 +178,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'what was sent counts as received',
+    seed: 2,
     patch: {
       prototype: Progress.prototype,
       key: 'sent',

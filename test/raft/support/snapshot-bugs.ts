@@ -24,6 +24,7 @@ const { snapshotSent, offerSnapshot } = Raft.prototype;
 export const snapshotBugs: readonly PlantedBug[] = [
   {
     name: 'the configuration is lost in a snapshot',
+    seed: 2,
     sabotage: {
       snapshotSent: (snapshot) => ({
         ...snapshot,
@@ -33,14 +34,17 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a snapshot resets the vote',
+    seed: 2,
     sabotage: { snapshotHardState: ({ term }) => ({ term, vote: NO_NODE }) },
   },
   {
     name: 'a snapshot resets the term',
+    seed: 2,
     sabotage: { snapshotHardState: ({ vote }) => ({ term: asTerm(0), vote }) },
   },
   {
     name: 'a snapshot moves commit back',
+    seed: 2,
     patch: {
       prototype: RaftState.prototype,
       key: 'beginAfter',
@@ -55,6 +59,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'entries beyond a snapshot stay in the log, though they conflict with it',
+    seed: 64,
     sabotage: { keepsSuffix: true },
     patch: {
       prototype: RaftState.prototype,
@@ -73,19 +78,27 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a snapshot is made of what is applied and not durable',
+    seed: 4,
     sabotage: { snapshotsAboveDurable: true },
   },
   {
     name: 'a snapshot is durable before the term in which it was committed',
+    seed: 21,
     sabotage: { snapshotsBeforeTerm: true },
   },
-  { name: 'the term in which a snapshot is offered is not told', sabotage: { termsUntold: true } },
+  {
+    name: 'the term in which a snapshot is offered is not told',
+    seed: 64,
+    sabotage: { termsUntold: true },
+  },
   {
     name: 'entries are taken in while a snapshot takes the place of the log',
+    seed: 297,
     sabotage: { takesWhileInstalling: true },
   },
   {
     name: 'a leader whose log was cut sends what is left as if it began with entry 1',
+    seed: 3,
     sabotage: {
       outgoing: (message, node) => {
         const rest = node.log.last - node.log.base.index;
@@ -111,6 +124,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a leader believes that a snapshot has arrived',
+    seed: 21,
     patch: {
       prototype: Raft.prototype,
       key: 'snapshotSent',
@@ -128,6 +142,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a node campaigns while it loads its state',
+    seed: 6,
     patch: {
       prototype: RaftState.prototype,
       key: 'mayCampaign',
@@ -154,6 +169,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the log stays when a crash comes between a snapshot and its place',
+    seed: 61,
     patch: {
       prototype: Disk.prototype,
       key: 'logIsBehindSnapshot',
@@ -162,6 +178,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a node that has what a snapshot has does not say so',
+    seed: 9,
     patch: {
       prototype: Raft.prototype,
       key: 'offerSnapshot',
