@@ -34,7 +34,7 @@ SMALL_BENCH := KEYS=20000 ROUNDS=1 TURNS=1 KILLS=1 TIME=5 DURATION=2 MEGABYTES=5
 FUZZ := $(addprefix keyspace/json/,parse select regex) commands/json/draft \
   resp/fuzz redis-files/import server/hostile-input conformance/conformance commands/numbers-differential commands/glob-differential \
   commands/search/query/search
-SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,runs/queue failover/seamless upgrades/divergence \
+SIMULATIONS := raft/random raft/witness slots/hand-over slots/commit/search $(addprefix sim/,swarm/clients/queues failover/seamless upgrades/divergence \
   bootstrap/first-starts witness/placement-runs groups/plain-clients)
 APPS := dist/test/system/applications/% dist/test/system/failover/%
 CRASHES := sim/disks/bound/making-way sim/disks/repair/crashes raftlog/segments/crashes sim/disks/crash-points sim/disks/crash-snapshots sim/disks/snapshot-faults sim/disks/damaged-snapshot sim/groups/power-cuts
@@ -54,7 +54,7 @@ PROGRAM_TESTS = $(filter $(addprefix dist/test/,$(addsuffix /%,system jepsen exa
 # A build of the commit FROM.
 PREVIOUS = $(CURDIR)/tmp/balsa-$(shell git rev-parse --short --verify '$(FROM)^{commit}')
 
-.PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
+.PHONY: help cluster cluster-clean build lint test bench bench-against bench-check swarm swarm-cover sim crashes fuzz conformance docs jepsen jepsen-quick jepsen-sharded jepsen-cross jepsen-matrix
 .PHONY: compile test-costs check-release conformance-json damage programs typecheck test-long coverage test-deploy test-engines previous upgrade apps applications examples example-clients example-raftlog clean
 
 help:  ## prints this
@@ -143,6 +143,9 @@ test-engines: build  ## changes the chart under writes, on a throw-away Kubernet
 swarm: build  ## one random search over all features, until Ctrl-C (SEED= ROUNDS= MINUTES= FEATURES= SCENARIO= PLANTED= LOG=no SHRINK=yes SHIPPED=no)
 	@node --enable-source-maps $(if $(filter yes,$(SHIPPED)),--import ./dist/test/sim/shipped/rewrite.js) \
 	  dist/test/sim/swarm/main.js $(call flags,SEED ROUNDS MINUTES FEATURES SCENARIO PLANTED LOG SHRINK KEEP_GOING)
+
+swarm-cover: build  ## adds scenarios to those that CI plays, until they cover every feature of the swarm
+	@node --enable-source-maps dist/test/sim/swarm/covering/main.js
 
 sim: build  ## the random simulations of single parts, by seed (SEED=1 ROUNDS=100)
 	@SEED=$(or $(SEED),1) ROUNDS=$(or $(ROUNDS),100) $(SUITE) -t 0 $(SIMULATIONS:%=dist/test/%.test.js)

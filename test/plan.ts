@@ -10,8 +10,16 @@ export type Costs = Readonly<Record<string, number>>;
 /** A file that costs more is run by `make test-long` instead of `make test`. */
 export const MAX_QUICK_SECONDS = 0.8;
 
-/** These are in `make test` whatever they cost: one real cluster of three nodes, and the project's rules. */
-export const ALWAYS_QUICK: readonly string[] = ['system/pubsub', 'tidy'];
+/**
+ * These are in `make test` whatever they cost: one real cluster of three nodes, one run of the swarm, and
+ * the project's rules.
+ */
+export const ALWAYS_QUICK: readonly string[] = [
+  'system/pubsub',
+  'sim/swarm/quick',
+  'sim/swarm/covering/set',
+  'tidy',
+];
 
 /**
  * These mostly wait for real processes, so they run beside the files that compute. Those have a lower

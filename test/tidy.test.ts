@@ -143,6 +143,7 @@ const ENTRY_POINTS: readonly string[] = [
   'test/engines/main.ts',
   'test/jepsen/main.ts',
   'test/sim/shipped/rewrite.ts',
+  'test/sim/swarm/covering/main.ts',
   'test/sim/swarm/main.ts',
   'test/conformance/json/main.ts',
   'test/jepsen/matrix.ts',

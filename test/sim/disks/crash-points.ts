@@ -38,6 +38,8 @@ export interface EnumerationOptions {
   readonly takesTurns?: boolean;
   /** Crashes only at every so many points. Default: 1. */
   readonly stride?: number;
+  /** Begins at this point, and takes the earlier ones last. Default: 1. */
+  readonly first?: number;
   /** Stops at the first problem. */
   readonly isOneEnough?: boolean;
 }
@@ -59,7 +61,8 @@ export function enumerateCrashes(scenario: Scenario, options: EnumerationOptions
   const lines = new Set<string>();
   const found: Enumerated = { points, crashes: 0, problems: [], lines };
   const variants = variantsOf(options);
-  for (let point = 1; point <= points; point += stride) {
+  for (let i = 0; i < points; i += stride) {
+    const point = 1 + (((options.first ?? 1) - 1 + i) % points);
     for (const [number, { title, kind, tear }] of variants.entries()) {
       if (takesTurns && (point + seed) % variants.length !== number) continue;
       const trial = new Trial({ ...scenario, seed });

@@ -54,13 +54,15 @@ export interface FaultOptions {
   readonly lasts?: boolean;
   /** Strikes only every so many calls. Default: 1. */
   readonly stride?: number;
+  /** Stops at the first problem. */
+  readonly isOneEnough?: boolean;
 }
 
 /** Repeats the run for every call that a fault can strike. */
 export function enumerateFaults(
   run: FaultRun,
   fault: DiskFault,
-  { path = STORE, lasts = false, stride = 1 }: FaultOptions = {},
+  { path = STORE, lasts = false, stride = 1, isOneEnough = false }: FaultOptions = {},
 ): FaultPoints {
   const found: FaultPoints = { points: 0, ends: 0, problems: [] };
   const first = fault.only === 'even' ? 2 : 1;
@@ -89,7 +91,7 @@ export function enumerateFaults(
       const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
       const what = `${fault.kind} ${fault.code} ${point}${lasts ? ' lasting' : ''}`;
       found.problems.push(`${run.title}: ${what}: ${text}`);
-      if (!hasStruck()) return found;
+      if (isOneEnough || !hasStruck()) return found;
     }
     found.points++;
   }

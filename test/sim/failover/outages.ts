@@ -8,15 +8,14 @@ const LONG = 12_000;
 
 /**
  * An outage that spares the process of `home`, and leaves it without a majority for less than the hold time.
- * It is over when this returns.
+ * It is over when this returns. `names` narrows the kinds of outage.
  */
-export function outage(cluster, home) {
+export function outage(cluster, home, names = Object.keys(OUTAGES)) {
   const { random, network } = cluster.simulation;
   const leader = cluster.leader() ?? home;
   const others = cluster.nodes.filter((node) => node !== home);
   const victim = leader === home ? others[random.below(others.length)] : leader;
-  const kinds = Object.values(OUTAGES);
-  const kind = kinds[random.below(kinds.length)];
+  const kind = OUTAGES[names[random.below(names.length)]];
   const lost = { kill: victim, powerCut: victim, pause: leader, leaderCutOff: leader }[kind.name];
   const mayLast = lost !== undefined && lost !== home && isMinority(lost);
   const duration = mayLast && random.chance(0.15) ? LONG : HOLD - 1 - random.below(HOLD - 50);

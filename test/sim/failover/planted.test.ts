@@ -16,5 +16,5 @@ function search(run, pattern) {
 
 t.test('found: a node misses its write in the log, and sends it again', { skip }, async (t) => {
   t.capture(Fates.prototype, 'ended', () => {});
-  t.type(search(seamless, /^(INCR|EVAL).*: \d+ instead of \d+/), 'string');
+  t.type(search(seamless, /^Error: (INCR|EVAL).*: \d+ instead of \d+/), 'string');
 });

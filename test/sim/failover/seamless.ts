@@ -1,6 +1,6 @@
 import { Simulation } from '../machine/sim-world.ts';
-import { CheckedCluster } from '../runs/checked-cluster.ts';
 import { pass, plain } from '../scene.ts';
+import { CheckedCluster } from './checked-cluster.ts';
 import { outage } from './outages.ts';
 
 const OUTAGES = 5;
@@ -72,7 +72,8 @@ class Clients {
       if (typeof expected === 'function' && isValue) expected(reply);
       else if (JSON.stringify(reply) !== JSON.stringify(expected) && !isSkipped) {
         const at = this.cluster.simulation.now;
-        this.problems.push(`${words.join(' ')}: ${reply} instead of ${expected}, at ${at} ms`);
+        // This ends the run: after one wrong count, all later ones would be wrong too.
+        throw new Error(`${words.join(' ')}: ${reply} instead of ${expected}, at ${at} ms`);
       }
       done();
     });
@@ -183,7 +184,7 @@ function oneGroup(simulation, options) {
 }
 
 /** One run: a majority is back within the hold time, so the clients must see nothing but slow replies. */
-export function seamless(seed, makeCluster = oneGroup) {
+export function seamless(seed, makeCluster = oneGroup, outages = undefined) {
   const simulation = new Simulation({ seed });
   const { random } = simulation;
   const cluster = makeCluster(simulation, [
@@ -205,7 +206,7 @@ export function seamless(seed, makeCluster = oneGroup) {
       const { replies } = clients;
       cluster.until('the clients go on', () => clients.replies > replies + 100);
       pass(cluster, random.below(500));
-      outage(cluster, home);
+      outage(cluster, home, outages);
     }
     clients.isStopped = true;
     cluster.until('all is answered', () => clients.running === 0);

@@ -1,5 +1,5 @@
 import { slotOfKey } from '../../../src/slots/key-slot.ts';
-import { CheckedCluster } from '../runs/checked-cluster.ts';
+import { CheckedCluster } from '../failover/checked-cluster.ts';
 import { Invariants } from './invariants.ts';
 import { ShardedCluster } from './sharded-cluster.ts';
 

@@ -4,8 +4,8 @@ import { Outcomes } from '../../../src/replica/outcomes/outcomes.ts';
 import { KEYS, seamless } from '../failover/seamless.ts';
 import { MovingCluster } from './moving-cluster.ts';
 
-/** Few runs lose the reply to a write that has run, so the search begins with one that does. */
-const FIRST_SEED = 11;
+/** In some runs another command than an increment is the first to run twice. */
+const FIRST_SEED = 4;
 const SEEDS = 10;
 const skip = process.env['PLANTED'] === 'no';
 
@@ -19,7 +19,9 @@ function search(run, pattern) {
 
 t.test('found: a group forgets what it has run for the node of another', { skip }, async (t) => {
   t.capture(Outcomes.prototype, 'of', () => ({ outcomes: [], droppedUpTo: 0 }));
-  const run = (seed) =>
-    seamless(seed, (simulation, options) => new MovingCluster(simulation, options, KEYS));
-  t.type(search(run, /^(INCR|EVAL).*: \d+ instead of \d+/), 'string');
+  const twoGroups = (simulation, options) =>
+    Object.assign(new MovingCluster(simulation, options, KEYS, [1, 1]), { isMoving: false });
+  // This outage loses the replies to writes that have run.
+  const run = (seed) => seamless(seed, twoGroups, ['homeDeaf']);
+  t.type(search(run, /^Error: (INCR|EVAL).*: \d+ instead of \d+/), 'string');
 });

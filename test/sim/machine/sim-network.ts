@@ -31,8 +31,6 @@ export interface NetworkHost {
 export class SimNetwork {
   readonly options: NetworkOptions;
   readonly random: Prng;
-  /** When connections were last swallowed. */
-  swallowedAt: number = Number.NEGATIVE_INFINITY;
   /** Sees each connection that a process asks for, and may change it. */
   dial: (from: ProcessNetwork, to: Endpoint) => Endpoint = (_from, to) => to;
   readonly #kernel: SimKernel;
@@ -101,15 +99,6 @@ export class SimNetwork {
     return this.#link(from, to).cut;
   }
 
-  /** Whether some machine is now unreachable for this one, or cannot reach it. */
-  isTouched(name: string): boolean {
-    const { index } = this.#host(name);
-    for (const [key, link] of this.#links) {
-      if (!link.open && (key >> 16 === index || (key & 65_535) === index)) return true;
-    }
-    return false;
-  }
-
   /** For this many milliseconds nothing gets from `from` to `to`; then everything does. */
   clog(from: string, to: string, milliseconds: number): void {
     this.#note(`clog ${from} to ${to}`);
@@ -152,7 +141,6 @@ export class SimNetwork {
    */
   swallowConnections(a: string, b: string): void {
     this.#note(`swallow ${a} ${b}`);
-    this.swallowedAt = this.#kernel.now;
     const far = this.#host(b);
     for (const socket of this.#host(a).current?.sockets() ?? []) {
       const { peer } = socket;

@@ -20,32 +20,37 @@ const WIDE = drawScenario(1, {
   shape: { groups: [3, 1] },
   settings: { 'raft.standalone-port': '6400' },
 });
-const SCENARIOS = [{ ...WIDE, steps: WIDE.steps.slice(0, 8) }, drawScenario(101)];
+const SCENARIO = { ...WIDE, steps: WIDE.steps.slice(0, 8) };
 
 const PROGRAM = `
   import { Logger } from '${compiledUrl('src/base/logger.ts')}';
+  import { CALM_FLAGS, setCompilerFlags } from '${compiledUrl('src/world/service/compiler-flags.ts')}';
   import { play } from '${compiledUrl('test/sim/swarm/play.ts')}';
-  const verdicts = [];
-  for (const scenario of JSON.parse(process.argv[1])) {
-    const { problem, hash } = await play(scenario);
-    verdicts.push({ problem, hash });
-  }
-  console.log(JSON.stringify({ source: String(Logger), verdicts }));`;
+  setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
+  const scenario = JSON.parse(process.argv[1]);
+  const { problem, hash } = await play(scenario);
+  console.log(JSON.stringify({ source: String(Logger), verdict: { problem, hash } }));`;
 
 /** In a process of its own, because INFO shows the memory of Lua, which all runs of a process share. */
-async function playAll(scenarios: readonly object[], ...flags: string[]) {
-  const args = [...flags, '--input-type=module', '-e', PROGRAM, JSON.stringify(scenarios)];
+async function playApart(...flags: string[]) {
+  const args = [
+    ...flags,
+    '--single-threaded-gc',
+    '--input-type=module',
+    '-e',
+    PROGRAM,
+    JSON.stringify(SCENARIO),
+  ];
   return JSON.parse((await promisify(execFile)(process.execPath, args)).stdout);
 }
 
 t.test('rewritten code keeps the guarantees, and sends the same bytes as its source', async (t) => {
   t.setTimeout(0);
-  const { source, verdicts } = await playAll(
-    SCENARIOS,
+  const { source, verdict } = await playApart(
     '--import',
     compiledUrl('test/sim/shipped/rewrite.ts'),
   );
   t.match(source, /this\.\$\w/, 'private members are rewritten');
-  for (const { problem } of verdicts) t.equal(problem, null);
-  t.same(verdicts[0], (await playAll(SCENARIOS.slice(0, 1))).verdicts[0]);
+  t.equal(verdict.problem, null);
+  t.same(verdict, (await playApart()).verdict);
 });

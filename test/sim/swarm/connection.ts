@@ -2,7 +2,7 @@ import type { Prng } from '../../../src/base/prng.ts';
 import { isError, type PushReply, type Reply } from '../../../src/resp/reply.ts';
 import type { SimMachine } from '../machine/sim-machine.ts';
 import { plain } from '../scene.ts';
-import { type Outcome, type Place, SimClient } from '../sim-client.ts';
+import { type Departure, type Outcome, type Place, SimClient } from '../sim-client.ts';
 import { judge, REFUSAL, tally } from './checks/errors.ts';
 import { REPLY_LOST } from './checks/exemptions.ts';
 import type { Expected } from './checks/trial.ts';
@@ -25,6 +25,8 @@ export interface Result {
   /** The text of an error reply, or why there is no reply; empty otherwise. */
   readonly error: string;
   readonly isAnswered: boolean;
+  /** For a command without a reply: when its connection died unnoticed, if it did. */
+  readonly silentSince?: number | null;
   readonly start: number;
   readonly end: number;
   readonly place: Place;
@@ -79,16 +81,16 @@ export class Connection {
     return (await this.send([words]))[0];
   }
 
-  /** Sends them together. */
-  async send(commands: readonly Words[]): Promise<Result[]> {
+  /** Sends them together, or the first one `gap` ms ahead of the others. */
+  async send(commands: readonly Words[], gap = 0): Promise<Result[]> {
     if (!this.isOpen) this.close();
     const failed = this.#client === null ? await this.#open() : undefined;
     const results =
       failed === undefined
-        ? await this.#exchange(commands)
+        ? await this.#exchange(commands, { gap })
         : commands.map((words): Result => ({ ...failed, words, kind: 'refused' }));
     const last = results.findLast(({ kind }) => kind !== 'done');
-    this.#hasFailed = last !== undefined;
+    this.#hasFailed = (last ?? failed) !== undefined;
     if (last === undefined) return results;
     const [, host = ''] = /MOVED \d+ (.+):\d+$/.exec(results.find(isMoved)?.error ?? '') ?? [];
     this.#redirect =
@@ -98,9 +100,13 @@ export class Connection {
     return results;
   }
 
-  close(): void {
-    this.#client?.close();
-    this.#client = null;
+  /** After a half-close it still reads replies, and must be closed again. */
+  close(how: Departure = 'close'): void {
+    if (how === 'half-close') this.#client?.disconnect(how);
+    else {
+      this.#client?.close(how);
+      this.#client = null;
+    }
   }
 
   get #isForeign(): boolean {
@@ -126,7 +132,9 @@ export class Connection {
     this.#usedAt = this.#run.now;
     const { requirepass } = node.settings;
     const login = requirepass === undefined ? ['PING'] : ['AUTH', requirepass];
-    const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])], true);
+    const results = await this.#exchange([login, ...asTool, ...(greeting?.() ?? [])], {
+      isGreeting: true,
+    });
     // While it was connecting, another cluster may have taken the address.
     const failed = this.isOpen
       ? results.find(({ error }) => error !== '')
@@ -146,7 +154,7 @@ export class Connection {
     return pick(this.#random, good.length > 0 ? good : this.#run.fleet.all.slice(0, 1));
   }
 
-  async #exchange(commands: readonly Words[], isGreeting = false): Promise<Result[]> {
+  async #exchange(commands: readonly Words[], { isGreeting = false, gap = 0 }): Promise<Result[]> {
     const run = this.#run;
     const [client, node, start] = [this.#client as SimClient, this.#node as Node, run.now];
     const wasVoter = node.isVoter;
@@ -161,7 +169,14 @@ export class Connection {
         });
         place.order = sent.order;
       });
-    const results = await Promise.all(commands.map(one));
+    const later = async (words: Words): Promise<Result> => {
+      await run.sleep(gap);
+      if (client.connection !== 1) client.close();
+      return one(words);
+    };
+    const results = await Promise.all(
+      commands.map((words, i) => (gap > 0 && i > 0 ? later(words) : one(words))),
+    );
     const { expects } = this.#options;
     const context = {
       wasVoter,
@@ -188,10 +203,13 @@ function isMoved({ error }: Result): boolean {
   return error.includes('MOVED ');
 }
 
-function read(outcome: Outcome): Pick<Result, 'kind' | 'reply' | 'value' | 'error' | 'isAnswered'> {
+function read(
+  outcome: Outcome,
+): Pick<Result, 'kind' | 'reply' | 'value' | 'error' | 'isAnswered' | 'silentSince'> {
   if (outcome.kind !== 'reply') {
     const kind = outcome.kind === 'unsent' ? 'refused' : 'unknown';
-    return { kind, reply: null, value: null, error: outcome.reason, isAnswered: false };
+    const { reason, silentSince } = outcome;
+    return { kind, reply: null, value: null, error: reason, isAnswered: false, silentSince };
   }
   const { reply } = outcome;
   const error = isError(reply) ? reply.text : '';

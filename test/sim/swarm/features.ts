@@ -39,7 +39,7 @@ import { flood } from './clients/flood.ts';
 import { local } from './clients/local.ts';
 import { locks } from './clients/locks.ts';
 import { crossModelled, modelled } from './clients/modelled.ts';
-import { queues } from './clients/queues.ts';
+import { QUEUES } from './clients/queues.ts';
 import { replicas } from './clients/replicas.ts';
 import { scripts } from './clients/scripts.ts';
 import { standaloneCache, standaloneKeys, standaloneSettings } from './clients/standalone.ts';
@@ -53,9 +53,18 @@ import { failingSnapshots, fullDisk, slowDisk } from './faults/disks.ts';
 import { lostDisk, lostGroup, reusedAddress } from './faults/losses.ts';
 import { fullMemory } from './faults/memory.ts';
 import { deadMinority } from './faults/minority.ts';
-import { awayAndBack, cut, lag, partition, reset } from './faults/network.ts';
+import { awayAndBack, cut, isolation, lag, partition, reset } from './faults/network.ts';
 import { poisonedEntry } from './faults/poison.ts';
-import { absence, busy, crash, hungGroup, pause, powerCut, relay } from './faults/processes.ts';
+import {
+  absence,
+  busy,
+  crash,
+  hungGroup,
+  pause,
+  powerCut,
+  relay,
+  stall,
+} from './faults/processes.ts';
 import { rollback } from './faults/rollback.ts';
 import { skippedEntries } from './faults/skipped-entries.ts';
 import { smallVolumes } from './faults/volumes.ts';
@@ -73,7 +82,7 @@ const CROSS_GROUP: readonly Feature[] = [
 
 export const CLIENTS: readonly Feature[] = [
   ...[pipelines, readers, sweep, transactions, watchers],
-  ...[locks, queues, families, modelled, scripts, local, flood, replicas],
+  ...[locks, ...QUEUES, families, modelled, scripts, local, flood, replicas],
   ...[standaloneKeys, standaloneCache, standaloneSettings, keyBrowser],
   ...CROSS_GROUP,
   crossVectors,
@@ -92,8 +101,8 @@ export const ACTIONS: readonly Feature[] = [
 ];
 
 export const FAULTS: readonly Feature[] = [
-  ...[crash, absence, deadMinority, powerCut, relay, pause, hungGroup, busy],
-  ...[partition, cut, lag, reset, awayAndBack],
+  ...[crash, absence, deadMinority, powerCut, relay, pause, stall, hungGroup, busy],
+  ...[partition, isolation, cut, lag, reset, awayAndBack],
   ...[damage, damageAll, rollback, skippedEntries],
   ...[slowDisk, fullMemory, fullDisk, smallVolumes, failingSnapshots],
   ...DEPLOYMENTS.faults,

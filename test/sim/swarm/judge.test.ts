@@ -3,8 +3,9 @@ import t from 'tap';
 import { ErrorReply } from '../../../src/resp/reply.ts';
 import { judge } from './checks/errors.ts';
 import { isErrorOfCommand } from './clients/command-errors.ts';
-import { BUGS } from './planted/bugs.ts';
+import { bugNamed } from './planted/bugs.ts';
 import { initialize, load, sourcesWith } from './planted/loader.ts';
+import { PATCHES } from './planted/patches.ts';
 import { Report } from './report.ts';
 import { kindOf } from './shrink.ts';
 import { story } from './story.ts';
@@ -35,6 +36,7 @@ t.test('only the loss of a majority excuses a timeout, and only for its keys', (
     { groups: [1, 3] },
     async (run, [node, { group }]) => {
       await run.sleep(7000);
+      t.notOk(accepts(run, node, '{a}'), 'without any fault');
       run.conditions.begin('outage');
       t.ok(accepts(run, node, '{a}', { reply: 1 }));
       t.notOk(accepts(run, node, '{a}', { reply: 1, took: 4500 }), 'a late reply');
@@ -91,8 +93,8 @@ t.test('a search with many excuses, or with a fault that does little, is too wea
 });
 
 t.test('each bug for PLANTED still fits the source', async (t) => {
-  for (const name of Object.keys(BUGS)) t.doesNotThrow(() => sourcesWith(name), name);
-  t.throws(() => sourcesWith('other'), /Unknown bug 'other': choose one of proxies-give-up/);
+  for (const name of Object.keys(PATCHES)) t.doesNotThrow(() => sourcesWith(name), name);
+  t.throws(() => bugNamed('other'), /Unknown bug 'other': choose one of proxies-give-up/);
 });
 
 t.test('only the modules of a planted bug are replaced', async (t) => {

@@ -4,7 +4,7 @@ import { readFileSync, writeSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { CALM_FLAGS, setCompilerFlags } from '../../../src/world/service/compiler-flags.ts';
 import type { Scenario } from './feature.ts';
-import { plant } from './planted/loader.ts';
+import { patchSources } from './planted/loader.ts';
 import { Report } from './report.ts';
 import type { Problem } from './run.ts';
 
@@ -27,12 +27,18 @@ const { values } = parseArgs({
 
 // Each seed runs other code, so V8 would spend a third of the time on optimizing.
 setCompilerFlags({ ...CALM_FLAGS, inlining: 200 });
-// A bug must be planted before the server is loaded.
-if (values.planted !== undefined) plant(values.planted);
+// Sources must be patched before the server is loaded.
+if (values.planted !== undefined) patchSources(values.planted);
 const { FAULTS, featureNamed } = await import('./features.ts');
 const { play } = await import('./play.ts');
 const { drawScenario, scenarioText } = await import('./scenario.ts');
 const { kindOf, shrink } = await import('./shrink.ts');
+const { replaceMethod } = await import('./planted/bug.ts');
+const { bugNamed } = await import('./planted/bugs.ts');
+
+const bug = values.planted === undefined ? {} : bugNamed(values.planted);
+const plant = bug.node;
+replaceMethod(bug);
 
 function print(text: string): void {
   console.log(text);
@@ -59,7 +65,11 @@ async function report(scenario: Scenario, problem: Problem): Promise<void> {
   print(
     `Repeat it with: make swarm SEED=${scenario.seed} ROUNDS=1${features}${planted} LOG=yes SHRINK=no\nShrinking ...`,
   );
-  const short = await shrink(scenario, problem, async (one) => (await play(one)).problem);
+  const short = await shrink(
+    scenario,
+    problem,
+    async (one) => (await play(one, { plant })).problem,
+  );
   print(`  ${short.problem.check}: ${short.problem.text.split('\n')[0]}`);
   print(
     `Save this as a file, and run make swarm SCENARIO=file${planted}:\n${scenarioText(short.scenario)}`,
@@ -89,7 +99,7 @@ async function search(): Promise<void> {
     `${(virtualMs / 60_000).toFixed(0)} simulated minutes in ${cpuSeconds().toFixed(0)} s of CPU time`;
   for (const scenario of scenarios()) {
     if (values.log === 'yes') print(scenarioText(scenario));
-    const verdict = await play(scenario, values.log === 'yes' ? { log: print } : {});
+    const verdict = await play(scenario, values.log === 'yes' ? { plant, log: print } : { plant });
     runs++;
     total.add(verdict.report);
     virtualMs += verdict.virtualMs;

@@ -108,4 +108,9 @@ export const SETTINGS: readonly Setting[] = [
     chance: ({ features }) => (features.includes('key-browser') ? 1 : 0),
     draw: () => ({ 'http-port': '8080' }),
   },
+  {
+    // With it, the machines of workers may die silently.
+    chance: ({ features }) => (features.some((name) => name.endsWith('queues')) ? 0.5 : 0),
+    draw: () => ({ 'tcp-keepalive': '1' }),
+  },
 ];

@@ -1,30 +1,20 @@
 import t from 'tap';
+import { playCovering } from './covering/parts.ts';
 import { ACTIONS, CLIENTS, FAULTS } from './features.ts';
+import { scenarioOf } from './outline.ts';
 import { play } from './play.ts';
 import { drawScenario, scenarioText } from './scenario.ts';
 import { shrink } from './shrink.ts';
 import { story } from './story.ts';
 
-/** `make swarm` searches further. */
-const FIRST = Number(process.env['SEED'] ?? 1);
-const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
-
-t.test(
-  `seeds ${FIRST} to ${FIRST + ROUNDS - 1}: the guarantees hold where features meet`,
-  async (t) => {
-    t.setTimeout(0);
-    let acknowledged = 0;
-    for (let seed = FIRST; seed < FIRST + ROUNDS; seed++) {
-      const { problem, counts } = await play(drawScenario(seed));
-      t.equal(problem, null, `make swarm SEED=${seed} ROUNDS=1`);
-      acknowledged += counts['acknowledged'] ?? 0;
-    }
-    t.ok(acknowledged > ROUNDS * 100, `${acknowledged} operations were acknowledged`);
-  },
-);
+t.test('a stored scenario fails if a step that it promises takes no effect', async (t) => {
+  const scenario = scenarioOf({ groups: [1], clients: [], steps: ['snapshot', 'move'] });
+  const { failure } = await playCovering({ ...scenario, effects: ['snapshot', 'move'] });
+  t.match(failure, /^No step of move takes effect .* run make swarm-cover/);
+});
 
 t.test('every feature is drawn', async (t) => {
-  const scenarios = Array.from({ length: 300 }, (_, seed) => drawScenario(seed));
+  const scenarios = Array.from({ length: 1000 }, (_, seed) => drawScenario(seed));
   const drawn = scenarios.flatMap(({ clients, steps }) => [...clients, ...steps]);
   const names = [...CLIENTS, ...ACTIONS, ...FAULTS].map(({ name }) => name);
   t.same([...new Set(drawn.map(({ name }) => name))].sort(), names.sort());

@@ -112,10 +112,11 @@ export const follow: Feature = {
     );
     if (group === undefined || tag === undefined || followers.has(group)) return false;
     followers.add(group);
+    const start = run.now;
     if (random.chance(0.4)) {
       await followRedis(run, random, group, tag);
       followers.delete(group);
-      return;
+      return run.conditions.held(['following'], start);
     }
     const source = await startSource(run);
     const prefix = `{${tag}}${source.name}:`;
@@ -128,6 +129,7 @@ export const follow: Feature = {
     await run.sleep(QUIET);
     if (asked?.error === '' && random.chance(0.8)) await cutOver(run, group, source, prefix);
     followers.delete(group);
+    return asked?.error === '';
   },
   async repair(run) {
     for (const { leader } of run.fleet.groups) {

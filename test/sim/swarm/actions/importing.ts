@@ -70,12 +70,15 @@ export const importFile: Feature = {
     put(machine.world.files, 'dump.rdb', redisFile());
     const args = ['import', '--to', node.at, '--replace', 'dump.rdb'];
     if (random.chance(0.15)) args.push('--no-undo');
+    const loads = run.conditions.count(['load']);
     let isRunning = true;
     const killed = random.chance(0.7) ? midway(run, random, () => isRunning) : undefined;
     const { status } = await admin(run, args, { machine, killed });
     isRunning = false;
+    const hasBegun = run.conditions.count(['load']) > loads;
     if (status === 0) await examine(run, 'completed');
     else if (random.chance(0.7)) await run.hold(duration(random)).then(() => abort(run, random));
+    return hasBegun;
   },
 };
 
@@ -89,8 +92,9 @@ export const halfImport: Feature = {
   async run(run, random) {
     const leader = anyGroup(run, random)?.leader;
     if (leader === undefined) return false;
-    await run.ask(leader, 'RAFT.LOAD', 'BEGIN', `${random.uint32()}`, 'REPLACE');
+    const { error } = await run.ask(leader, 'RAFT.LOAD', 'BEGIN', `${random.uint32()}`, 'REPLACE');
     await run.hold(random.below(10_000));
     await abort(run, random);
+    return error === '';
   },
 };

@@ -40,6 +40,14 @@ export async function awaitSafeToLose(run: Run, random: Prng): Promise<Node | un
   return awaitTarget(run, () => pick(random, run.fleet.nodes.filter(isSafe)));
 }
 
+/** Judges the result of a command, or of `balsa-admin`. */
+function isSuccess(result?: {
+  readonly value?: unknown;
+  readonly status?: number | null;
+}): boolean {
+  return result?.value === 'OK' || result?.status === 0;
+}
+
 /** For an action after which members may leave and exit. */
 export async function removing<T>(run: Run, task: () => Promise<T>): Promise<T> {
   const removals = run.state(newRemovals);
@@ -48,7 +56,7 @@ export async function removing<T>(run: Run, task: () => Promise<T>): Promise<T> 
   const result = await run.conditions.during('outage', task);
   removals.running--;
   // After a reply or an exit status of success, nothing of it is left to happen.
-  if (result?.value !== 'OK' && result?.status !== 0) removals.endedAt = run.now;
+  if (!isSuccess(result)) removals.endedAt = run.now;
   return result;
 }
 
@@ -94,15 +102,17 @@ function isMissed({ fleet }: Run, { address }: Node): boolean {
   return fleet.groups.some(({ voters }) => voters.some(({ host }) => host === address.host));
 }
 
-async function joinTo(run: Run, node: Node, group: Group): Promise<void> {
+async function joinTo(run: Run, node: Node, group: Group): Promise<boolean> {
   const voters = group.nodes.filter(({ isVoter }) => isVoter);
   const addresses = voters.map(({ at }) => at);
   // As such a member's warning asks: without its files it would found another cluster.
   for (const { settings, at } of group.nodes)
     if (settings['raft.peers'] === at && at !== node.at)
       settings['raft.peers'] = `${at},${node.at}`;
-  if (addresses.length > 0)
-    await naming(run, voters, () => run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses));
+  if (addresses.length === 0) return false;
+  return isSuccess(
+    await naming(run, voters, () => run.ask(node, 'RAFT.CLUSTER', 'JOIN', ...addresses)),
+  );
 }
 
 /** docs/operating.md, "Replace a node"; and a third vote for two members that have no witness. */
@@ -159,7 +169,8 @@ export const join: Feature = {
   async run(run, random) {
     const group = anyGroup(run, random);
     if (group === undefined || group.voters.length >= 5) return false;
-    for (const node of await emptyNodes(run, 1)) await joinTo(run, node, group);
+    const [node] = await emptyNodes(run, 1);
+    return node !== undefined && joinTo(run, node, group);
   },
 };
 
@@ -187,7 +198,7 @@ export const remove: Feature = {
     const canSpare = ({ isWhole, voters }: Group): boolean => isWhole && voters.length >= 3;
     if (!run.fleet.groups.some(canSpare)) await join.run(run, random);
     const group = await awaitTarget(run, () => pick(random, run.fleet.groups.filter(canSpare)));
-    return group !== undefined && removeAny(run, random, group);
+    return group !== undefined && isSuccess(await removeAny(run, random, group));
   },
 };
 
@@ -203,7 +214,7 @@ export const replace: Feature = {
     await joinTo(run, node, group);
     const isIn = (): boolean => node.group === group && node.isVoter && group.isWhole;
     const hasJoined = await run.tasks.until(isIn, 5000);
-    return hasJoined && !run.isCalming && removeAny(run, random, group);
+    return hasJoined && !run.isCalming && isSuccess(await removeAny(run, random, group));
   },
 };
 

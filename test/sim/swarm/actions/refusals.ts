@@ -12,10 +12,11 @@ export const clientPause: Feature = {
     if (node === undefined) return false;
     const duration = between(random, 100, 4000);
     const end = run.availability.slowDown([node]);
-    await run.ask(node, 'CLIENT', 'PAUSE', `${duration}`, 'WRITE');
+    const { error } = await run.ask(node, 'CLIENT', 'PAUSE', `${duration}`, 'WRITE');
     await run.sleep(0.8 * duration);
     await Promise.all([status.run(run, random), run.sleep(0.2 * duration)]);
     end();
+    return error === '';
   },
 };
 

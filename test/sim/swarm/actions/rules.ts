@@ -33,5 +33,6 @@ export const placementRule: Feature = {
       ? run.conditions.during('moving', () => change('--gather'))
       : change());
     if (status === 0) run.count(old ? 'rules dropped' : 'rules added');
+    return status === 0;
   },
 };

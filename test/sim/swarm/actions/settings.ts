@@ -1,6 +1,7 @@
 import { admin } from '../admin.ts';
 import { anyNode } from '../faults/targets.ts';
 import type { Feature } from '../feature.ts';
+import type { Node } from '../fleet.ts';
 import { pick } from '../random.ts';
 import { levelOf } from '../settings.ts';
 
@@ -35,6 +36,7 @@ export const configSet: Feature = {
     if (node === undefined) return false;
     const { error, kind } = await run.ask(node, 'CONFIG', 'SET', name, pick(random, values));
     if (kind === 'done' && error !== '') run.fail('error', `${error}, for CONFIG SET ${name}`);
+    return error === '';
   },
 };
 
@@ -49,6 +51,9 @@ export const raiseLevel: Feature = {
       await run.ask(node, 'CONFIG', 'SET', 'raft.max-feature-level', '0');
       await run.hold(random.below(300));
     }
+    const hasRisen = ({ replica }: Node): boolean =>
+      replica?.keyspace.level > levelOf(run.scenario);
+    return run.tasks.until(() => run.fleet.nodes.some(hasRisen), NOTICE, 100);
   },
 };
 
@@ -57,8 +62,12 @@ export const snapshot: Feature = {
   chance: 0.4,
   async run(run, random) {
     const node = anyNode(run, random);
-    if (node)
-      await run.ask(node, ...pick(random, [['RAFT.DEBUG', 'COMPACT'], ['BGSAVE'], ['SAVE']]));
+    if (node === undefined) return false;
+    const { error } = await run.ask(
+      node,
+      ...pick(random, [['RAFT.DEBUG', 'COMPACT'], ['BGSAVE'], ['SAVE']]),
+    );
+    return error === '';
   },
 };
 

@@ -41,6 +41,7 @@ async function moveSome(run: Run, random: Prng, source?: Group, target?: Group):
     run.ask(leader, 'RAFT.SLOTS', 'MOVE', target.id, ...slots.map(String)),
   );
   if (error === '') run.count('slots moved', slots.length);
+  if (error.includes('was cancelled')) run.count('moves cancelled');
   const excuses = REFUSALS.find(([pattern]) => pattern.test(error))?.[1] ?? null;
   // A move may wait for others, and for a backup.
   if (excuses === null || !isAnswered || run.conditions.held(excuses, start)) return;
@@ -73,9 +74,17 @@ export const cancel: Feature = {
   chance: 0.15,
   fits: isSharded,
   async run(run, random) {
-    await run.tasks.until(() => run.fleet.groups.some(({ slots }) => slots?.isMoving), 1000, 1);
-    const leader = anyGroup(run, random)?.leader;
+    const findSource = (): Group | undefined =>
+      run.fleet.groups.find(({ leader }) => leader?.server?.groups.moves.isIdle === false);
+    const before = run.counts['moves cancelled'];
+    // A move takes milliseconds, so there is rarely one to cancel unless this step starts it.
+    const moving = findSource() ? undefined : move.run(run, random);
+    await run.tasks.until(findSource, 1000, 1);
+    await run.sleep(random.float() * pick(random, [0, 2, 8]));
+    const leader = (findSource() ?? anyGroup(run, random))?.leader;
     if (leader) await run.ask(leader, 'RAFT.SLOTS', 'CANCEL', `0-${SLOTS - 1}`);
+    await moving;
+    return run.counts['moves cancelled'] !== before;
   },
 };
 
@@ -98,11 +107,12 @@ export const addGroup: Feature = {
     // The MEET may have taken so long that it has met another server at that address.
     if (!String(name.value).startsWith(source.id)) {
       await run.ask(node, 'CLUSTER', 'RESET');
-      return;
+      return false;
     }
     const founded = await run.ask(node, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', String(name.value));
     run.fleet.poll();
     if (founded.error === '') await moveSome(run, random, source, node.group ?? undefined);
+    return founded.error === '';
   },
 };
 
@@ -129,12 +139,13 @@ export const balance: Feature = {
       '--copies',
       `${copies}`,
     ];
-    const repeated = async (): Promise<void> => {
+    const repeated = async (): Promise<boolean> => {
       const { status } = await admin(run, args, perhapsInterrupted(random));
-      if (status === null && !run.isCalming) await admin(run, args);
+      if (status === null && !run.isCalming) return (await admin(run, args)).status === 0;
+      return status === 0;
     };
     // It also transfers leaders.
-    if (!seed.isForeign) await run.conditions.during('outage', () => naming(run, [seed], repeated));
+    return !seed.isForeign && run.conditions.during('outage', () => naming(run, [seed], repeated));
   },
 };
 
@@ -155,16 +166,18 @@ async function stopLeftovers(run: Run): Promise<void> {
   await repairMembers(run);
 }
 
-async function removeOne(run: Run, random: Prng, group: Group | undefined): Promise<void> {
+async function removeOne(run: Run, random: Prng, group: Group | undefined): Promise<boolean> {
   const seed = run.fleet.groups.find((other) => other !== group)?.leader;
   // Servers with raft.peers would form their group again.
-  if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings)) return;
-  if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return;
+  if (seed === undefined || group?.nodes.some(({ settings }) => 'raft.peers' in settings))
+    return false;
+  if (!run.fleet.groups.every(({ isWhole }) => isWhole)) return false;
   const args = ['cluster', 'remove', seed.at, `${group?.id}`];
-  await removing(run, async () => {
+  const { status } = await removing(run, async () => {
     const ran = await admin(run, args, perhapsInterrupted(random));
     return ran.status === null ? admin(run, args) : ran;
   });
+  return status === 0;
 }
 
 export const removeGroup: Feature = {
@@ -215,17 +228,25 @@ export const claim: Feature = {
   weight: 4,
   fits: ({ shape }) => shape.gap === true,
   async run(run, random) {
-    const ask = async ({ nodes }: Group): Promise<void> => {
+    const ask = async ({ nodes }: Group): Promise<boolean> => {
       await run.sleep(random.chance(0.7) ? 0 : anyScale(random, 1, 100));
       const node = pick(random, nodes);
-      if (node?.isVoter)
-        await run.ask(node, 'CLUSTER', 'ADDSLOTSRANGE', `${GAP.first}`, `${GAP.last}`);
+      if (!node?.isVoter) return false;
+      const { error } = await run.ask(
+        node,
+        'CLUSTER',
+        'ADDSLOTSRANGE',
+        `${GAP.first}`,
+        `${GAP.last}`,
+      );
+      return error === '';
     };
-    await Promise.all(
+    const accepted = await Promise.all(
       shuffled(random, run.fleet.groups)
         .slice(0, between(random, 1, 3))
         .map(ask),
     );
+    return accepted.includes(true);
   },
 };
 

@@ -1,13 +1,14 @@
 import type { Keyspace } from '../../../../src/keyspace/keyspace.ts';
 import type { Run } from '../run.ts';
 
-/** Once clients and moves have ended, nothing remains of a transaction across groups. */
+/** Once clients and moves have ended, nothing remains of a transaction across groups, or of a wait. */
 export function whatIsLeftOver({ fleet }: Run): string | null {
   for (const { name, leader } of fleet.groups) {
     const [first] = leader?.replica ? leftoversIn(leader.replica.keyspace) : [];
     if (first !== undefined) return `group ${name} keeps ${first}`;
   }
-  return null;
+  const node = fleet.nodes.find(({ replica }) => replica?.waiters.count > 0);
+  return node ? `commands wait on ${node.name} although their clients are gone` : null;
 }
 
 function leftoversIn(keyspace: Keyspace): string[] {

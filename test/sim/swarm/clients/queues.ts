@@ -1,118 +1,145 @@
-/** Jobs in lists, and workers that block. Each job is taken once, unless its reply is lost. */
-
-import { earliestEnd, latestEnd } from '../checks/lifetimes.ts';
+/** A producer pushes jobs, and workers block for them. Many workers leave while they wait. */
+import type { Prng } from '../../../../src/base/prng.ts';
+import { DEPARTURES, type Departure } from '../../sim-client.ts';
+import { checkLosses, checkOrigins, checkWait, SingleQueue } from '../checks/jobs.ts';
 import { Connection, type Result } from '../connection.ts';
 import type { Feature } from '../feature.ts';
 import { pick } from '../random.ts';
 import type { Run } from '../run.ts';
 import { keepsLastingKeys } from '../settings.ts';
 import { finalRead, repeat, someTags } from './pace.ts';
+import { LIST, type QueueKind, SORTED_SET, STREAM } from './queue-kinds.ts';
 
-/** Milliseconds in which the leader hears that a worker has closed its connection. */
-const ROUND_TRIP = 50;
+const WORKERS = 3;
+/** Timeouts of pops, in ms. */
+const TIMEOUTS: readonly number[] = [0, 0, 50, 200, 2000, 2000];
+/** Milliseconds after which a worker gives up a pop without a timeout, just before its connection would. */
+const LONGEST_WAIT = 7500;
+/** With `tcp-keepalive 1`, a dead machine is noticed after one idle second and ten of probes. */
+const KEEP_ALIVE = 11_500;
 
-export class Queue {
-  readonly pushes: Map<string, Result> = new Map();
-  readonly taken: string[] = [];
-  /** Pops without a reply. */
-  readonly doubtful: Result[] = [];
-}
+class Worker {
+  readonly #run: Run;
+  readonly #random: Prng;
+  readonly #kind: QueueKind;
+  readonly #connection: Connection;
+  readonly #chanceToLeave: number;
+  #key = '';
+  /** How and when it has left its present pop. */
+  #left: { readonly how: Departure; readonly at: number } | null = null;
 
-const newQueues = (): Map<string, Queue> => new Map();
-
-function queueOf(run: Run, key: string): Queue {
-  const queues = run.state(newQueues);
-  if (!queues.has(key)) queues.set(key, new Queue());
-  return queues.get(key) as Queue;
-}
-
-export function checkOrigins(
-  run: Run,
-  key: string,
-  { pushes, taken }: Queue,
-  left: string[],
-): void {
-  const seen = new Set<string>();
-  for (const job of [...taken, ...left]) {
-    if (seen.has(job)) run.fail('history', `job ${job} of ${key} is there twice`);
-    if ((pushes.get(job)?.kind ?? 'refused') === 'refused')
-      run.fail('history', `job ${job} of ${key} was never pushed`);
-    seen.add(job);
+  constructor(run: Run, random: Prng, kind: QueueKind) {
+    this.#run = run;
+    this.#random = random;
+    this.#kind = kind;
+    this.#chanceToLeave = pick(random, [0.05, 0.4, 0.7]);
+    this.#connection = new Connection(run, random, {
+      expects: { test: (error) => this.#expects(error) },
+    });
   }
-}
 
-export function checkLosses(run: Run, key: string, queue: Queue, left: string[]): void {
-  const { pushes, taken, doubtful } = queue;
-  const seen = new Set([...taken, ...left]);
-  const ends = doubtful
-    .map(({ end }) => run.conditions.elapsed(['outage', 'lag', 'full-disk'], end, ROUND_TRIP))
-    .sort((a, b) => a - b);
-  for (const [job, { kind, start }] of pushes) {
-    if (kind !== 'done' || seen.has(job)) continue;
-    const excuse = ends.findIndex((end) => end >= start);
-    if (excuse < 0)
-      run.fail('history', `job ${job} of ${key}, pushed at ${start.toFixed(0)}, is lost`);
-    ends.splice(excuse, 1);
+  #expects(error: string): boolean {
+    if (/^(NOGROUP|UNBLOCKED the stream)/.test(error)) return !this.#run.keys.isCurrent(this.#key);
+    return this.#left?.how === 'half-close' && error === 'NO-REPLY connection closed';
   }
-}
 
-/** `emptyAt`: until then its keys had a job, so that it could not rightly answer nil. */
-export function checkWait(run: Run, result: Result, ttl: number, emptyAt = 0): void {
-  const { start, end, words } = result;
-  const span = { ttl, result: { start, end: start } };
-  // A blocking command is a write: its timeout runs only once the log has taken it.
-  if (
-    end < earliestEnd(run, span, end) ||
-    end >
-      latestEnd(run, { ...span, ttl: Math.max(ttl, emptyAt - start) }, ['full-log', 'clock-wait'])
-  )
-    run.fail('ttl', `${words.join(' ')} timed out after ${(end - start).toFixed(0)} ms`);
-}
+  async pop(key: string, queue: SingleQueue): Promise<void> {
+    const [random, connection] = [this.#random, this.#connection];
+    this.#key = key;
+    this.#left = null;
+    // It connects first, so that it leaves its pop and not its login.
+    if (!connection.isOpen) await connection.send([]);
+    if (!connection.isOpen) return;
+    const timeout = pick(random, TIMEOUTS);
+    const pop = pick(random, this.#kind.pops(key, timeout, `worker${random.below(100)}`));
+    // Input behind a blocked command must not hide the end of the connection.
+    const gap = random.chance(0.3) ? 20 * random.float() : 0;
+    let isOver = false;
+    this.#run.tasks.spawn(() => this.#perhapsLeave(timeout, gap, () => isOver));
+    const [result] = await connection.send(gap > 0 ? [pop, ['PING']] : [pop], gap);
+    isOver = true;
+    if (this.#left !== null) connection.close();
+    this.#record(queue, result, timeout);
+  }
 
-export const queues: Feature = {
-  name: 'queues',
-  chance: 0.4,
-  fits: keepsLastingKeys,
-  run(run, random) {
-    const [tag] = someTags(random);
-    const key = (): string => `${run.keys.prefix(tag)}jobs`;
-    const producer = new Connection(run, random);
-    let jobs = 0;
-    const produce = async (): Promise<void> => {
-      const [list, job] = [key(), `${run.now.toFixed(0)}-${++jobs}`];
-      queueOf(run, list).pushes.set(job, await producer.call('RPUSH', list, job));
-    };
-    const work = (): Promise<void> => {
-      const worker = new Connection(run, random);
-      return repeat(run, random, 100, async () => {
-        const [list, seconds] = [key(), pick(random, ['0.2', '2'])];
-        const popping = random.chance(0.5)
-          ? worker.call('BLPOP', list, seconds)
-          : worker.call('BLMOVE', list, `${list}:working`, 'LEFT', 'RIGHT', seconds);
-        if (worker.isOpen && random.chance(0.05)) {
-          await run.sleep(random.below(100));
-          worker.close();
-        }
-        const result = await popping;
-        const queue = queueOf(run, list);
-        if (result.kind === 'unknown') queue.doubtful.push(result);
-        if (result.error === '' && result.value === null)
-          checkWait(run, result, 1000 * Number(seconds));
-        if (result.error !== '' || result.value === null) return;
-        queue.taken.push(String([result.value].flat().at(-1)));
-        run.count('jobs taken');
-      });
-    };
-    return Promise.all([repeat(run, random, 250, produce), work(), work()]);
-  },
-  async check(run) {
-    for (const [key, queue] of run.state(newQueues)) {
-      const left = run.keys.isCurrent(key)
-        ? await finalRead(run, ['LRANGE', key, '0', '-1'])
-        : null;
-      const jobs = (left?.value ?? []) as string[];
-      checkOrigins(run, key, queue, jobs);
-      if (run.keys.isCurrent(key)) checkLosses(run, key, queue, jobs);
+  async #perhapsLeave(timeout: number, earliest: number, isOver: () => boolean): Promise<void> {
+    const [run, random] = [this.#run, this.#random];
+    const noticesSilence = run.scenario.settings['tcp-keepalive'] === '1';
+    const ways = DEPARTURES.filter((how) => how !== 'silence' || noticesSilence);
+    let how: Departure = 'close';
+    if (random.chance(this.#chanceToLeave)) {
+      how = pick(random, ways);
+      await run.sleep(earliest + random.float() * pick(random, [1, 100, 600, 600]));
+    } else if (timeout > 0) return;
+    else await run.tasks.until(() => isOver() || run.isEnding, LONGEST_WAIT, 250);
+    if (isOver() || !this.#connection.isOpen) return;
+    this.#left = { how, at: run.now };
+    this.#connection.close(how);
+    run.count(`workers gone by ${how}`);
+  }
+
+  #record(queue: SingleQueue, result: Result, timeout: number): void {
+    const { kind, start, error, value, silentSince } = result;
+    const end = Math.min(result.end, this.#left?.at ?? result.end);
+    if (kind === 'unknown') {
+      const noticed = this.#left?.how === 'silence' ? end + KEEP_ALIVE : end;
+      queue.doubtful.push({ start, end: Math.min(end, silentSince ?? end), noticed });
     }
-  },
-};
+    if (error !== '') return;
+    queue.answered.push({ start, end });
+    if (value === null) checkWait(this.#run, result, timeout || Number.POSITIVE_INFINITY);
+    else {
+      queue.taken.push(this.#kind.jobIn(value));
+      this.#run.count('jobs taken');
+    }
+  }
+}
+
+function queueFeature(name: string, chance: number, kind: QueueKind): Feature {
+  const newQueues = (): Map<string, SingleQueue> => new Map();
+  return {
+    name,
+    chance,
+    fits: keepsLastingKeys,
+    run(run, random) {
+      const queues = run.state(newQueues);
+      const [tag] = someTags(random);
+      const currentKey = (): string => `${run.keys.prefix(tag)}${name}`;
+      const producer = new Connection(run, random, { expects: /^BUSYGROUP/ });
+      let jobs = 0;
+      const produce = async (): Promise<void> => {
+        const [key, job] = [currentKey(), `${run.now.toFixed(0)}-${++jobs}`];
+        if (!queues.has(key)) {
+          if (kind.create && (await producer.call(...kind.create(key))).kind !== 'done') return;
+          queues.set(key, queues.get(key) ?? new SingleQueue());
+        }
+        queues.get(key).pushes.set(job, await producer.call(...kind.push(key, job)));
+      };
+      const work = (): Promise<void> => {
+        const worker = new Worker(run, random, kind);
+        return repeat(run, random, 100, async () => {
+          const key = currentKey();
+          if (queues.has(key)) await worker.pop(key, queues.get(key));
+        });
+      };
+      return Promise.all([
+        repeat(run, random, 100, produce),
+        ...Array.from({ length: WORKERS }, work),
+      ]);
+    },
+    async check(run) {
+      const read = async (...words: string[]) => (await finalRead(run, words)).value as unknown[];
+      for (const [key, queue] of run.state(newQueues)) {
+        const left = (run.keys.isCurrent(key) ? await kind.left(key, read) : []) as string[];
+        checkOrigins(run, key, queue, left);
+        if (run.keys.isCurrent(key)) checkLosses(run, key, queue, left);
+      }
+    },
+  };
+}
+
+export const QUEUES: readonly Feature[] = [
+  queueFeature('queues', 0.4, LIST),
+  queueFeature('sorted-queues', 0.15, SORTED_SET),
+  queueFeature('stream-queues', 0.15, STREAM),
+];

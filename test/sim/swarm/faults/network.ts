@@ -60,6 +60,21 @@ export const partition: Feature = {
   },
 };
 
+/** A node runs on, but is cut off from its clients as well as from the other nodes. */
+export const isolation: Feature = {
+  name: 'isolation',
+  chance: 0.2,
+  maxSteps: 3,
+  async run(run, random) {
+    const node = anyNode(run, random);
+    if (node === undefined) return false;
+    const end = run.availability.impair([node]);
+    const others = [...run.fleet.nodes, run.clientMachine];
+    await separate(run, [node], 500 + random.below(4000), { others });
+    end();
+  },
+};
+
 export const cut: Feature = {
   name: 'cut',
   fits: hasSeveralNodes,

@@ -93,6 +93,22 @@ export const pause: Feature = {
   },
 };
 
+/** All followers stand still, so their leader appends commands that it cannot commit yet. */
+export const stall: Feature = {
+  name: 'stall',
+  fits: hasSpareCopy,
+  chance: 0.2,
+  async run(run, random) {
+    const group = await awaitGroupOf(run, random, 2);
+    if (group === undefined) return false;
+    const followers = group.nodes.filter(({ leads, machine }) => !leads && machine.running);
+    const milliseconds = 100 + random.below(1500);
+    run.say(`pause ${followers.map(({ name }) => name)} for ${milliseconds}`);
+    for (const { machine } of followers) machine.pause(milliseconds);
+    await run.conditions.during('outage', () => run.sleep(milliseconds));
+  },
+};
+
 /** All servers of a group stand still for longer than a client waits. The other groups must go on. */
 export const hungGroup: Feature = {
   name: 'hung-group',

@@ -1,56 +1,19 @@
-/** Bugs for `make swarm PLANTED=name`, to measure how soon a search without any hints finds them. */
+import type { Bug, Bugs } from './bug.ts';
+import { DEPLOYMENT_BUGS } from './deployments.ts';
+import { PATCHES } from './patches.ts';
+import { SERVING_BUGS } from './serving.ts';
+import { STORAGE_BUGS } from './storage.ts';
 
-/** In the compiled file at this path below `src`, the match of the pattern is replaced. */
-export type Patch = readonly [path: string, pattern: RegExp, replacement: string];
-
-const CROSS_GROUP = 'server/groups/cross-group';
-
-/** Puts a statement at the start of a function or method. */
-function atStart(path: string, name: string, statement: string): Patch {
-  return [path, new RegExp(`^(export function| +) ${name}\\(.*\\{$`, 'm'), `$& ${statement}`];
-}
-
-export const BUGS: Readonly<Record<string, readonly Patch[]>> = {
-  /** Both proxies answer TIMEOUT for commands in doubt, instead of finding out what has become of them. */
-  'proxies-give-up': [
-    atStart(
-      'server/proxy/client.js',
-      '#decided',
-      "if (!relay.pending.isPatient) verdict = 'unknown';",
-    ),
-    [
-      'server/groups/proxy/recovery.js',
-      /const outcome = /,
-      'if (!forward.pending.isPatient) return [forward, UNKNOWN]; $&',
-    ],
-  ],
-  /** An error in place of a large reply is taken for a refusal, although the transaction has committed. */
-  'half-commit': [
-    atStart('commands/cross-group/verdict.js', 'withoutReplies', 'return error;'),
-    atStart(
-      `${CROSS_GROUP}/caller.js`,
-      'answerOfError',
-      "if (!error.text.startsWith('TIMEOUT')) return { status: 'refused', reason: 'error', replies: [error] };",
-    ),
-  ],
-  /** A copy of the cluster's files is accepted at new addresses while the original runs. */
-  'clone-accepted': [
-    atStart('server/node/copies/copy-guard.js', 'check', 'return done(true);'),
-    atStart('server/groups/discovery/originals.js', 'checkServer', 'return done(null);'),
-  ],
-  /** Healthy groups take locks for a deciding group that is down, even for reads. */
-  'locks-for-dead-group': [
-    atStart(
-      `${CROSS_GROUP}/contacts.js`,
-      'hasCommittedSince',
-      'return this.#committedAt.has(group);',
-    ),
-    [`${CROSS_GROUP}/contacts.js`, /this.#committedAt.delete\(group\)/, ''],
-    [`${CROSS_GROUP}/plan.js`, /\+ 0\.25/, '- 0.25'],
-    [`${CROSS_GROUP}/transaction.js`, /isRead: !hasWrites/, 'isRead: false'],
-  ],
-  /** Keys expire while a transaction has them locked. */
-  'expiry-under-lock': [
-    atStart('keyspace/readable-database.js', 'firstDeadlineOf', 'return Infinity;'),
-  ],
+/** All planted bugs, by their names for `make swarm PLANTED=name`. */
+export const BUGS: Bugs = {
+  // The loader plants these, so nothing is left to do once the server is loaded.
+  ...Object.fromEntries(Object.keys(PATCHES).map((name) => [name, {}])),
+  ...SERVING_BUGS,
+  ...DEPLOYMENT_BUGS,
+  ...STORAGE_BUGS,
 };
+
+export function bugNamed(name: string): Bug {
+  if (Object.hasOwn(BUGS, name)) return BUGS[name];
+  throw new Error(`Unknown bug '${name}': choose one of ${Object.keys(BUGS).join(', ')}`);
+}

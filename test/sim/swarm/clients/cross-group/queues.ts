@@ -1,11 +1,11 @@
 import type { Prng } from '../../../../../src/base/prng.ts';
+import { checkLosses, checkOrigins, checkWait, Queue } from '../../checks/jobs.ts';
 import { latestEnd } from '../../checks/lifetimes.ts';
 import type { Connection, Result, Words } from '../../connection.ts';
 import type { Node } from '../../fleet.ts';
 import { POLL } from '../../periods.ts';
 import { pick, shuffled } from '../../random.ts';
 import { inTransaction } from '../commands.ts';
-import { checkLosses, checkOrigins, checkWait, Queue } from '../queues.ts';
 import { described, hasSucceeded, lastOf, Spread, spreadFeature } from './spread.ts';
 
 /** One producer, and workers that block on all queues. No job is lost, taken twice or overlooked. */

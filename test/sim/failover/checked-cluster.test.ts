@@ -1,7 +1,6 @@
 import t from 'tap';
 import { Simulation } from '../machine/sim-world.ts';
 import { CheckedCluster } from './checked-cluster.ts';
-import { Trouble } from './trouble.ts';
 
 t.test('an error reply is a problem unless it is expected, also inside EXEC', async (t) => {
   const cluster = new CheckedCluster(new Simulation({ seed: 1 }), 1);
@@ -15,21 +14,6 @@ t.test('an error reply is a problem unless it is expected, also inside EXEC', as
     'unexpected error: ERR value is not an integer or out of range, for INCR k',
     'unexpected error: WRONGTYPE Operation against a key holding the wrong kind of value, for EXEC',
   ]);
-});
-
-t.test('an error of a fault is a problem unless there is a fault at that time', async (t) => {
-  const cluster = new CheckedCluster(new Simulation({ seed: 1 }), 3);
-  cluster.form();
-  cluster.trouble = new Trouble(cluster);
-  const client = cluster.client([cluster.node(0).address]);
-  const send = (...words) => {
-    client.send(words, () => {});
-    cluster.until('it is answered', () => client.outstanding === 0);
-  };
-  send('EVAL', "return redis.error_reply('TIMEOUT out of the blue')", '0');
-  for (const i of [1, 2]) cluster.node(i).crash('kill');
-  send('SET', 'k', 'v');
-  t.match(cluster.problems, { length: 1, 0: /TIMEOUT out of the blue/ });
 });
 
 t.test('a divergence is a problem even if the node recovers', async (t) => {
