@@ -17,14 +17,16 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import { freePort, ROOT, temporaryFolder } from '../../support/real-cluster.ts';
+import { codeBlocks, installCommands, shownOutput } from '../manual/pages.ts';
 
 const NOBODY = 65_534;
 const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund'];
 const manifest = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'));
 const base = temporaryFolder('install');
-const clone = path.join(base, 'clone');
+const clone = path.join(base, 'balsa');
 const app = path.join(base, 'app');
 const installed = path.join(app, 'node_modules/balsa');
+const [packCommand = '', installCommand = ''] = installCommands();
 const execute = promisify(execFile);
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
@@ -85,9 +87,10 @@ t.before(async () => {
   chmodSync(base, 0o755);
   if (process.getuid?.() === 0) chownSync(app, NOBODY, NOBODY);
   writeFileSync(path.join(app, 'package.json'), '{ "type": "module" }');
-  await run(clone, 'npm', 'pack', '--pack-destination', base);
-  rmSync(clone, { recursive: true });
-  await run(app, 'npm', ...INSTALL, `../balsa-${manifest.version}.tgz`);
+  await run(clone, 'sh', '-c', packCommand);
+  for (const name of readdirSync(clone))
+    if (!name.endsWith('.tgz')) rmSync(path.join(clone, name), { recursive: true });
+  await run(app, 'npm', ...INSTALL, `../balsa/balsa-${manifest.version}.tgz`);
   installedBytes = 1024 * Number.parseInt(await run(app, 'du', '-sk', 'node_modules'), 10);
 });
 
@@ -201,6 +204,14 @@ t.test('the build and the tests use the same version of each package', async (t)
   const { typescript: _, ...others } = tools.dependencies;
   for (const name of Object.keys(others).filter((name) => name in manifest.devDependencies))
     t.equal(others[name], manifest.devDependencies[name], name);
+});
+
+t.test("the README's install command and program run as printed", async (t) => {
+  await run(app, 'sh', '-c', [installCommand, ...INSTALL.slice(1)].join(' '));
+  const program = codeBlocks('README.md').find(({ language }) => language === 'js');
+  if (program === undefined) throw new Error('The README has no program');
+  writeFileSync(path.join(app, 'app.mjs'), program.code);
+  t.equal(await node('app.mjs'), `${shownOutput(program)}\n`);
 });
 
 // For a git URL npm installs all test packages and builds twice, which takes a minute.
