@@ -1,7 +1,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { childEnvironment } from './child.ts';
 import type { Socket } from 'node:net';
+import { childEnvironment } from './child.ts';
 
 /** A service manager signals all processes at once, and this one must be the last to end. */
 const SCRIPT = 'trap "" HUP INT TERM; read -r line; rm -rf -- "$1"';
