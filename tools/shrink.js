@@ -18,7 +18,7 @@ const MOVED = [
 ];
 
 /** The compiler does not copy this file, which is a source. */
-const VALIDATOR_TYPES = 'src/server/schemas/validators.d.ts';
+const VALIDATOR_TYPES = 'src/base/peer-json/validators.d.ts';
 
 /** Turns a file of declarations into a block that declares its module by name. */
 function declaredByName(file) {
