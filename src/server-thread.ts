@@ -20,7 +20,7 @@ import { redisDataPath, redisDataWarning } from './config/redis/data-files.ts';
 import { fromByteString, toByteString } from './config/words.ts';
 import type { LifeOrders } from './replica/proof-of-life.ts';
 import { watchLoad } from './server/observe/load.ts';
-import { OwnedNode } from './server/owner/owned-node.ts';
+import { reportToOwner } from './server/owner/owned-node.ts';
 import { warmUpScripts } from './server/scripts/warm-up.ts';
 import { Server } from './server/server.ts';
 import type {
@@ -163,9 +163,8 @@ function prepareFiles(config: Config, logger: Logger): void {
 }
 
 function followOwner(server: Server): void {
-  const { owner } = server.config;
-  if (owner === null) return;
-  const node = new OwnedNode(server, owner, (report) => tell({ kind: 'report', report }));
+  const node = reportToOwner(server, (report) => tell({ kind: 'report', report }));
+  if (node === null) return;
   parentPort?.on('message', (message: ToServer | OwnerOrder) => {
     // Between two immediates, the event loop reads all sockets.
     if (message.kind === 'flush')

@@ -21,8 +21,17 @@ interface OwnedHost extends GroupSetupHost, OwnSessionHost {
   later(callback: () => void): void;
 }
 
+/** Starts the reports, and returns what takes the owner's orders. Null: this node has no owner. */
+export function reportToOwner(
+  host: OwnedHost,
+  report: (message: OwnerReport) => void,
+): OwnedNode | null {
+  const { owner } = host.config;
+  return owner && new OwnedNode(host, owner, report);
+}
+
 /** Follows the orders of the program that has called `start()`, and tells it of each change of role. */
-export class OwnedNode {
+class OwnedNode {
   readonly #host: OwnedHost;
   readonly #owner: Ownership;
   readonly #report: (message: OwnerReport) => void;
