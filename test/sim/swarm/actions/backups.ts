@@ -112,7 +112,7 @@ export async function saveGroup(run: Run, group: Group): Promise<Saved | null> {
   return isWritten && group.slots?.state === slots.state ? { machine, state: slots.state } : null;
 }
 
-/** docs/sharding.md, "When a group is lost": its backup takes its place. */
+/** docs/sharding-recovery.md, "When a group is lost": its backup takes its place. */
 export async function restoreGroup(run: Run, { machine }: Saved): Promise<void> {
   const node = run.addNode();
   const args = ['restore', '--dir', 'new', '--addr', node.at, 'backup'];

@@ -1,4 +1,4 @@
-/** docs/sharding.md, "External sharding": an orchestrator moves one slot from group to group, key by key. */
+/** docs/sharding-reference.md, "External sharding": an orchestrator moves one slot, key by key. */
 import { FOURTH_LEVEL } from '../../../../src/base/feature-level.ts';
 import type { Prng } from '../../../../src/base/prng.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';

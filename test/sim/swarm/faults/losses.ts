@@ -119,7 +119,7 @@ async function linkGroups(run: Run): Promise<void> {
   }
 }
 
-/** docs/sharding.md, "When a group is lost". */
+/** docs/sharding-recovery.md, "When a group is lost". */
 async function giveUpLostGroups(run: Run): Promise<void> {
   const { fleet } = run;
   await repairMembers(run);

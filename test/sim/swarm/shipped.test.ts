@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
 import { compiledUrl } from '../../checkout.ts';
-import { drawScenario } from '../swarm/scenario.ts';
+import { drawScenario } from './scenario.ts';
 
 /** What reaches the wire, the disk and the status is where an enumerable field would show. */
 const WIDE = drawScenario(1, {
