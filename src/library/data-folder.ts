@@ -68,15 +68,15 @@ export class DataFolder {
     if (this.isTemporary) removeFolder(this.path);
   }
 
-  /** After a failed start: removes the directories that it has created, unless they hold data. */
+  /** After a failed start: removes the directories that it has created, if they hold only its locks. */
   undoCreation(): void {
-    if (this.#created === undefined || !existsSync(this.path)) return;
-    if (this.nodes.some(hasLog)) return;
-    removeFolder(this.path);
-    const isCreated = (folder: string): boolean => folder.length >= (this.#created?.length ?? 0);
-    for (let up = path.dirname(this.path); isCreated(up); up = path.dirname(up)) {
-      if (readdirSync(up).length > 0) return;
-      rmdirSync(up);
+    const created = this.#created;
+    if (created === undefined || this.nodes.some(hasLog)) return;
+    for (const node of this.nodes) {
+      const names = existsSync(node) ? readdirSync(node) : [];
+      for (const name of names) if (LOCK.test(name)) removeFolder(path.join(node, name));
+      for (let up = node; up.length >= created.length; up = path.dirname(up))
+        if (existsSync(up) && readdirSync(up).length === 0) rmdirSync(up);
     }
   }
 }

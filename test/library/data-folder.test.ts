@@ -60,6 +60,15 @@ t.test('a failed start removes only directories that are new and hold no data', 
   t.ok(existsSync(used.path));
 });
 
+t.test('a failed start leaves what others have put into its new directory', async (t) => {
+  const shape = { groups: 1, nodes: 1 };
+  const outer = new DataFolder(path.join(base, 'shared'), shape);
+  const inner = new DataFolder(path.join(outer.path, 'inner'), shape);
+  putLog(inner.path);
+  outer.undoCreation();
+  t.notOk(new DataFolder(inner.path, shape).isNew);
+});
+
 t.test('a directory that cannot be created is refused with the code of the system', async (t) => {
   t.throws(() => new DataFolder('/proc/balsa', { groups: 1, nodes: 1 }), {
     code: /^E/,
