@@ -7,7 +7,6 @@ import {
   JSON_PARSERS,
   LONG_FILES,
   LONG_FUNCTIONS,
-  RELEASED_EXPORTS,
   TESTS_WITHOUT_A_SOURCE,
 } from './support/tidy-exceptions.ts';
 
@@ -430,7 +429,7 @@ rule('every helper of the tests is used', () =>
 );
 
 rule('every exported function, class and constant is used by another file', () => {
-  const used = new Set([...RELEASED_EXPORTS, ...files.flatMap((file) => file.importedNames)]);
+  const used = new Set(files.flatMap((file) => file.importedNames));
   return files
     .filter((file) => !ENTRY_POINTS.includes(file.path) && !used.has(`${file.path} *`))
     .flatMap((file) => file.exports.map((name) => `${file.path} ${name}`))

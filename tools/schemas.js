@@ -6,8 +6,6 @@ import standalone from 'ajv/dist/standalone/index.js';
 import { SCHEMAS } from '../dist/src/server/schemas/schemas.js';
 
 const OUTPUT = 'dist/src/base/peer-json/validators.js';
-/** Release 0.3 had them here, and the package exports every path. */
-const RELEASED_PATH = 'dist/src/server/schemas/validators.js';
 
 /** The length of a string, as JSON Schema counts it. */
 function codePoints(text) {
@@ -42,5 +40,4 @@ const code = withoutErrorDetails(standalone(ajv, exported)).replace(
 assert(!code.includes('require('), 'A schema needs a function of ajv. Give it a replacement here');
 const table = names.map((name) => `${name}: ${name}Validator`).join(', ');
 writeFileSync(OUTPUT, `${code}\nexport const validators = { ${table} };\n`);
-writeFileSync(RELEASED_PATH, "export { validators } from '../../base/peer-json/validators.js';\n");
 writeFileSync(`${OUTPUT}.map`, JSON.stringify({ version: 3, sources: [], mappings: '' }));

@@ -7,15 +7,7 @@ import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { filesBelow } from './files.js';
-
-/** Released modules of dist/src whose exports have moved, and where to. */
-const MOVED = [
-  ['library/options', './command-line.js'],
-  ['server/groups/calls/fan-out', '../../../client/fan-out.js'],
-  ['server/groups/cross-group/transaction', './read-round.js'],
-  ['server/groups/cross-group/transaction', './result.js'],
-  ['server/status/owner-reports', '../owner/owned-node.js'],
-];
+import { DROPPED, MOVED } from './released-exports.js';
 
 /** The compiler does not copy this file, which is a source. */
 const VALIDATOR_TYPES = 'src/base/peer-json/validators.d.ts';
@@ -39,6 +31,10 @@ copyFileSync(VALIDATOR_TYPES, `dist/${VALIDATOR_TYPES}`);
 for (const [old, target] of MOVED)
   for (const type of ['js', 'd.ts'])
     appendFileSync(`dist/src/${old}.${type}`, `\nexport * from '${target}';\n`);
+for (const [module, name, type, value] of DROPPED) {
+  appendFileSync(`dist/src/${module}.js`, `\nexport const ${name} = ${value};\n`);
+  appendFileSync(`dist/src/${module}.d.ts`, `\nexport declare const ${name}: ${type};\n`);
+}
 
 const types = ['dist/src', 'dist/examples']
   .flatMap(filesBelow)

@@ -13,8 +13,6 @@ const KEPT_BYTES = 64 * 1024;
 const FRAME_BYTES = 16;
 /** A number of any kind, including its frame. */
 const SCALAR_BYTES = 64;
-/** @deprecated Use `LIMITS.unmeasuredReplyBytes`. */
-export const MEASURED_BYTES: number = LIMITS.unmeasuredReplyBytes;
 /** No reply may be longer: each is held in memory in one piece. */
 export const MAX_REPLY_BYTES: number = 1024 ** 3;
 /** Integers up to this are written digit by digit. */

@@ -100,11 +100,3 @@ export const JSON_PARSERS: Readonly<Record<string, number>> = {
   'src/server/replication/files/translation.ts': 1,
   'src/slots/commit/ledger.ts': 2,
 };
-
-/** Nothing here uses these, but a release has exported them, and programs can import any module. */
-export const RELEASED_EXPORTS: readonly string[] = [
-  'src/commands/load/state.ts isLoadDone',
-  'src/resp/encoder.ts MEASURED_BYTES',
-  'src/slots/commit/ledger.ts MAX_DECISIONS',
-  'src/slots/commit/ledger.ts MAX_LOCKS',
-];

@@ -54,11 +54,6 @@ export function lastLoadDone({ programs }: Keyspace): string | null {
   return typeof id === 'string' ? id : null;
 }
 
-/** @deprecated Use `lastLoadDone`. */
-export function isLoadDone(keyspace: Keyspace, id: string): boolean {
-  return lastLoadDone(keyspace) === id;
-}
-
 export function noteLoadDone({ programs }: Keyspace, id: string): void {
   programs.set(DONE_KEY, id, 0);
 }

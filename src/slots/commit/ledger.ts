@@ -4,10 +4,6 @@ import { slotOfKey } from '../key-slot.ts';
 import { rangeAt, type SlotRange } from '../ranges.ts';
 import { type Claim, LockTable } from './lock-table.ts';
 
-/** @deprecated Use `LIMITS.locks`. */
-export const MAX_LOCKS: number = LIMITS.locks;
-/** @deprecated Use `LIMITS.decisions`. */
-export const MAX_DECISIONS: number = LIMITS.decisions;
 /** Ids share this many fences. A collision costs a transaction another attempt. */
 const FENCES = 1024;
 

@@ -115,7 +115,20 @@ t.test('every import path of release 0.3 resolves', async (t) => {
       }
     }
   }
-  t.same(missing, [], 'a module that has moved must be listed in tools/shrink.js');
+  t.same(missing, [], 'a module that has moved must be listed in tools/released-exports.js');
+});
+
+t.test('every module has the exports that it had in release 0.3', async (t) => {
+  // Each line has a module below dist/, and then its exports.
+  const list = path.join(ROOT, 'test/system/install/released-exports.txt');
+  const program = `import { readFileSync } from 'node:fs';
+    for (const line of readFileSync(process.argv[1], 'utf8').trim().split('\\n')) {
+      const [module, ...names] = line.split(' ');
+      const found = await import('balsa/dist/' + module + '.js');
+      for (const name of names) if (found[name] === undefined) console.log(module, name);
+    }`;
+  const missing = await run(app, process.execPath, '--input-type=module', '-e', program, list);
+  t.equal(missing, '', 'a missing export must be listed in tools/released-exports.js');
 });
 
 t.test('the smoke test passes', async (t) => {
