@@ -65,12 +65,15 @@ t.test('t.same tells types apart at any depth, in every file', async (t) => {
     'types.js': `t.test('differ', async (t) => {
         t.same(1, '1');
         t.same([[0]], [['']]);
+        t.same([1], [1, 2]);
+        t.same({ a: 1 }, { a: 1, b: 2 });
+        t.strictSame([Buffer.of(1)], [Buffer.of(2)]);
         t.same({ a: null }, { a: undefined });
         t.same(new Map([['a', true]]), new Map([['a', 1]]));
       });
       t.same([1, NaN, new (class { a = 'b' })()], [1, NaN, { a: 'b' }]);`,
   });
-  t.match(output, /^1 passed, 4 failed$/m);
+  t.match(output, /^1 passed, 7 failed$/m);
 });
 
 t.test('a file has a teardown and a time of its own', async (t) => {
