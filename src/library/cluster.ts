@@ -119,7 +119,9 @@ export class Cluster {
     await this.#until('the time to advance', () => {
       const hasSpread = this.#spreadTime(timeOffset);
       for (const group of this.#addresses.keys()) this.#requireMajority(group);
-      return hasSpread || undefined;
+      // DBSIZE counts expired keys until they are deleted.
+      const isExpiring = this.#running.some(({ process }) => process?.role.isExpiring);
+      return (hasSpread && !isExpiring) || undefined;
     });
   }
 

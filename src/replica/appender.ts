@@ -185,6 +185,12 @@ export class Appender {
     return true;
   }
 
+  /** Whether expired keys are left, which the next entries will delete. */
+  get isExpiring(): boolean {
+    const keyspace = this.#keyspace;
+    return this.activeExpire && keyspace.hasDue(keyspace.clock) && !keyspace.isExpiryHeld;
+  }
+
   /**
    * Whether a key or a blocked command is due and no time entry was made recently. Each entry
    * deletes a bounded number of keys; while expired ones are left, the next entry follows as soon
@@ -193,12 +199,7 @@ export class Appender {
   timeIsDue(now: MonotonicMs): boolean {
     if (this.#store.log.full !== null) return false;
     const { activeExpire } = this;
-    if (
-      activeExpire &&
-      this.#keyspace.hasDue(this.#keyspace.clock) &&
-      !this.#keyspace.isExpiryHeld &&
-      this.#proposals.count === 0
-    ) {
+    if (this.isExpiring && this.#proposals.count === 0) {
       return this.#lastTimeIndex <= this.#raft.commit;
     }
     if (now - this.#lastTimeEntry < TIME_ENTRY_INTERVAL) return false;

@@ -85,6 +85,10 @@ class OwnedNode {
       isMember: member !== null,
       isPrepared: this.#phase === 'prepared',
       timeOffset: this.#host.time.offset,
+      isExpiring:
+        this.#host.settings.enableAdvanceTime &&
+        member?.isLeader === true &&
+        member.appender.isExpiring,
       hasOutsiders:
         this.#host.settings.enableAdvanceTime && member !== null && this.#hasOutsiders(member),
     };

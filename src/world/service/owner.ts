@@ -30,6 +30,8 @@ export interface NodeRole {
   readonly isPrepared: boolean;
   /** The sum of the advances of the time that it has applied, in milliseconds. */
   readonly timeOffset: number;
+  /** It leads, and has yet to delete keys that have expired. */
+  readonly isExpiring: boolean;
   /** Its cluster has nodes that the owner has not started, and whose time the owner cannot advance. */
   readonly hasOutsiders: boolean;
 }
@@ -40,6 +42,7 @@ export const NO_ROLE: NodeRole = {
   isMember: false,
   isPrepared: false,
   timeOffset: 0,
+  isExpiring: false,
   hasOutsiders: false,
 };
 

@@ -38,6 +38,9 @@ t.test('groups serve plain and cluster clients, advance their time, and reopen',
   }
   await using again = await start(options);
   t.same(await call(again, 'MGET', 'a', 'b'), ['a', 'b']);
+  const fill = "for i = 1, 10000 do redis.call('SET', KEYS[1] .. i, i, 'EX', 600) end";
+  await call(again, 'EVAL', fill, '1', '{a}');
   await again.advanceTime(HOUR);
+  t.equal(await call(again, 'DBSIZE'), 0);
   t.equal(await call(again, 'MSETNX', 'a', '1', 'b', '2'), 1);
 });
