@@ -336,7 +336,8 @@ async function takeFolder(config: Config, logger: Logger): Promise<void> {
   exitOn(unsyncableFolder(path.dirname(log)), logger);
   const problem = await holdFolder(path.join(path.dirname(log), `.${path.basename(log)}.lock`));
   if (problem?.code === 'LOCKED') {
-    const text = `Cannot start: another server is running on ${log}. Stop it, or give each server its own directory with --dir`;
+    const own = config.owner === null ? 'directory with --dir' : 'dir';
+    const text = `Cannot start: another server is running on ${log}. Stop it, or give each server its own ${own}`;
     logger.warning(text);
     failStart(problem.code, text);
   }

@@ -278,6 +278,9 @@ function applyModule(launching: Launching, words: readonly string[]): readonly s
     return [];
   }
   const isRaft = /raft[^/]*$/i.test(path);
+  // The caller of start() would not see a warning.
+  if (!isRaft && launching.config.owner?.options.includes('loadmodule'))
+    return ['balsa loads no modules. Leave it out: JSON, search and Bloom filters are built in'];
   launching.hasRaftModule ||= isRaft;
   if (isRaft) launching.notices.add(`${shown}: Raft is built in, and no module is loaded`);
   else

@@ -35,6 +35,16 @@ const OTHER_LOGINS = ['user', 'aclfile', 'include', 'masterauth', 'primaryauth',
 /** URLs name the first of these that is open. */
 const URL_PORTS: readonly PortName[] = ['raft.standalone-port', 'port', 'tls-port'];
 
+/** What clients and other libraries call an option, and its name here. */
+const MISTAKEN_NAMES: ReadonlyMap<string, string> = new Map([
+  ['host', 'bind'],
+  ['password', 'requirepass'],
+  ['node', 'nodes'],
+  ['replicas', 'nodes'],
+  ['group', 'groups'],
+  ['shards', 'groups'],
+]);
+
 export type Ports = Partial<Record<PortName, number>>;
 export type Value = string | readonly string[];
 
@@ -77,6 +87,8 @@ export function readOptions(options: StartOptions): Plan {
   const parameters = new Map<string, Value>();
   for (const [name, value] of Object.entries(others)) {
     if (value === undefined) continue;
+    const meant = MISTAKEN_NAMES.get(name);
+    if (meant !== undefined) throw bad(`Unknown option '${name}'. Use ${meant}`);
     if (!/^[a-z][a-z0-9._-]*$/.test(name))
       throw bad(`Unknown option '${name}'. Parameters are in lower case, as in 'maxmemory-policy'`);
     parameters.set(name, Array.isArray(value) ? value.map(textOf(name)) : textOf(name)(value));
