@@ -14,6 +14,7 @@ async function configsOf(options: StartOptions, included = '') {
     groups: addressesByGroup(plan, all),
     isTemporary: !plan.dir,
     isNew: true,
+    options: [...plan.parameters.keys()],
   };
   return all.map((own, i) => {
     const owner = { ...server, group: Math.floor(i / plan.nodes) };
