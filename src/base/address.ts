@@ -18,11 +18,11 @@ export function splitAddress(text: string): Address | undefined {
   return { host: host.replace(/^\[(.*)\]$/, '$1').slice(0, MAX_HOST_BYTES), port };
 }
 
-/** The same for settings and options, but null for an empty or overlong host, spaces and leading zeros. */
+/** The same for settings and options, but null for a URL, an empty or long host, spaces and leading zeros. */
 export function parseAddress(text: string): Address | null {
   const { host = '', port = 0 } = splitAddress(text) ?? {};
   const isExact = text === `${host}:${port}` || text === `[${host}]:${port}`;
-  return isExact && /^\S+$/.test(host) ? { host, port } : null;
+  return isExact && /^\S+$/.test(host) && !host.includes('://') ? { host, port } : null;
 }
 
 /** An IPv6 host gets brackets. */

@@ -31,3 +31,7 @@ t.test('a formatted address is read back', async (t) => {
   for (const host of ['::1', '10.0.0.1', 'db.example'])
     t.same(parseAddress(addressText({ host, port: 80 })), { host, port: 80 });
 });
+
+t.test('a URL is no address', async (t) => {
+  t.equal(parseAddress('redis://127.0.0.1:6379'), null);
+});
