@@ -18,7 +18,14 @@ t.test('a file matches by its whole name or its directory, unless it is excepted
 });
 
 t.test('the quick set has cheap and new files, and the cheapest of a costly area', async (t) => {
-  const costs = { 'a/cheap': 0.3, 'a/dear': 9, 'a/b/dear': 5, 'a/b/c/dearer': 6, tidy: 15 };
+  const costs = {
+    'a/cheap': 0.3,
+    'a/dear': 9,
+    'a/b/dear': 2,
+    'a/b/c/dearer': 3,
+    'a/d/x': 9,
+    tidy: 15,
+  };
   const quick = quickSet([...Object.keys(costs), 'a/new', 'system/new'], costs);
   t.same([...quick].sort(), ['a/b/dear', 'a/cheap', 'a/new', 'tidy']);
 });

@@ -8,7 +8,9 @@
 export type Costs = Readonly<Record<string, number>>;
 
 /** A file that costs more is run by `make test-long` instead of `make test`. */
-export const MAX_QUICK_SECONDS = 0.8;
+export const MAX_QUICK_SECONDS = 0.5;
+/** The cheapest file of an area may cost this much. */
+const MAX_AREA_SECONDS = 4;
 
 /**
  * These are in `make test` whatever they cost: one real cluster of three nodes, one run of the swarm, and
@@ -91,7 +93,8 @@ export function quickSet(files: readonly string[], costs: Costs): Set<string> {
   const candidates = files.filter((file) => !isListed([...WAITING, 'system/'], file));
   const areas = new Set<string>();
   for (const file of candidates.sort((a, b) => cost(a) - cost(b))) {
-    if (cost(file) <= MAX_QUICK_SECONDS || !areas.has(areaOf(file))) quick.add(file);
+    const limit = areas.has(areaOf(file)) ? MAX_QUICK_SECONDS : MAX_AREA_SECONDS;
+    if (cost(file) <= limit) quick.add(file);
     areas.add(areaOf(file));
   }
   return quick;

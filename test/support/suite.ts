@@ -31,7 +31,7 @@ import { type Outcome, SuiteProcess } from './suite-process.ts';
 const PROGRESS_SECONDS = process.stdout.isTTY ? 5 : 20;
 const SLOWEST = 10;
 /** Even on a slow machine, a quick file that takes this long needs to be measured. */
-const SURPRISING_SECONDS = 10 * MAX_QUICK_SECONDS;
+const SURPRISING_SECONDS = 20 * MAX_QUICK_SECONDS;
 /** The {@link Times} of each file's last run. */
 const TIMES = '.tap/times.json';
 /** The last line, for `.ci/run`. */
@@ -89,9 +89,12 @@ function remembered(): Record<string, Times> {
 }
 
 /** Takes files from the queue until it is empty. It keeps a process for each form of the classes. */
-async function work(queue: string[], isBackground: boolean): Promise<void> {
+async function work(queue: string[], isBackground: boolean, job: number): Promise<void> {
   const shared = new Map<boolean, SuiteProcess>();
-  for (let file = queue.shift(); file !== undefined; file = queue.shift()) {
+  // Every other job prefers simulations, so that fewer processes must load and optimize the server.
+  const isPreferred = (file: string): boolean => isListed(REWRITTEN, file) === (job % 2 === 0);
+  while (queue.length > 0) {
+    const [file] = queue.splice(Math.max(0, queue.findIndex(isPreferred)), 1);
     // Coverage needs the code as it stands in the files.
     const isRewritten = isListed(REWRITTEN, file) && !process.env['COVERAGE'];
     const alone = isListed(ISOLATED, file);
@@ -115,7 +118,9 @@ async function runAll(some: readonly string[]): Promise<void> {
   const computing = some.filter((file) => !isListed(WAITING, file));
   const hasWaiting = waiting.length > 0;
   const jobs = Array.from({ length: Number(values.jobs) });
-  await Promise.all(jobs.flatMap(() => [work(waiting, false), work(computing, hasWaiting)]));
+  await Promise.all(
+    jobs.flatMap((_, i) => [work(waiting, false, i), work(computing, hasWaiting, i)]),
+  );
 }
 
 function count({ passed, skips, failures: reports }: Outcome): void {
