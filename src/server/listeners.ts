@@ -104,6 +104,12 @@ export class Listeners {
     return sharesMainPort(settings) && !settings.raftWitness ? standalone : dataPort;
   }
 
+  /** The groups of `start()` have main ports only for cluster clients, and those use no Unix socket. */
+  get #unixHandler(): PortHandler {
+    const { config, standalone } = this.#server;
+    return (config.owner?.groups.length ?? 0) > 1 ? standalone : this.#mainHandler;
+  }
+
   /** 0: there is none to open. A witness keeps it closed, so that load balancers pass the witness over. */
   #separateStandalonePort(): number {
     const { settings, logger } = this.#server;
@@ -137,7 +143,7 @@ export class Listeners {
           if (mayGoOn) logger.warning(text);
           ready(mayGoOn ? null : new ConfigError(text));
         },
-        accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#mainHandler }),
+        accepted: (socket) => this.#accept(socket, { tls: false, handler: this.#unixHandler }),
       },
     );
     this.#open.push(listener);

@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { Cluster } from 'ioredis';
+import { Cluster, Redis } from 'ioredis';
 import t from 'tap';
 import { start } from '../../../src/library/start.ts';
 import { temporaryFolder } from '../../support/real-cluster.ts';
@@ -19,6 +19,7 @@ t.test('groups serve plain and cluster clients, advance their time, and reopen',
     groups: 2,
     aclfile: 'users.acl',
     maxmemory: '64mb',
+    unixsocket: 'redis.sock',
     'enable-advance-time': true,
   };
   {
@@ -38,6 +39,10 @@ t.test('groups serve plain and cluster clients, advance their time, and reopen',
   }
   await using again = await start(options);
   t.same(await call(again, 'MGET', 'a', 'b'), ['a', 'b']);
+  const local = new Redis(path.join(again.nodes[0].dir, 'redis.sock'), { password: 'secret' });
+  t.teardown(() => local.disconnect());
+  t.same(await local.mget('a', 'b'), ['a', 'b'], 'a Unix socket serves all groups');
+  local.disconnect();
   const fill = "for i = 1, 10000 do redis.call('SET', KEYS[1] .. i, i, 'EX', 600) end";
   await call(again, 'EVAL', fill, '1', '{a}');
   await again.advanceTime(HOUR);
