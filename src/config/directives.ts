@@ -139,6 +139,14 @@ export class Problems {
       this.addText([directive.place, `>>> '${directive.shown}'`, ...reasons, ...hint].join('\n'));
   }
 
+  addUnreadable(path: string, cause: string): void {
+    this.addText(
+      this.#isForLibrary
+        ? `Cannot include '${path}': ${cause}. Name a readable file, relative to the working directory or to dir`
+        : `Fatal error, can't open config file '${path}': ${cause}`,
+    );
+  }
+
   addText(report: string): void {
     this.#reports.add(report);
     if (this.#reports.size < MAX_PROBLEMS) return;

@@ -68,7 +68,7 @@ export class FileReader {
     try {
       return normalizeTextFile(this.#files.read(path));
     } catch (cause) {
-      this.#problems.addText(`Fatal error, can't open config file '${path}': ${messageOf(cause)}`);
+      this.#problems.addUnreadable(path, messageOf(cause));
       return '';
     }
   }

@@ -201,6 +201,8 @@ function textOf(name: string): (value: unknown) => string {
   return (value) => {
     if (typeof value === 'boolean') return value ? 'yes' : 'no';
     if (['string', 'number', 'bigint'].includes(typeof value)) return String(value);
+    if (value?.constructor === Object)
+      throw bad(`${name} cannot be an object. Options are not nested, as in { port: 6380 }`);
     throw bad(`${name} must be a string, a number, a boolean or an array of these`);
   };
 }

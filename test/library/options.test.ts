@@ -132,6 +132,7 @@ t.test('options that cannot work are refused by name', async (t) => {
     [{ port: 65_536 }, /port must be an integer/],
     [{ maxMemory: 1 }, /Unknown option 'maxMemory'/],
     [{ requirepass: null }, /requirepass must be a string/],
+    [{ instance: { port: 1 } }, /instance cannot be an object. Options are not nested/],
     [{ daemonize: true }, /daemonize cannot/],
     [{ standalone: false }, /standalone cannot/],
     [{ 'raft.standalone-port': 0 }, /standalone-port cannot be 0/],

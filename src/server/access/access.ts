@@ -106,7 +106,7 @@ export class Access implements LocalUsers {
     for (const text of texts) logger.warning(text);
     if (problems.length > 0) {
       return new ConfigError(
-        `aclfile ${settings.aclfile} cannot be used. Fix its errors, of which the first is: ${texts[0]}`,
+        `aclfile ${settings.aclfile} cannot be used: ${texts[0]}. Correct the path or the file`,
       );
     }
     const problem = ldapProblem(settings);

@@ -79,7 +79,14 @@ t.test('a start that fails rejects with the cause, and leaves nothing behind', a
     code: 'ENOENT',
     message: /no.log/,
   });
-  await t.rejects(start({ aclfile: 'none.acl' }), { code: 'BAD_CONFIG', message: /ENOENT/ });
+  await t.rejects(start({ aclfile: 'none.acl' }), {
+    code: 'BAD_CONFIG',
+    message: /ENOENT.*Correct the path/,
+  });
+  await t.rejects(start({ include: 'none.conf' }), {
+    code: 'BAD_CONFIG',
+    message: /^Cannot include 'none.conf'.*Name a readable file/,
+  });
   await t.rejects(start({ startTimeout: 1 }), { code: 'TIMEOUT' });
   t.same(readdirSync(temporary), []);
 });
