@@ -78,15 +78,12 @@ export class Shutdown {
     logger.warning('User requested shutdown...');
     this.#state = 'handing-over';
     this.#deadline = world.timers.after(settings.shutdownTimeout * 1000, () => this.#timedOut());
-    if (!replica.isLeader) {
+    if (!replica.isLeader || replica.raft.configuration.members.length === 1) {
       this.#drain();
       return;
     }
     const target = replica.raft.bestSuccessor;
-    const refusal =
-      target === NO_NODE
-        ? 'Leadership transfer skipped: no eligible follower'
-        : replica.transfer(target);
+    const refusal = target === NO_NODE ? 'no eligible follower' : replica.transfer(target);
     if (refusal === null) {
       logger.notice(`Transferring leadership to node ${target}`);
     } else {

@@ -44,3 +44,13 @@ t.test('one flag makes a plain redis.conf a server, which grows to three', async
   await first.stop();
   for (const node of added) t.equal(await node.say('GET', 'a'), '1');
 });
+
+t.test('a lone server stops without trying to transfer leadership', async (t) => {
+  const node = plainNode(t, await freePort());
+  node.words = [...node.words, '--standalone'];
+  await node.start();
+  await node.call('SET', 'a', '1');
+  t.equal(await node.stop(), 0);
+  t.match(node.log, /User requested shutdown/);
+  t.notMatch(node.log, /Leadership transfer/);
+});
