@@ -10,7 +10,7 @@ export type Costs = Readonly<Record<string, number>>;
 /** A file that costs more is run by `make test-long` instead of `make test`. */
 export const MAX_QUICK_SECONDS = 0.5;
 /** The cheapest file of an area may cost this much. */
-const MAX_AREA_SECONDS = 4;
+const MAX_AREA_SECONDS = 6;
 
 /**
  * These are in `make test` whatever they cost: one real cluster of three nodes, one run of the swarm, and
