@@ -172,6 +172,23 @@ export function seedAmong(servers: readonly Server[]): string {
   return (informed ?? members[0] ?? servers[0])?.address ?? '';
 }
 
+/** The cluster, once `seed` has had time to hear of groups that an interrupted run has just founded. */
+export async function surveyWith(
+  nodes: Nodes,
+  servers: readonly Server[],
+  seed: string,
+): Promise<Cluster> {
+  const end = nodes.now + FINISH_MS;
+  for (;;) {
+    const cluster = await survey(nodes, seed);
+    const known = new Set([...cluster.groups.map(({ id }) => id), ...cluster.forgotten]);
+    const isNew = ({ group, state }: Server): boolean =>
+      group !== null && !known.has(group) && state?.groups.some(({ id }) => known.has(id)) === true;
+    if (!servers.some(isNew) || nodes.now >= end) return cluster;
+    await nodes.pause();
+  }
+}
+
 export function requireOneCluster(
   servers: readonly Server[],
   { groups }: Cluster,
@@ -196,7 +213,7 @@ export async function balance(
   const servers = await findMoved(nodes, await askGiven(nodes, addresses), wishes.isDryRun);
   if (servers === null) return DONE;
   const seed = seedAmong(servers);
-  let cluster = await atRest(nodes, await survey(nodes, seed));
+  let cluster = await atRest(nodes, await surveyWith(nodes, servers, seed));
   const { groups } = cluster;
   requireOneCluster(servers, cluster, seed);
   const copies = wishes.copies ?? Math.max(...groups.map(({ members }) => members.length));

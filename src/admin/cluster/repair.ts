@@ -1,12 +1,12 @@
 import { DONE } from '../tools.ts';
-import { requireOneCluster, seedAmong, settled, type Wishes } from './actions.ts';
+import { requireOneCluster, seedAmong, settled, surveyWith, type Wishes } from './actions.ts';
 import { absentMembers, askGiven, enlist, planRepairs, teamText } from './enlist.ts';
 import { resurvey } from './leaders.ts';
 import { findMoved } from './moved.ts';
 import type { Nodes } from './nodes.ts';
 import { spreadMembers } from './spread.ts';
 import { showStatus } from './status.ts';
-import { type Cluster, failedJoins, serversOf, survey } from './survey.ts';
+import { type Cluster, failedJoins, serversOf } from './survey.ts';
 import { placeWitnesses, replaceWitness, witnessesAmong } from './witnesses.ts';
 
 /** Milliseconds for an election, and for members to become ready. */
@@ -30,7 +30,7 @@ export async function repair(
   const servers = await findMoved(nodes, given, isDryRun, searched);
   if (servers === null) return DONE;
   const seed = seedAmong(servers);
-  let cluster = await ready(nodes, await survey(nodes, seed));
+  let cluster = await ready(nodes, await surveyWith(nodes, servers, seed));
   requireOneCluster(servers, cluster, seed);
   const empty = servers.filter(({ group }) => group === null);
   const { teams, spares } = planRepairs(cluster.groups, empty, copies);

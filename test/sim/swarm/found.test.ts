@@ -301,3 +301,20 @@ for (const [code, spoil] of [
     }),
   );
 }
+
+for (const action of ['balance', 'repair']) {
+  t.test(`cluster ${action} waits for the news of a group that has just been founded`, (t) =>
+    story(t, { groups: [1, 1] }, async (run, [a]) => {
+      const added = run.addNode({ 'cluster-enabled': 'yes' });
+      added.boot();
+      await run.sleep(200);
+      await insist(run, added, 'CLUSTER', 'MEET', a.address.host, `${a.address.port}`);
+      await run.sleep(1000);
+      const name = (await run.ask(a, 'CLUSTER', 'MYID')).value;
+      a.machine.disk.slowSyncs(400);
+      await insist(run, added, 'CLUSTER', 'SETSLOT', '0', 'IMPORTING', name);
+      const { status, text } = await admin(run, ['cluster', action, a.at, added.at, '--dry-run']);
+      t.equal(status, 0, text);
+    }),
+  );
+}
