@@ -212,6 +212,7 @@ export const FORMATS: Readonly<Record<StringFormat, Format>> = {
   },
   source: {
     accepts: (text) => text === '' || parseSource(text) !== null,
-    reason: 'argument must be a host and a port from 1 to 65535, or no one',
+    reason:
+      'argument must be a host and a port from 1 to 65535 with a space between them, or no one',
   },
 };

@@ -210,13 +210,15 @@ function apply(launching: Launching, directive: Directive): readonly string[] {
 function applyParameter(config: Config, name: string, words: readonly string[]): readonly string[] {
   const parameter = findParameter(name);
   if (parameter === undefined)
-    return [
-      config.owner ? 'there is no such parameter' : 'Bad directive or wrong number of arguments',
-      ...hint(name),
-    ];
+    return config.owner
+      ? ['there is no such parameter', hint(name)[0] ?? 'Correct or remove it']
+      : ['Bad directive or wrong number of arguments', ...hint(name)];
   if (words.length !== 1 && !takesWords(parameter)) return ['wrong number of arguments'];
   const reason = config.assign(parameter.name, words.join(' '));
-  return reason === null ? [] : [reason];
+  if (reason === null) return [];
+  return config.owner && parameter.type === 'memory'
+    ? [reason, "Write a size as in '64mb'"]
+    : [reason];
 }
 
 /** The password counts as not chosen, so that CONFIG REWRITE does not copy it into the configuration. */

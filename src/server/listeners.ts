@@ -136,7 +136,7 @@ export class Listeners {
             ready(null);
             return;
           }
-          const text = `Cannot listen on unixsocket ${path}: ${error.message}. Check its directory`;
+          const text = `Cannot listen on unixsocket ${path}: ${error.message}. Change or remove unixsocket`;
           // With a port the node is still useful, and balsa 0.1 starts with such a line.
           const hasPort = settings.port > 0 || settings.tlsPort > 0;
           const mayGoOn = hasPort && !this.#server.config.owner?.options.includes('unixsocket');

@@ -108,7 +108,8 @@ t.test('what an included file says of one server does not apply to several', asy
 
 t.test('a node refuses parameters in the terms of the caller', async (t) => {
   const cases: [StartOptions, RegExp][] = [
-    [{ maxmemory: 'lots' }, /^Bad option maxmemory "lots": /],
+    [{ maxmemory: 'lots' }, /^Bad option maxmemory "lots": .*64mb/],
+    [{ zzzzzzzz: 1 }, /no such parameter. Correct or remove it/],
     [{ maxmemroy: 1 }, /^Bad option maxmemroy "1": there is no such parameter. Did you mean/],
     [{ nodes: 3, unixsocket: '/run/s' }, /cannot share the unixsocket/],
     [{ nodes: 3, include: 'f' }, /cannot share the raft.log-filename/],

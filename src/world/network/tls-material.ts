@@ -127,7 +127,7 @@ function parseCertificate(what: string, text: string): X509Certificate {
   try {
     return new X509Certificate(text);
   } catch (error) {
-    throw new Error(`${what} holds no certificate (${messageOf(error)})`);
+    throw new Error(`${what} holds no certificate (${messageOf(error)}). Use a PEM file`);
   }
 }
 
@@ -149,7 +149,7 @@ function readAuthorities(
     const text = readSource('tls-ca-cert-file', tlsCaCertFile, sources);
     const certificates = text.match(CERTIFICATE) ?? [];
     if (certificates.length === 0) {
-      throw new Error(`tls-ca-cert-file ${tlsCaCertFile} holds no certificate`);
+      throw new Error(`tls-ca-cert-file ${tlsCaCertFile} holds no certificate. Use a PEM file`);
     }
     for (const each of certificates) parseCertificate(`tls-ca-cert-file ${tlsCaCertFile}`, each);
     found.push(...certificates);
