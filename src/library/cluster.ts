@@ -111,7 +111,7 @@ export class Cluster {
     if (this.#running.some(({ process }) => process?.role.leadsTerm && process.role.hasOutsiders))
       throw new Failure(
         'NOT_ALLOWED',
-        'advanceTime() cannot reach nodes that have joined from elsewhere. Remove them',
+        'advanceTime() cannot reach a primary, a replica or a node from elsewhere. Detach those first',
       );
     for (const group of this.#addresses.keys()) this.#requireMajority(group);
     this.#timeOffset += milliseconds;

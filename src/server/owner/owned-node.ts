@@ -1,5 +1,6 @@
 import { NO_NODE } from '../../base/ids.ts';
 import type { Ownership } from '../../base/ownership.ts';
+import { followState } from '../../commands/follow/state.ts';
 import { setSettings, storedSettings } from '../../commands/policy/settings.ts';
 import type { NameAndValue } from '../../config/config.ts';
 import { PARAMETERS } from '../../config/parameters.ts';
@@ -13,11 +14,13 @@ import {
 } from '../../world/service/owner.ts';
 import { OwnCommands } from '../groups/calls/own-commands.ts';
 import { otherGroups } from '../groups/definitions/definitions.ts';
+import type { Replication } from '../replication/replication.ts';
 import type { OwnSessionHost } from '../session/own-session.ts';
 import { accessOf } from './access.ts';
 import { GroupSetup, type GroupSetupHost } from './group-setup.ts';
 
 interface OwnedHost extends GroupSetupHost, OwnSessionHost {
+  readonly replication: Replication;
   later(callback: () => void): void;
 }
 
@@ -97,7 +100,11 @@ class OwnedNode {
     this.#report({ kind: 'role', role });
   }
 
-  #hasOutsiders({ keyspace: { slots }, raft }: Replica): boolean {
+  #hasOutsiders({ keyspace, raft }: Replica): boolean {
+    const { slots } = keyspace;
+    const { replicas } = this.#host.replication;
+    // Redis's replication sends absolute deadlines, which are wrong by any other clock.
+    if (followState(keyspace) !== null || replicas.list().length > 0) return true;
     const { groups, group } = this.#owner;
     const members = raft.configuration.members.filter(({ isHosted }) => isHosted !== true);
     if (members.length > (groups[group]?.length ?? 0)) return true;

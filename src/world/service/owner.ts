@@ -32,7 +32,7 @@ export interface NodeRole {
   readonly timeOffset: number;
   /** It leads, and has yet to delete keys that have expired. */
   readonly isExpiring: boolean;
-  /** Its cluster has nodes that the owner has not started, and whose time the owner cannot advance. */
+  /** It shares its keys with servers that the owner has not started, and whose time it cannot advance. */
   readonly hasOutsiders: boolean;
 }
 

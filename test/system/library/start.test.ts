@@ -2,7 +2,13 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import path from 'node:path';
 import t from 'tap';
 import { start } from '../../../src/library/start.ts';
-import { freePort, isFree, listenOn, temporaryFolder } from '../../support/real-cluster.ts';
+import {
+  eventually,
+  freePort,
+  isFree,
+  listenOn,
+  temporaryFolder,
+} from '../../support/real-cluster.ts';
 import { call, isAlive } from './calls.ts';
 
 t.setTimeout(120_000);
@@ -87,6 +93,7 @@ t.test('a start that fails rejects with the cause, and leaves nothing behind', a
     code: 'BAD_CONFIG',
     message: /^Cannot include 'none.conf'.*Name a readable file/,
   });
+  await t.rejects(start({ unixsocket: 'none/s' }), { message: /directory does not exist. Change/ });
   await t.rejects(start({ startTimeout: 1 }), { code: 'TIMEOUT' });
   t.same(readdirSync(temporary), []);
 });
@@ -99,4 +106,17 @@ t.test('relative paths keep their meaning when the host changes its directory', 
   t.teardown(() => server.stop());
   await server.nodes[0].restart();
   t.same(await call(server, 'CONFIG', 'GET', 'timeout'), ['timeout', '33']);
+});
+
+t.test('the time does not advance on only one side of a replication', async (t) => {
+  const options = { 'enable-advance-time': true };
+  await using primary = await start(options);
+  await call(primary, 'SET', 'a', '1', 'EX', '600');
+  await using replica = await start({ ...options, replicaof: `127.0.0.1 ${primary.port}` });
+  await eventually('the copy', async () => (await call(replica, 'GET', 'a')) ?? undefined);
+  for (const server of [primary, replica])
+    await t.rejects(server.advanceTime(700_000), { code: 'NOT_ALLOWED', message: /replica/ });
+  await call(replica, 'REPLICAOF', 'NO', 'ONE');
+  await replica.advanceTime(700_000);
+  t.same([await call(primary, 'GET', 'a'), await call(replica, 'GET', 'a')], ['1', null]);
 });
