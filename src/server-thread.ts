@@ -79,6 +79,11 @@ async function main(start: ServerStart & ServiceStart): Promise<void> {
   }
   for (const [name, text] of start.changes) asked.config.assign(name, text);
   const { settings } = asked.config;
+  // Groups with this setting count their clocks as equal, which only one machine guarantees.
+  if (settings.enableAdvanceTime && asked.config.owner === null) {
+    writeText(STANDARD_ERROR, 'Cannot start: enable-advance-time is only for start(). Remove it\n');
+    failStart('BAD_CONFIG', '');
+  }
   checkLogFile(settings.logfile);
   checkLuaProgram();
   const isSupervised = isUnderSystemd(settings.supervised);

@@ -115,3 +115,7 @@ t.test('a log file that cannot be opened is named', async (t) => {
   const said = await refused(t, '--dir', folderFor(t), '--logfile', '/nosuch/b.log');
   t.match(said, /Can't open the log file: .*\/nosuch\/b.log/);
 });
+
+t.test('enable-advance-time is refused outside of start()', async (t) => {
+  t.match(await refused(t, '--enable-advance-time', 'yes'), /is only for start\(\)\. Remove it/);
+});

@@ -109,6 +109,9 @@ export class Run {
     });
     this.observer = new Observer(this);
     if (scenario.clocks !== 'right') this.conditions.begin('wrong-clock');
+    // Only `start()` accepts this setting, and its nodes share one machine.
+    if ('enable-advance-time' in scenario.settings)
+      this.beforeStart.push(({ machine }) => machine.useExactClock());
   }
 
   get now(): number {

@@ -53,8 +53,7 @@ export const advanceTime: Feature = {
   fits: ({ settings }) => 'enable-advance-time' in settings,
   prepare(run) {
     run.beforeStart.push((node) => {
-      const { machine, onReplica } = node;
-      machine.useExactClock();
+      const { onReplica } = node;
       node.onReplica = (replica) => {
         onReplica(replica);
         tell(run, node);
