@@ -281,6 +281,8 @@ export interface ProbeRequest {
 export interface RaftAdmin {
   /** Why commands cannot be served in this state (NOCLUSTER, LOADING); null if they can. */
   stateError(): ErrorReply | null;
+  /** For a command above this node's feature level: `tooLow`, or LOADING if the node is behind. */
+  levelError(tooLow: ErrorReply): ErrorReply;
   /** MOVED or CLUSTERDOWN unless this node leads. */
   leaderError(isSecure: boolean): ErrorReply | null;
   /**

@@ -59,6 +59,11 @@ export class FeatureLevels {
     return applied < this.#appendedIndex && this.#appendedTerm === this.#setup.raft.term;
   }
 
+  /** Whether the level in force here may be lower than the cluster's, as it is after a start. */
+  isBehind(applied: LogIndex): boolean {
+    return applied === 0 || this.required > this.#setup.keyspace.level || this.isRising(applied);
+  }
+
   /** The members that keep the cluster below this build's level: older, held back or unreachable. */
   get blockers(): NodeId[] {
     const { level } = this.#setup.keyspace;

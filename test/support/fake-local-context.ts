@@ -83,6 +83,10 @@ class FakeAdmin implements RaftAdmin {
     return this.state;
   }
 
+  levelError(tooLow: ErrorReply): ErrorReply {
+    return tooLow;
+  }
+
   leaderError(): ErrorReply | null {
     return this.leader;
   }

@@ -56,7 +56,7 @@ function runReplicaOf(context: LocalContext, args: Args): Reply | Deferred {
   return (
     ownNodeReply(context, source) ??
     node.admin.stateError() ??
-    (node.keyspace?.level === FIRST_LEVEL ? NEEDS_LEVEL_2 : null) ??
+    (node.keyspace?.level === FIRST_LEVEL ? node.admin.levelError(NEEDS_LEVEL_2) : null) ??
     context.internal(followArgs({ kind: 'follow', ...source }))
   );
 }

@@ -39,7 +39,8 @@ export const raftLoad: LocalCommand = raftCommand({
     if (word === undefined) return UNKNOWN;
     const refusal = context.node.admin.stateError();
     if (refusal !== null) return refusal;
-    if (context.node.keyspace?.level === FIRST_LEVEL) return NEEDS_LEVEL_2;
+    if (context.node.keyspace?.level === FIRST_LEVEL)
+      return context.node.admin.levelError(NEEDS_LEVEL_2);
     if (word === 'FITS') return fits(context, args);
     if (word === 'STATUS')
       return args.count === 2 ? context.internal(Args.of([LOAD_STATUS])) : WRONG_ARITY;

@@ -67,10 +67,7 @@ export class ElectionHold {
    */
   holdForLevel(holder: Holder, args: Args, refusal: ErrorReply): ErrorReply | null {
     const { replica } = this.#host.node;
-    if (replica === null) return refusal;
-    const { levels, applied, keyspace } = replica;
-    const isBehind = applied === 0 || levels.required > keyspace.level || levels.isRising(applied);
-    if (!isBehind) return refusal;
+    if (replica === null || !replica.levels.isBehind(replica.applied)) return refusal;
     if (this.hold(holder, args)) return null;
     return replica.leader === NO_NODE ? NO_LEADER : LOADING;
   }

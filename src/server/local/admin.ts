@@ -67,6 +67,10 @@ export class Admin implements RaftAdmin {
     return state === 'loading' ? LOADING : null;
   }
 
+  levelError(tooLow: ErrorReply): ErrorReply {
+    return this.#server.node.isLevelBehind ? LOADING : tooLow;
+  }
+
   leaderError(isSecure: boolean): ErrorReply | null {
     const { member } = this.#server.node;
     if (member === null) return this.stateError();

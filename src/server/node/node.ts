@@ -104,6 +104,11 @@ export class Node {
     return this.#replica?.keyspace.level ?? NEWEST_LEVEL;
   }
 
+  /** Whether {@link level} will rise without an upgrade, once more of the log is applied. */
+  get isLevelBehind(): boolean {
+    return this.#replica?.levels.isBehind(this.#replica.applied) === true;
+  }
+
   set joining(on: boolean) {
     if (on) this.joinFailure = null;
     if (this.#member === null) this.#state = on ? 'joining' : 'uninitialized';

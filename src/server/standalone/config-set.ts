@@ -86,6 +86,6 @@ export class ConfigSet {
       this.#own.run([setSettings.name, ...changes.flat()], 0, done);
     else if (this.#host.now() < deadline)
       world.timers.after(LEVEL_POLL, () => this.#store(changes, deadline, done));
-    else done(node.replica === null ? LOADING : NEEDS_LEVEL_3);
+    else done(node.replica === null || node.isLevelBehind ? LOADING : NEEDS_LEVEL_3);
   }
 }

@@ -198,3 +198,9 @@ t.test('a node that knows no member yet tells cluster clients that it is loading
   for (const name of ['SLOTS', 'SHARDS', 'NODES'])
     t.match(said(cluster, node, 'CLUSTER', name), /^LOADING /);
 });
+
+t.test('a node that has not applied its feature level yet asks for no upgrade', async (t) => {
+  const { cluster, node } = restarted(formed(false), ['--raft.sharding', 'yes']);
+  for (const line of ['RAFT.SHARDGROUP GET', 'RAFT.LOAD STATUS', 'REPLICAOF 10.0.0.99 6379'])
+    t.match(said(cluster, node, ...line.split(' ')), /^LOADING /, line);
+});

@@ -76,8 +76,9 @@ export class ShardGroups implements LocalShardGroups {
   }
 
   get unavailable(): ErrorReply | null {
-    const { replica, state, level } = this.#host.node;
-    if (replica !== null) return level === FIRST_LEVEL ? OLD_LEVEL : null;
+    const { replica, state, level, isLevelBehind } = this.#host.node;
+    if (level === FIRST_LEVEL) return isLevelBehind ? LOADING : OLD_LEVEL;
+    if (replica !== null) return null;
     return state === 'uninitialized' ? NO_CLUSTER : state === 'joining' ? JOINING : LOADING;
   }
 
