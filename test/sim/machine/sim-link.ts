@@ -1,4 +1,5 @@
 import type { Prng } from '../../../src/base/prng.ts';
+import { Bandwidth } from './bandwidth/sim-bandwidth.ts';
 import { SimEvent } from './event-queue.ts';
 import type { SimKernel } from './sim-kernel.ts';
 import { type Delay, drawDelay } from './sim-options.ts';
@@ -11,6 +12,7 @@ export interface Waiting {
 /** One direction between two machines. What it cannot carry now is resent later, as in TCP. */
 export class SimLink {
   extraDelay = 0;
+  readonly bandwidth: Bandwidth;
   readonly #kernel: SimKernel;
   readonly #random: Prng;
   #latency: Delay;
@@ -20,6 +22,7 @@ export class SimLink {
 
   constructor(kernel: SimKernel, random: Prng, latency: Delay) {
     this.#kernel = kernel;
+    this.bandwidth = new Bandwidth(kernel);
     this.#random = random;
     this.#latency = latency;
   }

@@ -402,3 +402,23 @@ t.test('a request that nobody answers ends with ETIMEDOUT', async (t) => {
   simulation.run(200_000);
   t.same(near.closes, ['ETIMEDOUT']);
 });
+
+t.test('connections share the bandwidth, and a short message passes a long one', async (t) => {
+  const simulation = new Simulation({ seed: 1, network: { latency: STEADY } });
+  const { near, far, a, b } = connectedPair(simulation);
+  const others = recordAll(b.world, { host: 'b', port: 7001 });
+  const second = connect(a.world, { host: 'b', port: 7001 });
+  simulation.run(simulation.now + 100);
+  simulation.network.setBandwidth('a', 'b', 8);
+  const text = numbered(0, 500_000);
+  near.write(text);
+  second.write('x');
+  simulation.run(simulation.now + 5);
+  t.equal(others.accepted[0]?.text, 'x');
+  second.write(text);
+  simulation.run(simulation.now + 495);
+  t.equal(Math.round(far.text.length / 10_000), 25, 'half of 1,000 bytes a millisecond');
+  simulation.network.setBandwidth('a', 'b', Number.POSITIVE_INFINITY);
+  simulation.run(simulation.now + 20);
+  t.ok(far.text === text && others.accepted[0]?.text === `x${text}`);
+});

@@ -114,6 +114,11 @@ export class SimNetwork {
     this.#link(from, to).setLatency(latency);
   }
 
+  /** Limits what all connections from `from` to `to` carry together. Infinity lifts the limit. */
+  setBandwidth(from: string, to: string, megabitsPerSecond: number): void {
+    this.#link(from, to).bandwidth.bytesPerMs = (megabitsPerSecond * 1000) / 8;
+  }
+
   /**
    * Breaks every connection between two machines; a tail of the bytes under way is lost. Both sides
    * learn of it after a delay, or with `half-open` only `a`: `b` finds out when it writes.

@@ -75,7 +75,12 @@ export class Pipe implements Waiting {
   /** Takes over the bytes; there must be room. `at` is true time. */
   sendBytes(bytes: Buffer, at: number): void {
     this.#unread += bytes.length;
-    if (bytes.length > 1 && this.#random.chance(this.#network.splitChance)) {
+    const { packetBytes } = this.#link.bandwidth;
+    if (bytes.length > packetBytes) {
+      for (let start = 0; start < bytes.length; start += packetBytes) {
+        this.#send(bytes.subarray(start, start + packetBytes), at);
+      }
+    } else if (bytes.length > 1 && this.#random.chance(this.#network.splitChance)) {
       const cut = 1 + this.#random.below(bytes.length - 1);
       this.#send(bytes.subarray(0, cut), at);
       this.#send(bytes.subarray(cut), at);
@@ -145,6 +150,14 @@ export class Pipe implements Waiting {
     // A reset comes from a host that does not know the connection, so it always gets through.
     if (this.#broken && segment !== 'reset') return;
     this.#transit.push(segment);
+    const { bandwidth } = this.#link;
+    if (bandwidth.isLimited) {
+      const bytes = typeof segment === 'string' ? 0 : segment.length;
+      bandwidth.send(this, { bytes, sent: () => this.#travel(Math.max(at, this.#kernel.now)) });
+    } else this.#travel(at);
+  }
+
+  #travel(at: number): void {
     this.#lastArrival = Math.max(this.#lastArrival, at + this.#link.delay());
     this.#kernel.schedule(new Arrival(this), this.#lastArrival);
   }
