@@ -5,6 +5,7 @@ import { readSourceTree, type SourceFile } from './support/source-tree.ts';
 import {
   CLOCK_READERS,
   JSON_PARSERS,
+  LARGE_FOLDERS,
   LONG_FILES,
   LONG_FUNCTIONS,
   TESTS_WITHOUT_A_SOURCE,
@@ -12,7 +13,7 @@ import {
 
 /**
  * The project rules that a program can check. Violations are listed by file and line; the
- * exceptions are in `support/tidy-exceptions.ts`, and those about length may only get shorter.
+ * exceptions are in `support/tidy-exceptions.ts`, each with its reason.
  */
 const MAX_FILE_LINES = 500;
 const MAX_FOLDER_FILES = 30;
@@ -276,15 +277,13 @@ rule('only a main ends its process', () =>
     ),
 );
 
-rule(`folders have at most ${MAX_FOLDER_FILES} files side by side`, () => {
+rule(`folders have at most ${MAX_FOLDER_FILES} files, or a listed reason`, () => {
   const counts = new Map<string, number>();
   for (const { path: file } of files) {
     const folder = path.dirname(file);
     counts.set(folder, (counts.get(folder) ?? 0) + 1);
   }
-  return [...counts]
-    .filter(([, count]) => count > MAX_FOLDER_FILES)
-    .map(([folder, count]) => `${folder}: ${count} files`);
+  return oversized([...counts], MAX_FOLDER_FILES, LARGE_FOLDERS);
 });
 
 rule('files have names in kebab case', () =>
@@ -313,38 +312,36 @@ rule('tests without a source of their name are listed once, and exist', () =>
   TESTS_WITHOUT_A_SOURCE.filter((file) => !existsSync(file)),
 );
 
-rule(`files have at most ${MAX_FILE_LINES} lines`, () => [
-  ...files
-    .map((file) => ({ name: file.path, lines: file.lines.length - 1 }))
-    .flatMap((found) => tooLong(found, MAX_FILE_LINES, LONG_FILES)),
-  ...Object.keys(LONG_FILES).filter((name) => !existsSync(name)),
-]);
+rule(`files have at most ${MAX_FILE_LINES} lines, or a listed reason`, () =>
+  oversized(
+    files.map(({ path, lines }) => [path, lines.length - 1]),
+    MAX_FILE_LINES,
+    LONG_FILES,
+  ),
+);
 
-rule(`functions have at most ${MAX_FUNCTION_LINES} lines`, () => {
-  const found = files.flatMap((file) =>
-    file.functions.map(({ name, lines, ownLines }) => ({
-      name: `${file.path} ${name}`,
+rule(`functions have at most ${MAX_FUNCTION_LINES} lines, or a listed reason`, () => {
+  const sizes = files.flatMap(({ path, functions }) =>
+    functions.map(({ name, lines, ownLines }) => [
+      `${path} ${name}`,
       // A test that groups others does not count their lines.
-      lines: file.path.endsWith('.test.ts') ? ownLines : lines,
-    })),
+      path.endsWith('.test.ts') ? ownLines : lines,
+    ]),
   );
-  const names = new Set(found.map(({ name }) => name));
-  return [
-    ...found.flatMap((one) => tooLong(one, MAX_FUNCTION_LINES, LONG_FUNCTIONS)),
-    ...Object.keys(LONG_FUNCTIONS).filter((name) => !names.has(name)),
-  ];
+  return oversized(sizes, MAX_FUNCTION_LINES, LONG_FUNCTIONS);
 });
 
-/** Exceptions must match the current length, and end when no longer needed. */
-function tooLong(
-  { name, lines }: { readonly name: string; readonly lines: number },
-  ceiling: number,
-  exceptions: Readonly<Record<string, number>>,
-): string[] {
-  const excepted = exceptions[name];
-  if (excepted === undefined) return lines > ceiling ? [`${name}: ${lines} lines`] : [];
-  if (lines > excepted) return [`${name}: ${lines} lines, more than the ${excepted} it is allowed`];
-  return lines <= ceiling ? [`${name}: ${lines} lines need no exception any more`] : [];
+/** Finds what exceeds the limit without a reason, and the reasons that nothing needs any more. */
+function oversized(sizes, limit, reasons): string[] {
+  const above = new Map(sizes.filter(([, size]) => size > limit));
+  return [
+    ...[...above]
+      .filter(([name]) => !reasons[name])
+      .map(([name, size]) => `${name} has ${size}: split it by responsibility, or list a reason`),
+    ...Object.keys(reasons)
+      .filter((name) => !above.has(name))
+      .map((name) => `${name} needs no exception any more`),
+  ];
 }
 
 rule(`lines have at most ${MAX_LINE} characters, but for texts that cannot be broken`, () =>

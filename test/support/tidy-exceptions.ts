@@ -1,8 +1,11 @@
-/** Files that are too long. They may get shorter, never longer. */
-export const LONG_FILES: Readonly<Record<string, number>> = {};
+/** Files beyond the usual length, and why a split would not help. */
+export const LONG_FILES: Readonly<Record<string, string>> = {};
 
-/** Functions that are too long, by file and name. */
-export const LONG_FUNCTIONS: Readonly<Record<string, number>> = {};
+/** The same for functions, by file and name. */
+export const LONG_FUNCTIONS: Readonly<Record<string, string>> = {};
+
+/** The same for folders with many files. */
+export const LARGE_FOLDERS: Readonly<Record<string, string>> = {};
 
 /** Tests that read a real clock, and what for. None of them asserts how long something takes. */
 export const CLOCK_READERS: Readonly<Record<string, string>> = {
