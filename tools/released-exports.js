@@ -14,6 +14,9 @@ export const MOVED = [
   ['server/status/owner-reports', '../owner/owned-node.js'],
 ];
 
+/** Inner parts of a server that were merged or renamed: the released `module name`, and today's. */
+export const REPLACED = [];
+
 /** Exports that the sources no longer have, as module, name, type and value. */
 export const DROPPED = [
   [

@@ -2,12 +2,19 @@
  * Makes dist/ small for the package. Servers run from bundles, but each module can also be imported by its
  * path. A file takes at least a block of the disk, so modules are minified and their types share one file.
  */
-import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { filesBelow } from './files.js';
-import { DROPPED, MOVED } from './released-exports.js';
+import { DROPPED, MOVED, REPLACED } from './released-exports.js';
 
 /** The compiler does not copy this file, which is a source. */
 const VALIDATOR_TYPES = 'src/base/peer-json/validators.d.ts';
@@ -28,9 +35,18 @@ function declaredByName(file) {
 // Tests need the modules as they were compiled, so make must build again.
 rmSync('dist/.compiled', { force: true });
 copyFileSync(VALIDATOR_TYPES, `dist/${VALIDATOR_TYPES}`);
-for (const [old, target] of MOVED)
+function reexport(module, names, target) {
+  mkdirSync(path.dirname(`dist/src/${module}`), { recursive: true });
   for (const type of ['js', 'd.ts'])
-    appendFileSync(`dist/src/${old}.${type}`, `\nexport * from '${target}';\n`);
+    appendFileSync(`dist/src/${module}.${type}`, `\nexport ${names} from '${target}';\n`);
+}
+for (const [old, target] of MOVED) reexport(old, '*', target);
+for (const [released, current] of REPLACED) {
+  const [old, oldName] = released.split(' ');
+  const [target, name = oldName] = current.split(' ');
+  const relative = path.posix.relative(path.posix.dirname(old), target);
+  reexport(old, `{ ${name} as ${oldName} }`, `./${relative}.js`);
+}
 for (const [module, name, type, value] of DROPPED) {
   appendFileSync(`dist/src/${module}.js`, `\nexport const ${name} = ${value};\n`);
   appendFileSync(`dist/src/${module}.d.ts`, `\nexport declare const ${name}: ${type};\n`);
