@@ -14,7 +14,6 @@ import type { FeatureLevels } from './feature-levels.ts';
 import type { Leadership } from './leadership.ts';
 import type { Liveness } from './liveness.ts';
 import type { LogClock } from './log-clock.ts';
-import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
 import type { Membership } from './membership.ts';
 import type { Performer } from './performer.ts';
@@ -24,6 +23,7 @@ import type { StorageRepair } from './repair/storage-repair.ts';
 import type { ReplicaEvents, ReplicaSettings, TurnProgress } from './replica-setup.ts';
 import type { SkipAgreement } from './skips/skip-agreement.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
+import type { LogSpace } from './space/log-space.ts';
 import type { Turns } from './turns.ts';
 import type { Waiters } from './waiters.ts';
 import type { WitnessCompaction } from './witness/compaction.ts';
@@ -124,7 +124,7 @@ export class EventLoop {
     if (now >= raft.deadline) raft.tick();
     if (hasChores) {
       replica.liveness.renewSilentLinks(now);
-      space.look(now);
+      space.poll(now);
       replica.snapshots.turnBegins();
     }
     this.#lead(now, hasChores);
@@ -184,15 +184,13 @@ export class EventLoop {
 
   /** A leader's own entries: no-op, configurations and time. */
   #lead(now: MonotonicMs, hasChores: boolean): void {
-    const { isLeader, raft, appender, space, membership, snapshots } = this.#replica;
+    const { isLeader, raft, appender, space, membership } = this.#replica;
     if (!isLeader) return;
     if (raft.needsNoop) appender.noop();
     if (hasChores && !space.isStuck) {
       membership.promoteReady();
       membership.followMoves();
-      // A disk that hangs is noticed only while something is written to it.
-      const isWanted = snapshots.writers.takePulse(now) || space.shortage.relief.takeWishForEntry();
-      if (isWanted && raft.acceptsProposals) appender.time();
+      if (space.takeEntryRequest(now) && raft.acceptsProposals) appender.time();
     }
     if (this.#hasDeadlines() && raft.acceptsProposals && appender.timeIsDue(now)) appender.time();
   }

@@ -3,11 +3,11 @@ import type { Raft } from '../raft/raft.ts';
 import type { ClockTalk } from './clock-talk.ts';
 import type { CommitCallbacks } from './commit-callbacks.ts';
 import type { LogClock } from './log-clock.ts';
-import type { LogSpace } from './log-space.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReplicaSetup } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
+import type { LogSpace } from './space/log-space.ts';
 
 interface LeadershipSetup extends Pick<ReplicaSetup, 'world' | 'settings' | 'events' | 'address'> {
   readonly raft: Raft;
@@ -82,7 +82,7 @@ export class Leadership {
    */
   settleOutcomes(now: number, servesReads: boolean): void {
     const { space, proposals } = this.#setup;
-    if (space.hasGivenUp && !proposals.isEmpty) proposals.abandon();
+    if (space.hasTimedOut && !proposals.isEmpty) proposals.abandon();
     if (proposals.isEmpty || servesReads) {
       this.outcomesDue = Number.POSITIVE_INFINITY;
     } else if (now >= this.outcomesDue) {

@@ -30,7 +30,6 @@ import {
 } from './links/frame.ts';
 import { readMessage } from './links/inbox.ts';
 import { readMessageFrame, readMessageState, readSubscribers } from './links/published.ts';
-import type { LogSpace } from './log-space.ts';
 import type { LogStore } from './log-store.ts';
 import type { ReadIndexes } from './reads/read-indexes.ts';
 import type { Refill } from './repair/refill.ts';
@@ -38,6 +37,7 @@ import type { RollbackGuard } from './repair/rollback-guard.ts';
 import type { ReplicaEvents } from './replica-setup.ts';
 import type { Roster } from './roster.ts';
 import type { Snapshots } from './snapshot/snapshots.ts';
+import type { LogSpace } from './space/log-space.ts';
 import type { Turns } from './turns.ts';
 
 /** Milliseconds after a handover that failed until another is tried: each holds up all writes. */
@@ -128,7 +128,7 @@ export class Reception {
         return this.#setup.refill.receive(from, frame);
       case FRAME_SPACE:
         this.#setup.turns.requestChores();
-        return this.#setup.space.shortage.reports.heard(from, frame.header, this.#setup.raft.now);
+        return this.#setup.space.reports.heard(from, frame.header, this.#setup.raft.now);
       default:
         return false;
     }

@@ -16,11 +16,11 @@ import type { Proposal } from './proposals.ts';
 import type { ScrubSettings } from './repair/scrubber.ts';
 import type { Findings, RepairEvents } from './repair/storage-repair.ts';
 import type { JournalSettings } from './skips/apply-journal.ts';
-import { LITTLE, logLimit } from './snapshot/bound/log-bound.ts';
 import type { CheckpointSettings } from './snapshot/checkpoint/setup.ts';
 import type { SnapshotDisk } from './snapshot/store/disk.ts';
 import type { SenderSettings } from './snapshot/transfer/sender-setup.ts';
 import type { ReserveSettings } from './space/disk-reserve.ts';
+import { LITTLE, logLimit } from './space/log-bound.ts';
 
 export interface ReplicaSettings
   extends LinkSettings,

@@ -12,12 +12,11 @@ import type { CommandTable } from '../../commands/command-table.ts';
 import { witnessesOf } from '../../raft/configuration.ts';
 import type { SnapshotPoint } from '../../raft/snapshot.ts';
 import type { Timer } from '../../world/world.ts';
+import { AwaitedSnapshot } from '../space/awaited-snapshot.ts';
 import { DiskReserve, type ReserveSettings } from '../space/disk-reserve.ts';
-import { AwaitedSnapshot } from './bound/awaited-snapshot.ts';
-import { Laggards } from './bound/laggards.ts';
-import { LogBound } from './bound/log-bound.ts';
-import { WaitingAppends } from './bound/waiting-appends.ts';
-import { WaitingWriters } from './bound/waiting-writers.ts';
+import { Laggards } from '../space/laggards.ts';
+import { LogBound } from '../space/log-bound.ts';
+import { WaitingAppends } from '../space/waiting-appends.ts';
 import { Checkpoints } from './checkpoint/checkpoints.ts';
 import type { CheckpointSettings, CheckpointSetup } from './checkpoint/setup.ts';
 import type { SnapshotDisk } from './store/disk.ts';
@@ -82,7 +81,6 @@ export class Snapshots {
   readonly reserve: DiskReserve;
   readonly awaited: AwaitedSnapshot = new AwaitedSnapshot();
   readonly appends: WaitingAppends;
-  readonly writers: WaitingWriters;
   readonly #setup: SnapshotsSetup;
   #loader: SnapshotLoader | null = null;
   /** Nodes that got a snapshot, with its index; they need the log after it. */
@@ -147,7 +145,6 @@ export class Snapshots {
       isFailing: () => this.checkpoints.isFailing || this.awaited.isOverdue,
     });
     this.appends = new WaitingAppends(raft, this.bound);
-    this.writers = new WaitingWriters(this.bound, setup.warn);
     this.checkpoints = new Checkpoints({
       ...setup,
       bound: this.bound,
@@ -161,15 +158,13 @@ export class Snapshots {
   /** Periodic work, before the core's effects are performed. */
   turnBegins(): void {
     if (this.#setup.isWitness || this.donor !== null || this.awaited.isOverdue) this.#await();
-    this.bound.look();
     if (this.acceptsEntries) this.appends.release();
-    this.writers.look(this.#setup.raft.now);
   }
 
   #await(): void {
     const { raft } = this.#setup;
     const needsOne = this.donor !== null || (this.wantsNewer && raft.leader !== NO_NODE);
-    this.awaited.look(raft.now, {
+    this.awaited.poll(raft.now, {
       isAsking: needsOne && !this.#isInstalling && !this.checkpoints.isBusy,
       bytes: this.receiver.progress?.bytes ?? 0,
       installed: this.received,

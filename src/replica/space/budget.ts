@@ -36,14 +36,17 @@ export interface DiskUse {
   readonly saved: number;
 }
 
-/** `low`: at the reserve. `tight`: less than another reserve away from it. */
-export type SpaceLevel = 'ample' | 'tight' | 'low';
+/**
+ * A node is `low` at its reserve, and `tight` less than another reserve away from it. It is `failing` if its
+ * log is full and its snapshots fail although there is space.
+ */
+export type SpaceState = 'ample' | 'tight' | 'low' | 'failing';
 
 export interface DiskBudget {
   readonly reserve: number;
   /** Bytes of log, of unsaved changes or of replaced records at which the node makes room. */
   readonly limit: number;
-  readonly level: SpaceLevel;
+  readonly level: SpaceState;
   /** Bytes of data that a write must delete for each byte of its entry; 0: it need not delete any. */
   readonly leastGain: number;
 }
@@ -62,7 +65,7 @@ export function neededFor(bytes: number, reserve: number): number {
 }
 
 /** Divides a volume. `setting` is `raft.disk-reserve`; `before` is the level so far. */
-export function diskBudget(use: DiskUse, setting: number, before: SpaceLevel): DiskBudget {
+export function diskBudget(use: DiskUse, setting: number, before: SpaceState): DiskBudget {
   const reserve = Math.min(setting, Math.floor(use.total * MOST_OF_VOLUME));
   if (reserve === 0) return NO_BUDGET;
   // What a snapshot writes was planned for, so it must not shrink the budget while it runs.

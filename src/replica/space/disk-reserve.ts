@@ -1,10 +1,10 @@
 import { folderPrefix } from '../../base/paths.ts';
 import type { World } from '../../world/world.ts';
 import type { LogStore } from '../log-store.ts';
-import type { SnapshotProgress } from '../snapshot/bound/pacing.ts';
 import type { SnapshotDisk } from '../snapshot/store/disk.ts';
 import { BALLAST_STEP, Ballast } from './ballast.ts';
 import { type DiskBudget, diskBudget, MARGIN, NO_BUDGET, neededFor } from './budget.ts';
+import type { SnapshotProgress } from './pacing.ts';
 
 // These are shares of the reserve.
 const MOST_BALLAST = 2 / 3;
@@ -16,6 +16,8 @@ const DRAIN = 1 / 8;
 const WORKING_ROOM = 3 / 4;
 /** Entries up to this size are covered by the reserve. */
 const SMALL_ENTRY = 1 / 16;
+/** What other files in `dir` leave free. The log swings, and a node that touches its reserve refuses data. */
+const KEPT_BY_FILES = 5 / 4;
 
 /** The ballast that only the log gets, so that deletions can be stored after a snapshot has failed. */
 const BALLAST_FOR_LOG = BALLAST_STEP;
@@ -75,8 +77,7 @@ export class DiskReserve {
     return this.budget.level === 'low';
   }
 
-  /** Called periodically. */
-  look(now: number): void {
+  poll(now: number): void {
     const { world, settings, store, disk, progress, unsaved } = this.#setup;
     const isOn = settings.raftDiskReserve > 0 && settings.raftLogFilename !== '';
     const reading = isOn ? (world.process.diskSpace?.(this.#folder) ?? null) : null;
@@ -138,16 +139,20 @@ export class DiskReserve {
     this.ballast.close();
   }
 
+  /** Bytes of the log and of the snapshot's records. */
+  get stored(): number {
+    const { store, disk } = this.#setup;
+    return store.log.bytes + (disk.stored?.meta.facts.totals.bytes ?? 0);
+  }
+
   /** A node with small files needs little room to rewrite them. */
   #keepBallast(now: number): void {
-    const { store, disk } = this.#setup;
     const { ballast, available } = this;
     const { reserve } = this.budget;
-    const files = store.log.bytes + (disk.stored?.meta.facts.totals.bytes ?? 0);
     const most = reserve * MOST_BALLAST;
     ballast.shrinkTo(most);
     const spare = Math.max(available / 2, available - 2 * MARGIN * reserve);
-    const wanted = Math.min(most, 2 * (files + BALLAST_STEP), spare);
+    const wanted = Math.min(most, 2 * (this.stored + BALLAST_STEP), spare);
     if (ballast.bytes + BALLAST_STEP <= wanted && !ballast.grow()) this.#growAt = now + REST_MS;
   }
 
@@ -228,6 +233,23 @@ export class DiskReserve {
     // It cannot tell which entries have deleted something.
     const age = Math.abs(world.clock.wall() - (disk.stored?.meta.time ?? 0));
     return this.isLow && logged > 0 && age > REFRESH_MS;
+  }
+
+  /** Bytes that files other than log and snapshot must leave free. */
+  get keptByFiles(): number {
+    return Math.ceil(this.budget.reserve * KEPT_BY_FILES);
+  }
+
+  /** Bytes that such files may take. It is negative close to the reserve, and infinite without one. */
+  get forFiles(): number {
+    return this.available - this.keptByFiles;
+  }
+
+  /** Whether such a file may grow by `bytes`. They then count as used until the volume is read again. */
+  takeForFile(bytes: number): boolean {
+    if (bytes > this.forFiles) return false;
+    this.available -= bytes;
+    return true;
   }
 
   /** The largest entry that leaves room for the entry that deletes it. */

@@ -1,9 +1,7 @@
-import type { NodeId } from '../../base/ids.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import type { Progress } from '../../raft/progress.ts';
 import type { Raft } from '../../raft/raft.ts';
 import type { Snapshots } from '../snapshot/snapshots.ts';
-import type { SpaceReports } from './reports.ts';
+import type { PeerStorage } from './verdict.ts';
 
 /** Another snapshot is worth it once the dataset is down to this share, and at most once in so many ms. */
 const SHRUNK = 15 / 16;
@@ -13,8 +11,8 @@ const SELF_HELP_MS = 5000;
 
 export interface ReliefSetup {
   readonly raft: Raft;
-  readonly keyspace: Keyspace;
-  readonly snapshots: Snapshots;
+  readonly keyspace: Pick<Keyspace, 'bytes'>;
+  readonly snapshots: Pick<Snapshots, 'bound' | 'reserve' | 'checkpoints'>;
 }
 
 /**
@@ -25,60 +23,40 @@ export class Relief {
   readonly #setup: ReliefSetup;
   #peak = 0;
   #nextAt = 0;
-  readonly #reports: SpaceReports;
-  /** Since when an excused member could hold the dataset, but for its own files; null: none could. */
-  #stuckSince: number | null = null;
-  #wantsEntry = false;
+  /** The last time at which no excused member could hold the dataset, but for its own files. */
+  #unstuckAt = 0;
 
-  constructor(setup: ReliefSetup, reports: SpaceReports) {
+  constructor(setup: ReliefSetup) {
     this.#setup = setup;
-    this.#reports = reports;
   }
 
-  /** Whether the leader should append some entry: a member gives up its files only for one that it lacks. */
-  takeWishForEntry(): boolean {
-    const wantsEntry = this.#wantsEntry;
-    this.#wantsEntry = false;
-    return wantsEntry;
-  }
-
-  /** Called periodically with the members that are at their reserve; none unless this node leads. */
-  look(low: readonly NodeId[]): void {
+  /** Returns whether to append an entry: a member gives up its files only for one that it lacks. */
+  poll(peers: readonly PeerStorage[]): boolean {
     const { raft, keyspace, snapshots } = this.#setup;
     const { checkpoints, bound } = snapshots;
+    const low = peers.filter(({ report }) => report.state === 'low');
+    const excused = low.filter(({ id }) => bound.excused.includes(id));
     this.#peak = Math.max(this.#peak, keyspace.bytes);
-    if (low.length === 0) {
-      this.#stuckSince = null;
-      return;
-    }
-    const excused = low.filter((id) => bound.excused.includes(id));
+    // One that is behind the log is being offered a snapshot already. But with a full disk it may hold
+    // that snapshot's last entry in memory, and then needs a later one.
+    const couldHold = ({ match, report }: PeerStorage): boolean =>
+      (match + 1 >= raft.firstIndex || report.disk === 'full') && keyspace.bytes <= report.capacity;
+    if (!excused.some(couldHold)) this.#unstuckAt = raft.now;
+    if (low.length === 0) return false;
     for (const { id, match, state, connected } of raft.progress()) {
-      if (!excused.includes(id) || !connected || state !== 'replicate') continue;
-      if (match + 1 >= raft.firstIndex) continue;
+      const isCutOff = connected && state === 'replicate' && match + 1 < raft.firstIndex;
+      if (!isCutOff || !excused.some((one) => one.id === id)) continue;
       // The appends in flight wait there for ever. The core must count them as lost to offer a snapshot.
       raft.peerUnreachable(id);
       raft.peerReachable(id);
     }
-    const isStuck = this.#isOneStuck(excused);
-    if ((keyspace.bytes > SHRUNK * this.#peak && !isStuck) || raft.now < this.#nextAt) return;
-    if (checkpoints.isBusy || checkpoints.isFailing) return;
-    this.#wantsEntry = isStuck;
+    const isStuck = raft.now > this.#unstuckAt + SELF_HELP_MS;
+    if ((keyspace.bytes > SHRUNK * this.#peak && !isStuck) || raft.now < this.#nextAt) return false;
+    if (checkpoints.isBusy || checkpoints.isFailing) return false;
     this.#peak = keyspace.bytes;
     this.#nextAt = raft.now + INTERVAL_MS;
     if (excused.length > 0) checkpoints.compactAll();
     else checkpoints.ask('snapshot');
-  }
-
-  /** Whether a member has long been at its reserve, although a snapshot in place of its files would fit. */
-  #isOneStuck(excused: readonly NodeId[]): boolean {
-    const { raft, keyspace } = this.#setup;
-    // One that is behind the log is being offered a snapshot already. But with a full disk it may hold
-    // that snapshot's last entry in memory, and then needs a later one.
-    const couldHold = ({ id, match }: Progress): boolean =>
-      excused.includes(id) &&
-      (match + 1 >= raft.firstIndex || this.#reports.of(id)?.disk === 'full') &&
-      keyspace.bytes <= (this.#reports.of(id)?.capacity ?? 0);
-    this.#stuckSince = [...raft.progress()].some(couldHold) ? (this.#stuckSince ?? raft.now) : null;
-    return this.#stuckSince !== null && raft.now > this.#stuckSince + SELF_HELP_MS;
+    return isStuck;
   }
 }

@@ -2,7 +2,10 @@ import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import type { NodeId } from '../../base/ids.ts';
 import { FRAME_SPACE, numbersFrame, readNumbers } from '../links/frame.ts';
 import type { Peers } from '../links/peers.ts';
-import type { DiskState, SpaceState } from './verdict.ts';
+import type { SpaceState } from './budget.ts';
+
+/** Whether the log's disk takes writes now. */
+export type DiskState = 'ok' | 'full' | 'hangs';
 
 /** In the order of their numbers in a frame. */
 const STATES: readonly SpaceState[] = ['ample', 'tight', 'low', 'failing'];
@@ -25,6 +28,16 @@ export interface SpaceReport {
   readonly excused: readonly number[];
 }
 
+export const AMPLE: SpaceReport = {
+  state: 'ample',
+  disk: 'ok',
+  limit: Number.POSITIVE_INFINITY,
+  largestEntry: Number.POSITIVE_INFINITY,
+  leastGain: 0,
+  capacity: 0,
+  excused: [],
+};
+
 /** What members tell each other about their storage. One with plenty of room says nothing. */
 export class SpaceReports {
   readonly #peers: Pick<Peers, 'all'>;
@@ -35,25 +48,15 @@ export class SpaceReports {
     this.#peers = peers;
   }
 
-  get isEmpty(): boolean {
-    return this.#heard.size === 0;
-  }
-
-  of(id: NodeId): SpaceReport | undefined {
-    return this.#heard.get(id)?.report;
+  of(id: NodeId): SpaceReport {
+    return this.#heard.get(id)?.report ?? AMPLE;
   }
 
   /** False if the frame is malformed. An empty one withdraws the last report. */
   heard(from: NodeId, header: Buffer, at: number): boolean {
-    const [
-      code = -1,
-      limit = 0,
-      largestEntry = 0,
-      leastGain = 0,
-      capacity,
-      diskCode = 0,
-      ...excused
-    ] = readNumbers(header);
+    const numbers = readNumbers(header);
+    const [code = -1, limit = 0, largestEntry = 0, leastGain = 0, capacity, diskCode = 0] = numbers;
+    const excused = numbers.slice(6);
     const state = STATES[code];
     this.#heard.delete(from);
     if (state === undefined || capacity === undefined) return header.length === 0;
@@ -83,13 +86,6 @@ export class SpaceReports {
 
 function numbersOf(report: SpaceReport): number[] {
   const { state, disk, limit, largestEntry, leastGain, capacity, excused } = report;
-  return [
-    STATES.indexOf(state),
-    limit,
-    largestEntry,
-    leastGain,
-    capacity,
-    DISKS.indexOf(disk),
-    ...excused,
-  ];
+  const sizes = [limit, largestEntry, leastGain, capacity];
+  return [STATES.indexOf(state), ...sizes, DISKS.indexOf(disk), ...excused];
 }

@@ -1,13 +1,106 @@
-import type { SpaceLevel } from './budget.ts';
+/** Decides whether storage admits a write, makes it wait, or refuses it. SPEC.md has the rules. */
+import { assert } from '../../base/assert.ts';
+import { NO_NODE, type NodeId } from '../../base/ids.ts';
+import { ErrorReply } from '../../resp/reply.ts';
+import type { SpaceState } from './budget.ts';
+import type { SpaceReport } from './reports.ts';
 
-/** `failing`: its log is at the bound, and its snapshots fail although there is space. */
-export type SpaceState = SpaceLevel | 'failing';
+export const LOG_FULL: ErrorReply = new ErrorReply(
+  'MISCONF The Raft log cannot be written: No space left on device. ' +
+    'Writes are refused until there is space again.',
+);
+export const LOG_HANGS: ErrorReply = new ErrorReply(
+  'MISCONF The Raft log cannot be written: the disk does not answer. ' +
+    'Writes are refused until it does.',
+);
+export const SNAPSHOTS_FAIL: ErrorReply = new ErrorReply(
+  'MISCONF The Raft log is full, and snapshots fail. Writes are refused until one succeeds ' +
+    '(stop-writes-on-bgsave-error). See the server log.',
+);
+export const DISK_LOW: ErrorReply = new ErrorReply(
+  'MISCONF Disk space is down to raft.disk-reserve. Commands that add data are refused until keys ' +
+    'are deleted or space is freed.',
+);
+export const NO_SPACE_FOR_ENTRY: ErrorReply = new ErrorReply(
+  'MISCONF The command is too large for the free disk space. Split it, or free some space.',
+);
 
-/** Whether the log's disk takes writes now. */
-export type DiskState = 'ok' | 'full' | 'hangs';
+/** The share of the log's limit for entries that are not applied, which no compaction can drop. */
+export const UNAPPLIED: number = 1 / 4;
 
-/** What a leader refuses. `low`: commands that add data. `failing`: all writes. */
-export type Verdict = 'none' | 'low' | 'failing';
+/** Another member, as its leader sees it. */
+export interface PeerStorage {
+  readonly id: NodeId;
+  readonly match: number;
+  readonly isVoter: boolean;
+  readonly isWitness: boolean;
+  /** Whether the leader can count on it for commits. */
+  readonly isAvailable: boolean;
+  readonly report: SpaceReport;
+}
+
+export interface Measurements {
+  readonly own: SpaceReport;
+  /** The other members, or null if this node does not lead. */
+  readonly peers: readonly PeerStorage[] | null;
+  readonly logLimit: number;
+  readonly isLogFull: boolean;
+  /** The disk has hung for longer than clients wait for a leader. */
+  readonly hasDiskTimedOut: boolean;
+}
+
+export interface Verdict {
+  /** The error for every write, and the one for writes that add data. Null admits them. */
+  readonly refusal: ErrorReply | null;
+  readonly growthRefusal: ErrorReply | null;
+  /** Writes that are not refused wait if this is set, or if more bytes than that are not applied. */
+  readonly mustWait: boolean;
+  readonly maxUnapplied: number;
+  /** A write is refused if it is larger than this, or deletes less than that for each of its bytes. */
+  readonly largestEntry: number;
+  readonly leastGain: number;
+  /** The members that are short of storage, and that the leader commits without. */
+  readonly excused: readonly NodeId[];
+  /** A member that could take the writes which this leader refuses, or 0. */
+  readonly successor: NodeId;
+}
+
+export function storageVerdict(measured: Measurements): Verdict {
+  const { own, peers } = measured;
+  const voters = peers?.filter(({ isVoter }) => isVoter) ?? [];
+  const states = voters.map(({ isAvailable, report }) => (isAvailable ? report.state : null));
+  const ofGroup = verdictOf([own.state, ...states]);
+  const shortage = isShort(own.state) && ofGroup !== 'failing' ? own.state : ofGroup;
+  const allowed = (of: (report: SpaceReport) => number): number =>
+    Math.min(of(own), ofMajority([of(own), ...voters.map(({ report }) => of(report))]));
+  const short = shortage === 'none' ? peers?.filter(({ report }) => isShort(report.state)) : [];
+  const successors = shortage === ofGroup ? [] : voters.filter(canLead);
+  const verdict: Verdict = {
+    refusal: peers === null ? null : refusalOf(measured, shortage === 'failing'),
+    growthRefusal: peers !== null && shortage === 'low' ? DISK_LOW : null,
+    mustWait: peers !== null && measured.isLogFull,
+    maxUnapplied: UNAPPLIED * allowed(({ limit }) => Math.min(limit, measured.logLimit)),
+    largestEntry: allowed(({ largestEntry }) => largestEntry),
+    // This is negated, because here the lower number allows more.
+    leastGain: -allowed(({ leastGain }) => -leastGain),
+    excused: short?.map(({ id }) => id) ?? [],
+    successor: successors.sort((a, b) => b.match - a.match)[0]?.id ?? NO_NODE,
+  };
+  const excusedVoters = voters.filter((one) => one.isAvailable && short?.includes(one));
+  assert(2 * excusedVoters.length <= voters.length, 'only a minority is excused');
+  assert(verdict.successor === NO_NODE || isShort(own.state), 'only a short leader hands over');
+  return verdict;
+}
+
+function refusalOf({ own, hasDiskTimedOut }: Measurements, isFailing: boolean): ErrorReply | null {
+  if (own.disk === 'full') return LOG_FULL;
+  if (hasDiskTimedOut) return LOG_HANGS;
+  return isFailing ? SNAPSHOTS_FAIL : null;
+}
+
+function canLead({ isAvailable, isWitness, report }: PeerStorage): boolean {
+  return isAvailable && !isWitness && !isShort(report.state);
+}
 
 /** Whether a node in this state must not store more data. */
 export function isShort(state: SpaceState | null): state is 'low' | 'failing' {
@@ -19,7 +112,7 @@ export function isShort(state: SpaceState | null): state is 'low' | 'failing' {
  * short nodes only if a majority has ample space. Equal volumes fill together, and a node that was left
  * behind just before would have no room for the snapshot that it then needs.
  */
-export function verdictOf(voters: readonly (SpaceState | null)[]): Verdict {
+export function verdictOf(voters: readonly (SpaceState | null)[]): 'none' | 'low' | 'failing' {
   const isMajority = (...states: (SpaceState | null)[]): boolean =>
     2 * voters.filter((state) => states.includes(state)).length > voters.length;
   if (voters.includes('failing') && !isMajority('ample', 'tight', 'low')) return 'failing';
@@ -29,4 +122,12 @@ export function verdictOf(voters: readonly (SpaceState | null)[]): Verdict {
 /** The largest value that a majority reaches. */
 export function ofMajority(values: readonly number[]): number {
   return [...values].sort((a, b) => b - a)[values.length >> 1] ?? Number.POSITIVE_INFINITY;
+}
+
+/**
+ * What a refusal of the log means for an entry that ends a lock or a move, or updates the slot map. Reads
+ * and other groups depend on these, and they are few, so they pass while only the snapshots fail.
+ */
+export function forBookkeeping(refusal: ErrorReply | null): ErrorReply | null {
+  return refusal === SNAPSHOTS_FAIL ? null : refusal;
 }

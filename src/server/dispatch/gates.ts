@@ -2,7 +2,7 @@ import type { Command } from '../../commands/command.ts';
 import { refuseStranger } from '../../commands/connection/auth.ts';
 import { OUTCOME } from '../../commands/cross-group/format.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
-import { forBookkeeping } from '../../replica/log-space.ts';
+import { forBookkeeping } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
 import { MAX_CLIENTS, MEMORY_FULL, NOAUTH } from '../errors.ts';

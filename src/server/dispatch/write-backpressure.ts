@@ -1,4 +1,3 @@
-import { UNAPPLIED } from '../../replica/snapshot/bound/log-bound.ts';
 import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
 import type { Holder } from '../session/holder.ts';
@@ -67,9 +66,8 @@ export class WriteBackpressure {
     const { replica } = node;
     if (replica === null) return false;
     if (this.awaitsIndexes) return true;
-    const { bound } = replica.snapshots;
-    const limit = Math.min(bound.limit, replica.space.shortage.limit);
-    const most = Math.min(settings.raftMaxUncommittedSize, limit * UNAPPLIED);
-    return replica.unappliedBytes > most * share || bound.holdsWrites;
+    const { mustWait, maxUnapplied } = replica.space.verdict;
+    const most = Math.min(settings.raftMaxUncommittedSize, maxUnapplied);
+    return mustWait || replica.unappliedBytes > most * share;
   }
 }

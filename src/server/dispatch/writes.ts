@@ -6,8 +6,9 @@ import type { OutcomeRequest } from '../../commands/cross-group/outcome.ts';
 import { SPARING } from '../../commands/transactions/sparing.ts';
 import type { Settings } from '../../config/settings.ts';
 import { EntryHeader } from '../../replica/entry-header.ts';
-import { NO_SPACE_FOR_ENTRY } from '../../replica/log-space.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { lastRoomRefusal } from '../../replica/space/deletions.ts';
+import { NO_SPACE_FOR_ENTRY } from '../../replica/space/verdict.ts';
 import { Args } from '../../resp/args.ts';
 import type { ErrorReply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
@@ -18,7 +19,6 @@ import { type Entry, isPlanned, type ScriptPlanner } from '../scripts/planner.ts
 import { REPLY_OF_WRITE } from '../session/reply-state.ts';
 import type { PendingReply } from '../session/session.ts';
 import { type GateFacts, logRefusalOf } from './gates.ts';
-import { lastRoomRefusal } from './last-room.ts';
 
 export interface WritesHost {
   readonly table: CommandTable;
@@ -83,7 +83,7 @@ export class Writes {
     pending: PendingReply,
     args: Args,
   ): ErrorReply | null {
-    const { largestEntry, leastGain } = space.shortage;
+    const { largestEntry, leastGain } = space.verdict;
     if (args.end(args.count - 1) - args.start(0) > largestEntry) return NO_SPACE_FOR_ENTRY;
     const { command } = pending;
     if (leastGain === 0 || command.kind === 'local') return null;

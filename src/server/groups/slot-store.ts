@@ -8,8 +8,8 @@ import {
   slotEntryArgs,
   slotIsBusy,
 } from '../../commands/slots/slot-entry.ts';
-import { forBookkeeping } from '../../replica/log-space.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { forBookkeeping } from '../../replica/space/verdict.ts';
 import { ErrorReply, OK, type Reply } from '../../resp/reply.ts';
 import { claim, merge } from '../../slots/directory.ts';
 import { SlotView } from '../../slots/slot-view.ts';

@@ -3,7 +3,7 @@ import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { NO_REPLICAS } from '../../commands/policy/stored.ts';
 import { deniesOom, type Invocation, onlyReads, partsOf } from '../../commands/scripting/calls.ts';
 import type { Keyspace } from '../../keyspace/keyspace.ts';
-import { DISK_LOW } from '../../replica/log-space.ts';
+import { DISK_LOW } from '../../replica/space/verdict.ts';
 import type { Args } from '../../resp/args.ts';
 import { type ErrorReply, isError } from '../../resp/reply.ts';
 import type { World } from '../../world/world.ts';

@@ -70,7 +70,7 @@ function members(source: StatusSource, replica: Replica): MemberStatus[] {
 }
 
 function diskFault({ space }: Replica, id: NodeId): Pick<MemberStatus, 'diskFault'> {
-  const { disk = 'ok', state } = space.shortage.reports.of(id) ?? {};
+  const { disk, state } = space.reports.of(id);
   if (disk !== 'ok') return { diskFault: disk };
   return state === 'low' ? { diskFault: state } : {};
 }
@@ -91,14 +91,13 @@ export function diskSpace({ settings, world }: StatusSource): LogStatus['space']
   return world.process.diskSpace?.(isAbsolutePath(file) ? file : settings.dir) ?? null;
 }
 
-const REFUSED = { none: 'none', low: 'adding', failing: 'all' } as const;
-
 function roomStatus({ node }: StatusSource): NonNullable<LogStatus['room']> {
-  const { state = 'ample', verdict = 'none' } = node.member?.space.shortage ?? {};
+  const { own, verdict } = node.member?.space ?? {};
+  const refuses = verdict?.growthRefusal ? 'adding' : 'none';
   const reserve = node.member?.snapshots.reserve;
   return {
-    state: isShort(state) ? state : 'ok',
-    refuses: REFUSED[verdict],
+    state: own && isShort(own.state) ? own.state : 'ok',
+    refuses: verdict?.refusal ? 'all' : refuses,
     reserveBytes: reserve?.budget.reserve ?? 0,
     ballastBytes: reserve?.ballast.bytes ?? 0,
   };
@@ -115,8 +114,8 @@ export function logStatus(source: StatusSource): LogStatus {
     entries: replica?.snapshots.checkpoints.entries ?? 0,
     bytes: replica?.store.log.bytes ?? 0,
     compactAtBytes: settings.raftLogMaxFileSize,
-    isFull: replica?.snapshots.bound.holdsWrites ?? false,
-    fullSeconds: (replica?.snapshots.writers.milliseconds ?? 0) / 1000,
+    isFull: replica?.space.verdict.mustWait ?? false,
+    fullSeconds: (replica?.snapshots.bound.waiting.milliseconds ?? 0) / 1000,
     durability: settings.raftLogFilename === '' ? 'memory' : onDisk,
     disk: replica?.space.status ?? 'ok',
     space: diskSpace(source),

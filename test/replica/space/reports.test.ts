@@ -2,7 +2,7 @@ import t from 'tap';
 import { asNodeId } from '../../../src/base/ids.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { FRAME_HEAD_BYTES } from '../../../src/replica/links/frame.ts';
-import { type SpaceReport, SpaceReports } from '../../../src/replica/space/reports.ts';
+import { AMPLE, type SpaceReport, SpaceReports } from '../../../src/replica/space/reports.ts';
 
 const PEER = asNodeId(2);
 const LOW: SpaceReport = {
@@ -25,10 +25,10 @@ t.test('a report counts until it is withdrawn or old', async (t) => {
   const { reports, sent } = linked(3);
   for (const [now, own] of [null, LOW, LOW, null, null].entries()) reports.exchange(own, now);
   const heard = sent.map((header) => reports.heard(PEER, header, 0) && reports.of(PEER));
-  t.same(heard, [LOW, undefined]);
+  t.same(heard, [LOW, AMPLE]);
   reports.heard(PEER, sent[0], 0);
   reports.exchange(null, 10_000);
-  t.ok(reports.isEmpty);
+  t.equal(reports.of(PEER), AMPLE);
 });
 
 t.test('an older build gets none', async (t) => {
@@ -45,7 +45,8 @@ t.test('a damaged report is rejected, or has whole numbers', async (t) => {
     const header = Buffer.from(sent[0]).subarray(0, random.below(56));
     header[random.below(48)] = random.below(256);
     reports.heard(PEER, header, 0);
-    const { limit, largestEntry, leastGain, capacity, excused } = reports.of(PEER) ?? LOW;
+    if (reports.of(PEER) === AMPLE) return [];
+    const { limit, largestEntry, leastGain, capacity, excused } = reports.of(PEER);
     return [limit, largestEntry, leastGain, capacity, ...excused];
   });
   t.ok(numbers.flat().every((number) => Number.isSafeInteger(number) && number >= 0));

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { Command } from '../../../src/commands/command.ts';
 import { OOM } from '../../../src/commands/errors.ts';
 import { wholeTable } from '../../../src/commands/whole-table.ts';
-import { LOG_FULL } from '../../../src/replica/log-space.ts';
+import { LOG_FULL } from '../../../src/replica/space/verdict.ts';
 import { Args } from '../../../src/resp/args.ts';
 import type { ErrorReply } from '../../../src/resp/reply.ts';
 import { allGates, type GateFacts } from '../../../src/server/dispatch/gates.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { LOG_HANGS } from '../../../src/replica/log-space.ts';
+import { LOG_HANGS } from '../../../src/replica/space/verdict.ts';
 import { NodeConsole } from '../../support/node-console.ts';
 import { formed, send } from '../../support/sent.ts';
 

@@ -1,7 +1,7 @@
 /** An import that reaches the disk reserve says so, and can be repeated once there is space. */
 
 import t from 'tap';
-import { DISK_LOW } from '../../../src/replica/log-space.ts';
+import { DISK_LOW } from '../../../src/replica/space/verdict.ts';
 import { put } from '../../redis-files/fixture.ts';
 import { SEED } from '../../support/seed.ts';
 import { adminOn } from '../data/sim-admin.ts';

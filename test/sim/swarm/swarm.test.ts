@@ -57,7 +57,7 @@ t.test('a disk shortage between two polls is seen, and counts only after a disk 
     const dip = () => {
       for (const level of ['low', budget.level]) {
         snapshots.reserve.budget = { ...budget, level };
-        space.shortage.look(node.machine.world.clock.monotonic(), 'ok');
+        space.poll(node.machine.world.clock.monotonic());
       }
       return run.conditions.held(['shortage'], run.now);
     };

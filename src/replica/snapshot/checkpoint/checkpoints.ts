@@ -1,7 +1,7 @@
 import { type LogIndex, maxIndex, NO_INDEX, previousIndex, type Term } from '../../../base/ids.ts';
 import { isDiskFull } from '../../../world/level-errors.ts';
 import { neededFor } from '../../space/budget.ts';
-import type { SnapshotProgress } from '../bound/pacing.ts';
+import type { SnapshotProgress } from '../../space/pacing.ts';
 import { StoreKeeper } from '../store/keeper.ts';
 import { Backoff } from './backoff.ts';
 import { CheckpointCommit } from './commit.ts';

@@ -71,7 +71,7 @@ export class LogCut {
       return;
     }
     this.hasFailed = false;
-    bound.look();
+    bound.poll();
     const base = bound.baseFor(Math.min(index, log.durableIndex), this.#base(index, how));
     if (
       base === null ||
@@ -89,7 +89,7 @@ export class LogCut {
       this.#failed(messageOf(error));
       return;
     }
-    bound.look();
+    bound.poll();
     this.#step(this.#compaction);
   }
 

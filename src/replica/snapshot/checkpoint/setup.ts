@@ -7,8 +7,8 @@ import type { World } from '../../../world/world.ts';
 import type { LogStore } from '../../log-store.ts';
 import type { Outcomes } from '../../outcomes/outcomes.ts';
 import type { DiskReserve } from '../../space/disk-reserve.ts';
+import { EARLY_START, type LogBound } from '../../space/log-bound.ts';
 import type { Waiter, Waiters } from '../../waiters.ts';
-import { EARLY_START, type LogBound } from '../bound/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import type { SavedWaiter, SnapshotMeta } from '../store/meta.ts';
 
@@ -82,7 +82,7 @@ export function dueReason(
   if (bound.needsSnapshot) return 'log size';
   if (settings.raftSnapshotDisable || entries <= 1) return null;
   const share = shareOfLimits(raft);
-  const size = settings.raftLogMaxFileSize * share * (bound.isOutpaced ? EARLY_START : 1);
+  const size = settings.raftLogMaxFileSize * share * (bound.waiting.isOutpaced ? EARLY_START : 1);
   // Entries kept for a node that lags are no reason for one snapshot after another.
   const { bytes } = store.log;
   if (size > 0 && bytes > size && store.log.bytesAfter(snapshot) > size / 2) return 'log size';

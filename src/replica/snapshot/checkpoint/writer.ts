@@ -6,7 +6,7 @@ import type {
 } from '../../../keyspace/snapshot/writing.ts';
 import { BLOB_BYTES, BLOB_LEVEL, type SnapshotBatch } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
-import type { Urgency } from '../bound/log-bound.ts';
+import type { Urgency } from '../../space/log-bound.ts';
 import type { SnapshotDisk } from '../store/disk.ts';
 import { cutRecord, pieceScratch, tombstone } from '../store/record.ts';
 

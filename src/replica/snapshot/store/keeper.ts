@@ -1,8 +1,8 @@
 import type { RecordPlace } from '../../../keyspace/snapshot/writing.ts';
 import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { Timer, World } from '../../../world/world.ts';
-import type { BoundSettings } from '../bound/log-bound.ts';
-import type { SnapshotProgress } from '../bound/pacing.ts';
+import type { BoundSettings } from '../../space/log-bound.ts';
+import type { SnapshotProgress } from '../../space/pacing.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { StoreReclaimer, type StoreReserve } from './reclaimer.ts';
 import { recordRange } from './record.ts';

@@ -1,8 +1,8 @@
 import type { SnapshotStore } from '../../../world/snapshot-store.ts';
 import type { World } from '../../../world/world.ts';
 import type { DiskReserve } from '../../space/disk-reserve.ts';
-import { type BoundSettings, logLimit } from '../bound/log-bound.ts';
-import type { SnapshotProgress } from '../bound/pacing.ts';
+import { type BoundSettings, logLimit } from '../../space/log-bound.ts';
+import type { SnapshotProgress } from '../../space/pacing.ts';
 import type { SnapshotDisk } from './disk.ts';
 import { recordRange } from './record.ts';
 

@@ -1,8 +1,8 @@
 import { SECOND_LEVEL } from '../../../base/feature-level.ts';
 import { standingOf } from '../../../commands/definitions/stamps.ts';
 import { exclusion } from '../../../commands/load/exclusions.ts';
-import { forBookkeeping } from '../../../replica/log-space.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import { forBookkeeping } from '../../../replica/space/verdict.ts';
 import { ErrorReply } from '../../../resp/reply.ts';
 import { compareAttempts, type Piece, sweepable } from '../../../slots/hand-over.ts';
 import { slotsOf } from '../../../slots/ranges.ts';
@@ -98,7 +98,7 @@ export class Intake {
       done(reply);
     };
     const append = (): void => this.#store.change({ kind: 'piece', piece }, stored, keys);
-    leader.snapshots.writers.whenRoom(() => this.#locks.admitPiece(leader, append));
+    leader.space.whenRoom(() => this.#locks.admitPiece(leader, append));
   }
 
   /** A source that was recovered from a lagging node has a lower term than the attempt it has left here. */

@@ -2,11 +2,12 @@ import { messageOf } from '../../../base/message-of.ts';
 import { InputFile } from '../../../redis-files/input.ts';
 import { RdbEnvelope } from '../../../redis-files/rdb-writer.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import type { DiskReserve } from '../../../replica/space/disk-reserve.ts';
+import { NoRoom } from '../../../replica/space/sync-space.ts';
 import { isError } from '../../../resp/reply.ts';
 import type { File } from '../../../world/world.ts';
 import type { Shared } from '../../node/shared.ts';
 import { type ExportFacts, ExportRun } from './export-run.ts';
-import { FileRoom, NoRoom } from './file-room.ts';
 
 /** One long sync at the end would hold up the log on the same disk. */
 const SYNC_BYTES: number = 4 * 1024 * 1024;
@@ -23,7 +24,7 @@ interface Writing {
   readonly run: ExportRun;
   readonly envelope: RdbEnvelope;
   readonly temporary: string;
-  readonly room: FileRoom;
+  readonly reserve: DiskReserve;
   /** The dataset's count of changes at the start. */
   readonly dirty: number;
   readonly waiting: readonly Done[];
@@ -102,7 +103,7 @@ export class DumpFile {
         waiting: this.#waiting.splice(0),
         dirty: keyspace.dirty,
         temporary,
-        room: new FileRoom(snapshots.reserve),
+        reserve: snapshots.reserve,
         file: null,
         size: 0,
         synced: 0,
@@ -122,10 +123,8 @@ export class DumpFile {
   }
 
   #add(writing: Writing, bytes: Buffer): void {
-    const missing = bytes.length - writing.room.bytes;
-    if (missing > 0) throw new NoRoom(NO_ROOM, missing);
+    if (!writing.reserve.takeForFile(bytes.length)) throw new NoRoom(NO_ROOM, bytes.length);
     writing.file?.write([bytes], writing.size);
-    writing.room.wrote(bytes.length);
     writing.size += bytes.length;
   }
 

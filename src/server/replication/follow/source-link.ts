@@ -13,6 +13,7 @@ import {
   SourceProtocol,
 } from '../../../redis-files/source-protocol.ts';
 import type { Replica } from '../../../replica/replica.ts';
+import { NoRoom, SyncSpace } from '../../../replica/space/sync-space.ts';
 import type { Args } from '../../../resp/args.ts';
 import { encodeCommand } from '../../../resp/command-encoder.ts';
 import type { Address, Socket } from '../../../world/world.ts';
@@ -20,12 +21,10 @@ import { MEMORY_FULL } from '../../errors.ts';
 import type { Shared } from '../../node/shared.ts';
 import { monitoredWords } from '../../observe/monitors.ts';
 import type { SourceKind } from '../failover/rules.ts';
-import { NoRoom } from '../files/file-room.ts';
 import { Backlog, SpoolFile } from './backlog.ts';
 import { fullSync, type Proposed } from './full-sync.ts';
 import { standIns } from './stand-ins.ts';
 import { StreamCutter } from './stream-cutter.ts';
-import { SyncSpace } from './sync-space.ts';
 
 /** Entries that are appended and not applied. */
 const MAX_UNAPPLIED = 8;
@@ -111,7 +110,7 @@ export class SourceLink implements SourceEvents {
     this.attempt = state.attempt;
     this.term = replica.raft.term;
     this.heardAt = host.now();
-    this.space = new SyncSpace(replica);
+    this.space = new SyncSpace(replica.snapshots.reserve, replica.keyspace);
     this.#backlog = new Backlog(
       () => new SpoolFile(world.files, spoolPaths(host, replica).stream),
       (size) => this.space.takesStream(size),
@@ -313,8 +312,8 @@ export class SourceLink implements SourceEvents {
 
   /** Does a few milliseconds of work, and asks for another turn if there is more. */
   #advance(): void {
-    const { applied, servesReads, raft, space, snapshots } = this.#replica;
-    if (snapshots.reserve.isLow && this.#backlog.hasFile) {
+    const { applied, servesReads, raft, space } = this.#replica;
+    if (space.own.state === 'low' && this.#backlog.hasFile) {
       // It may hold the very space that its writes wait for. The next link asks for them again.
       this.#disconnect('no disk space for the writes that it has sent');
       this.#backlog.close();
@@ -328,7 +327,7 @@ export class SourceLink implements SourceEvents {
     const mayAppend =
       servesReads && raft.term === this.term && raft.acceptsProposals && space.refusal === null;
     if (!mayAppend || this.#unapplied.length >= MAX_UNAPPLIED || this.#cutter === null) return;
-    if (this.#replica.snapshots.bound.holdsWrites) return;
+    if (space.verdict.mustWait) return;
     // Not before the file is loaded: any entry of this link says that the source has answered.
     if (this.#newMembers !== null && this.#sync === null) {
       this.#append({ step: { kind: 'members', members: this.#newMembers } });

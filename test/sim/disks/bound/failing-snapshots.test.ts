@@ -1,5 +1,5 @@
 import t from 'tap';
-import { SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
+import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { pass } from '../../scene.ts';
 import type { SimCluster } from '../../sim-cluster.ts';
 import { memberOf } from '../../witness/witness-cluster.ts';

@@ -1,7 +1,7 @@
 /** While no snapshot fits on the disk, the log cannot be compacted. Deleting must stay possible. */
 import t from 'tap';
 import { diskBudget } from '../../../../src/replica/space/budget.ts';
-import { ONLY_DELETIONS, ONLY_LARGE_DELETIONS } from '../../../../src/server/dispatch/last-room.ts';
+import { ONLY_DELETIONS, ONLY_LARGE_DELETIONS } from '../../../../src/replica/space/deletions.ts';
 import { pass } from '../../scene.ts';
 import { ask, onVolumes, recovers, SMALL } from './volumes.ts';
 

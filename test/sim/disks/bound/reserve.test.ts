@@ -1,5 +1,5 @@
 import t from 'tap';
-import { DISK_LOW, NO_SPACE_FOR_ENTRY } from '../../../../src/replica/log-space.ts';
+import { DISK_LOW, NO_SPACE_FOR_ENTRY } from '../../../../src/replica/space/verdict.ts';
 import { Simulation } from '../../machine/sim-world.ts';
 import { pass } from '../../scene.ts';
 import { memberOf, WitnessCluster } from '../../witness/witness-cluster.ts';

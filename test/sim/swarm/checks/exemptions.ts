@@ -1,6 +1,6 @@
 /** The one list of reasons for which a client's command may fail or be late. */
 
-import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/log-space.ts';
+import { DISK_LOW, LOG_HANGS, SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { blockingTime } from '../clients/commands.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import { isAboveFirstLevel } from '../settings.ts';

@@ -1,3 +1,5 @@
+import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
+import { SNAPSHOTS_FAIL } from '../../../../src/replica/space/verdict.ts';
 import { rangeAt } from '../../../../src/slots/ranges.ts';
 import { SCRIPTS } from '../clients/family-scripts.ts';
 import type { Result, Words } from '../connection.ts';
@@ -63,9 +65,7 @@ export class Needs {
   /** Memory and disk space can run out between two polls, so this is also called when they do. */
   pollRoom(): void {
     for (const { clusterId, nodes, members } of this.#groups) {
-      const isShort = members.some(
-        ({ space }) => space.isFull || space.shortage.verdict !== 'none',
-      );
+      const isShort = members.some(({ space }) => space.isFull || hasShortage(space));
       this.#periods.observe(`${clusterId} short`, isShort || nodes.some(isNearlyFull));
     }
   }
@@ -180,6 +180,11 @@ export function canCall(group: Group, other: Group): boolean {
     knows(group, other) &&
     group.slots.group(other.id).nodes.some(({ host }) => hosts.includes(host))
   );
+}
+
+/** Whether a leader refuses writes because of the disk reserve, or of failing snapshots. */
+export function hasShortage({ verdict }: LogSpace): boolean {
+  return verdict.growthRefusal !== null || verdict.refusal === SNAPSHOTS_FAIL;
 }
 
 export function isNearlyFull({ replica, server }: Node): boolean {

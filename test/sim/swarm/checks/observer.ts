@@ -1,7 +1,7 @@
 import type { Log } from '../../../../raftlog/index.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { MAX_SKEW } from '../../../../src/replica/log-clock.ts';
-import type { Shortage } from '../../../../src/replica/space/shortage.ts';
+import type { LogSpace } from '../../../../src/replica/space/log-space.ts';
 import { SLOTS } from '../../../../src/slots/key-slot.ts';
 import { countSlots } from '../../../../src/slots/ranges.ts';
 import { heldBy } from '../../../../src/slots/state.ts';
@@ -11,7 +11,7 @@ import { POLL } from '../periods.ts';
 import type { Run } from '../run.ts';
 import { levelOf } from '../settings.ts';
 import { checkUnsharded } from './holders.ts';
-import { canCall, isNearlyFull, knows } from './needs.ts';
+import { canCall, hasShortage, isNearlyFull, knows } from './needs.ts';
 
 /** Looks at the true state of the cluster: for conditions, for what is unhealthy, and for exits. */
 export class Observer {
@@ -22,7 +22,7 @@ export class Observer {
   readonly symptoms: Map<string, number> = new Map();
   /** Nodes that have lifted their log's bound after a fault, and have not made up for that yet. */
   readonly #unbounded: Set<Node> = new Set();
-  readonly #watched: WeakSet<Shortage> = new WeakSet();
+  readonly #watched: WeakSet<LogSpace> = new WeakSet();
 
   constructor(run: Run) {
     this.#run = run;
@@ -108,23 +108,24 @@ export class Observer {
     const isFailing = ({ server }: Node): boolean => server?.settings.raftSnapshotFail === true;
     conditions.observe('failing-snapshots', fleet.nodes.some(isFailing));
     const members = fleet.nodes.flatMap(({ members }) => members);
-    for (const { space } of members) this.#watch(space.shortage);
+    for (const { space } of members) this.#watch(space);
     if (!conditions.held(['full-disk', 'failing-snapshots'], 0)) return;
     conditions.observe(
       'shortage',
-      members.some(({ space }) => space.shortage.verdict !== 'none'),
+      members.some(({ space }) => hasShortage(space)),
     );
   }
 
   /** At the edge of the disk reserve, a shortage can begin and end between two polls. */
-  #watch(shortage: Shortage): void {
-    if (this.#watched.has(shortage)) return;
-    this.#watched.add(shortage);
-    const look = shortage.look.bind(shortage);
-    shortage.look = (now, isStuck) => {
-      const before = shortage.verdict;
-      look(now, isStuck);
-      if (shortage.verdict === before) return;
+  #watch(space: LogSpace): void {
+    if (this.#watched.has(space)) return;
+    this.#watched.add(space);
+    const poll = space.poll.bind(space);
+    let before = hasShortage(space);
+    space.poll = (now) => {
+      poll(now);
+      if (hasShortage(space) === before) return;
+      before = !before;
       this.#observeShortage();
       this.#run.needs.pollRoom();
     };

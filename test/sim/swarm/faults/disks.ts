@@ -1,5 +1,6 @@
-import { SPACE_RETRY_INTERVAL } from '../../../../src/replica/log-space.ts';
+import { SPACE_RETRY_INTERVAL } from '../../../../src/replica/space/log-space.ts';
 import { LARGE } from '../../disks/disk-fixture.ts';
+import { hasShortage } from '../checks/needs.ts';
 import type { Feature } from '../feature.ts';
 import type { Node } from '../fleet.ts';
 import { between, pick, shuffled } from '../random.ts';
@@ -56,7 +57,7 @@ export const fullDisk: Feature = {
     if (group?.leader) run.tasks.spawn(() => run.ask(group.leader, 'EVAL', 'return 1', '0', LARGE));
     await run.hold(Math.min(duration(random), 8000));
     const isFelt = nodes.some(({ members }) =>
-      members.some(({ space }) => space.isFull || space.shortage.verdict !== 'none'),
+      members.some(({ space }) => space.isFull || hasShortage(space)),
     );
     for (const { machine } of nodes) machine.disk.limitSpace(null);
     await retried(run, nodes);

@@ -32,26 +32,41 @@ export class Pacing {
 
 /** Writers outpace snapshots if they wait for more than this share of one. */
 const OUTPACED_SHARE = 1 / 4;
+/** Writers that have waited for so many ms in all cause a warning, at most once in so many. */
+const WARN_AFTER_MS = 5000;
+const WARN_INTERVAL_MS = 60_000;
 
-/** Tells whether writers have outpaced the last snapshot. */
+/** Measures how long writers wait for room in the log. */
 export class WaitingShare {
-  #lookedAt = 0;
+  #polledAt = 0;
   /** Milliseconds of the snapshot under way, and those of them in which writers waited. */
   #duration = 0;
   #waited = 0;
+  /** The end of the current interval for warnings, and the value of `milliseconds` that causes one. */
+  #warning = { until: 0, at: 0 };
+  /** Whether writers have spent much of the last snapshot waiting for it. */
   isOutpaced = false;
+  /** For how long this node has made writers wait as their leader. */
+  milliseconds = 0;
 
-  /** Called periodically. `haveWaited`: writers did since the last call. */
-  look(now: number, isUnderWay: boolean, haveWaited: boolean): void {
-    const passed = now - this.#lookedAt;
-    this.#lookedAt = now;
+  /** `waited` is what has waited since the last call. Returns whether a warning is due. */
+  poll(now: number, isUnderWay: boolean, waited: { writes: boolean; appends: boolean }): boolean {
+    const passed = now - this.#polledAt;
+    this.#polledAt = now;
     if (isUnderWay) {
       this.#duration += passed;
-      if (haveWaited) this.#waited += passed;
+      if (waited.writes || waited.appends) this.#waited += passed;
     } else if (this.#duration > 0) {
       this.isOutpaced = this.#waited > OUTPACED_SHARE * this.#duration;
       this.#duration = 0;
       this.#waited = 0;
     }
+    if (!waited.writes) return false;
+    if (now > this.#warning.until)
+      this.#warning = { until: now + WARN_INTERVAL_MS, at: this.milliseconds + WARN_AFTER_MS };
+    this.milliseconds += passed;
+    if (this.milliseconds < this.#warning.at) return false;
+    this.#warning.at = Number.POSITIVE_INFINITY;
+    return true;
   }
 }

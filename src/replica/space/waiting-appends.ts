@@ -1,6 +1,6 @@
-import type { Append } from '../../../raft/message.ts';
-import type { Raft } from '../../../raft/raft.ts';
-import type { ReceivedBody } from '../../received.ts';
+import type { Append } from '../../raft/message.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { ReceivedBody } from '../received.ts';
 import type { LogBound } from './log-bound.ts';
 
 /** Far more than a leader has in flight, unless `raft.append-req-max-count` says so. */

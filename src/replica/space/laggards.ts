@@ -1,7 +1,7 @@
-import { type LogIndex, maxIndex, NO_INDEX, type NodeId } from '../../../base/ids.ts';
-import type { Progress } from '../../../raft/progress.ts';
-import type { Raft } from '../../../raft/raft.ts';
-import type { SnapshotSenders } from '../transfer/senders.ts';
+import { type LogIndex, maxIndex, NO_INDEX, type NodeId } from '../../base/ids.ts';
+import type { Progress } from '../../raft/progress.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { SnapshotSenders } from '../snapshot/transfer/senders.ts';
 
 /** Milliseconds without an answer after which a node is not waited for. */
 const SILENCE_MS = 3000;

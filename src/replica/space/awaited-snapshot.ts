@@ -30,8 +30,7 @@ export class AwaitedSnapshot {
     this.#isPromised = true;
   }
 
-  /** Called periodically. */
-  look(now: number, { isAsking, bytes, installed }: SnapshotNeed): void {
+  poll(now: number, { isAsking, bytes, installed }: SnapshotNeed): void {
     if (installed !== this.#installed) {
       this.#installed = installed;
       this.#bytes = 0;

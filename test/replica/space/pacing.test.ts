@@ -1,5 +1,5 @@
 import t from 'tap';
-import { Pacing, WaitingShare } from '../../../../src/replica/snapshot/bound/pacing.ts';
+import { Pacing, WaitingShare } from '../../../src/replica/space/pacing.ts';
 
 function allowances(startBytes: number, written: readonly number[]): number[] {
   const pacing = new Pacing();
@@ -27,9 +27,10 @@ t.test('writers outpace a snapshot if they wait for more than a quarter of it', 
   const share = new WaitingShare();
   let now = 0;
   const after = (waits) => {
-    for (const [i, waited] of [...waits].entries()) share.look(now + i + 1, true, waited === 'w');
+    for (const [i, waited] of [...waits].entries())
+      share.poll(now + i + 1, true, { writes: waited === 'w' });
     now += 1000;
-    share.look(now, false, true);
+    share.poll(now, false, { writes: true });
     return share.isOutpaced;
   };
   t.same(['..w.....', 'w.w.w...', '', '........'].map(after), [false, true, true, false]);

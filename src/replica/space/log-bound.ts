@@ -1,8 +1,8 @@
-import type { LogIndex, NodeId } from '../../../base/ids.ts';
-import type { Raft } from '../../../raft/raft.ts';
-import type { LogStore } from '../../log-store.ts';
-import type { DiskReserve } from '../../space/disk-reserve.ts';
-import type { SnapshotDisk } from '../store/disk.ts';
+import type { LogIndex, NodeId } from '../../base/ids.ts';
+import type { Raft } from '../../raft/raft.ts';
+import type { LogStore } from '../log-store.ts';
+import type { SnapshotDisk } from '../snapshot/store/disk.ts';
+import type { DiskReserve } from './disk-reserve.ts';
 import type { Laggard, Laggards } from './laggards.ts';
 import { Pacing, type SnapshotProgress, WaitingShare } from './pacing.ts';
 
@@ -34,8 +34,10 @@ const ROOMY_WITH_COPY = 1.7;
 const FULL_WITH_COPY = 1.85;
 /** Not worth a snapshot or a cut. Also the most that one append carries. */
 export const LITTLE: number = 1 / 16;
-/** Entries that are not applied, which no cut can drop. */
-export const UNAPPLIED: number = 1 / 4;
+
+const SLOWED_DOWN: string =
+  'Writes are slowed down: the Raft log is full, and snapshots cannot keep up. To trade disk space for ' +
+  'speed, raise raft.log-max-file-size';
 
 /** How much of a node's time checkpoints and cuts may take. */
 export type Urgency = 'none' | 'some' | 'all';
@@ -65,6 +67,7 @@ interface LogBoundSetup {
   readonly delay: () => SnapshotProgress | null;
   /** The last snapshot or cut has failed. */
   readonly isFailing: () => boolean;
+  readonly warn: (text: string) => void;
 }
 
 /**
@@ -76,8 +79,8 @@ export class LogBound {
   readonly #setup: LogBoundSetup;
   readonly #pacing = new Pacing();
   readonly #pacingOfDelay = new Pacing();
-  readonly #waiting = new WaitingShare();
-  /** Since the last look. */
+  readonly waiting: WaitingShare = new WaitingShare();
+  /** Since the last poll. */
   #hasHeldAppend = false;
   /** Infinite while nothing would end the waiting: snapshots are off or keep failing, or the disk is full. */
   limit: number = Number.POSITIVE_INFINITY;
@@ -109,7 +112,7 @@ export class LogBound {
   }
 
   /** Called periodically, and when a cut begins. */
-  look(): void {
+  poll(): void {
     const { store, disk, settings, laggards, isWitness, cutting, isFailing } = this.#setup;
     const { log } = store;
     const meta = disk.stored?.meta;
@@ -142,7 +145,8 @@ export class LogBound {
     const { raft, store, progress, delay } = this.#setup;
     const snapshot = progress();
     const compaction = snapshot === null ? delay() : null;
-    this.#waiting.look(raft.now, snapshot !== null, this.holdsWrites || this.#hasHeldAppend);
+    const waited = { writes: this.holdsWrites, appends: this.#hasHeldAppend };
+    if (this.waiting.poll(raft.now, snapshot !== null, waited)) this.#setup.warn(SLOWED_DOWN);
     this.#hasHeldAppend = false;
     const { bytes } = store;
     const least = this.#brisk;
@@ -153,17 +157,12 @@ export class LogBound {
     this.#allowed = compaction === null ? ofSnapshot : ofCompaction;
   }
 
-  /** Whether writers have spent much of the last snapshot waiting for it. */
-  get isOutpaced(): boolean {
-    return this.#waiting.isOutpaced;
-  }
-
   get #brisk(): number {
-    return this.limit * (this.isOutpaced ? BRISK - 1 + EARLY_START : BRISK);
+    return this.limit * (this.waiting.isOutpaced ? BRISK - 1 + EARLY_START : BRISK);
   }
 
   /**
-   * A snapshot or a cut has failed. If writers depend on it they stop waiting, and `Shortage` decides
+   * A snapshot or a cut has failed. If writers depend on it they stop waiting, and the verdict decides
    * whether they are refused. An earlier failure may have had a cause that is gone by then.
    */
   failed(): void {

@@ -1,7 +1,7 @@
 import t from 'tap';
-import { fill, isFull, LOG_NAME, MISCONF } from '../sim/disks/disk-fixture.ts';
-import type { SimNode } from '../sim/sim-cluster.ts';
-import { formed, send } from '../support/sent.ts';
+import { fill, isFull, LOG_NAME, MISCONF } from '../../sim/disks/disk-fixture.ts';
+import type { SimNode } from '../../sim/sim-cluster.ts';
+import { formed, send } from '../../support/sent.ts';
 
 /** More than the zeros a log preallocates. */
 const LARGE = 'x'.repeat(300_000);

@@ -2,9 +2,9 @@ import type { Command } from '../../commands/command.ts';
 import { keyUses } from '../../commands/key-positions.ts';
 import type { Database } from '../../keyspace/keyspace.ts';
 import { keyBytes } from '../../keyspace/weight.ts';
-import { ANY_DELETION } from '../../replica/space/budget.ts';
 import type { Args } from '../../resp/args.ts';
 import { ErrorReply } from '../../resp/reply.ts';
+import { ANY_DELETION } from './budget.ts';
 
 export const ONLY_DELETIONS: ErrorReply = new ErrorReply(
   'MISCONF The disk has no room for a snapshot, so the Raft log cannot be compacted. Only deletions ' +
