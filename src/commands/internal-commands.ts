@@ -6,6 +6,7 @@ import { stored } from './connection/wait.ts';
 import { awaitChange } from './cross-group/await-change.ts';
 import { outcomeCommand } from './cross-group/outcome.ts';
 import { partCommands } from './cross-group/part.ts';
+import { prefixSize } from './cross-group/prefix-size.ts';
 import { mergeDefinitions } from './definitions/merge.ts';
 import { externalEntries } from './external/entries.ts';
 import { feedEntry } from './feed/feed-entry.ts';
@@ -37,6 +38,7 @@ export function internalCommands(table: CommandTable): readonly DataCommand[] {
     ...partCommands(table),
     outcomeCommand(table),
     awaitChange,
+    prefixSize,
     sparing(table),
     withAnswers(table),
     setSubscribers,

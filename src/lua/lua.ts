@@ -18,6 +18,9 @@ export type LuaFunction = (lua: Lua) => number;
 /** Most elements that the stack is asked to hold at once. */
 const MAX_STACK = 8000;
 const SCRATCH_BYTES = 4096;
+/** In words: where Lua 5.1 has `ci` in a `lua_State`, and `nresults` in a `CallInfo`. */
+const CALL_INFO = 5;
+const WANTED_RESULTS = 4;
 
 /** Thrown by {@link Lua.fail} and its kin; what is on top of the stack is the error. */
 export class LuaRaise extends Error {
@@ -71,6 +74,12 @@ export class Lua {
   /** Number of values on the stack: at the beginning of a function, of its arguments. */
   get top(): number {
     return this.exports.lua_gettop(this.state);
+  }
+
+  /** Whether the running function was called as a statement, so that nothing can see what it returns. */
+  get discardsResults(): boolean {
+    const call = this.words[(this.state >> 2) + CALL_INFO] as number;
+    return this.words[(call >> 2) + WANTED_RESULTS] === 0;
   }
 
   /** Removes everything above the first `count` values, or fills up with nil. */

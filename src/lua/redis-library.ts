@@ -9,8 +9,8 @@ import { isNumber } from './struct.ts';
 
 /** What a script can do besides computing. */
 export interface ScriptHost {
-  /** Runs a command. The arguments are valid until it returns. */
-  call(args: Args): Reply;
+  /** Runs a command. The arguments are valid until it returns. `isDiscarded`: the script ignores the reply. */
+  call(args: Args, isDiscarded?: boolean): Reply;
   /** Whether the script's user may run this command; null: no such command. An error is raised. */
   allows(args: Args): boolean | ErrorReply | null;
   /** Charges work; throws to end the script. A step is about a nanosecond. */
@@ -146,7 +146,7 @@ export function redisLibrary(
   const args = new Args();
   const call = (lua: Lua, protects: boolean): number => {
     const problem = readArgs(lua, rules, args);
-    const reply = problem ?? running.host.call(args);
+    const reply = problem ?? running.host.call(args, lua.discardsResults);
     if (problem === null && reply instanceof ErrorReply) rules.pushError(lua, reply);
     else pushReply(lua, reply, running.protocol);
     if (reply instanceof ErrorReply && !protects) lua.raise();

@@ -62,7 +62,7 @@ export interface Terms {
   readonly seed?: number;
   /** The time of an earlier run, for the same reason. */
   readonly time?: number;
-  /** A script gets "1" for a missing key instead of nil, with which it may get further. */
+  /** At level 3, a script gets "1" for a missing key instead of nil, with which it may get further. */
   readonly guesses?: boolean;
   /** The client's command, if the steps are others. Permissions are checked against it. */
   readonly original?: readonly string[];
@@ -160,11 +160,16 @@ export interface Missing {
   readonly scripts: readonly string[];
   /** When it ran. */
   readonly time?: number;
+  /** From level 4 on: so many of the last `keys` are only likely to be used. */
+  readonly predicted?: number;
+  /** From level 4 on: the work of the run. */
+  readonly steps?: number;
 }
 
 export interface Detail extends Pick<Answer, 'span' | 'times'> {
   /**
    * - `error`: the first reply says why. `large`: see {@link Terms.maxLoan}.
+   * - `loan-limit`: from level 4 on, an `error` because too much would be copied.
    * - `paused`: by a backup or by CLIENT PAUSE. `stuck`: a lock in its way is older than its timeout.
    * - `oversized`: the replies were too large to send, and an error stands in their place.
    */
@@ -173,6 +178,7 @@ export interface Detail extends Pick<Answer, 'span' | 'times'> {
     | 'check'
     | 'missing'
     | 'large'
+    | 'loan-limit'
     | 'error'
     | 'paused'
     | 'stuck'

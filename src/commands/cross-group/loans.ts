@@ -37,11 +37,13 @@ export function memoryOf(keyspace: Keyspace, keys: readonly KeyName[]): number {
   return bytes;
 }
 
+export class LoanTooLarge extends Overspent {}
+
 /** Throws if so much may not cross. A small heap lowers the limit. */
 export function requireLendable({ entryBytes = LIMITS.lentBytes }: Keyspace, bytes: number): void {
   const limit = Math.min(entryBytes, LIMITS.lentBytes);
   if (bytes <= limit) return;
-  throw new Overspent(
+  throw new LoanTooLarge(
     `the command would copy at least ${bytes} bytes between groups, and the limit is ${limit}. ${KEEP_TOGETHER}`,
   );
 }

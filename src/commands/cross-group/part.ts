@@ -29,6 +29,7 @@ import {
   changesOf,
   encodeKeys,
   keysToLend,
+  LoanTooLarge,
   memoryOf,
   renamesIntoFullGroup,
   requireLendable,
@@ -48,7 +49,10 @@ function runPart(whole: RunContext, part: PartRequest): Reply {
   try {
     result = runAdmitted(whole, part);
   } catch (error) {
-    result = refusedWith(refusalOf(error));
+    result =
+      error instanceof LoanTooLarge && keyspace.level >= FOURTH_LEVEL
+        ? answer('refused', { reason: 'loan-limit' }, [error.reply])
+        : refusedWith(refusalOf(error));
   }
   if (isProbe(part)) keyspace.outbox.truncate(messages);
   if (head.isChained === true && result[0] !== 'ok' && result[0] !== 'fenced')
@@ -213,16 +217,12 @@ function run(context: PartContext, { part, span }: Admitted, checked: Reply[]): 
   let refusal: Reply[] | null = null;
   try {
     replies = keyspace.within(scope, () => runCharged(context, steps));
-    if (scope.missing === null) changes = changesOf(keyspace, head, (key) => scope.hasChanged(key));
+    if (!scope.hasMissed) changes = changesOf(keyspace, head, (key) => scope.hasChanged(key));
   } catch (error) {
     refusal = refusedWith(refusalOf(error));
   }
-  const { missing } = scope;
-  if (missing !== null)
-    refusal = answer('refused', {
-      reason: 'missing',
-      missing: { ...missing, time: scope.repeatedTime(context.now) },
-    });
+  const missing = scope.missing(context);
+  if (missing !== null) refusal = answer('refused', { reason: 'missing', missing });
   if (refusal !== null) {
     journal?.rollBack();
     return refusal;

@@ -79,9 +79,11 @@ export class CommandHost implements ScriptHost, ScriptSession {
     this.#isAnswered = context.isAnswered;
   }
 
-  call(args: Args): Reply {
+  call(args: Args, isDiscarded = false): Reply {
     this.work(0);
-    const reply = this.#call(args) ?? scopeOf(this.context.keyspace)?.guess ?? null;
+    const scope = scopeOf(this.context.keyspace);
+    const reply = this.#call(args, isDiscarded) ?? scope?.guess ?? null;
+    if (!isDiscarded) scope?.receive(reply);
     this.context.budget.oweSteps(isError(reply) ? ERROR_STEPS : replySteps(reply));
     if (!isError(reply)) return reply;
     this.#chargeCall(args);
@@ -118,7 +120,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
     return this.#renames === null ? args : this.#renames.translate(args);
   }
 
-  #call(given: Args): Reply {
+  #call(given: Args, isDiscarded: boolean): Reply {
     const args = this.#canonical(given);
     if (args === null) return UNKNOWN;
     const command = this.#resolve(args);
@@ -129,6 +131,10 @@ export class CommandHost implements ScriptHost, ScriptSession {
     if (refusal !== null) {
       stopwatch?.refuse?.(command, false);
       return refusal;
+    }
+    if (scopeOf(this.context.keyspace)?.skipsCall(isDiscarded) === true) {
+      this.#chargeCall(args);
+      return null;
     }
     stopwatch?.scriptCalls?.(command, args, this.db);
     if (command.kind !== 'local' && command.isOfNode !== true)
@@ -168,8 +174,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
     if (slots === null) return null;
     const scope = scopeOf(keyspace);
     if (scope !== null) {
-      if (command.keys === undefined) scope.useKeyless(command, args, this.db);
-      else for (const { db, key } of keysOfCommand(command, args, this.db)) scope.useKey(db, key);
+      scope.useCall(command, args, this.db);
       return null;
     }
     if (reachesForeignKey(keyspace, command, args, this.db)) return NON_LOCAL_KEY;
@@ -263,6 +268,7 @@ export class CommandHost implements ScriptHost, ScriptSession {
 
   log(level: number, text: string): void {
     this.work(LOG_STEPS);
+    if (scopeOf(this.context.keyspace)?.hasMissed === true) return;
     this.context.stopwatch?.scriptLogs?.(level, text);
   }
 

@@ -86,7 +86,7 @@ export const PART_DETAIL: Schema = object(
     times: record(NUMBER),
     missing: object(
       { keys: KEY_NAMES, patterns: KEY_NAMES, scripts: list(STRING) },
-      { time: NUMBER },
+      { time: NUMBER, steps: NUMBER, predicted: COUNT },
     ),
     loan: object({
       group: STRING,

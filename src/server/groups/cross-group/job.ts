@@ -48,6 +48,7 @@ export function persist(
   principal: Principal,
   attempt: () => Steps<Result>,
   done: (result: Result) => void,
+  transaction?: Pick<Transaction, 'progressedAt'>,
 ): void {
   let deadline = host.now() + timeout();
   let backoff = 0;
@@ -70,6 +71,8 @@ export function persist(
     const hasMoved = result === SLOT_IN_MOVE && !isSameMap(ranges, cluster.view.state.ranges);
     ranges = cluster.view.state.ranges;
     if (result.kind === 'paused' || hasMoved) deadline = host.now() + timeout();
+    if (transaction !== undefined)
+      deadline = Math.max(deadline, transaction.progressedAt + timeout());
     const isGone = typeof principal !== 'string' && principal.isGone;
     if (!('error' in result) || result.kind === 'failed' || result.kind === 'unanswered')
       done(result);
@@ -143,11 +146,12 @@ export class Job {
     }
     if (this.pending.hasWaited) this.transaction = this.#newTransaction();
     this.#parts.batching.begin();
-    persist(this.#parts, this.pending, this.#attempt, (result) => {
+    const ended = (result: Result): void => {
       this.#parts.batching.end();
       if (result.kind === 'failed' && result.error === LEVEL_TOO_LOW) this.#runByOldRules(done);
       else done(this.replyOf(result));
-    });
+    };
+    persist(this.#parts, this.pending, this.#attempt, ended, this.transaction);
   }
 
   readonly #attempt = (): Steps<Result> => {

@@ -1,16 +1,15 @@
-import { LIMITS } from '../../../base/limits.ts';
 import { outcomeOf } from '../../../client/errors.ts';
 import type { CommandTable } from '../../../commands/command-table.ts';
-import { type Missing, nameOf } from '../../../commands/cross-group/format.ts';
+import type { Missing } from '../../../commands/cross-group/format.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
 import { isError, type Reply } from '../../../resp/reply.ts';
 import { Attempt } from '../../../slots/commit/attempt.ts';
 import type { SlotView } from '../../../slots/slot-view.ts';
 import { TRANSFERRING } from '../../errors.ts';
-import { textIn } from '../calls/own-commands.ts';
 import type { Contacts } from './contacts.ts';
-import { holdersOf, type Needs, Plan, searches } from './plan.ts';
+import { type Needs, Plan, searches } from './plan.ts';
 import { readAtOnce, readEach } from './read-round.ts';
+import { Reruns } from './reruns.ts';
 import {
   ABORTED,
   AGAIN,
@@ -24,7 +23,6 @@ import {
   OVERSIZED,
   type Result,
   SLOT_IN_MOVE,
-  tooManyReruns,
   unavailable,
 } from './result.ts';
 import {
@@ -38,11 +36,8 @@ import {
 
 /** Rounds of a read without locks, before it takes them. */
 const OPTIMISTIC_ROUNDS = 3;
-/** More than a few reruns must fit into so many election timeouts, because the script holds locks. */
-const FEW_RERUNS = 30;
-const RERUN_ELECTIONS = 5;
-/** After so many, its keys may be made of the time, which then stands still. */
-const RERUNS_BY_CLOCK = 3;
+/** After so many reruns, a script lets the commands that wait for its locks go first. */
+const RERUNS_PER_LOCK = 16;
 /** Beyond this many bytes from one group, it pays to find out first where the large values are. */
 const SMALL_LOAN: number = 64 * 1024;
 /** In election timeouts: the longest that a lock is held before its group asks the home. */
@@ -74,15 +69,14 @@ export type Completion = (part: GroupPart, checked: readonly Reply[]) => GroupPa
 export class Transaction {
   readonly #cluster: Cluster;
   readonly needs: Needs;
-  readonly #learned: { scripts?: Record<string, string | null>; time?: number; guesses?: boolean } =
-    {};
+  #reruns: Reruns | null = null;
   #plan: Plan | undefined;
   #isMeasured = false;
   /** The time is chosen before the decision, which takes a lock at the home and another round. */
   #fixesTime = false;
-  #reruns = 0;
-  #rerunsUntil = 0;
   #lockTimeout = 1;
+  /** When a script has last got further. Its timeout counts from then, since its limits count work. */
+  progressedAt: number = Number.NEGATIVE_INFINITY;
   /** Locks are taken one by one, the home's too. */
   isOrdered = false;
   /** Of a pop: the elements of the key that it has last chosen. */
@@ -108,7 +102,8 @@ export class Transaction {
   *run(work: Work, complete?: Completion): Steps<Result> {
     const plan = this.plan(work);
     const { unserved } = plan;
-    if (unserved !== null) return { kind: 'later', error: unserved };
+    if (unserved !== null)
+      return this.#dropPrefetched() ? AGAIN : { kind: 'later', error: unserved };
     for (let round = 0; plan.isRead && round < OPTIMISTIC_ROUNDS; round++) {
       const result = yield* this.#read(plan, plan.parts.size > 1);
       if (result !== null) return result;
@@ -232,13 +227,15 @@ export class Transaction {
         yield* attempt.abort();
         return yield* this.failed(plan, failure);
       }
-      const result = yield* this.#learn(failure.missing);
+      const result = yield* this.#learn(failure.missing, [...attempt.prepared.values()]);
       plan = this.plan(work, { ...this.needs, home });
       const fits = plan.home === home && plan.unserved === null && view === this.#cluster.view;
       // No lock is kept while a further group has yet to show that it works.
       const added = [...plan.parts.keys()].filter((group) => group !== home && !locked.has(group));
       const keepsLocks = locked.size > 0 && this.#silent(added, FRESH_FOR_LOCKS).length === 0;
-      if (result !== AGAIN || !fits || !keepsLocks) return yield* aborted(attempt, result);
+      const yields = (this.#reruns?.count ?? 0) % RERUNS_PER_LOCK === 0;
+      if (result !== AGAIN || !fits || !keepsLocks || yields)
+        return yield* aborted(attempt, result);
     }
   }
 
@@ -295,12 +292,17 @@ export class Transaction {
   }
 
   #withLearned(part: GroupPart): GroupPart {
-    return this.#reruns === 0 ? part : { ...part, terms: { ...part.terms, ...this.#learned } };
+    return this.#reruns === null
+      ? part
+      : { ...part, terms: { ...part.terms, ...this.#reruns.terms } };
   }
 
   /** What follows from an answer that has ended an attempt without any effect. */
   *failed(plan: Plan, { status, reason, missing, replies, pinged }: GroupAnswer): Steps<Result> {
-    if (missing !== undefined) return yield* this.#learn(missing);
+    if (missing !== undefined) return yield* this.#learn(missing, []);
+    const mayBeForPrefetch =
+      pinged !== undefined || ['loan-limit', 'oversized', 'stuck'].includes(reason ?? '');
+    if (mayBeForPrefetch && this.#dropPrefetched()) return AGAIN;
     if (reason === 'watch') return { kind: 'watch' };
     if (reason === 'check') return { kind: 'check', replies };
     if (reason === 'large') return yield* this.#measure(plan);
@@ -317,6 +319,9 @@ export class Transaction {
     }
     if (pinged !== undefined) return { kind: 'later', error: unavailable(pinged) };
     if (status !== 'busy') {
+      // A run that has outlasted its locks gets longer ones, and the time to use them.
+      if (status === 'fenced' && this.#reruns !== null && this.#lockTimeout < MAX_LOCK_TIMEOUT)
+        this.progressedAt = this.#cluster.now();
       this.#lockTimeout = Math.min(2 * this.#lockTimeout, MAX_LOCK_TIMEOUT);
       return { kind: 'again', error: ABORTED };
     }
@@ -325,31 +330,17 @@ export class Transaction {
     return { kind, error: SLOT_LOCKED };
   }
 
-  *#learn({ keys, patterns, scripts, time }: Missing): Steps<Result> {
-    if (++this.#reruns === RERUNS_BY_CLOCK)
-      this.#rerunsUntil = this.#cluster.now() + RERUN_ELECTIONS * this.#cluster.electionTimeout;
-    const isLate = this.#reruns > FEW_RERUNS && this.#cluster.now() > this.#rerunsUntil;
-    if (this.#reruns > LIMITS.reruns || isLate)
-      return { kind: 'failed', error: tooManyReruns(this.#reruns) };
-    if (this.#reruns >= RERUNS_BY_CLOCK && time !== undefined) this.#learned.time = time;
-    this.#learned.guesses = this.#reruns > RERUNS_BY_CLOCK && this.#reruns % 2 === 0;
-    for (const key of keys) this.needs.keys.set(nameOf(key), key);
-    for (const pattern of patterns) this.needs.patterns.push(pattern);
-    if (scripts.length > 0) yield* this.#findScripts([...new Set(scripts)]);
-    return AGAIN;
+  *#learn(missing: Missing, prepared: readonly GroupAnswer[]): Steps<Result> {
+    this.#reruns ??= new Reruns(this.#cluster, this.needs);
+    const lentBytes = prepared.reduce((sum, { loan }) => sum + (loan?.memory ?? 0), 0);
+    const result = yield* this.#reruns.learn(missing, lentBytes);
+    this.progressedAt = this.#cluster.now();
+    return result;
   }
 
-  /** EVAL caches a script only in the group that runs it. A silent group counts as not having it. */
-  *#findScripts(hashes: readonly string[]): Steps<void> {
-    const { view, electionTimeout } = this.#cluster;
-    const steps = hashes.map((hash) => ({ db: 0, words: ['script', 'show', hash] }));
-    const part = { ...OWN_READ, steps, answerTimeout: electionTimeout };
-    const groups = new Set([view.state.self, ...holdersOf(view)]);
-    const answers = yield* readEach([...groups].map((group) => ({ group, part })));
-    this.#learned.scripts ??= {};
-    for (const [i, hash] of hashes.entries())
-      this.#learned.scripts[hash] =
-        answers.map(({ replies }) => textIn(replies[i])).find(Boolean) ?? null;
+  #dropPrefetched(): boolean {
+    this.#plan = undefined;
+    return this.#reruns?.dropPrefetched() === true;
   }
 
   /** Makes the group with the most bytes the home. */

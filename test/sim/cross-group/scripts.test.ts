@@ -1,0 +1,128 @@
+import t from 'tap';
+import { LIMITS } from '../../../src/base/limits.ts';
+import { exec, threeGroups } from './three-groups.ts';
+
+const { s, connect } = threeGroups(1, [1, 1, 1]);
+const client = connect();
+const COUNT = Number(process.env.KEYS ?? 300);
+const IDS = Array.from({ length: COUNT }, (_, i) =>
+  (((i + 1) * 2654435761) % 2 ** 32).toString(36),
+);
+const DEFAULTS = { ...LIMITS };
+const sum = (names, value = "cjson.decode(redis.call('GET', 'o:' .. k)).n") =>
+  `local n = 0 for _, k in ipairs(${names}) do n = n + ${value} end return n`;
+const BY_SET = "redis.call('SMEMBERS', 'set')";
+
+function fill(reruns) {
+  Object.assign(LIMITS, { reruns });
+  client.call('FLUSHALL');
+  const document = (i) => JSON.stringify({ n: 2, next: IDS[i + 1] });
+  client.call('MSET', ...IDS.flatMap((id, i) => [`o:${id}`, document(i)]));
+  client.call('SADD', 'set', ...IDS);
+}
+
+t.afterEach(() => Object.assign(LIMITS, DEFAULTS));
+
+t.test('a script reads 1,000 documents through a list in a few runs', async (t) => {
+  fill(5);
+  const names = Array.from({ length: 1000 }, (_, i) => `order:${i}`);
+  client.call('MSET', ...names.flatMap((name) => [name, '{"n":2}']));
+  client.call('RPUSH', 'order', ...names);
+  const source = sum(
+    "redis.call('LRANGE', KEYS[1], 0, -1)",
+    "cjson.decode(redis.call('GET', k)).n",
+  );
+  t.equal(client.call('EVAL', source, 1, 'order'), 2000);
+});
+
+t.test('any index, and any way to call a script, takes a few runs', async (t) => {
+  fill(6);
+  client.call('HSET', 'hash', ...IDS.flatMap((id, i) => [`f${i}`, id]));
+  client.call('ZADD', 'zset', ...IDS.flatMap((id, i) => [i, id]));
+  client.call('SET', 'json', JSON.stringify(IDS));
+  for (const names of [
+    BY_SET,
+    "redis.call('HVALS', 'hash')",
+    "redis.call('ZREVRANGE', 'zset', 0, -1)",
+    "cjson.decode(redis.call('GET', 'json'))",
+  ])
+    t.equal(client.call('EVAL_RO', sum(names), 0), 2 * COUNT, names);
+  t.equal(client.call('EVAL', sum('ARGV'), 0, ...IDS), 2 * COUNT);
+  const library = `#!lua name=l\nredis.register_function('sum', function() ${sum(BY_SET)} end)`;
+  client.call('FUNCTION', 'LOAD', library);
+  t.same(exec(client, ['SET', `o:${IDS[9]}`, '{"n":3}'], ['FCALL', 'sum', 0]), [
+    'OK',
+    2 * COUNT + 1,
+  ]);
+});
+
+t.test('writes whose replies are ignored are all found in one run', async (t) => {
+  fill(1);
+  const write =
+    "for _, k in ipairs(ARGV) do redis.call('HSET', redis.sha1hex(k), 'f', cmsgpack.pack(3)) end";
+  t.equal(client.call('EVAL', write, 0, ...IDS), null);
+  Object.assign(LIMITS, { reruns: 30 });
+  const value = "cmsgpack.unpack(redis.call('HGET', redis.sha1hex(k), 'f'))";
+  t.equal(client.call('EVAL', sum(BY_SET, value), 0), 3 * COUNT);
+});
+
+const CHASE = `local n, id = 0, ARGV[1]
+  while id do
+    local node = cjson.decode(redis.call('GET', 'o:' .. id))
+    n = n + redis.call('INCRBY', 'seen:' .. id, node.n)
+    id = node.next
+  end return n`;
+
+t.test('a linked list is fetched by its prefix, and new keys reach their groups', async (t) => {
+  fill(30);
+  t.equal(client.call('EVAL', CHASE, 0, IDS[0]), 2 * COUNT);
+  t.same(
+    client.call('MGET', ...IDS.map((id) => `seen:${id}`)),
+    IDS.map(() => '2'),
+  );
+  t.equal(client.call('DBSIZE'), 2 * COUNT + 1);
+});
+
+t.test('no run gets a false value', async (t) => {
+  fill(30);
+  client.call('MSET', 'a', 7, 'c', 8);
+  client.call('RPUSH', '{b}list', 'a');
+  const monitor = connect();
+  monitor.call('MONITOR');
+  for (const [before, value] of [
+    ['', "select(2, pcall(redis.call, 'GET', 'a'))"],
+    ['', "coroutine.wrap(function() return redis.pcall('GET', 'a') end)()"],
+    ['', "redis.call('SORT', '{b}list', 'BY', 'nosort', 'GET', '*')[1]"],
+    ['', "#redis.call('KEYS', '[ac]') + 5"],
+    ["redis.call('DECR', 'c')", "redis.call('GET', 'c')"],
+    ["redis.call('COPY', 'a', 'b')", "redis.call('GET', 'b')"],
+  ])
+    client.call(
+      'EVAL',
+      `${before} redis.call('SET', KEYS[1], 'saw ' .. tostring(${value}))`,
+      1,
+      '{b}saw',
+    );
+  s.pass(100);
+  t.same(monitor.heard.join().match(/"saw \w+/g), Array(6).fill('"saw 7'));
+  monitor.close();
+});
+
+t.test('a large key that is predicted and never used does not fail the script', async (t) => {
+  fill(30);
+  Object.assign(LIMITS, { lentBytes: 50_000 });
+  for (const id of IDS.slice(12, 20)) client.call('SETRANGE', `o:${id}`, 60_000, ' ');
+  t.equal(client.call('EVAL', sum('{unpack(ARGV, 1, 12)}'), 0, ...IDS), 24);
+  t.match(client.call('EVAL', sum('ARGV'), 0, ...IDS), /^-ERR the command would copy/);
+});
+
+t.test('a script may take longer than the timeout of a command', async (t) => {
+  fill(30);
+  client.call('CONFIG', 'SET', 'raft.proxy-response-timeout', 1000);
+  const { network } = s.simulation;
+  for (const i of [1, 2]) {
+    const latency = { ...network.options.latency, minimum: 150 };
+    network.setLatency(s.leader(0).machine.name, s.leader(i).machine.name, latency);
+  }
+  t.equal(client.call('EVAL', CHASE, 0, IDS[0]), 2 * COUNT);
+});
