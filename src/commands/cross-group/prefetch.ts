@@ -45,7 +45,9 @@ export class AccessTrace {
     if (missed.length > MAX_NAME_CHARS) return [];
     const used = new Set(this.keys.map(({ key }) => key));
     let best = countedSeries(missed, used);
-    for (const source of [commands.map((args) => args.strings()), ...this.#replies]) {
+    // The keys and arguments of a script follow its source and their number.
+    const given = commands.map((args) => args.strings().slice(3));
+    for (const source of [given, ...this.#replies]) {
       const texts = textsIn(source);
       const series =
         listedSeries(missed, texts, used) ??
