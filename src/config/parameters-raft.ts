@@ -237,12 +237,12 @@ export const RAFT_PARAMETERS: {
   raftAppendReqMaxCount: {
     name: 'raft.append-req-max-count',
     type: 'int',
-    default: 2,
+    default: 512,
     min: 1,
     max: INT32_MAX,
     change: 'any-time',
     legacy: ['max-append-req-in-flight', 'append-req-max-count'],
-    text: 'Append requests that a leader sends to one follower without waiting for an answer.',
+    text: 'The most append requests that a leader sends to one follower without waiting for an answer. Below this limit, the number follows the round-trip time and speed of the link.',
   },
   raftAppendReqMaxSize: {
     name: 'raft.append-req-max-size',

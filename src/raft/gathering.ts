@@ -1,4 +1,5 @@
 import { type LogIndex, type MonotonicMs, NO_INDEX } from '../base/ids.ts';
+import { isDistant, Pacer } from './pacing.ts';
 
 /** Milliseconds to wait for an answer before the next message is sent anyway. */
 export const PIPELINE_DELAY = 2;
@@ -39,6 +40,9 @@ export class Gathering {
   /** The end of the newest batch, and when it left. */
   #last: LogIndex = NO_INDEX;
   #leftAt = 0;
+  readonly #pacer: Pacer = new Pacer();
+  /** As of that batch: the majority is too far away to wait for its answers, or for the clients. */
+  isDistant = false;
   /** The batch that measures the disk; 0: none does. */
   #timed: LogIndex = NO_INDEX;
   #timedFrom = 0;
@@ -66,12 +70,15 @@ export class Gathering {
 
   /** Until when the entries up to `last` should wait for more; in the past if they should not. */
   waitsUntil(commit: LogIndex, last: LogIndex): number {
-    if (commit < this.#last) return this.#leftAt + this.#diskTime + PIPELINE_DELAY;
+    if (commit < this.#last) return this.#pacer.since + this.#diskTime + PIPELINE_DELAY;
     return last < this.#expected ? this.#expectedBy : 0;
   }
 
-  /** The entries up to `last` leave. */
-  left(now: MonotonicMs, last: LogIndex): void {
+  /** The entries up to `last` leave. A majority answers after `roundTrip` ms. */
+  left(now: MonotonicMs, last: LogIndex, roundTrip = 0): void {
+    const interval = this.#diskTime + PIPELINE_DELAY;
+    this.#pacer.sent(now, interval, roundTrip);
+    this.isDistant = isDistant(roundTrip, interval);
     if (last < this.#expected) this.#waitedInVain();
     else if (this.#expected > 0) this.#hasWaited = true;
     this.#expected = 0;
@@ -101,7 +108,7 @@ export class Gathering {
     else if (this.#hasWaited) this.#skipped = Math.floor(this.#skipped * FORGIVING);
     this.#hasWaited = false;
     const least = this.#diskTime > PIPELINE_DELAY ? MIN_BATCH_SLOW : MIN_BATCH_QUICK;
-    if (answered + waiting < least) return;
+    if (answered + waiting < least || this.isDistant) return;
     if (this.#toSkip > 0) {
       this.#toSkip--;
       return;

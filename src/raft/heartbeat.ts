@@ -1,4 +1,4 @@
-import { after, maxIndex, minIndex } from '../base/ids.ts';
+import { after, asMonotonicMs, maxIndex, minIndex } from '../base/ids.ts';
 import { PIPELINE_DELAY } from './gathering.ts';
 import { leaseEnd, leaseToAsk } from './lease.ts';
 import type { Progress } from './progress.ts';
@@ -15,8 +15,9 @@ export function broadcastHeartbeat(raft: RaftState): void {
 }
 
 function announce(raft: RaftState, isForAll: boolean): void {
+  if (raft.readSequence > raft.readAnnounced)
+    raft.readPacer.sent(raft.now, PIPELINE_DELAY, raft.quorumRoundTrip);
   raft.readAnnounced = raft.readSequence;
-  raft.readAnnouncedAt = raft.now;
   // A leader that is a majority on its own has no answers to wait for.
   countReadAcknowledgements(raft);
   for (const progress of raft.progress.values()) {
@@ -27,6 +28,10 @@ function announce(raft: RaftState, isForAll: boolean): void {
 function send(raft: RaftState, progress: Progress): void {
   const commit = minIndex(progress.match, raft.commit);
   progress.sentCommit = maxIndex(progress.sentCommit, commit);
+  if (progress.timedRead === 0 && raft.readSequence > progress.readAcknowledged) {
+    progress.timedRead = raft.readSequence;
+    progress.timedReadAt = raft.now;
+  }
   const lease = leaseToAsk(raft);
   raft.send({
     kind: 'heartbeat',
@@ -51,7 +56,7 @@ export function announceReads(raft: RaftState): void {
   if (isAnswered && raft.now < after(raft.sparedSince, SPARE_DELAY)) raft.sparedSince = raft.now;
   const spared = after(raft.sparedSince, SPARE_DELAY);
   if (raft.readSequence > raft.readAnnounced) {
-    const until = after(raft.readAnnouncedAt, PIPELINE_DELAY);
+    const until = asMonotonicMs(raft.readPacer.since + PIPELINE_DELAY);
     if (!isAnswered && raft.now < until) raft.wakeAt(until);
     else if (raft.now >= spared || !sparesAny(raft)) broadcastHeartbeat(raft);
     else announce(raft, false);

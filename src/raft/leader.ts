@@ -19,6 +19,8 @@ import { replicateTo } from './sending.ts';
 import type { RaftState } from './state.ts';
 import { bestSuccessor, handOverIfWitness, maybeSendTimeoutNow } from './transfer.ts';
 
+const PROBE_BYTES_PER_INTERVAL: number = 64 * 1024;
+
 /** Common to all answers: a newer term ends leadership; otherwise the sender is alive. */
 function contact(raft: RaftState, message: AppendResponse | HeartbeatResponse): Progress | null {
   if (message.term > raft.term) {
@@ -40,8 +42,7 @@ export function onAppendResponse(raft: RaftState, message: AppendResponse): void
     return;
   }
   assert(message.match <= raft.log.last, 'a follower has no more of our log than we have');
-  if (progress.inflightCount > 0) progress.answeredAfter(raft.now - progress.sentAt);
-  progress.acknowledged(message.match);
+  progress.acknowledged(message.match, raft.now);
   if (progress.state === 'snapshot' && progress.match >= raft.log.base) {
     progress.becomeProbe(nextIndex(progress.match));
   }
@@ -88,18 +89,25 @@ export function onHeartbeatResponse(raft: RaftState, message: HeartbeatResponse)
   if (progress === null) return;
   if (message.readSequence > progress.readAcknowledged) {
     progress.readAcknowledged = message.readSequence;
-    if (message.readSequence === raft.readAnnounced) {
-      progress.answeredAfter(raft.now - raft.readAnnouncedAt);
+    if (progress.timedRead !== 0 && message.readSequence >= progress.timedRead) {
+      progress.answeredAfter(raft.now - progress.timedReadAt);
+      progress.timedRead = 0;
     }
     countReadAcknowledgements(raft);
   }
   if (message.leaseEnd > progress.leaseEnd) progress.leaseEnd = message.leaseEnd;
-  if (raft.now - progress.probedAt >= raft.options.heartbeatInterval) probeAgain(raft, progress);
+  if (raft.now - progress.probedAt >= probeTimeout(raft, progress)) probeAgain(raft, progress);
   // Without writes, no append is answered or refused: only heartbeats reveal a loss.
   if (message.lastIndex < progress.match) lacksEntries(raft, progress, message);
   onCatchUp(raft, progress);
   replicateTo(raft, progress);
   handOverIfWitness(raft);
+}
+
+/** A node answers heartbeats while a large probe is still arriving. Copies of it would fill a thin link. */
+function probeTimeout(raft: RaftState, { probing, probeBytes, isProbeInDoubt }: Progress): number {
+  const intervals = probing && !isProbeInDoubt ? probeBytes / PROBE_BYTES_PER_INTERVAL : 1;
+  return Math.max(1, intervals) * raft.options.heartbeatInterval;
 }
 
 function probeAgain(raft: RaftState, progress: Progress): void {

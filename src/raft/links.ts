@@ -10,12 +10,20 @@ const LEADER_LOST_FRACTION = 0.25;
 /** Messages to `id` arrive again; earlier ones may have been lost. */
 export function linkIsUp(raft: RaftState, id: NodeId): void {
   raft.unreachable.delete(id);
+  raft.commitRequest = null;
   repeatPreVote(raft, id);
   const progress = raft.progress.get(id);
   if (progress === undefined) return;
   progress.connected = true;
   progress.reset();
   replicateToAll(raft);
+}
+
+/** `id` has opened a new link to this node; what it sent before may have been lost. */
+export function peerHasReconnected(raft: RaftState, id: NodeId): void {
+  repeatPreVote(raft, id);
+  const progress = raft.progress.get(id);
+  if (progress !== undefined) progress.isProbeInDoubt = true;
 }
 
 export function linkIsDown(raft: RaftState, id: NodeId, isPlanned: boolean): void {

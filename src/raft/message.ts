@@ -104,6 +104,17 @@ export interface TimeoutNow extends Envelope {
   readonly kind: 'timeout-now';
 }
 
+/** The sender's clients wait for entries to be committed. */
+export interface CommitRequest extends Envelope {
+  readonly kind: 'commit-request';
+}
+
+export interface CommitNotice extends Envelope {
+  readonly kind: 'commit-notice';
+  /** Never beyond what was sent to the receiver, which may not have got it. */
+  readonly commit: LogIndex;
+}
+
 export type Message =
   | VoteRequest
   | VoteResponse
@@ -111,4 +122,6 @@ export type Message =
   | AppendResponse
   | Heartbeat
   | HeartbeatResponse
-  | TimeoutNow;
+  | TimeoutNow
+  | CommitRequest
+  | CommitNotice;

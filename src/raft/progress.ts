@@ -6,11 +6,7 @@ import {
   nextIndex,
   previousIndex,
 } from '../base/ids.ts';
-
-interface Inflight {
-  readonly last: LogIndex;
-  readonly bytes: number;
-}
+import { AppendWindow } from './append-window.ts';
 
 /** One catch-up round of a learner (dissertation §4.2.1), which ends when `target` is reached. */
 interface Round {
@@ -41,6 +37,9 @@ export class Progress {
   /** A probe, sent at `probedAt`, is in flight: no other until it is answered or seems lost. */
   probing = false;
   probedAt: MonotonicMs;
+  probeBytes = 0;
+  /** The node has reconnected since, so the answer may be lost. */
+  isProbeInDoubt = false;
   /** When the newest append in flight was sent. */
   sentAt: MonotonicMs;
   /** The shell has a link to the node. */
@@ -48,10 +47,17 @@ export class Progress {
   lastContact: MonotonicMs;
   /** Usual time until the node answers, in ms. */
   answerTime = 0;
+  /** The shortest such time since spares were last chosen. */
+  quickestAnswer: number = Number.POSITIVE_INFINITY;
   /** The leader can do without the node's answers, so it gets less often what the others get at once. */
   isSpared = false;
-  /** It has asked for a read index since spares were last chosen, so its clients wait for its entries. */
-  servesReads = false;
+  /** Until then the node's clients wait for commits (SPEC, R15). */
+  awaitsCommitsUntil: MonotonicMs;
+  /** A client waits until the node has the entries up to here, so they are not held back. */
+  expedited: LogIndex = NO_INDEX;
+  /** The read barrier whose answer is being timed, and when it was sent; 0: none is. */
+  timedRead = 0;
+  timedReadAt: MonotonicMs;
   /** Newest read barrier that the node has confirmed. */
   readAcknowledged = 0;
   /** Until when the node elects nobody else, by our clock; 0: it has not promised that. */
@@ -62,8 +68,7 @@ export class Progress {
   untoldSince: MonotonicMs | null = null;
   round: Round | null = null;
   caughtUp = false;
-  #inflight: Inflight[] = [];
-  #inflightBytes = 0;
+  readonly window: AppendWindow = new AppendWindow();
 
   constructor(id: NodeId, last: LogIndex, now: MonotonicMs) {
     this.id = id;
@@ -71,14 +76,20 @@ export class Progress {
     this.lastContact = now;
     this.probedAt = now;
     this.sentAt = now;
+    this.timedReadAt = now;
+    this.awaitsCommitsUntil = now;
+  }
+
+  awaitsCommits(now: MonotonicMs): boolean {
+    return now < this.awaitsCommitsUntil;
   }
 
   get inflightCount(): number {
-    return this.#inflight.length;
+    return this.window.count;
   }
 
   get inflightBytes(): number {
-    return this.#inflightBytes;
+    return this.window.bytes;
   }
 
   /** An append of `bytes` up to `last` has been sent. */
@@ -86,33 +97,30 @@ export class Progress {
     if (this.state === 'probe') {
       this.probing = true;
       this.probedAt = now;
+      this.probeBytes = bytes;
+      this.isProbeInDoubt = false;
       return;
     }
     this.next = nextIndex(last);
     this.sentAt = now;
-    this.#inflight.push({ last, bytes });
-    this.#inflightBytes += bytes;
+    this.window.sent(last, bytes, now);
   }
 
   /** An answer took this many ms. */
   answeredAfter(milliseconds: number): void {
     this.answerTime += (milliseconds - this.answerTime) * ANSWER_WEIGHT;
+    this.quickestAnswer = Math.min(this.quickestAnswer, milliseconds);
   }
 
   /** The node has everything up to `match`. */
-  acknowledged(match: LogIndex): void {
+  acknowledged(match: LogIndex, now: MonotonicMs): void {
     if (match > this.match) this.match = match;
     if (this.state === 'probe' || this.next <= this.match) this.next = nextIndex(this.match);
     if (this.state === 'snapshot') return;
     this.state = 'replicate';
     this.probing = false;
-    let done = 0;
-    for (const sent of this.#inflight) {
-      if (sent.last > match) break;
-      this.#inflightBytes -= sent.bytes;
-      done++;
-    }
-    if (done > 0) this.#inflight.splice(0, done);
+    const took = this.window.acknowledged(match, now);
+    if (took !== null) this.answeredAfter(took);
   }
 
   /** The node has lost its entries: it does not wait for its disk, and its machine has stopped. */
@@ -125,16 +133,14 @@ export class Progress {
     this.state = 'probe';
     this.probing = false;
     this.next = next > this.match ? next : nextIndex(this.match);
-    this.#inflight = [];
-    this.#inflightBytes = 0;
+    this.window.clear();
   }
 
   /** The node needs entries that the log no longer has. */
   becomeSnapshot(): void {
     this.state = 'snapshot';
     this.probing = false;
-    this.#inflight = [];
-    this.#inflightBytes = 0;
+    this.window.clear();
   }
 
   /** Everything in flight is lost: restarts after what the node surely has, if that is known. */
@@ -142,6 +148,7 @@ export class Progress {
     // A learner that was disconnected may have fallen behind again.
     this.round = null;
     this.caughtUp = false;
+    this.timedRead = 0;
     if (this.state === 'snapshot') return;
     this.becomeProbe(this.state === 'replicate' ? nextIndex(this.match) : this.next);
   }

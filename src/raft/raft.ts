@@ -9,6 +9,7 @@ import {
   type Term,
 } from '../base/ids.ts';
 import type { Prng } from '../base/prng.ts';
+import { onCommitNotice, onCommitRequest, requestCommits } from './commit-notices.ts';
 import type { Configuration } from './configuration.ts';
 import type { Effects } from './effects.ts';
 import {
@@ -18,13 +19,12 @@ import {
   onTimeoutNow,
   onVoteRequest,
   onVoteResponse,
-  repeatPreVote,
 } from './election.ts';
 import { limitFloor, raiseFloor, refill, releaseFloor, setKnownCommit } from './floor.ts';
 import { acknowledge, onAppend, onHeartbeat } from './follower.ts';
 import { advanceCommit, onAppendResponse, onHeartbeatResponse } from './leader.ts';
 import { distrustClock, holdsLease, promiseAtStart } from './lease.ts';
-import { linkIsDown, linkIsUp, nodeIsAlive } from './links.ts';
+import { linkIsDown, linkIsUp, nodeIsAlive, peerHasReconnected } from './links.ts';
 import {
   appendConfiguration,
   promotable,
@@ -44,6 +44,7 @@ import {
   setLoading,
   snapshotSent,
 } from './snapshot.ts';
+import { expedite } from './spares.ts';
 import { RaftState, type Role } from './state.ts';
 import { endTurn, nextDeadline, stoodStill, tick } from './timers.ts';
 import { bestSuccessor, resign, startTransfer, type TransferRefusal } from './transfer.ts';
@@ -258,10 +259,14 @@ export class Raft {
     return this.#raft.readSequence;
   }
 
-  /** Reads on node `id` wait for entries, which therefore are not held back for long (SPEC, R12). */
-  peerServesReads(id: NodeId): void {
-    const progress = this.#raft.progress.get(id);
-    if (progress !== undefined) progress.servesReads = true;
+  /** Clients of this follower wait for commits (SPEC, R15). Returns whether there is new output. */
+  awaitCommits(): boolean {
+    return requestCommits(this.#raft);
+  }
+
+  /** A client of this leader waits for all nodes, including the spared ones (SPEC, R12). */
+  expedite(): void {
+    expedite(this.#raft);
   }
 
   /** Whether a read needs no barrier, because node `from` was still in `term` after it began (SPEC, R14). */
@@ -290,7 +295,7 @@ export class Raft {
 
   /** `id` has opened a new link to this node: what it sent before may not have arrived. */
   peerConnected(id: NodeId): void {
-    repeatPreVote(this.#raft, id);
+    peerHasReconnected(this.#raft, id);
   }
 
   /** Part of a long message from `id` has arrived, or a notice that it is busy. */
@@ -448,6 +453,12 @@ function dispatch(raft: RaftState, message: Message): void {
       break;
     case 'timeout-now':
       onTimeoutNow(raft, message);
+      break;
+    case 'commit-request':
+      onCommitRequest(raft, message);
+      break;
+    case 'commit-notice':
+      onCommitNotice(raft, message);
       break;
     default:
       unreachable(message);

@@ -22,7 +22,7 @@ export function release(raft: RaftState): void {
     raft.wakeAt(asMonotonicMs(until));
     return;
   }
-  gathering.left(raft.now, log.last);
+  gathering.left(raft.now, log.last, raft.quorumRoundTrip);
   raft.flush();
 }
 
@@ -39,7 +39,7 @@ export function replicateToAll(raft: RaftState): void {
 
 /** Sends what the window allows and the log still has. */
 export function replicateTo(raft: RaftState, progress: Progress): void {
-  const { maxInflightAppends, maxAppendBytes } = raft.options;
+  const { maxAppendBytes } = raft.options;
   if (progress.state === 'snapshot') return;
   if (progress.next < raft.log.first) {
     needsSnapshot(raft, progress);
@@ -47,9 +47,7 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
   }
   const { released } = raft;
   while (progress.connected && progress.next <= released) {
-    const full =
-      progress.state === 'probe' ? progress.probing : progress.inflightCount >= maxInflightAppends;
-    if (full) return;
+    if (!hasRoom(raft, progress)) return;
     const previous = progress.previous;
     const previousTerm = raft.log.term(previous);
     assert(previousTerm !== undefined, 'the entry before the ones to send is in the log');
@@ -73,6 +71,13 @@ export function replicateTo(raft: RaftState, progress: Progress): void {
   }
 }
 
+function hasRoom({ options, now }: RaftState, progress: Progress): boolean {
+  if (progress.state === 'probe') return !progress.probing;
+  if (progress.window.isFull(options)) return false;
+  // A follower applies entries before it has synced them, so its clients need not wait for its disk.
+  return !progress.window.isOverdue(now) || progress.awaitsCommits(now);
+}
+
 /** Appends of this many bytes or more never wait. */
 const PIPELINE_BYTES: number = 256 * 1024;
 
@@ -82,8 +87,11 @@ const PIPELINE_BYTES: number = 256 * 1024;
  * than {@link PIPELINE_DELAY}, appends stream without it. A spared node's appends wait in any case.
  */
 function waitsForMore(raft: RaftState, progress: Progress, bytes: number): boolean {
-  if (bytes >= PIPELINE_BYTES || (progress.inflightCount === 0 && !progress.isSpared)) return false;
-  const isBulk = raft.released - progress.previous >= BULK_ENTRIES && !progress.servesReads;
+  if (bytes >= PIPELINE_BYTES) return false;
+  if (!progress.isSpared && (progress.inflightCount === 0 || raft.gathering.isDistant))
+    return false;
+  if (progress.next <= progress.expedited || progress.awaitsCommits(raft.now)) return false;
+  const isBulk = raft.released - progress.previous >= BULK_ENTRIES;
   const spareDelay = isBulk ? BULK_SPARE_DELAY : SPARE_DELAY;
   const until = after(progress.sentAt, progress.isSpared ? spareDelay : PIPELINE_DELAY);
   if (raft.now >= until) return false;

@@ -1,3 +1,4 @@
+import { after } from '../base/ids.ts';
 import { findMember, isVoter, voterIds } from './configuration.ts';
 import type { Progress } from './progress.ts';
 import { majority } from './quorum.ts';
@@ -27,15 +28,23 @@ export function chooseSpares(raft: RaftState): void {
     .filter((progress) => isPresent(raft, progress))
     .sort((a, b) => rank(raft, a) - rank(raft, b))
     .slice(0, others);
+  const roundTrip = Math.max(0, ...quick.map(({ quickestAnswer }) => quickestAnswer));
+  if (Number.isFinite(roundTrip)) raft.quorumRoundTrip = roundTrip;
   for (const progress of raft.progress.values()) {
     progress.isSpared = quick.length === others && !quick.includes(progress);
-    progress.servesReads = false;
+    progress.quickestAnswer = Number.POSITIVE_INFINITY;
   }
 }
 
 /** Until the next choice, everything goes to all nodes at once: it has changed which of them are needed. */
 export function spareNobody(raft: RaftState): void {
   for (const progress of raft.progress.values()) progress.isSpared = false;
+}
+
+/** Leader: the entries so far, and the next read barrier, go to all nodes at once. */
+export function expedite(raft: RaftState): void {
+  for (const progress of raft.progress.values()) progress.expedited = raft.log.last;
+  raft.sparedSince = after(raft.now, -2 * SPARE_DELAY);
 }
 
 /** Whether this node can count on the answers of another one. */
@@ -50,9 +59,9 @@ function isPresent(raft: RaftState, { id, state, connected, lastContact }: Progr
 
 /** Smaller is better. Small differences change nothing. */
 function rank(raft: RaftState, progress: Progress): number {
-  const { id, answerTime, isSpared, inflightCount, sentAt } = progress;
+  const { id, answerTime, isSpared, window } = progress;
   // A node whose disk hangs answers heartbeats as quickly as ever.
-  const unanswered = inflightCount > 0 ? raft.now - sentAt : 0;
+  const unanswered = window.age(raft.now);
   const time = unanswered > raft.options.heartbeatInterval ? unanswered : answerTime;
   // The node that could take over should have the newest entries, unless waiting for it costs more.
   const handicap = raft.configurations.isWitness(id) ? SPARE_DELAY : 0;

@@ -16,6 +16,7 @@ import { DiskQueue } from './disk-queue.ts';
 import type { Effects, Forgotten } from './effects.ts';
 import { Gathering } from './gathering.ts';
 import type { EntryBatch, Message } from './message.ts';
+import { Pacer } from './pacing.ts';
 import { Progress } from './progress.ts';
 import type { LogSizes, Position, RaftOptions, Restored } from './setup.ts';
 import type { TermIndex } from './term-index.ts';
@@ -70,6 +71,8 @@ export class RaftState {
   leaderLost = false;
   /** Until then this node elects nobody: it has promised that to a leader (SPEC, R11). */
   promisedUntil: MonotonicMs;
+  /** Follower: its last commit request; null if that may have been lost (SPEC, R15). */
+  commitRequest: { readonly term: Term; readonly at: MonotonicMs } | null = null;
   votes: Map<NodeId, boolean> = new Map();
   /** Who requested the current election: it need not wait for the leader to fall silent. */
   transferElection: Requester | null = null;
@@ -96,7 +99,9 @@ export class RaftState {
   readSequence = 0;
   readAnnounced = 0;
   readConfirmed = 0;
-  readAnnouncedAt: MonotonicMs;
+  readonly readPacer: Pacer = new Pacer();
+  /** Leader: the ms in which a majority has lately answered at best; 0 until that is known. */
+  quorumRoundTrip = 0;
   /** When spared nodes were last asked, or the others had last confirmed every read without them. */
   sparedSince: MonotonicMs;
   /** The read barrier of the last heartbeat that went to all nodes. */
@@ -143,7 +148,6 @@ export class RaftState {
     this.heartbeatDeadline = this.now;
     this.quorumDeadline = this.now;
     this.transferDeadline = this.now;
-    this.readAnnouncedAt = this.now;
     this.sparedSince = this.now;
     this.leaderHeard = (this.now - setup.options.electionTimeout) as MonotonicMs;
     this.electionDeadline = this.now;

@@ -1,11 +1,12 @@
 import { after, type MonotonicMs, NO_NODE } from '../base/ids.ts';
+import { sendCommitNotices } from './commit-notices.ts';
 import { campaign, checkQuorum } from './election.ts';
 import { announceReads, broadcastHeartbeat } from './heartbeat.ts';
 import { release, replicateToAll, trackUntoldCommits } from './sending.ts';
 import { chooseSpares } from './spares.ts';
 import type { RaftState } from './state.ts';
 
-/** A follower with nothing new to append learns of a commit at most this many ms late. */
+/** A follower without waiting clients learns of a commit at most this many ms late. */
 const COMMIT_NOTICE_DELAY = 20;
 
 /** When the next {@link tick} is due. */
@@ -64,6 +65,7 @@ export function endTurn(raft: RaftState): void {
   release(raft);
   replicateToAll(raft);
   announceReads(raft);
+  sendCommitNotices(raft);
   const since = trackUntoldCommits(raft);
   raft.commitNoticeDeadline = since === null ? null : after(since, COMMIT_NOTICE_DELAY);
 }

@@ -356,6 +356,14 @@ export class Replica {
     return index;
   }
 
+  /**
+   * A client waits until this node has applied more. A follower then learns of commits at once, for a few
+   * ticks: call this again on every tick while the wait lasts.
+   */
+  awaitCommits(): void {
+    if (this.raft.awaitCommits()) this.turns.requestForCore();
+  }
+
   #configurationApplied(configuration: Configuration, index: LogIndex): void {
     applyConfiguration(this, configuration, index);
     const { change } = configuration;

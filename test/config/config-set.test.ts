@@ -44,7 +44,7 @@ const INTS: readonly IntRow[] = [
   ...ints('120000', '1', INT32, 'raft.join-timeout'),
   ...ints('10000', '1', INT32, 'raft.proxy-response-timeout'),
   ...ints('5000', '1', INT32, 'raft.shardgroup-update-interval'),
-  ...ints('2', '1', INT32, 'raft.append-req-max-count'),
+  ...ints('512', '1', INT32, 'raft.append-req-max-count'),
   ...ints('32', '1', INT32, 'raft.snapshot-req-max-count'),
   ...ints('1000', '1', INT64, 'raft.scan-size'),
   ...ints('3000', '0', '60000', 'raft.election-hold'),

@@ -10,20 +10,20 @@ t.test('a probe does not move next, an answer begins the stream', (t) => {
   t.same([progress.next, progress.previous, progress.state], [11, 10, 'probe']);
   progress.sent(asLogIndex(12), 2, NOW);
   t.same([progress.next, progress.probing], [11, true]);
-  progress.acknowledged(asLogIndex(12));
+  progress.acknowledged(asLogIndex(12), 0);
   t.same([progress.next, progress.match, progress.state], [13, 12, 'replicate']);
   t.end();
 });
 
 t.test('the window counts what is on its way, by appends and by bytes', (t) => {
   const progress = new Progress(asNodeId(2), asLogIndex(0), NOW);
-  progress.acknowledged(asLogIndex(0));
+  progress.acknowledged(asLogIndex(0), 0);
   progress.sent(asLogIndex(2), 100, NOW);
   progress.sent(asLogIndex(3), 50, NOW);
   t.same([progress.inflightCount, progress.inflightBytes], [2, 150]);
-  progress.acknowledged(asLogIndex(1));
+  progress.acknowledged(asLogIndex(1), 0);
   t.same([progress.inflightCount, progress.inflightBytes], [2, 150]);
-  progress.acknowledged(asLogIndex(2));
+  progress.acknowledged(asLogIndex(2), 0);
   t.same([progress.inflightCount, progress.inflightBytes], [1, 50]);
   t.end();
 });
@@ -36,7 +36,7 @@ t.test('match < next and match never falls, whatever comes in whatever order', (
       const before = progress.match;
       const action = random.below(5);
       if (action === 0) progress.sent(asLogIndex(progress.next + random.below(4)), 1, NOW);
-      else if (action === 1) progress.acknowledged(asLogIndex(random.below(progress.next)));
+      else if (action === 1) progress.acknowledged(asLogIndex(random.below(progress.next)), 0);
       else if (action === 2) progress.becomeProbe(asLogIndex(1 + random.below(progress.next)));
       else if (action === 3) progress.reset();
       else progress.becomeSnapshot();
@@ -50,11 +50,11 @@ t.test('match < next and match never falls, whatever comes in whatever order', (
 
 t.test('a node that needs a snapshot has nothing on its way, whatever it acknowledges', (t) => {
   const progress = new Progress(asNodeId(2), asLogIndex(10), NOW);
-  progress.acknowledged(asLogIndex(2));
+  progress.acknowledged(asLogIndex(2), 0);
   progress.sent(asLogIndex(5), 100, NOW);
   progress.becomeSnapshot();
   t.same([progress.inflightCount, progress.inflightBytes, progress.probing], [0, 0, false]);
-  progress.acknowledged(asLogIndex(5));
+  progress.acknowledged(asLogIndex(5), 0);
   t.same([progress.state, progress.match, progress.next], ['snapshot', 5, 6]);
   progress.reset();
   t.equal(progress.state, 'snapshot', 'a broken link does not end it');

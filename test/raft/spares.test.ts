@@ -80,13 +80,13 @@ t.test('under a bulk load a spared node waits longer, but can still complete the
   t.end();
 });
 
-t.test('a spared node that serves reads does not wait longer', (t) => {
+t.test('a spared node for which a client waits gets its entries at once', (t) => {
   const node = chosen({ raft: { maxAppendBytes: 100_000 } });
   node.raft.propose();
   node.take();
   for (let i = 0; i < BULK_ENTRIES; i++) node.raft.propose();
   t.same(appendsTo(node.wait(SPARE_DELAY)), [2]);
-  node.raft.peerServesReads(asNodeId(3));
+  node.raft.expedite();
   t.same(appendsTo(node), [3]);
   t.end();
 });

@@ -55,9 +55,9 @@ export const FRAME_PROXY_OBSERVE = 26;
 export const FRAME_PROXY_EVENT = 27;
 /** Leader to follower, on a new proxy link: its term and last entry. No command of an older link follows. */
 export const FRAME_PROXY_FENCE = 28;
-/** Follower to leader: its incarnation and a sequence number. */
+/** Follower to leader: its incarnation, a sequence number and, since balsa 0.4, its term. */
 export const FRAME_READ_INDEX_REQUEST = 29;
-/** Leader to follower: the same, and the index that its reads must wait for. */
+/** Leader to follower: the first two, and the index that its reads must wait for. */
 export const FRAME_READ_INDEX = 30;
 /** To builds above level 2, in answer to {@link FRAME_REPAIR}: that snapshot is being written. */
 export const FRAME_PREPARING = 31;

@@ -14,8 +14,11 @@ const APPEND_RESPONSE = 3;
 const HEARTBEAT = 4;
 const HEARTBEAT_RESPONSE = 5;
 const TIMEOUT_NOW = 6;
+/** Only for builds with feature level 4. */
+const COMMIT_REQUEST = 7;
+const COMMIT_NOTICE = 8;
 /** How many numbers each kind has. */
-const LENGTHS: readonly number[] = [9, 6, 10, 10, 8, 8, 4];
+const LENGTHS: readonly number[] = [9, 6, 10, 10, 8, 8, 4, 4, 5];
 
 /** `chain`: that of the record before an append's entries. */
 export function numbersOf(message: Message, chain: number): number[] {
@@ -56,6 +59,10 @@ export function numbersOf(message: Message, chain: number): number[] {
     }
     case 'timeout-now':
       return [TIMEOUT_NOW, from, to, term];
+    case 'commit-request':
+      return [COMMIT_REQUEST, from, to, term];
+    case 'commit-notice':
+      return [COMMIT_NOTICE, from, to, term, message.commit];
     default:
       return unreachable(message);
   }
@@ -122,15 +129,18 @@ export function buildMessage(head: readonly number[], entries: EntryBatch | null
         mayForget: head[6] === 1,
       };
     default:
-      return electionMessage(head, { from, to, term });
+      return otherMessage(head, { from, to, term });
   }
 }
 
-function electionMessage(
+function otherMessage(
   head: readonly number[],
   envelope: Pick<Message, 'from' | 'to' | 'term'>,
 ): Message {
   if (head[0] === TIMEOUT_NOW) return { kind: 'timeout-now', ...envelope };
+  if (head[0] === COMMIT_REQUEST) return { kind: 'commit-request', ...envelope };
+  if (head[0] === COMMIT_NOTICE)
+    return { kind: 'commit-notice', ...envelope, commit: index(head, 4) };
   const preVote = head[4] === 1;
   if (head[0] === VOTE_RESPONSE) {
     return { kind: 'vote-response', ...envelope, preVote, granted: head[5] === 1 };

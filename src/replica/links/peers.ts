@@ -1,4 +1,4 @@
-import type { FeatureLevel } from '../../base/feature-level.ts';
+import { type FeatureLevel, FOURTH_LEVEL } from '../../base/feature-level.ts';
 import type { LogIndex, NodeId, Term } from '../../base/ids.ts';
 import type { Member } from '../../raft/configuration.ts';
 import type { Message } from '../../raft/message.ts';
@@ -107,6 +107,8 @@ export class Peers {
   send(message: Message): void {
     const link = this.#links.get(message.to);
     if (link === undefined || !link.connected) return;
+    const isNewKind = message.kind === 'commit-request' || message.kind === 'commit-notice';
+    if (isNewKind && link.level < FOURTH_LEVEL) return;
     if (message.kind !== 'append') {
       link.sendMessage(message, 0, NO_ENTRIES);
       return;

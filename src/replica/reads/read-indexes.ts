@@ -88,16 +88,21 @@ export class ReadIndexes {
 
   /** False if the frame is malformed. */
   requested(from: NodeId, header: Buffer): boolean {
-    const [incarnation, sequence] = readNumbers(header);
+    const [incarnation, sequence, term] = readNumbers(header);
     if (incarnation === undefined || sequence === undefined) return false;
     const { raft, lease, settings } = this.#setup;
     if (raft.role !== 'leader' || this.#requests.length >= MAX_READ_INDEXES) return true;
-    raft.peerServesReads(from);
     const how = settings.raftQuorumReads;
-    const barrier = how === 'no' || (how === 'lease' && lease.isHeld) ? 0 : raft.readIndex();
+    const isConfirmed =
+      how === 'no' ||
+      (term === raft.term && raft.isConfirmedBy(from, raft.term)) ||
+      (how === 'lease' && lease.isHeld);
+    const barrier = isConfirmed ? 0 : raft.readIndex();
     // A new leader knows what is committed only with the first entry of its term.
     const index = maxIndex(raft.commit, raft.leadershipStart);
-    this.#requests.push({ from, incarnation, sequence, term: raft.term, barrier, index });
+    const request = { from, incarnation, sequence, term: raft.term, barrier, index };
+    if (isConfirmed) this.#answer(request);
+    else this.#requests.push(request);
     return true;
   }
 
@@ -115,6 +120,7 @@ export class ReadIndexes {
   /** Called in each turn, before its messages leave. */
   send(): void {
     if (this.#requests.length > 0) this.#answerConfirmed();
+    if (this.#reached < this.#wanted) this.#setup.raft.awaitCommits();
     if (this.#answered < this.#wanted) this.#ask();
   }
 
@@ -129,28 +135,34 @@ export class ReadIndexes {
   }
 
   #answerConfirmed(): void {
-    const { raft, peers } = this.#setup;
+    const { raft } = this.#setup;
     const requests = this.#requests;
     for (; requests.first !== undefined; requests.shift()) {
-      const { from, incarnation, sequence, term, barrier, index } = requests.first;
+      const { term, barrier } = requests.first;
       // A barrier of a lost leadership proves nothing.
       if (raft.role !== 'leader' || term !== raft.term) continue;
       if (barrier > raft.readConfirmed) return;
-      peers.link(from)?.send([numbersFrame(FRAME_READ_INDEX, [incarnation, sequence, index])]);
+      this.#answer(requests.first);
     }
   }
 
-  /** One request is in flight at a time; reads that arrive meanwhile share the next. */
+  #answer({ from, incarnation, sequence, index }: Request): void {
+    this.#setup.peers
+      .link(from)
+      ?.send([numbersFrame(FRAME_READ_INDEX, [incarnation, sequence, index])]);
+  }
+
+  /** The reads of a turn share a request. Its answer also serves for all earlier ones. */
   #ask(): void {
     const { raft, peers, settings, incarnation } = this.#setup;
     const isInFlight =
-      this.#answered < this.#sent &&
+      this.#wanted <= this.#sent &&
       this.#sentTo === raft.term &&
       raft.now < this.#sentAt + settings.raftElectionTimeout * RETRY_FRACTION;
     const link = peers.link(raft.leader);
     if (isInFlight || link?.connected !== true) return;
     this.#sentAt = raft.now;
     this.#sentTo = raft.term;
-    link.send([numbersFrame(FRAME_READ_INDEX_REQUEST, [incarnation, ++this.#sent])]);
+    link.send([numbersFrame(FRAME_READ_INDEX_REQUEST, [incarnation, ++this.#sent, raft.term])]);
   }
 }

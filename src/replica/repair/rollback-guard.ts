@@ -194,7 +194,12 @@ export class RollbackGuard {
         this.#unfit.add(from);
     }
     if (this.#unfit.size === 0 || !this.#unfit.has(from)) return true;
-    return kind !== 'append' && kind !== 'heartbeat' && kind !== 'vote-request';
+    return (
+      kind !== 'append' &&
+      kind !== 'heartbeat' &&
+      kind !== 'commit-notice' &&
+      kind !== 'vote-request'
+    );
   }
 
   /** A snapshot has a link of its own, and must not overtake its sender's report. */

@@ -3,7 +3,7 @@ import type { Raft } from '../../raft/raft.ts';
 import type { ReceivedBody } from '../received.ts';
 import type { LogBound } from './log-bound.ts';
 
-/** Far more than a leader has in flight, unless `raft.append-req-max-count` says so. */
+/** More than a leader has in flight, unless `raft.append-req-max-count` says so. */
 const MAX_WAITING_APPENDS = 1024;
 
 /**

@@ -55,6 +55,7 @@ export class CatchUp {
       deadline: this.#host.now() + MAX_WAIT,
     };
     if (this.#isReached(goal)) return false;
+    node.replica.awaitCommits();
     session.transport.hold(args);
     this.#waiting.set(session, goal);
     return true;

@@ -341,6 +341,8 @@ export class Reads {
   /** A read that waits only until this node has what its session has seen. */
   prepareStale(pending: PendingReply, command: DataCommand, args: Args): void {
     pending.route = routeOf(command, args, pending.request);
+    if ((this.#attached?.replica.applied ?? 0) < pending.session.lastWrite)
+      this.#attached?.replica.awaitCommits();
     pending.barrier = 0;
     pending.index = pending.session.lastWrite;
     pending.time = this.#attached?.replica.clock.read() ?? pending.time;

@@ -22,11 +22,15 @@ export class Waits {
   until(holds: () => boolean, timeout: number, done: (holds: boolean) => void): void {
     if (holds()) done(true);
     else if (this.#waits.length >= MAX_WAITS) done(false);
-    else this.#waits.push({ holds, deadline: this.#host.now() + timeout, done });
+    else {
+      this.#waits.push({ holds, deadline: this.#host.now() + timeout, done });
+      this.#host.node.replica?.awaitCommits();
+    }
   }
 
   #look(): void {
     if (this.#waits.length === 0) return;
+    this.#host.node.replica?.awaitCommits();
     const waits = this.#waits;
     this.#waits = [];
     for (const wait of waits) {

@@ -77,6 +77,7 @@ export class SharedSettings {
 
   #release(): void {
     for (const waiter of this.#waiters) {
+      this.#host.node.replica?.awaitCommits();
       const isDone = !this.#isUrgent && waiter.changes.every((change) => this.#hasApplied(change));
       if (!isDone && this.#host.now() < waiter.deadline) continue;
       this.#waiters.delete(waiter);

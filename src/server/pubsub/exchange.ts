@@ -108,7 +108,10 @@ export class Exchange implements PubSubEvents {
       now: () => server.now(),
       execution: () => server.statistics.observer.execution,
       termAt: (index) => server.node.replica?.raft.termAt(asLogIndex(index)),
-      observe: (isWanted) => this.observers.set(this.tracking, isWanted),
+      observe: (isWanted) => {
+        this.observers.set(this.tracking, isWanted);
+        this.#awaitCommits();
+      },
     });
     const { events } = server;
     events.turnEnded.add(() => this.#turnEnded());
@@ -117,10 +120,18 @@ export class Exchange implements PubSubEvents {
     events.memberTick.add((replica) => this.#checkStall(replica));
     events.memberTick.add((replica) => this.#direct.tell(replica));
     events.leadershipChanged.add((replica) => this.#direct.leadershipChanged(replica));
+    events.memberTick.add(() => this.#awaitCommits());
+    events.leadershipChanged.add(() => this.#awaitCommits());
     events.tick.add(() => this.tracking.tick());
     events.leadershipChanged.add(() => this.tracking.forgetAll());
     events.loaded.add(() => this.tracking.forgetAll());
     events.sessionClosed.add((session) => this.forget(session));
+  }
+
+  /** Messages, notifications and invalidations leave when this node applies their entries. */
+  #awaitCommits(): void {
+    if (!this.subscriptions.isEmpty || this.observers.has(this.tracking))
+      this.#server.node.replica?.awaitCommits();
   }
 
   /**
@@ -287,6 +298,7 @@ export class Exchange implements PubSubEvents {
   #tell(report: SubscriberReport): void {
     const { replica } = this.#server.node;
     replica?.peers.tellSubscribers(report);
+    this.#awaitCommits();
     if (replica !== null) this.#direct.subscribed(replica);
     replica?.touch();
   }

@@ -12,6 +12,10 @@ export class KeyObservers implements KeyObserver {
     this.#listen();
   }
 
+  has(observer: KeyObserver): boolean {
+    return this.#observers.has(observer);
+  }
+
   set(observer: KeyObserver, isListening: boolean): void {
     if (isListening) this.#observers.add(observer);
     else this.#observers.delete(observer);

@@ -94,7 +94,7 @@ export const coreBugs: readonly PlantedBug[] = [
   },
   {
     name: 'the leader tells everybody its whole commit index',
-    seed: 6,
+    seed: 51,
     sabotage: {
       outgoing: (message, node) =>
         message.kind === 'heartbeat' && node.raft !== null

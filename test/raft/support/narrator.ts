@@ -164,6 +164,10 @@ function partsOf(message: Message): readonly [name: string, text: string] {
         'heartbeat answer',
         `term ${term}${message.readSequence === 0 ? '' : `, read ${message.readSequence}`}`,
       ];
+    case 'commit-request':
+      return ['commit request', `term ${term}`];
+    case 'commit-notice':
+      return ['commit notice', `term ${term}, commit ${message.commit}`];
     case 'timeout-now':
       return ['TimeoutNow', `term ${term}`];
     default:

@@ -67,6 +67,7 @@ export function makePlan(seed: number, random: Prng): Plan {
     cluster: {
       seed,
       voters,
+      awaitsCommits: seed % 5 < 2,
       raft: {
         electionTimeout,
         heartbeatInterval: Math.floor(electionTimeout / (3 + random.below(3))),

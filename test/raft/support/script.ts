@@ -18,6 +18,7 @@ const COMMANDS: readonly (readonly [form: RegExp, action: Action])[] = [
   [/^deliver ([\d ]+) -> ([\d ]+)$/, (stage, from, to) => stage.deliverFrom(from, to)],
   [/^propose (\d+)$/, about((stage, id) => stage.propose(id))],
   [/^read (\d+)$/, about((stage, id) => stage.read(id))],
+  [/^await commits (\d+)$/, about((stage, id) => stage.awaitCommits(id))],
   [/^transfer (\d+) -> (\d+)$/, (stage, [from = 0], [to = 0]) => stage.transfer(from, to)],
   [/^add (\d+)$/, about((stage, id) => stage.add(id))],
   [/^remove (\d+)$/, about((stage, id) => stage.remove(id))],

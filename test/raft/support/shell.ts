@@ -104,6 +104,7 @@ export class Shell {
     if (now >= raft.deadline) raft.tick();
     this.checker.afterInputs(node);
     this.#lead(node, raft);
+    if (this.options.awaitsCommits === true) raft.awaitCommits();
     this.perform(node, raft);
     this.checker.afterTurn(node);
     node.overdue = raft.deadline <= now ? node.overdue + 1 : 0;

@@ -78,12 +78,12 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'a snapshot is made of what is applied and not durable',
-    seed: 4,
+    seed: 11,
     sabotage: { snapshotsAboveDurable: true },
   },
   {
     name: 'a snapshot is durable before the term in which it was committed',
-    seed: 21,
+    seed: 105,
     sabotage: { snapshotsBeforeTerm: true },
   },
   {
@@ -93,7 +93,7 @@ export const snapshotBugs: readonly PlantedBug[] = [
   },
   {
     name: 'entries are taken in while a snapshot takes the place of the log',
-    seed: 297,
+    seed: 477,
     sabotage: { takesWhileInstalling: true },
   },
   {

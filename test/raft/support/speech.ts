@@ -44,6 +44,7 @@ export class Speech {
       }
       case 'append':
       case 'heartbeat':
+      case 'commit-notice':
       case 'timeout-now':
         require(hardState.term === message.term && hardState.vote === node.id, invariant, say);
         return;

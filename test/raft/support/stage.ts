@@ -196,6 +196,10 @@ export class Stage {
     this.#wait(0);
   }
 
+  awaitCommits(id: number): void {
+    this.#call(id, (raft) => raft.awaitCommits());
+  }
+
   transfer(from: number, to: number): void {
     const refusal = this.#call(from, (raft) => raft.transfer(asNodeId(to)));
     if (refusal !== null) this.#tale.happened(from, `refuses: ${refusal}`);

@@ -54,7 +54,9 @@ export class Replicas implements LocalReplicas {
     this.#files = files;
     this.#entries = new FeedEntries(host);
     const advance = (): void => {
-      if (this.#links.size > 0) for (const link of this.#links.values()) link.look();
+      if (this.#links.size === 0) return;
+      host.node.replica?.awaitCommits();
+      for (const link of this.#links.values()) link.look();
     };
     host.events.turnEnded.add(advance);
     host.events.readsConfirmed.add(advance);
