@@ -392,6 +392,13 @@ rule('only client/, the links between members and the PSYNC links open connectio
     .map(({ path }) => path),
 );
 
+rule('only the waiting list holds commands', () =>
+  productive
+    .filter(({ path }) => path !== 'src/server/dispatch/waiting.ts')
+    .filter(({ lines }) => lines.some((line) => /\btransport\.(hold|release)\(/.test(line)))
+    .map(({ path }) => path),
+);
+
 // Tests use virtual time, counted work or an order of events. Claims about speed belong in bench/.
 rule('no test reads a real clock, unless it is listed with its reason', () => {
   const clock = /^(Date\.now|performance\.now|process\.(hrtime|cpuUsage|resourceUsage|uptime))$/;

@@ -11,11 +11,14 @@ export const MOVED = [
   ['server/groups/cross-group/transaction', './result.js'],
   ['server/schemas/schemas', './bounds.js'],
   ['server/schemas/validators', '../../base/peer-json/validators.js'],
+  ['server/session/holder', './wait.js'],
   ['server/status/owner-reports', '../owner/owned-node.js'],
 ];
 
 /** Inner parts of a server that were merged or renamed: the released `module name`, and today's. */
-export const REPLACED = [];
+export const REPLACED = [
+  ['server/dispatch/route HOLD_FOR_SESSION', 'server/session/wait EARLIER_COMMANDS'],
+];
 
 /** Exports that the sources no longer have, as module, name, type and value. */
 export const DROPPED = [
@@ -24,6 +27,12 @@ export const DROPPED = [
     'isLoadDone',
     '(keyspace: Keyspace, id: string) => boolean',
     '(keyspace, id) => lastLoadDone(keyspace) === id',
+  ],
+  [
+    'server/dispatch/route',
+    'holdForChange',
+    '(reply: Reply) => object',
+    "(reply) => ({ kind: 'hold-for-leader', atLeast: 3000, reply })",
   ],
   ['resp/encoder', 'MEASURED_BYTES', 'number', 'LIMITS.unmeasuredReplyBytes'],
   [

@@ -15,7 +15,7 @@ export interface Limits {
   readonly reruns: number;
   /** Proxied and unanswered commands of all clients of a node. Beyond this, each client has one at a time. */
   readonly proxiedCommands: number;
-  /** Bytes of one client's proxied and unanswered commands. Its further commands wait. */
+  /** Bytes of one client's proxied and unanswered commands, and of what one link may queue on a leader. */
   readonly proxiedBytes: number;
   /** A longer reply is measured before it is encoded, and even a write's reply may then be refused. */
   readonly unmeasuredReplyBytes: number;

@@ -27,7 +27,7 @@ export class Postponed extends Deferred {
 /** MULTI and its kin, for the connection that sent the command. */
 export interface LocalTransactions {
   begin(session: LocalSession): Reply;
-  exec(session: LocalSession, args: Args): Reply | Deferred;
+  exec(session: LocalSession): Reply | Deferred;
   discard(session: LocalSession): Reply;
   watch(session: LocalSession, args: Args): Reply | Deferred;
   unwatch(session: LocalSession): Reply;

@@ -24,6 +24,7 @@ import { ElectionHold } from './dispatch/election-hold.ts';
 import { NodeFacts } from './dispatch/facts.ts';
 import { Reads } from './dispatch/reads.ts';
 import { Returns } from './dispatch/returns.ts';
+import { WaitingList } from './dispatch/waiting.ts';
 import { WriteBackpressure } from './dispatch/write-backpressure.ts';
 import { Groups } from './groups/groups.ts';
 import { Housekeeper } from './housekeeper.ts';
@@ -55,6 +56,7 @@ import type { Connection, ConnectionHost } from './session/connection.ts';
 import { Output } from './session/output.ts';
 import type { PortHandler } from './session/port.ts';
 import type { PendingReply, Session, SessionHost, Transport } from './session/session.ts';
+import { lastWait } from './session/wait.ts';
 import { Sessions } from './sessions.ts';
 import { StandalonePort } from './standalone/standalone-port.ts';
 import { Statistics } from './statistics.ts';
@@ -96,6 +98,7 @@ export class Server
   readonly demotion: Demotion;
   readonly reads: Reads;
   readonly backpressure: WriteBackpressure;
+  readonly waiting: WaitingList;
   readonly held: ElectionHold;
   readonly access: Access;
   readonly pubsub: Exchange;
@@ -142,7 +145,8 @@ export class Server
       (text) => logger.notice(text),
     );
     this.clients = new Clients((text) => this.complain(text), world, this.clientIdBase);
-    this.#output = new Output(world, () => {
+    this.waiting = new WaitingList(world, this.events);
+    this.#output = new Output(world, this.waiting, () => {
       this.proxy.flush();
       this.groups.proxy.flush();
       this.proxyLinks.flush();
@@ -278,7 +282,7 @@ export class Server
   }
 
   dispatch(session: Session, args: Args): void {
-    this.statistics.commands++;
+    if (lastWait(session) === undefined) this.statistics.commands++;
     this.dispatcher.dispatch(session, args);
     if (session.isMonitor) this.statistics.observer.monitors.dispatched(session);
   }
@@ -420,7 +424,7 @@ export class Server
 
   /** Clients' commands, here and relayed from other nodes, that may still get a reply. */
   get unanswered(): number {
-    let count = this.held.count + this.backpressure.count;
+    let count = this.waiting.count('leader', 'slot-map', 'backpressure');
     for (const { session } of this.clients.all()) {
       if (!this.#shutdown.isAskedBy(session)) count += session.unanswered;
     }

@@ -29,7 +29,7 @@ export const exec: LocalCommand = {
   syntax: '',
   immediate: true,
   refused: discardedFor,
-  run: ({ transactions, session }, args) => transactions.exec(session, args),
+  run: ({ transactions, session }) => transactions.exec(session),
 };
 
 export const discard: LocalCommand = {

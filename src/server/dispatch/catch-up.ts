@@ -1,24 +1,17 @@
 import type { LocalCommand } from '../../commands/command.ts';
 import { clientTracking } from '../../commands/connection/client-tracking.ts';
-import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
 import { laneOf, type Relay } from '../proxy/lane.ts';
 import type { Session } from '../session/session.ts';
+import type { Wait } from '../session/wait.ts';
 import { awaitsEarlier } from './gates.ts';
 
 /** Milliseconds after which a node that lags answers all the same. */
 const MAX_WAIT = 250;
 
-export interface CatchUpHost extends Shared {
+export interface CatchUpHost extends Pick<Shared, 'node' | 'clients' | 'events' | 'waiting'> {
   readonly proxy: { readonly leaderApplied: number };
   readonly groups: { readonly proxy: { readonly leaderApplied: number } };
-}
-
-interface Goal {
-  readonly index: number;
-  /** Blocking commands have no reply that names their index. */
-  readonly blocking: readonly Relay[];
-  readonly deadline: number;
 }
 
 /**
@@ -28,37 +21,31 @@ interface Goal {
  */
 export class CatchUp {
   readonly #host: CatchUpHost;
-  readonly #waiting: Map<Session, Goal> = new Map();
-  #released: Session | null = null;
 
   constructor(host: CatchUpHost) {
     this.#host = host;
-    host.events.turnEnded.add(() => this.#release());
-    host.events.tick.add(() => this.#release());
-    host.events.sessionClosed.add((session) => this.#waiting.delete(session));
+    host.events.turnEnded.add(() => host.waiting.wake('catch-up'));
   }
 
-  /** True if the command waits, and is kept. */
-  holds(session: Session, command: LocalCommand, args: Args): boolean {
+  waitFor(session: Session, command: LocalCommand): Wait | null {
     // Its own node finds the invalidations for prefixes, and they must precede the reply.
-    if (!observesWrites(command) && session.tracking?.options.isBroadcast !== true) return false;
-    return this.holdsWhileBehind(session, args, command.name === 'info');
+    if (!observesWrites(command) && session.tracking?.options.isBroadcast !== true) return null;
+    return this.whileBehind(session, command.name === 'info');
   }
 
   /** The same for any command. `awaitsBlocking`: other clients' blocking commands must be applied too. */
-  holdsWhileBehind(session: Session, args: Args, awaitsBlocking = false): boolean {
+  whileBehind(session: Session, awaitsBlocking = false): Wait | null {
     const { node, proxy, groups } = this.#host;
-    if (node.replica?.isLeader !== false || session === this.#released) return false;
-    const goal = {
-      index: Math.max(proxy.leaderApplied, groups.proxy.leaderApplied),
-      blocking: awaitsBlocking ? this.#blocking() : [],
-      deadline: this.#host.now() + MAX_WAIT,
-    };
-    if (this.#isReached(goal)) return false;
+    const hasJustWaited = session.waiter?.wait.reason === 'catch-up';
+    if (node.replica?.isLeader !== false || hasJustWaited) return null;
+    const index = Math.max(proxy.leaderApplied, groups.proxy.leaderApplied);
+    // Blocking commands have no reply that names their index.
+    const blocking = awaitsBlocking ? this.#blocking() : [];
+    const isOver = (): boolean =>
+      (node.replica?.applied ?? index) >= index && !blocking.some(isUnseen);
+    if (isOver()) return null;
     node.replica.awaitCommits();
-    session.transport.hold(args);
-    this.#waiting.set(session, goal);
-    return true;
+    return { kind: 'wait', reason: 'catch-up', isOver, hasExpired: (waited) => waited >= MAX_WAIT };
   }
 
   #blocking(): Relay[] {
@@ -66,21 +53,6 @@ export class CatchUp {
       const relay = session.lane === null ? null : laneOf(session).blocked;
       return relay !== null && isUnseen(relay) ? [relay] : [];
     });
-  }
-
-  #isReached({ index, blocking }: Goal): boolean {
-    return (this.#host.node.replica?.applied ?? index) >= index && !blocking.some(isUnseen);
-  }
-
-  #release(): void {
-    if (this.#waiting.size === 0) return;
-    for (const [session, goal] of [...this.#waiting]) {
-      if (!this.#isReached(goal) && this.#host.now() < goal.deadline) continue;
-      this.#waiting.delete(session);
-      this.#released = session;
-      session.transport.release();
-      this.#released = null;
-    }
   }
 }
 

@@ -33,9 +33,9 @@ import { Indexer, lacksIndex } from '../search/indexer.ts';
 import { Explicit, Internal } from '../session/internal.ts';
 import type { PendingReply, Session } from '../session/session.ts';
 import { NOT_IN_TRANSACTION } from '../session/transaction.ts';
+import { AFTER_EARLIER_COMMANDS, EARLIER_COMMANDS, lastWait, type Wait } from '../session/wait.ts';
 import type { CatchUp } from './catch-up.ts';
 import type { Demotion } from './demotion.ts';
-import type { ElectionHold } from './election-hold.ts';
 import type { NodeFacts } from './facts.ts';
 import { allGates, awaitsEarlier, internalGates } from './gates.ts';
 import { Pause } from './pause.ts';
@@ -46,6 +46,7 @@ import { Router, type RouterHost } from './router.ts';
 import { needsAllGroups } from './slot-routes.ts';
 import type { Task } from './task.ts';
 import { TaskMaker } from './task-maker.ts';
+import type { WaitingList } from './waiting.ts';
 import type { WriteBackpressure } from './write-backpressure.ts';
 import { Writes, type WritesHost } from './writes.ts';
 
@@ -58,7 +59,7 @@ export interface DispatchHost extends RouterHost, WritesHost, PlannerHost {
   readonly proxy: ProxyClient;
   readonly facts: NodeFacts;
   readonly demotion: Demotion;
-  readonly held: ElectionHold;
+  readonly waiting: WaitingList;
   readonly backpressure: WriteBackpressure;
   readonly access: PlannerHost['access'] &
     WritesHost['access'] & { refuseLate(pending: PendingReply, args: Args): ErrorReply | null };
@@ -91,13 +92,12 @@ export class Dispatcher {
     this.#planner = new ScriptPlanner(host);
     this.#admission = new ScriptAdmission(host);
     this.#writes = new Writes(host, this.#planner, this.#admission);
-    this.pause = new Pause(host.world);
-    host.events.sessionClosed.add(({ transport }) => this.pause.remove(transport));
+    this.pause = new Pause(host.world, () => host.waiting.wake('pause'));
   }
 
   dispatch(session: Session, args: Args): void {
     if (session.isExecuting) {
-      session.transport.hold(args);
+      this.#holds(session, args, EARLIER_COMMANDS);
       return;
     }
     session.tracking?.begins(session.commands, session.transaction !== null);
@@ -123,32 +123,34 @@ export class Dispatcher {
     if (session.transaction !== null && command.immediate !== true) {
       this.#queue(session, command, args);
     } else if (command.kind === 'local') {
-      if (!this.#awaitsLevel(session, command, args)) this.#local(session, command, args);
+      this.#local(session, command, args);
     } else if (command.usesIndex === undefined || !drive(this.#host, session, command, args)) {
       this.#data(session, this.#tasks.task(session, command, args, args, null));
     }
   }
 
-  #unresolved(session: Session, error: ErrorReply, args: Args): void {
-    const refusal =
-      error instanceof LevelError
-        ? this.#host.held.holdForLevel(session.transport, args, error)
-        : error;
-    if (refusal === null) return;
-    if (isForeignCommand(args)) this.#host.notClient(session);
-    else this.#refused(session, refusal);
+  /** Returns false if there is nothing to wait for, or the command has waited long enough. */
+  #holds(session: Session, args: Args, wait: Wait | null): boolean {
+    return wait !== null && this.#host.waiting.hold(session, args, wait);
   }
 
-  /** A local command that writes needs the cluster's feature level, which a starting node does not know. */
-  #awaitsLevel(session: Session, command: LocalCommand, args: Args): boolean {
-    const { node, held } = this.#host;
-    if (!isAbove(command, node.level) || !command.flags.includes('write')) return false;
-    const tooLow = new LevelError(command, node.level);
-    const refusal = held.holdForLevel(session.transport, args, tooLow);
-    // The level is known, and the command has its own answer to that.
-    if (refusal === tooLow) return false;
-    if (refusal !== null) session.reply(refusal);
-    return true;
+  #unresolved(session: Session, error: ErrorReply, args: Args): void {
+    const wait = error instanceof LevelError ? this.#host.held.forLevel() : null;
+    if (this.#holds(session, args, wait)) return;
+    if (isForeignCommand(args)) this.#host.notClient(session);
+    else this.#refused(session, wait?.error ?? error);
+  }
+
+  #waitOfLocal(session: Session, command: LocalCommand): Wait | null {
+    const { node, held, catchUp } = this.#host;
+    // A local command that writes needs the cluster's feature level, which a starting node does not know.
+    const needsLevel = isAbove(command, node.level) && command.flags.includes('write');
+    return (
+      (needsLevel ? held.forLevel() : null) ??
+      (this.pause.isOn ? this.pause.waitFor(session.transport, command) : null) ??
+      (session.pending > 0 && awaitsEarlier(command) ? EARLIER_COMMANDS : null) ??
+      (session.isStandalone ? catchUp.waitFor(session, command) : null)
+    );
   }
 
   /** Refused before it was queued or run: a transaction that misses a command is aborted. */
@@ -178,12 +180,12 @@ export class Dispatcher {
   }
 
   #local(session: Session, command: LocalCommand, args: Args): void {
-    if (this.pause.isOn && this.pause.holds(session.transport, command, args)) return;
-    if (session.pending > 0 && awaitsEarlier(command)) {
-      session.holdUntilIdle(args);
+    const wait = this.#waitOfLocal(session, command);
+    if (this.#holds(session, args, wait)) return;
+    if (wait?.error !== undefined) {
+      session.reply(wait.error);
       return;
     }
-    if (session.isStandalone && this.#host.catchUp.holds(session, command, args)) return;
     const context = session.port.localContext(session);
     const { observer } = this.#host.statistics;
     const startedAt = observer.start(command, true);
@@ -196,7 +198,8 @@ export class Dispatcher {
     }
     if (observer.stop(command, startedAt, reply)) observer.explain(args, session);
     // Outside the `try`: a proposal that fails half way must stop the process.
-    if (reply instanceof Explicit) this.#explicit(session, reply, args);
+    if (reply === AFTER_EARLIER_COMMANDS) this.#holds(session, args, EARLIER_COMMANDS);
+    else if (reply instanceof Explicit) this.#explicit(session, reply, args);
     else if (reply instanceof Internal) this.#internal(session, reply, args);
     else if (reply instanceof Postponed) reply.start(context.deferAlone());
     else if (!(reply instanceof Deferred)) observer.large.reply(session, command, args, reply);
@@ -249,25 +252,11 @@ export class Dispatcher {
       case 'bounce':
         session.remote?.bounce();
         break;
-      case 'hold-until-idle':
-        session.holdUntilIdle(task.sent);
-        break;
       case 'redirect':
         this.#redirect(session, task);
         break;
-      case 'hold-for-leader':
-        if (!this.#host.held.hold(session.transport, task.sent, route.atLeast))
-          this.#giveUp(session, task, notRun(task.command, route.reply));
-        break;
-      case 'hold-for-turn':
-        this.#host.held.holdForTurn(session.transport, task.sent);
-        break;
-      case 'hold-for-session':
-        session.transport.hold(task.sent);
-        if (session.hasWaitingRead) this.#host.reads.wait(session);
-        break;
-      case 'hold-for-room':
-        this.#host.backpressure.hold(session.transport, task.sent);
+      case 'wait':
+        this.#wait(session, task, route);
         break;
       case 'refuse':
         this.#answer(session, task, notRun(task.command, route.reply));
@@ -297,22 +286,27 @@ export class Dispatcher {
       if (!isError(request) && onlyReads(keyspace, command, request))
         command = { ...command, kind: 'read' };
       // This node may not have applied the SCRIPT LOAD that it has just answered.
-      else if (this.#host.catchUp.holdsWhileBehind(session, sent)) return true;
+      else if (this.#holds(session, sent, this.#host.catchUp.whileBehind(session))) return true;
       const reply = this.pause.stops(transport, command) ? replyInPause(command, request) : null;
       if (reply !== null) {
         this.#answer(session, task, reply);
         return true;
       }
     }
-    return this.pause.holds(transport, command, sent);
+    return this.#holds(session, sent, this.pause.waitFor(transport, command));
   }
 
-  /** Workers exit on an error from a blocking command, but survive a lost connection. */
-  #giveUp(session: Session, task: Task, reply: Reply): void {
-    const isWorker = task.waits && session.remote === null && !session.knowsCluster;
+  #wait(session: Session, task: Task, wait: Wait): void {
+    if (this.#holds(session, task.sent, wait)) {
+      if (wait === EARLIER_COMMANDS && session.hasWaitingRead) this.#host.reads.wait(session);
+      return;
+    }
+    assert(wait.error !== undefined, 'a dataset command that is given up gets an error');
     const isProxied = session.isStandalone || this.#host.settings.raftFollowerProxy;
-    if (isWorker && isProxied) session.closeAfterReply();
-    else this.#answer(session, task, reply);
+    // Workers exit on an error from a blocking command, but survive a lost connection.
+    if (task.waits && session.remote !== null) session.remote.bounce();
+    else if (task.waits && isProxied && !session.knowsCluster) session.closeAfterReply();
+    else this.#answer(session, task, notRun(task.command, wait.error));
   }
 
   /** Answers a command at once. */
@@ -346,32 +340,25 @@ export class Dispatcher {
   #here(session: Session, task: Task): void {
     const request = task.internal?.request ?? this.#tasks.parse(task.command, task.args);
     const replica = this.#replica();
-    const { command, sent } = task;
-    if (command.kind !== 'local' && checksRights(command)) {
-      const verdict = this.#indexer.admit(replica, session, { command, request }, sent);
-      if (isError(verdict)) this.#answer(session, task, notRun(command, verdict));
-      if (verdict !== undefined) return;
-    }
-    if (
-      this.#host.groups.locks.concerns(replica, task.command) &&
-      this.#isLockedOut(session, task, request)
-    )
+    const { command } = task;
+    const { locks } = this.#host.groups;
+    const obstacle =
+      (command.kind !== 'local' && checksRights(command)
+        ? this.#indexer.admit(replica, { command, request }, lastWait(session))
+        : null) ??
+      (locks.concerns(replica, command)
+        ? locks.admit(replica, task, request, lastWait(session))
+        : null);
+    if (obstacle !== null) {
+      if (obstacle.kind === 'wait') this.#wait(session, task, obstacle);
+      else this.#answer(session, task, obstacle.reply);
       return;
+    }
     const pending = this.#tasks.pending(session, task);
     session.enqueue(pending);
     session.isServed = true;
     pending.request = request;
     this.#run(pending, task.args, task.isRead);
-  }
-
-  /** True: the command waits for a locked slot, or is refused. */
-  #isLockedOut(session: Session, task: Task, request: unknown): boolean {
-    const verdict = this.#host.groups.locks.admit(this.#replica(), session, task, request);
-    if (verdict === undefined) return false;
-    if (verdict === 'held') return true;
-    if (task.waits && session.remote !== null) session.remote.bounce();
-    else this.#giveUp(session, task, verdict);
-    return true;
   }
 
   /** Runs a command that was to be proxied, and that no other node has run: this one leads now. */

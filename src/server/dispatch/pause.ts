@@ -5,11 +5,10 @@ import type { LocalPause } from '../../commands/local.ts';
 import { setSettings } from '../../commands/policy/settings.ts';
 import { setPolicy } from '../../commands/policy/stored.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
-import type { Args } from '../../resp/args.ts';
 import type { AdmissionStatus } from '../../status/types.ts';
 import type { Timer, World } from '../../world/world.ts';
-import type { Holder } from '../session/holder.ts';
 import type { Transport } from '../session/session.ts';
+import type { Wait } from '../session/wait.ts';
 
 /** Timers cannot wait longer: 24 days. */
 const MAX_MILLISECONDS: number = 2 ** 31 - 1;
@@ -21,7 +20,7 @@ const NEVER_HELD: readonly CommandFlag[] = ['admin', 'no_auth'];
  */
 export class Pause implements LocalPause {
   readonly #world: Pick<World, 'timers' | 'clock'>;
-  readonly #holders: Set<Holder> = new Set();
+  readonly #release: () => void;
   #timer: Timer | null = null;
   #drainTimer: Timer | null = null;
   #endsAt = 0;
@@ -29,7 +28,8 @@ export class Pause implements LocalPause {
   #holdsProxied = false;
   #isSparing = false;
 
-  constructor(world: Pick<World, 'timers' | 'clock'>) {
+  constructor(world: Pick<World, 'timers' | 'clock'>, release: () => void) {
+    this.#release = release;
     this.#world = world;
   }
 
@@ -46,8 +46,8 @@ export class Pause implements LocalPause {
   }
 
   /**
-   * A pause that begins within `run` lets commands from other nodes pass. One held command stops its node's
-   * whole link, reads included, so a pause of all nodes first stops clients where they are connected.
+   * A pause that begins within `run` lets commands from other nodes pass. A proxied command times out while
+   * it waits, so a pause of all nodes first stops clients where they are connected.
    */
   sparingProxied<T>(run: () => T): T {
     this.#isSparing = true;
@@ -74,12 +74,6 @@ export class Pause implements LocalPause {
     if (milliseconds === 0) this.#release();
   }
 
-  #release(): void {
-    const holders = [...this.#holders];
-    this.#holders.clear();
-    for (const holder of holders) holder.release();
-  }
-
   get isOn(): boolean {
     return this.#timer !== null || this.#drainTimer !== null;
   }
@@ -89,24 +83,16 @@ export class Pause implements LocalPause {
     return this.#timer !== null ? { holdsReads: this.#holdsReads, remainingMs } : null;
   }
 
-  /** Clients whose commands wait. */
-  get count(): number {
-    return this.#holders.size;
-  }
-
   stops(holder: Transport, command: DataCommand | LocalCommand): boolean {
     if (this.#timer === null || !this.#concerns(command)) return false;
     return holder.kind !== 'proxy' || this.#holdsProxied;
   }
 
-  /** True if the command waits, and is kept. */
-  holds(holder: Transport, command: DataCommand | LocalCommand, args: Args): boolean {
-    const isDrained =
-      this.#drainTimer !== null && holder.kind === 'socket' && command.kind !== 'local';
-    if (!isDrained && !this.stops(holder, command)) return false;
-    holder.hold(args);
-    this.#holders.add(holder);
-    return true;
+  waitFor(holder: Transport, command: DataCommand | LocalCommand): Wait | null {
+    const mayDrain = holder.kind === 'socket' && command.kind !== 'local';
+    const isOver = (): boolean =>
+      !(mayDrain && this.#drainTimer !== null) && !this.stops(holder, command);
+    return isOver() ? null : { kind: 'wait', reason: 'pause', isOver };
   }
 
   #concerns(command: DataCommand | LocalCommand): boolean {
@@ -120,10 +106,6 @@ export class Pause implements LocalPause {
     if (command.name === 'client|capa') return false;
     const isExempt = command.flags.some((flag) => NEVER_HELD.includes(flag));
     return !isExempt && (command.group === 'connection' || command.group === 'pubsub');
-  }
-
-  remove(holder: Holder): void {
-    this.#holders.delete(holder);
   }
 }
 

@@ -381,7 +381,6 @@ export class Reads {
       this.wait(session);
       return;
     }
-    session.resumes = true;
     session.host.dirty(session);
   }
 

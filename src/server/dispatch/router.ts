@@ -14,10 +14,12 @@ import type { Node } from '../node/node.ts';
 import { mayTryOnFollower } from '../scripts/on-follower.ts';
 import { lacksIndex } from '../search/indexer.ts';
 import type { Session } from '../session/session.ts';
+import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 import { type FollowingGate, routeOfCopy } from './copy-routes.ts';
+import type { ElectionHold } from './election-hold.ts';
 import type { GateFacts } from './gates.ts';
 import type { Reads } from './reads.ts';
-import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
+import type { Route } from './route.ts';
 import { needsAllGroups, refuseQueued, replyOfGuest, routeBySlot } from './slot-routes.ts';
 import type { Task } from './task.ts';
 
@@ -30,8 +32,6 @@ const FOLLOWER_READ: Route = { kind: 'follower-read' };
 const PROXY: Route = { kind: 'proxy' };
 const REDIRECT: Route = { kind: 'redirect' };
 const CLOSE: Route = { kind: 'close' };
-const HOLD_FOR_TURN: Route = { kind: 'hold-for-turn' };
-const HOLD_FOR_ROOM: Route = { kind: 'hold-for-room' };
 
 export interface RouterHost {
   readonly node: Node;
@@ -43,7 +43,8 @@ export interface RouterHost {
   readonly groups: Groups;
   readonly replication: { readonly following: FollowingGate };
   readonly demotion: { readonly isInGrace: boolean };
-  readonly backpressure: { readonly isOn: boolean };
+  readonly backpressure: { readonly isOn: boolean; readonly wait: Wait };
+  readonly held: ElectionHold;
 }
 
 /** Decides where a dataset command goes. It sends, holds and answers nothing itself. */
@@ -56,34 +57,33 @@ export class Router {
 
   /** `mayReadStale`: false for a script that was tried on this follower and needs the leader. */
   route(session: Session, task: Task, mayReadStale: boolean): Route {
-    const { replica } = this.#host.node;
+    const { node, groups, held } = this.#host;
+    const { replica } = node;
     if (replica === null) {
       const reply = replyOfGuest(this.#host.groups, session, task) ?? this.#noCluster;
       const isStarting = reply === LOADING && session.transport.kind === 'socket';
-      return { kind: isStarting ? 'hold-for-leader' : 'refuse', reply };
+      return isStarting ? held.forLeader(reply) : { kind: 'refuse', reply };
     }
     if (replica.snapshots.isLoading && (replica.leader === NO_NODE || session.readOnly)) {
-      return {
-        kind: awaitsLeader(session, replica) ? 'hold-for-leader' : 'refuse',
-        reply: LOADING,
-      };
+      return awaitsLeader(session, replica)
+        ? held.forLeader(LOADING)
+        : { kind: 'refuse', reply: LOADING };
     }
     if (task.waits && session.hasHungUp) return CLOSE;
-    const { groups } = this.#host;
     const { refusal } = groups.quarantine;
     if (refusal !== null && session.transport.kind !== 'own')
       return { kind: 'refuse', reply: refusal };
     const { slots } = replica.keyspace;
     if (slots !== null) {
-      const route = routeBySlot(groups, replica, slots, session, task);
+      const route = routeBySlot(this.#host, replica, slots, session, task);
       if (route !== null) return route;
     } else if (session.isStandalone && needsAllGroups(this.#host, session, task.command))
-      return holdForChange(LOADING);
-    else if (groups.store.isSharding && replica.isLeader) return holdForChange(NO_LEADER);
+      return held.forSlotMap(LOADING);
+    else if (groups.store.isSharding && replica.isLeader) return held.forSlotMap(NO_LEADER);
     else if (groups.founding.isPending) {
       groups.founding.look(replica);
-      if (groups.founding.isPending && replica.isLeader) return holdForChange(NO_LEADER);
-    } else if (session.groupLane?.isIdle === false) return HOLD_FOR_SESSION;
+      if (groups.founding.isPending && replica.isLeader) return held.forSlotMap(NO_LEADER);
+    } else if (session.groupLane?.isIdle === false) return EARLIER_COMMANDS;
     if (replica.servesReads && (task.isRead || replica.raft.acceptsProposals)) {
       const { replication, settings } = this.#host;
       return (
@@ -97,8 +97,8 @@ export class Router {
   #onLeader(session: Session, replica: Replica, { command, args, isRead }: Task): Route {
     const { facts, backpressure, reads } = this.#host;
     // Another leader may still refuse commands of this session, which then must run here first.
-    if (session.lane?.isIdle === false) return HOLD_FOR_SESSION;
-    if (!isRead) return backpressure.isOn && facts.logRefusal === null ? HOLD_FOR_ROOM : HERE;
+    if (session.lane?.isIdle === false) return EARLIER_COMMANDS;
+    if (!isRead) return backpressure.isOn && facts.logRefusal === null ? backpressure.wait : HERE;
     if (replica.raft.acceptsProposals || replica.space.isStuck) return HERE;
     const needsEntry = command.kind !== 'local' && reads.needsTime(command, args, session.db);
     return needsEntry ? this.#afterTransfer(session) : HERE;
@@ -107,24 +107,20 @@ export class Router {
   /** A command that is proxied by slot waits for its group's leader whatever `raft.election-hold` is. */
   #afterTransfer({ remote }: Session): Route {
     const longest = TRANSFER_ELECTIONS * this.#host.settings.raftElectionTimeout;
-    return {
-      kind: 'hold-for-leader',
-      reply: TRANSFERRING,
-      atLeast: remote?.isOfAnyGroup ? longest : 0,
-    };
+    return this.#host.held.forLeader(TRANSFERRING, remote?.isOfAnyGroup ? longest : 0);
   }
 
   #elsewhere(session: Session, replica: Replica, task: Task, mayReadStale: boolean): Route {
     const { isLeader, leader, raft } = replica;
     // What the node does about a change of leadership comes before any new command.
-    if (replica.isChanging) return HOLD_FOR_TURN;
+    if (replica.isChanging) return this.#host.held.forTurn;
     if (task.command.kind === 'local') return REDIRECT;
     if (isLeader) {
       if (raft.transferTarget !== NO_NODE) return this.#afterTransfer(session);
       // A rising feature level is no election: it takes one commit.
       const isRising = replica.levels.isRising(replica.applied);
       const atLeast = isRising ? this.#host.settings.raftElectionTimeout : 0;
-      return { kind: 'hold-for-leader', reply: NO_LEADER, atLeast };
+      return this.#host.held.forLeader(NO_LEADER, atLeast);
     }
     if (session.transport.kind === 'proxy') return { kind: 'refuse', reply: NOT_RUN_HERE };
     // A replica of Redis serves XREAD BLOCK after READONLY. Here only the leader can begin a wait.
@@ -134,12 +130,12 @@ export class Router {
     if (mayReadStale && servesStale && this.#readsStale(session, replica, task, mayProxy)) {
       return STALE_READ;
     }
-    if (leader === NO_NODE) return { kind: 'hold-for-leader', reply: NO_LEADER };
+    if (leader === NO_NODE) return this.#host.held.forLeader(NO_LEADER);
     if (this.#readsOnFollower(session, replica, task)) return FOLLOWER_READ;
     // The read waits for this node to catch up, or for a write's fate, and must not see later commands.
-    if (session.hasWaitingRead) return HOLD_FOR_SESSION;
+    if (session.hasWaitingRead) return EARLIER_COMMANDS;
     if (!mayProxy) return REDIRECT;
-    return this.#host.proxy.isFullFor(session) ? HOLD_FOR_SESSION : PROXY;
+    return this.#host.proxy.isFullFor(session) ? EARLIER_COMMANDS : PROXY;
   }
 
   /**

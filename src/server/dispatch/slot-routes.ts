@@ -19,7 +19,9 @@ import { keylessScriptRefusal } from '../groups/keyspace/script-calls.ts';
 import type { Node } from '../node/node.ts';
 import { isStandaloneClient } from '../observe/client-modes.ts';
 import type { Session } from '../session/session.ts';
-import { HOLD_FOR_SESSION, holdForChange, type Route } from './route.ts';
+import { EARLIER_COMMANDS } from '../session/wait.ts';
+import type { ElectionHold } from './election-hold.ts';
+import type { Route } from './route.ts';
 import type { Task } from './task.ts';
 
 const BY_SLOT: Route = { kind: 'by-slot' };
@@ -33,16 +35,14 @@ const ALL_KEYS_IN_TRANSACTION = new ErrorReply(
   'CROSSSLOT a transaction runs in one group, and this command concerns all. Send it outside MULTI',
 );
 const BOUNCE: Route = { kind: 'bounce' };
-const HOLD_UNTIL_IDLE: Route = { kind: 'hold-until-idle' };
 const REFUSE_CROSS_SLOT: Route = { kind: 'refuse', reply: CROSS_SLOT };
-const HOLD_CROSS_SLOT: Route = holdForChange(CROSS_SLOT);
-const HOLD_FOR_MOVE: Route = holdForChange(
-  new ErrorReply('CLUSTERDOWN Hash slot is being moved to a group that does not answer'),
+const MOVE_STALLED = new ErrorReply(
+  'CLUSTERDOWN Hash slot is being moved to a group that does not answer',
 );
 
 /** In a sharded group: where a command goes because of its slot. Null: where it would go without sharding. */
 export function routeBySlot(
-  groups: Groups,
+  { groups, held }: { readonly groups: Groups; readonly held: ElectionHold },
   replica: Replica,
   slots: SlotView,
   session: Session,
@@ -53,20 +53,20 @@ export function routeBySlot(
     return BOUNCE;
   // A node that replays its log may yet learn that the group has stopped being sharded.
   if (slot === SEVERAL_SLOTS && !groups.crossGroup.serves(session))
-    return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : HOLD_CROSS_SLOT;
+    return groups.store.hasCaughtUp ? REFUSE_CROSS_SLOT : held.forSlotMap(CROSS_SLOT);
   if (session.transport.kind !== 'own' && groups.definitions.keepsOut(replica.keyspace, slots)) {
-    if (session.transport.kind === 'socket') return holdForChange(NO_USERS);
+    if (session.transport.kind === 'socket') return held.forSlotMap(NO_USERS);
     // A restarted leader finds the users in its log, and enforces them from its next turn on.
     const isLacking = replica.servesReads && standingOf(replica.keyspace) !== 'complete';
     return slot === NO_SLOT && isLacking ? { kind: 'refuse', reply: NO_USERS } : BOUNCE;
   }
   if (session.groupLane?.isIdle === false) {
-    return slot === NO_SLOT || groups.proxy.isFullFor(session) ? HOLD_FOR_SESSION : BY_SLOT;
+    return slot === NO_SLOT || groups.proxy.isFullFor(session) ? EARLIER_COMMANDS : BY_SLOT;
   }
   if (slot === SEVERAL_SLOTS) {
     // The client's node coordinates it, once it has learned that the group is sharded.
     if (session.transport.kind === 'proxy') return BOUNCE;
-    return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
+    return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
   }
   if (slot === NO_SLOT) {
     if (session.isStandalone) return toAllGroups(groups, replica, session, task);
@@ -75,11 +75,11 @@ export function routeBySlot(
     return isMisled && !(slots.servesAll && groups.store.isApart) ? BOUNCE : null;
   }
   const isOpen = slots.serves(slot) && !groups.moves.holds(slot);
-  // Holding it would hold all clients of the other node.
+  // The client's node sends it on to the slot's next group.
   if (session.transport.kind === 'proxy') return isOpen || !replica.servesReads ? null : BOUNCE;
   if (groups.proxy.policy.isPlain(session)) {
     if (isOpen && replica.isLeader) return null;
-    return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
+    return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
   }
   if (slots.holder(slot) !== slots.state.self) {
     // EXEC has this slot only if its commands were queued after ASKING.
@@ -88,10 +88,10 @@ export function routeBySlot(
     if (groups.shardGroups.admits(slots, session, slot, isAsking))
       return toImporter(replica, session, slot);
     if (groups.proxy.policy.asksLeader(session, slot))
-      return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
+      return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
     return { kind: 'refuse', reply: redirection(groups, slots, slot, session) };
   }
-  return isOpen || !replica.isLeader ? null : HOLD_FOR_MOVE;
+  return isOpen || !replica.isLeader ? null : held.forSlotMap(MOVE_STALLED);
 }
 
 /**
@@ -127,7 +127,7 @@ function toAllGroups(
     return reply === null || isWhole() ? null : { kind: 'refuse', reply };
   }
   if (groups.store.isApart) return isWhole() ? null : REFUSE_APART;
-  return session.pending > 0 ? HOLD_UNTIL_IDLE : BY_SLOT;
+  return session.pending > 0 ? EARLIER_COMMANDS : BY_SLOT;
 }
 
 /** Whether a command on many keys may miss the other groups, if it went the way of an unsharded one. */

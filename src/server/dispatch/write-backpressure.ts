@@ -1,10 +1,9 @@
-import type { Args } from '../../resp/args.ts';
 import type { Shared } from '../node/shared.ts';
-import type { Holder } from '../session/holder.ts';
+import type { Wait } from '../session/wait.ts';
 import type { NodeFacts } from './facts.ts';
 
-interface BackpressureHost extends Shared {
-  readonly facts: NodeFacts;
+interface BackpressureHost extends Pick<Shared, 'node' | 'settings' | 'events' | 'waiting'> {
+  readonly facts: Pick<NodeFacts, 'awaitsEviction' | 'evictor' | 'logRefusal'>;
 }
 
 /**
@@ -14,8 +13,6 @@ interface BackpressureHost extends Shared {
  */
 export class WriteBackpressure {
   readonly #server: BackpressureHost;
-  /** In the order in which their writes arrived. */
-  readonly #holders: Set<Holder> = new Set();
   #isFull = false;
   /** Set while search indexes lag behind the applied writes. */
   awaitsIndexes = false;
@@ -23,12 +20,6 @@ export class WriteBackpressure {
   constructor(server: BackpressureHost) {
     this.#server = server;
     server.events.turnEnded.add(() => this.#relax());
-    server.events.sessionClosed.add(({ transport }) => this.#holders.delete(transport));
-  }
-
-  /** Waiting writes. */
-  get count(): number {
-    return this.#holders.size;
   }
 
   /** Whether writes must wait. */
@@ -36,11 +27,14 @@ export class WriteBackpressure {
     return this.#isFull || this.#isAbove(1) || this.#server.facts.awaitsEviction;
   }
 
-  hold(holder: Holder, args: Args): void {
-    this.#isFull = true;
-    holder.hold(args);
-    this.#holders.add(holder);
-  }
+  readonly wait: Wait = {
+    kind: 'wait',
+    reason: 'backpressure',
+    isOver: (): boolean => !this.#isFull,
+    began: (): void => {
+      this.#isFull = true;
+    },
+  };
 
   /** Entries were applied or given up: with enough room, writes go on in order. */
   #relax(): void {
@@ -50,14 +44,7 @@ export class WriteBackpressure {
     // Without disk space they would wait for long; a retry refuses them.
     if (facts.logRefusal === null && (this.#isAbove(1 / 2) || facts.awaitsEviction)) return;
     this.#isFull = false;
-    // A holder that is held again goes to the end, but then it is full and this loop ends.
-    for (const holder of this.#holders) {
-      this.#holders.delete(holder);
-      holder.release();
-      // Released without room, the next one would lose its place for nothing.
-      this.#isFull ||= this.#holders.size > 0 && facts.logRefusal === null && this.isOn;
-      if (this.#isFull) return;
-    }
+    this.#server.waiting.wake('backpressure');
   }
 
   /** Whether indexes lag, the log is full, or more than this share of the allowed bytes is not applied. */

@@ -37,7 +37,6 @@ export interface GroupsHost extends Shared, OwnSessionHost {
   readonly status: { read(): object };
   readonly access: Pick<Access, 'acknowledge' | 'refresh' | 'isForAll'>;
   readonly dispatcher: { readonly pause: { drain(milliseconds: number): void } };
-  readonly held: { retry(): void };
   later(callback: () => void): void;
   readonly reads: { runWaiting(isWanted: (slot: number) => boolean): void };
   readonly proxyLinks: ProxyLinks;

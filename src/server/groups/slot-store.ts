@@ -161,7 +161,8 @@ export class SlotStore {
     if (!this.#hasCaughtUp && isCurrent(replica)) {
       this.#hasCaughtUp = true;
       const wasSharded = keyspace.slots !== null || keyspace.formerSlots !== null;
-      if (wasSharded || this.#host.settings.raftStandalonePort > 0) this.#host.held.retry();
+      if (wasSharded || this.#host.settings.raftStandalonePort > 0)
+        this.#host.waiting.wake('slot-map');
     }
     if (keyspace.slots !== null && !this.#isMember) {
       this.#isMember = true;

@@ -5,6 +5,7 @@ import type { Config } from '../../config/config.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { World } from '../../world/world.ts';
 import type { Clients } from '../session/clients.ts';
+import type { WaitReason } from '../session/wait.ts';
 import type { Statistics } from '../statistics.ts';
 import type { ServerEvents } from './events.ts';
 import type { Node } from './node.ts';
@@ -31,6 +32,8 @@ export interface Shared {
   readonly node: Node;
   readonly time: AdvancingTime;
   readonly clients: Clients;
+  /** Whoever ends a cause of waiting says so here: see `dispatch/waiting.ts`. */
+  readonly waiting: { wake(reason: WaitReason): void; count(...reasons: WaitReason[]): number };
   readonly statistics: Statistics;
   readonly runId: string;
   readonly startedAt: MonotonicMs;

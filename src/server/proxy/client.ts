@@ -231,7 +231,6 @@ export class ProxyClient {
     if (lane.sent > 0) return;
     if (session.gone) this.#tell(lane, FRAME_PROXY_CLOSE, [session.id]);
     // Its commands that waited for the proxied ones may go on.
-    session.resumes = true;
     session.host.dirty(session);
   }
 

@@ -1,4 +1,4 @@
-import { assert } from '../../base/assert.ts';
+import { assert, fail } from '../../base/assert.ts';
 import { SECOND_LEVEL } from '../../base/feature-level.ts';
 import {
   type LogIndex,
@@ -7,13 +7,18 @@ import {
   type NodeId,
   type Term,
 } from '../../base/ids.ts';
+import { LIMITS } from '../../base/limits.ts';
+import { Queue } from '../../base/queue.ts';
+import { unwrapped } from '../../commands/transactions/wrappers.ts';
 import type { UnblockHow } from '../../replica/entry.ts';
-import type { EntryHeader } from '../../replica/entry-header.ts';
+import { EntryHeader } from '../../replica/entry-header.ts';
 import { FRAME_PROXY_REPLY } from '../../replica/links/frame.ts';
 import { COPIED_BYTES, type FrameWriter } from '../../replica/links/frame-writer.ts';
 import { FIRST_FOREIGN_NODE } from '../../replica/outcomes/outcomes.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Args } from '../../resp/args.ts';
+import { Args } from '../../resp/args.ts';
+import { parseCommand } from '../../resp/command-parser.ts';
+import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import { NOT_RUN_HERE } from '../errors.ts';
 import { MAX_UNREAD_REPLY_BYTES } from '../session/bounds.ts';
@@ -41,6 +46,7 @@ export interface ProxyServerHost {
   readonly applied: LogIndex;
   now(): MonotonicMs;
   readonly node: { readonly replica: Replica | null };
+  readonly waiting: { remove(session: Session): void };
   readonly statistics: { proxiedCommands: number };
 }
 
@@ -58,11 +64,24 @@ export interface ProxyLink {
   readonly liveness: { withholds(session: Session): boolean };
   flush(): void;
   close(): void;
-  /** Stops reading from the link until {@link ProxyLink.resume}. */
-  pause(): void;
-  resume(): void;
+  /** The bytes of all commands that have arrived behind waiting ones. */
+  backlogBytes: number;
   refuse(request: number, status: ProxyReplyHead['status']): void;
 }
+
+/** A command, and what its link had last been told when it arrived. */
+interface Arrival {
+  readonly head: ProxyCommandHead;
+  readonly body: Buffer;
+  /** Empty if it is the other node's own. */
+  readonly user: string;
+  readonly observation: number;
+  readonly slowFrom: number;
+}
+
+/** What a command in a backlog takes besides its body. */
+const ARRIVAL_BYTES = 300;
+const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
 
 /** Beyond this backlog, events other than invalidations are dropped. */
 const MAX_REPORT_BYTES: number = 8 * 1024 * 1024;
@@ -88,7 +107,10 @@ export class ProxiedClient implements Transport, RemoteClient {
   /** For each of them, what was applied when it arrived: its entry, if it gets one, is later. */
   readonly #arrivals: LogIndex[] = [];
   #held: Args | null = null;
-  #parked: Args | null = null;
+  /** The commands behind the held one. */
+  readonly #backlog: Queue<Arrival> = new Queue();
+  /** A command of this attempt was refused at the end of the backlog, so all that still arrive are. */
+  #truncatedAttempt = 0;
   #attempt = 0;
   #term: Term = NO_TERM;
   #deadline = 0;
@@ -130,9 +152,60 @@ export class ProxiedClient implements Transport, RemoteClient {
     return (isOnlyBlocked ? undefined : this.#arrivals[0]) ?? this.#host.applied;
   }
 
-  dispatch(args: Args): void {
-    const before = this.session.lastWrite;
+  /** What does not fit behind a waiting command is refused, and its node sends it again later. */
+  receive(arrival: Arrival, args: Args): void {
+    // Its node has given the waiting command up, and the client has gone on.
+    while (this.#held !== null && this.#host.now() > this.#deadline) this.#withdrawHeld();
+    const { head, body } = arrival;
+    if (head.attempt === this.#truncatedAttempt) this.#truncate(head);
+    else if (this.#held === null) this.#run(arrival, args);
+    else if (this.#link.backlogBytes + body.length > LIMITS.proxiedBytes) this.#truncate(head);
+    else {
+      this.#backlog.push(arrival);
+      this.#link.backlogBytes += body.length + ARRIVAL_BYTES;
+    }
+  }
+
+  #truncate({ attempt, request }: ProxyCommandHead): void {
+    this.#truncatedAttempt = attempt;
+    this.#link.refuse(request, NOT_RUN);
+  }
+
+  #takeFromBacklog(): Arrival {
+    const arrival = this.#backlog.shift() ?? fail('the backlog has a command');
+    this.#link.backlogBytes -= arrival.body.length + ARRIVAL_BYTES;
+    assert(this.#link.backlogBytes >= 0, 'the backlogs of a link are counted');
+    return arrival;
+  }
+
+  #runBacklog(): void {
+    while (this.#backlog.length > 0 && this.#held === null && !this.#link.isClosed)
+      this.#run(this.#takeFromBacklog(), new Args());
+  }
+
+  refuseBacklog(): void {
+    while (this.#backlog.length > 0) this.#truncate(this.#takeFromBacklog().head);
+  }
+
+  #run({ head, body, user, observation, slowFrom }: Arrival, args: Args): void {
+    if (!this.#admits(head)) return;
+    const { session } = this;
+    session.isNode = user === '';
+    if (!session.isNode) session.user = user;
+    this.header = headerOf(this.#link.from, head);
+    this.observation = observation;
+    this.slowFrom = slowFrom;
+    session.db = head.db;
+    session.protocol = head.protocol;
+    session.commands++;
     this.#host.statistics.proxiedCommands++;
+    if (parseCommand(body, 0, body.length, args) !== body.length) session.reply(MALFORMED);
+    // A 0.1 node wraps the scripts of a restricted user. This node checks that user itself.
+    else this.#dispatch(unwrapped(args));
+  }
+
+  #dispatch(args: Args): void {
+    const before = this.session.lastWrite;
     this.#host.dispatch(this.session, args);
     const index = this.session.lastWrite;
     if ((this.observation & NO_LOOP) === 0 || index <= before) return;
@@ -152,13 +225,7 @@ export class ProxiedClient implements Transport, RemoteClient {
   }
 
   /** Whether the command may run: not behind a refused one, not late, and not for another leader. */
-  admits({ request, attempt, term, deadline }: ProxyCommandHead): boolean {
-    // A parked command may have become a held one, while another's release lets the link go on.
-    if (this.#parked !== null || this.#held !== null) {
-      this.#refusedAttempt = attempt;
-      this.#link.refuse(request, NOT_RUN);
-      return false;
-    }
+  #admits({ request, attempt, term, deadline }: ProxyCommandHead): boolean {
     const isLate = this.#host.now() > deadline;
     this.#attempt = attempt;
     this.#term = term;
@@ -188,38 +255,32 @@ export class ProxiedClient implements Transport, RemoteClient {
     this.#link.refuse(request, NOT_RUN);
   }
 
-  /** All commands on the link are for a leader, so those of other clients would have to wait as well. */
   hold(args: Args): void {
-    assert(this.#held === null, 'a link is not read while one of its commands is held');
+    assert(this.#held === null, 'one command at a time is held');
     this.#held = args.copy();
-    this.#link.pause();
   }
 
   release(): void {
     const args = this.#held;
     this.#held = null;
     if (args === null || this.#link.isClosed) return;
-    this.#dispatchLate(args);
-    if (this.#held === null) this.#link.resume();
-  }
-
-  #dispatchLate(args: Args): void {
     if (!this.#isWelcome()) this.session.reply(NOT_RUN_HERE);
     else if (this.#host.now() > this.#deadline) this.bounce();
-    else if (!this.session.gone) this.dispatch(args);
+    else this.#dispatch(args);
+    this.#runBacklog();
   }
 
-  park(args: Args): void {
-    this.#parked = args.copy();
+  /** A blocking command is its client's last. If it has not begun, it goes back to its node. */
+  withdrawLast(): void {
+    if (this.#backlog.length > 0) this.refuseBacklog();
+    else if (this.#held !== null) this.#withdrawHeld();
   }
 
-  /** `mayRun` false: it goes back to its node. */
-  unpark(mayRun = true): void {
-    const args = this.#parked;
-    this.#parked = null;
-    if (args === null || this.#link.isClosed) return;
-    if (mayRun) this.#dispatchLate(args);
-    else this.bounce();
+  #withdrawHeld(): void {
+    this.#held = null;
+    this.#host.waiting.remove(this.session);
+    this.bounce();
+    this.#runBacklog();
   }
 
   /** Sends each reply as a frame of its own: its end in `out` was noted when it was written. */
@@ -269,4 +330,20 @@ export class ProxiedClient implements Transport, RemoteClient {
   close(): void {
     this.#link.close();
   }
+}
+
+function headerOf(
+  node: NodeId,
+  { origin, request, protocol }: ProxyCommandHead,
+): EntryHeader | null {
+  if (origin === null) return null;
+  const header = new EntryHeader();
+  header.node = node;
+  header.incarnation = origin.incarnation;
+  header.sequence = request;
+  header.protocol = protocol;
+  header.acknowledged = origin.acknowledged;
+  header.waited = origin.waited;
+  header.timeOffset = origin.timeOffset;
+  return header;
 }

@@ -1,7 +1,5 @@
 import { FIRST_LEVEL } from '../../base/feature-level.ts';
 import { type LogIndex, minIndex, type NodeId } from '../../base/ids.ts';
-import { unwrapped } from '../../commands/transactions/wrappers.ts';
-import { EntryHeader } from '../../replica/entry-header.ts';
 import {
   FRAME_ALIVE,
   FRAME_PROXY_CLOCK,
@@ -20,14 +18,11 @@ import {
 import { FrameWriter } from '../../replica/links/frame-writer.ts';
 import type { Replica } from '../../replica/replica.ts';
 import { Args } from '../../resp/args.ts';
-import { parseCommand } from '../../resp/command-parser.ts';
-import { ErrorReply } from '../../resp/reply.ts';
 import type { Socket } from '../../world/world.ts';
 import type { PendingReply } from '../session/session.ts';
 import { LinkLiveness } from './link-liveness.ts';
 import {
   NOT_RUN,
-  type ProxyCommandHead,
   type ProxyReplyHead,
   packNumbers,
   UNBLOCK_WHYS,
@@ -39,7 +34,6 @@ import { ProxiedClient, type ProxyLink, type ProxyServerHost } from './proxied-c
 export type { ProxyServerHost };
 
 const NO_HEADER = Buffer.alloc(0);
-const MALFORMED = new ErrorReply('ERR malformed command from a proxy');
 
 /** The leader's side of a proxy link: one session for each client of the other node. */
 export class ProxyServer implements ProxyLink {
@@ -53,7 +47,7 @@ export class ProxyServer implements ProxyLink {
   /** Gets the frames that are not about commands. */
   onOtherFrame: ((frame: Frame) => void) | null = null;
   readonly #onClosed: () => void;
-  #paused = false;
+  backlogBytes = 0;
   /** Data has arrived that the other side does not know to have arrived. */
   #owesAnswer = false;
   readonly #reader = new FrameReader();
@@ -118,26 +112,15 @@ export class ProxyServer implements ProxyLink {
     this.#process();
   }
 
-  /** Waiting commands may get no reply for long. While the link is paused, it is still alive. */
+  /** Waiting commands may get no reply for long. */
   acknowledge(): void {
-    if (!this.#owesAnswer && !this.#paused) return;
+    if (!this.#owesAnswer) return;
     this.#owesAnswer = false;
     this.socket.write(frameHead(FRAME_ALIVE, NO_HEADER, 0));
   }
 
-  pause(): void {
-    this.#paused = true;
-    this.socket.pause();
-  }
-
-  resume(): void {
-    this.#paused = false;
-    this.socket.resume();
-    this.#process();
-  }
-
   #process(): void {
-    while (!this.#paused && !this.isClosed) {
+    while (!this.isClosed) {
       const frame = this.#reader.next();
       if (frame === null) return;
       if (frame === 'malformed') {
@@ -173,23 +156,15 @@ export class ProxyServer implements ProxyLink {
       client.session.keepReplyEnds();
       this.#clients.set(head.session, client);
     }
-    if (!client.admits(head)) return;
-    const { session } = client;
-    session.isNode = this.#user === '';
-    if (!session.isNode) session.user = this.#user;
-    client.header = headerOf(this.from, head);
-    client.observation = this.#observation;
-    client.slowFrom = this.#slowFrom;
-    session.db = head.db;
-    session.protocol = head.protocol;
-    if (parseCommand(body, 0, body.length, this.#args) !== body.length) session.reply(MALFORMED);
-    // A 0.1 node wraps the scripts of a restricted user. This node checks that user itself.
-    else client.dispatch(unwrapped(this.#args));
+    client.receive(
+      { head, body, user: this.#user, observation: this.#observation, slowFrom: this.#slowFrom },
+      this.#args,
+    );
   }
 
   /** The waits of a silent node must take nothing. If it lives, it sends those commands again. */
   interruptIfSilent(replica: Replica): void {
-    if (this.liveness.tick(replica) && !this.#paused && replica.keyspace.level > FIRST_LEVEL)
+    if (this.liveness.tick(replica) && replica.keyspace.level > FIRST_LEVEL)
       this.interrupt(replica);
   }
 
@@ -226,13 +201,14 @@ export class ProxyServer implements ProxyLink {
     if (client === undefined) return;
     this.#clients.delete(id);
     client.session.gone = true;
+    client.refuseBacklog();
     this.#host.sessionClosed(client.session);
   }
 
   /** CLIENT UNBLOCK on the other node, or its client has hung up. */
   #unblock(header: Buffer): void {
     const [id = 0, number = 0] = unpackNumbers(header, 2) ?? [];
-    this.#clients.get(id)?.unpark(false);
+    this.#clients.get(id)?.withdrawLast();
     const session = this.#clients.get(id)?.session;
     const why = UNBLOCK_WHYS[number];
     if (session === undefined || session.blockedOn === null) return;
@@ -256,20 +232,4 @@ export class ProxyServer implements ProxyLink {
     }
     this.#clients.clear();
   }
-}
-
-function headerOf(
-  node: NodeId,
-  { origin, request, protocol }: ProxyCommandHead,
-): EntryHeader | null {
-  if (origin === null) return null;
-  const header = new EntryHeader();
-  header.node = node;
-  header.incarnation = origin.incarnation;
-  header.sequence = request;
-  header.protocol = protocol;
-  header.acknowledged = origin.acknowledged;
-  header.waited = origin.waited;
-  header.timeOffset = origin.timeOffset;
-  return header;
 }

@@ -10,12 +10,14 @@ import { decoded } from '../session/decoded.ts';
 import { LoginReceiver } from '../session/internal.ts';
 import { REPLY_FROM_ELSEWHERE } from '../session/reply-state.ts';
 import { PendingReply, type Session } from '../session/session.ts';
+import { EARLIER_COMMANDS, type Wait } from '../session/wait.ts';
 
 /** Documents that one entry deletes. */
 const BATCH_KEYS = 500;
 
 interface DriverHost {
   readonly groups: Pick<Groups, 'sessions' | 'store'>;
+  readonly waiting: { hold(session: Session, args: Args, wait: Wait): boolean };
   later(work: () => void): void;
 }
 
@@ -40,7 +42,7 @@ export function drive(
     command.usesIndex === 'contents' && !session.isStandalone && view !== null && !isApart;
   if (!drops && !spreads) return false;
   if (session.pending > 0) {
-    session.holdUntilIdle(args);
+    host.waiting.hold(session, args, EARLIER_COMMANDS);
     return true;
   }
   const { name, user, isNode, protocol } = session;

@@ -9,7 +9,7 @@ import type { Args } from '../../resp/args.ts';
 import { ErrorReply, isError } from '../../resp/reply.ts';
 import { lockWaitTime } from '../groups/cross-group/lock-queue.ts';
 import type { Shared } from '../node/shared.ts';
-import type { Session } from '../session/session.ts';
+import type { Wait } from '../session/wait.ts';
 
 /** A turn indexes changed keys for up to this long, and then builds. Each slice also has a limit in keys. */
 const CHANGES_MICROSECONDS = 10_000;
@@ -26,14 +26,12 @@ const NO_ROOM = new ErrorReply(
   'OOM the memory is too full to build the index. Delete keys, or drop the index',
 );
 
-interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings'> {
+interface IndexerHost extends Pick<Shared, 'world' | 'events' | 'settings' | 'waiting'> {
   readonly backpressure: { awaitsIndexes: boolean };
   readonly facts: { readonly memory: { readonly isExhausted: boolean; look(): void } };
 }
 
-interface Held {
-  readonly calls: readonly Call[];
-  readonly deadline: number;
+interface IndexWait extends Wait {
   /** The last entry before it that may define its index. Later ones could keep it waiting forever. */
   readonly after: number;
 }
@@ -52,8 +50,6 @@ interface IndexRequest {
 /** Keeps this node's indexes up to date in slices, and holds searches until theirs is built. */
 export class Indexer {
   readonly #host: IndexerHost;
-  /** A connection has one held command. */
-  readonly #held: Map<Session, Held> = new Map();
   /** The revision of the system keyspace at which it had no index. */
   #idleAt = -1;
   /** The last entry that this leader has appended to change a definition. */
@@ -67,10 +63,8 @@ export class Indexer {
     this.#host = host;
     host.events.turnEnded.add((replica) => {
       if (replica.keyspace.programs.revision !== this.#idleAt) this.#work(replica);
-      if (this.#held.size > 0) this.#release(replica);
+      host.waiting.wake('index');
     });
-    host.events.memberTick.add((replica) => this.#release(replica));
-    host.events.sessionClosed.add((session) => this.#held.delete(session));
     host.events.loaded.add(() => {
       this.#idleAt = -1;
     });
@@ -79,36 +73,29 @@ export class Indexer {
     });
   }
 
-  /** On the leader. Undefined: the command may run. `held`: it is dispatched again later. */
-  admit(
-    replica: Replica,
-    session: Session,
-    call: Call,
-    sent: Args,
-  ): ErrorReply | 'held' | undefined {
-    if (isError(call.request)) return undefined;
+  /** On the leader. Returns null if the command may run. `last` is the wait that it comes from. */
+  admit(replica: Replica, call: Call, last: Partial<IndexWait> | undefined): IndexWait | null {
+    if (isError(call.request)) return null;
     const calls = stepsOf(call);
-    const earlier = this.#held.get(session);
-    this.#held.delete(session);
     // A refused command has made no entry.
     this.#definedAt = Math.min(this.#definedAt, replica.raft.last);
-    const after = Math.min(earlier?.after ?? this.#definedAt, this.#definedAt);
+    const after = Math.min(last?.after ?? this.#definedAt, this.#definedAt);
     if (!this.#mustWait(replica, calls, after)) {
       if (calls.some(defines)) this.#definedAt = replica.raft.last + 1;
-      return undefined;
+      return null;
     }
-    const now = this.#host.world.clock.monotonic();
-    const deadline =
-      earlier?.deadline ?? now + calls.reduce(shorterWait, lockWaitTime(this.#host.settings));
-    if (now >= deadline && this.#host.facts.memory.isExhausted) return NO_ROOM;
-    if (now >= deadline)
-      return new ErrorReply(
-        `LOADING the index is being built, with ${backlogFor(replica, calls, 0)} keys to go. Try again later`,
-      );
-    this.#held.set(session, { deadline, calls, after });
-    if (session.remote === null) session.transport.hold(sent);
-    else session.remote.park(sent);
-    return 'held';
+    const timeout = calls.reduce(shorterWait, lockWaitTime(this.#host.settings));
+    const building = new ErrorReply(
+      `LOADING the index is being built, with ${backlogFor(replica, calls, 0)} keys to go. Try again later`,
+    );
+    return {
+      kind: 'wait',
+      reason: 'index',
+      after,
+      isOver: () => !replica.servesReads || !this.#mustWait(replica, calls, after),
+      hasExpired: (waited) => waited >= timeout,
+      error: this.#host.facts.memory.isExhausted ? NO_ROOM : building,
+    };
   }
 
   #mustWait(replica: Replica, calls: readonly Call[], after: number): boolean {
@@ -143,21 +130,6 @@ export class Indexer {
     const hasWorked = index.step();
     this.#noteSize(others + index.bytes);
     return hasWorked;
-  }
-
-  #release(replica: Replica): void {
-    const now = this.#host.world.clock.monotonic();
-    for (const [session, held] of [...this.#held]) {
-      if (
-        replica.servesReads &&
-        now < held.deadline &&
-        this.#mustWait(replica, held.calls, held.after)
-      )
-        continue;
-      if (session.remote === null) session.transport.release();
-      else session.remote.unpark();
-      if (this.#held.get(session) === held) this.#held.delete(session);
-    }
   }
 
   #work({ keyspace, snapshots, turns }: Replica): void {

@@ -15,6 +15,7 @@ import type { Socket, SocketEvents, Timer, World } from '../../world/world.ts';
 import { canonicalCommand } from './client-names.ts';
 import type { PortHandler } from './port.ts';
 import type { Session, Transport } from './session.ts';
+import { EARLIER_COMMANDS } from './wait.ts';
 
 export interface ConnectionSettings {
   readonly protoMaxBulkLen: number;
@@ -414,10 +415,6 @@ export class Connection implements Transport, SocketEvents {
       else this.close();
       return;
     }
-    if (session.resumes) {
-      session.resumes = false;
-      this.release();
-    }
     if (this.#waits) this.proceed();
   }
 
@@ -463,7 +460,8 @@ export class Connection implements Transport, SocketEvents {
   #lingers(): boolean {
     const { session } = this;
     const isForwarding = session.groupLane?.isIdle === false;
-    const isInLine = this.#held !== null && (session.pending > 0 || session.resumes);
+    const isInLine =
+      this.#held !== null && (session.pending > 0 || session.waiter?.wait === EARLIER_COMMANDS);
     // What a blocking command has taken here goes back only if the session is known to be gone.
     if (!isForwarding && (!isInLine || session.blockedOn !== null)) return false;
     if (session.unsent !== null || this.role !== 'client') return false;

@@ -42,7 +42,6 @@ export class ExecReceiver implements Receiver {
   receive(reply: Reply): Reply {
     const session = this.#session;
     session.isExecuting = false;
-    session.resumes = true;
     const steps = decoded(reply);
     if (!Array.isArray(steps)) return steps;
     this.#steps = steps;

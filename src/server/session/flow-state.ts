@@ -4,6 +4,7 @@ import { MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { ClientState } from './client-state.ts';
 import type { RemoteClient } from './observation.ts';
 import type { ReplyKind } from './reply-room.ts';
+import type { Waiter } from './wait.ts';
 
 /** The session's commands that another node runs. */
 export interface RelayLane {
@@ -48,8 +49,8 @@ export class FlowState extends ClientState {
   groupLane: RelayLane | null = null;
   /** An EXEC that also runs commands here is under way: later commands wait. */
   isExecuting = false;
-  /** What a held command waited for has arrived: {@link Transport.flush} retries it. */
-  resumes = false;
+  /** Set by the waiting list. */
+  waiter: Waiter | null = null;
   /** Of the reply that is being encoded. */
   replyKind: ReplyKind = 'read';
 }

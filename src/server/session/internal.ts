@@ -24,7 +24,6 @@ export class BlockReceiver implements Receiver {
 
   receive(reply: Reply): Reply {
     this.#session.isExecuting = false;
-    this.#session.resumes = true;
     this.#session.blockedOn = null;
     const { hasWaited } = this.#pending;
     this.#session.hasWaited = hasWaited;
@@ -67,7 +66,6 @@ export class LoginReceiver implements Receiver {
 
   receive(reply: Reply): Reply {
     this.#session.isExecuting = false;
-    this.#session.resumes = true;
     return reply;
   }
 }

@@ -1,5 +1,4 @@
 import type { EntryHeader } from '../../replica/entry-header.ts';
-import type { Args } from '../../resp/args.ts';
 
 // The bits of `PendingReply.observation`. They are fixed when a command arrives, because its client
 // may change modes before it runs, and they travel with a proxied command.
@@ -50,8 +49,5 @@ export interface RemoteClient {
   readonly isAbandoned: boolean;
   /** Refuses the command that is being dispatched, and those behind it: its node sends them again. */
   bounce(): void;
-  /** Keeps the present command until {@link unpark}. Unlike a held one, it stops no other client. */
-  park(args: Args): void;
-  unpark(): void;
   report(event: ClientEvent): void;
 }

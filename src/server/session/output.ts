@@ -7,11 +7,13 @@ export class Output {
   readonly #world: World;
   /** Called after the clients, for data that leaves by other ways. */
   readonly #after: () => void;
+  readonly #waiting: { flushed(session: Session): void };
   readonly #dirty = new Queue<Session>();
   #scheduled = false;
   #isExpected = false;
 
-  constructor(world: World, after: () => void) {
+  constructor(world: World, waiting: { flushed(session: Session): void }, after: () => void) {
+    this.#waiting = waiting;
     this.#world = world;
     this.#after = after;
   }
@@ -44,6 +46,7 @@ export class Output {
     for (let session = this.#dirty.shift(); session !== undefined; session = this.#dirty.shift()) {
       session.isDirty = false;
       if (!session.gone) session.transport.flush(session);
+      if (session.waiter !== null) this.#waiting.flushed(session);
     }
     this.#isExpected = false;
     this.#after();

@@ -25,6 +25,7 @@ export class OwnSession implements Transport {
     this.#session ??= this.#host.newSession(this);
     this.#session.isNode = true;
     this.#session.db = db;
+    this.#session.commands++;
     this.#host.dispatchOwn(this.#session, args, this.#receive);
   }
 
@@ -35,14 +36,12 @@ export class OwnSession implements Transport {
   release(): void {
     const args = this.#held;
     this.#held = null;
-    if (args !== null && this.#session !== null) this.run(args, this.#session.db);
+    if (args !== null && this.#session !== null)
+      this.#host.dispatchOwn(this.#session, args, this.#receive);
   }
 
   flush(session: Session): void {
     session.out.reset();
-    if (!session.resumes) return;
-    session.resumes = false;
-    this.release();
   }
 
   close(): void {}

@@ -1,5 +1,5 @@
+import type { Args } from '../../resp/args.ts';
 import type { Reply } from '../../resp/reply.ts';
-import type { Holder } from './holder.ts';
 import type { ReplyRoom } from './reply-room.ts';
 
 // The classes of session.ts are type parameters here, so that the two files do not import each other.
@@ -34,7 +34,11 @@ export interface HostOf<Session, PendingReply> {
 }
 
 /** How a session's replies leave: a socket, or a frame to the node that relays for a client. */
-export interface TransportOf<Session> extends Holder {
+export interface TransportOf<Session> {
+  /** Keeps the command being dispatched, and dispatches nothing behind it. Only the waiting list calls this. */
+  hold(args: Args): void;
+  /** Dispatches that command again, and goes on if it need not wait any more. */
+  release(): void;
   flush(session: Session): void;
   /** Output has grown that cannot be flushed yet. */
   activate?(): void;

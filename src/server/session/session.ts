@@ -14,7 +14,6 @@ import type { LocalSession } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
-import type { Args } from '../../resp/args.ts';
 import { ReplyWriter, replyBytes } from '../../resp/encoder.ts';
 import { EncodedReply, isError, NO_REPLY, type Reply } from '../../resp/reply.ts';
 import { NO_SLOT } from '../../slots/key-slot.ts';
@@ -55,7 +54,6 @@ export class Session extends FlowState implements LocalSession {
   #texts: SharedTexts | null = null;
   /** Position of the first command that was dropped; 0: none was. */
   #gap = 0;
-  #awaitsIdle = false;
   /** Pending commands after which no more are read. */
   #window = MAX_PENDING_COMMANDS;
   /** Where each reply in `out` ends, for a transport that sends them one by one. */
@@ -153,12 +151,6 @@ export class Session extends FlowState implements LocalSession {
 
   enqueue(pending: PendingReply): void {
     this.#queue.push(pending);
-  }
-
-  /** Dispatches this command again when all earlier ones are answered. */
-  holdUntilIdle(args: Args): void {
-    this.#awaitsIdle = true;
-    this.transport.hold(args);
   }
 
   /** For a command that another node answers. */
@@ -288,11 +280,7 @@ export class Session extends FlowState implements LocalSession {
 
   #answer(pending: PendingReply, reply: Reply): void {
     this.#queue.shift();
-    if (this.#queue.length === 0) {
-      this.#window = MAX_PENDING_COMMANDS;
-      this.resumes ||= this.#awaitsIdle;
-      this.#awaitsIdle = false;
-    }
+    if (this.#queue.length === 0) this.#window = MAX_PENDING_COMMANDS;
     if (this.#texts !== null && this.#queue.first?.state !== REPLY_READY) this.#texts = null;
     this.pushed -= pending.pushed;
     const isDropped = this.#gap !== 0 && pending.order >= this.#gap;

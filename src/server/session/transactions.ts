@@ -1,7 +1,7 @@
 import { readStrings } from '../../commands/args.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import type { CommandTable } from '../../commands/command-table.ts';
-import { DEFERRED, type Deferred, type LocalTransactions } from '../../commands/local.ts';
+import type { Deferred, LocalTransactions } from '../../commands/local.ts';
 import { publishes } from '../../commands/pubsub/publish.ts';
 import type { Step } from '../../commands/step.ts';
 import {
@@ -20,6 +20,7 @@ import { Internal } from './internal.ts';
 import type { Receiver } from './receiver.ts';
 import type { Session } from './session.ts';
 import { Transaction } from './transaction.ts';
+import { AFTER_EARLIER_COMMANDS } from './wait.ts';
 import { MAX_WATCHED_BYTES, Watches } from './watches.ts';
 
 const TOO_MANY = new ErrorReply(
@@ -28,14 +29,12 @@ const TOO_MANY = new ErrorReply(
 
 /** Receives the versions that one WATCH asked for. */
 class WatchReceiver implements Receiver {
-  readonly #session: Session;
   readonly #watches: Watches;
   readonly #db: number;
   readonly #keys: readonly string[];
   readonly #epoch: number;
 
   constructor(session: Session, watches: Watches, keys: readonly string[]) {
-    this.#session = session;
     this.#watches = watches;
     this.#db = session.db;
     this.#keys = keys;
@@ -45,7 +44,6 @@ class WatchReceiver implements Receiver {
 
   receive(reply: Reply): Reply {
     this.#watches.pending--;
-    this.#session.resumes = true;
     const versions = decoded(reply);
     const isCurrent = this.#watches.epoch === this.#epoch;
     const error = isError(versions) ? versions : isCurrent ? this.#keep(versions) : null;
@@ -118,17 +116,14 @@ export class Transactions implements LocalTransactions {
     });
   }
 
-  exec(session: Session, args: Args): Reply | Deferred {
+  exec(session: Session): Reply | Deferred {
     const { transaction, watches } = session;
     if (transaction === null) return EXEC_WITHOUT_MULTI;
     if (transaction.isAborted) {
       session.forgetTransaction();
       return ABORTED;
     }
-    if (watches !== null && watches.pending > 0) {
-      session.transport.hold(args);
-      return DEFERRED;
-    }
+    if (watches !== null && watches.pending > 0) return AFTER_EARLIER_COMMANDS;
     if (watches?.hasFailed === true) {
       session.forgetTransaction();
       return ABORTED;

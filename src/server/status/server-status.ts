@@ -58,8 +58,8 @@ export function memoryStatus({ world, settings, node, facts }: StatusSource): Me
 }
 
 export function clientsStatus(source: StatusSource): ClientsStatus {
-  const { clients, settings, held, node, pubsub, dispatcher } = source;
-  let blocked = (node.replica?.blocked.facts().clients ?? 0) + dispatcher.pause.count;
+  const { clients, settings, waiting, node, pubsub } = source;
+  let blocked = (node.replica?.blocked.facts().clients ?? 0) + waiting.count('pause');
   let subscribed = 0;
   let maxInputBuffer = 0;
   let maxOutputBuffer = 0;
@@ -76,8 +76,8 @@ export function clientsStatus(source: StatusSource): ClientsStatus {
     blocked,
     subscribed,
     tracking: pubsub.tracking.counts().clients,
-    held: held.count,
-    slowed: source.backpressure.count,
+    held: waiting.count('leader', 'slot-map'),
+    slowed: waiting.count('backpressure'),
     maxInputBuffer,
     maxOutputBuffer,
   };

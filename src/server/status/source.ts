@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ids.ts';
 import type { Access } from '../access/access.ts';
-import type { ElectionHold } from '../dispatch/election-hold.ts';
 import type { NodeFacts } from '../dispatch/facts.ts';
 import type { Pause } from '../dispatch/pause.ts';
+import type { WaitingList } from '../dispatch/waiting.ts';
 import type { Groups } from '../groups/groups.ts';
 import type { FoundingGuard } from '../node/bootstrap/founding-guard.ts';
 import type { CopyGuard } from '../node/copies/copy-guard.ts';
@@ -24,8 +24,7 @@ export interface StatusSource extends Shared {
   readonly witnesses: {
     readonly hosted: { all(): readonly { node: Shared['node'] | undefined }[] };
   };
-  readonly backpressure: { readonly count: number };
-  readonly held: ElectionHold;
+  readonly waiting: WaitingList;
   readonly facts: NodeFacts;
   readonly proxy: ProxyClient;
   readonly pubsub: Exchange;

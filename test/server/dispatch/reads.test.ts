@@ -3,6 +3,7 @@ import { dataCommands } from '../../../src/commands/data-commands.ts';
 import { Args } from '../../../src/resp/args.ts';
 import { REPLY_OF_READ } from '../../../src/server/session/reply-state.ts';
 import { PendingReply, Session, type Transport } from '../../../src/server/session/session.ts';
+import { EARLIER_COMMANDS } from '../../../src/server/session/wait.ts';
 import { Simulation } from '../../sim/machine/sim-world.ts';
 import { SimCluster } from '../../sim/sim-cluster.ts';
 import { formed, send } from '../../support/sent.ts';
@@ -46,10 +47,7 @@ t.test('a command behind reads that are given up goes on', async (t) => {
   let released = 0;
   const transport: Transport = {
     ...NOWHERE,
-    flush: (session) => {
-      if (session.resumes) released++;
-      session.resumes = false;
-    },
+    release: () => released++,
   };
   const session = new Session({
     id: 99,
@@ -61,6 +59,7 @@ t.test('a command behind reads that are given up goes on', async (t) => {
   const pending = new PendingReply(session, REPLY_OF_READ);
   session.enqueue(pending);
   server.reads.wait(session);
+  server.waiting.hold(session, null, EARLIER_COMMANDS);
   server.reads.park(0);
   cluster.simulation.run(cluster.simulation.now + 10);
   t.equal(session.pending, 0, 'they are answered');

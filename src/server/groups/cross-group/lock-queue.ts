@@ -6,7 +6,6 @@ import { answer, isPart, OUTCOME, type PartRequest } from '../../../commands/cro
 import type { OutcomeRequest } from '../../../commands/cross-group/outcome.ts';
 import { claimOf, slotsOfPart } from '../../../commands/cross-group/part-reader.ts';
 import { SLOT_LOCKED } from '../../../commands/cross-group/scope.ts';
-import { notRun } from '../../../commands/cross-group/verdict.ts';
 import { LOAD_STEP } from '../../../commands/load/load-entry.ts';
 import type { Replica } from '../../../replica/replica.ts';
 import type { Args } from '../../../resp/args.ts';
@@ -17,6 +16,7 @@ import { type Timing, timeOfPart } from '../../../slots/commit/time.ts';
 import type { SlotRange } from '../../../slots/ranges.ts';
 import { clientCommands } from '../../observe/carried.ts';
 import type { Session } from '../../session/session.ts';
+import type { Wait } from '../../session/wait.ts';
 import type { GroupsHost } from '../host.ts';
 import { LEVEL_TOO_LOW } from './caller.ts';
 import { isPlain, Reach } from './reach.ts';
@@ -41,36 +41,38 @@ interface Request extends Claim {
 interface Waiter extends Request {
   /** It waits for a lock that is older than its timeout, so others need not stay behind it. */
   isStuck: boolean;
-  readonly session: Session;
-  readonly since: number;
+  /** Rises in the order of arrival. */
+  readonly order: number;
 }
+
+type LockWait = Wait & Pick<Waiter, 'order'>;
+type Refusal = { readonly kind: 'refuse'; readonly reply: Reply };
+type LockQueueHost = Pick<GroupsHost, 'table' | 'settings' | 'events' | 'waiting' | 'now'>;
+
+const refuse = (reply: Reply): Refusal => ({ kind: 'refuse', reply });
 
 export interface Arriving {
   readonly command: DataCommand | LocalCommand;
   readonly args: Args;
-  /** What is kept if it waits. */
-  readonly sent: Args;
   readonly slot: number;
   readonly isRead: boolean;
 }
 
-/** On a leader: commands that wait for locked slots, in the order of their arrival. */
+/** On a leader: decides which commands wait for locked slots, and which of them go first. */
 export class LockQueue {
-  readonly #host: GroupsHost;
+  readonly #host: LockQueueHost;
   readonly #reach: Reach;
   /** Locks count from the moment that they are appended, so that no command follows one in the log. */
   #appended: LockTable<Claim & { readonly index: number }> = new LockTable();
-  #waiting: LockTable<Waiter> = new LockTable();
+  readonly #waiting: LockTable<Waiter> = new LockTable();
   /** Pieces of moves. Their sources send only a few at a time. */
   readonly #pieces: { readonly since: number; readonly append: () => void }[] = [];
   /** Elements that go back to their keys. There is at most one entry for each blocked client. */
   #requeues: LockTable<Claim & { readonly append: () => void }> = new LockTable();
-  readonly #bySession: WeakMap<Session, Waiter> = new WeakMap();
   /** Locks whose outcome is appended. An entry behind it does not meet them. */
   #ending: WeakSet<Lock> = new WeakSet();
   readonly #lasts = (lock: Lock): boolean => !this.#ending.has(lock);
   #lookedAt = 0;
-  #isRefusing = false;
   /** Slots that a move is about to release. They get no new locks. */
   draining: readonly SlotRange[] = [];
   /** When each backup's pause ends. */
@@ -78,7 +80,7 @@ export class LockQueue {
   /** Commands that have had to wait. */
   waits = 0;
 
-  constructor(host: GroupsHost) {
+  constructor(host: LockQueueHost) {
     this.#host = host;
     this.#reach = new Reach(host.table);
     host.events.turnEnded.add((replica) => {
@@ -118,48 +120,52 @@ export class LockQueue {
     return keyspace.crossGroup.ledger.hasLocks || this.#appended.size > 0 || isOfProtocol(command);
   }
 
-  /** Undefined: the command may run now. `held`: it is dispatched again later. Anything else is its reply. */
+  /** Returns null if the command may run now. `last` is the wait that it comes from. */
   admit(
     replica: Replica,
-    session: Session,
     arriving: Arriving,
     parsed: unknown,
-  ): Reply | undefined {
-    const { command, sent } = arriving;
+    last: Partial<LockWait> | undefined,
+  ): LockWait | Refusal | null {
+    const { command } = arriving;
     const { keyspace } = replica;
-    if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return LEVEL_TOO_LOW;
-    if (isError(parsed)) return undefined;
-    // A session also repeats its held command when an earlier one is answered.
-    const earlier = this.#bySession.get(session);
-    if (earlier !== undefined) this.#waiting.delete(earlier);
-    this.#bySession.delete(session);
+    if (isOfProtocol(command) && keyspace.level <= SECOND_LEVEL) return refuse(LEVEL_TOO_LOW);
+    if (isError(parsed)) return null;
     const part = isPart(command.name) ? (parsed as PartRequest) : null;
     // Members of release 0.3 could not read its entry. Its coordinator notices the level, and tries again.
     if (part?.head.timing !== undefined && keyspace.level < FOURTH_LEVEL)
-      return answer('fenced', { reason: 'error' });
+      return refuse(answer('fenced', { reason: 'error' }));
     if (part?.head.call === 'prepare' && !part.head.isShared && this.isPaused)
-      return answer('busy', { reason: 'paused' });
+      return refuse(answer('busy', { reason: 'paused' }));
     const request =
       part === null
         ? this.#requestOf(replica, arriving)
         : requestOfPart(replica, part, arriving.isRead);
-    if (!this.#isBlocked(replica, request)) return undefined;
+    const order = last?.order ?? this.waits + 1;
+    if (!this.#isBlocked(replica, request, order)) return null;
     const isStuck = this.#isStuck(replica, request);
-    if (isStuck && request.holdsLocks) return answer('busy', { reason: 'stuck' });
-    if (!request.mayWait) return answer('busy');
-    if (this.#isRefusing || this.#waiting.size >= LIMITS.lockWaiters)
-      return notRun(command, SLOT_LOCKED);
-    this.waits++;
-    const waiter = Object.assign(request, {
-      session,
-      isStuck,
-      since: earlier?.since ?? this.#host.now(),
-    });
-    this.#waiting.add(waiter);
-    this.#bySession.set(session, waiter);
-    if (session.remote === null) session.transport.hold(sent);
-    else session.remote.park(sent);
-    return 'held';
+    if (isStuck && request.holdsLocks) return refuse(answer('busy', { reason: 'stuck' }));
+    if (!request.mayWait) return refuse(answer('busy'));
+    if (order > this.waits) this.waits = order;
+    return this.#waitOf(replica, Object.assign(request, { isStuck, order }));
+  }
+
+  #waitOf(replica: Replica, waiter: Waiter): LockWait {
+    const isFull = this.#waiting.size >= LIMITS.lockWaiters;
+    return {
+      kind: 'wait',
+      reason: 'lock',
+      order: waiter.order,
+      began: () => this.#waiting.add(waiter),
+      ended: () => this.#waiting.delete(waiter),
+      isOver: () => {
+        waiter.isStuck = this.#isStuck(replica, waiter);
+        if (!replica.isLeader || (waiter.isStuck && waiter.holdsLocks)) return true;
+        return !this.#isBlocked(replica, waiter, waiter.order);
+      },
+      hasExpired: (waited) => isFull || waited >= lockWaitTime(this.#host.settings),
+      error: SLOT_LOCKED,
+    };
   }
 
   #requestOf(replica: Replica, arriving: Arriving): Request {
@@ -245,7 +251,7 @@ export class LockQueue {
     return clientCommands(args).some((step) => this.#host.table.lookup(step)?.emptiesDatabases);
   }
 
-  #isBlocked({ keyspace, clock }: Replica, request: Request): boolean {
+  #isBlocked({ keyspace, clock }: Replica, request: Request, order: number): boolean {
     const { ledger } = keyspace.crossGroup;
     const { id, isRead, fixed } = request;
     const time = clock.read();
@@ -258,7 +264,8 @@ export class LockQueue {
     if (this.#requeues.conflict(request) !== undefined) return true;
     if (request.slots === 'all' && this.#pieces.length > 0) return true;
     const isDraining = this.draining.length > 0 && touches(request, this.draining);
-    return isDraining || this.#waiting.conflict(request, undefined, isAdvancing) !== undefined;
+    const goesFirst = (other: Waiter): boolean => other.order < order && !other.isStuck;
+    return isDraining || this.#waiting.conflict(request, undefined, goesFirst) !== undefined;
   }
 
   #isStuck({ keyspace, clock }: Replica, request: Request): boolean {
@@ -273,25 +280,7 @@ export class LockQueue {
       if (lock.index <= replica.applied) this.#appended.delete(lock);
     this.#appendPieces(replica);
     this.#appendRequeues(replica);
-    if (this.#waiting.size === 0) return;
-    const waiters = this.#waiting.all();
-    this.#waiting = new LockTable();
-    const limit = this.#host.now() - lockWaitTime(this.#host.settings);
-    for (const waiter of waiters) {
-      const { session, since } = waiter;
-      if (session.gone || this.#bySession.get(session) !== waiter) continue;
-      waiter.isStuck = this.#isStuck(replica, waiter);
-      const mayStay = since > limit && !(waiter.isStuck && waiter.holdsLocks);
-      if (replica.isLeader && mayStay && this.#isBlocked(replica, waiter)) {
-        this.#waiting.add(waiter);
-        continue;
-      }
-      this.#bySession.delete(session);
-      this.#isRefusing = since <= limit;
-      if (session.remote === null) session.transport.release();
-      else session.remote.unpark();
-      this.#isRefusing = false;
-    }
+    this.#host.waiting.wake('lock');
   }
 }
 
@@ -318,10 +307,6 @@ function requestOfPart({ keyspace }: Replica, part: PartRequest, isRead: boolean
   return timing?.isFixed === true
     ? { ...request, slots: [], fixed: timing, mayWait: true }
     : request;
-}
-
-function isAdvancing({ isStuck }: Waiter): boolean {
-  return !isStuck;
 }
 
 function isOfProtocol({ name }: DataCommand | LocalCommand): boolean {

@@ -106,7 +106,7 @@ export class Definitions {
       this.#host.access.refresh();
       this.isComplete = true;
       this.#recipients.clear();
-      this.#host.held.retry();
+      this.#host.waiting.wake('slot-map');
     } else if (!isLeader) return;
     else if (keyspace.slots === this.#seen && stampsVersion(keyspace) === this.#catalog?.version)
       return;

@@ -37,14 +37,12 @@ export class BorrowedSession implements Transport {
       this.#host.dispatchOwn(Object.assign(this.session, next.identity), next.args, next.receive);
       if (this.#isHeld) return;
       this.#queue.shift();
+      this.session.commands++;
     }
   }
 
   flush(session: Session): void {
     session.out.reset();
-    if (!session.resumes) return;
-    session.resumes = false;
-    this.release();
   }
 
   close(): void {}

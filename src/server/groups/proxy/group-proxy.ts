@@ -132,7 +132,6 @@ export class GroupProxy {
       for (const group of lane.groups)
         this.#links.get(group)?.tell(FRAME_PROXY_CLOSE, [session.id]);
     // Its commands that waited for the forwarded ones may go on.
-    session.resumes = true;
     session.host.dirty(session);
   }
 

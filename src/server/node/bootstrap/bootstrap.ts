@@ -39,7 +39,6 @@ interface InitRequest {
 }
 
 export interface BootstrapHost extends MembersHost {
-  readonly held: { retry(): void };
   readonly isStopping: boolean;
   /** Stops the server with an error. */
   unfit(why: string): void;
@@ -131,7 +130,7 @@ export class Bootstrap {
   }
 
   #init(): void {
-    const { node, logger, held, settings } = this.#server;
+    const { node, logger, waiting, settings } = this.#server;
     const setting = settings.standalone ? 'standalone' : 'raft.init';
     node.isAboutToInit = false;
     const { objection } = this.guard;
@@ -151,7 +150,7 @@ export class Bootstrap {
           );
       });
     }
-    held.retry();
+    waiting.wake('leader');
   }
 
   /** Returns whether this node has an id to offer. */

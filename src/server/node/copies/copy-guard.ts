@@ -23,7 +23,6 @@ const STEPS: string =
   'empty, and link several groups with balsa-admin cluster create';
 
 interface CopyGuardHost extends Shared {
-  readonly held: { retry(): void };
   readonly isStopping: boolean;
   reopen(why: string): void;
   unfit(why: string): void;
@@ -198,7 +197,7 @@ export class CopyGuard {
   }
 
   #refuse(stored: StoredMember, why: string): void {
-    const { node, logger, held } = this.#host;
+    const { node, logger, waiting } = this.#host;
     const failure = node.markers.mark('copied');
     const cause = `is refused, because its files are a copy of those of node ${stored.id}: ${why}. ${STEPS}`;
     this.#problem =
@@ -207,7 +206,7 @@ export class CopyGuard {
     this.refusal = new ErrorReply(`CLUSTERDOWN this node ${cause}`);
     logger.warning(`This node ${this.#problem}`);
     if (failure !== null) logger.warning(`A restart would forget this refusal: ${failure}`);
-    held.retry();
+    waiting.wake('leader');
     this.#remind(stored);
   }
 
