@@ -35,8 +35,18 @@ export interface LocalTransactions {
 
 export type ReplyMode = 'on' | 'off' | 'skip-next';
 
+/** What a client has chosen, by its port and its commands, that decides where its commands go. */
+export interface ModeChoices {
+  /** It has asked for the nodes of the cluster, so it understands MOVED. */
+  readonly knowsCluster: boolean;
+  /** It sees the cluster as one standalone master: see `raft.standalone-port`. */
+  readonly isStandalone: boolean;
+  /** READONLY was sent: this connection accepts the data of a follower. */
+  readonly readOnly: boolean;
+}
+
 /** The connection that sent the command. */
-export interface LocalSession {
+export interface LocalSession extends ModeChoices {
   /** Among the sessions of this process. */
   readonly id: number;
   /** As CLIENT ID shows it: unique in the cluster. */
@@ -53,16 +63,11 @@ export interface LocalSession {
   readonly isUnidentified?: boolean;
   /** Of its last login, even if its user needed none. */
   passwordHash?: string;
-  /** It has asked for the nodes of the cluster. */
-  knowsCluster: boolean;
-  /** It sees the cluster as one standalone master: see `raft.standalone-port`. */
-  isStandalone: boolean;
   /** Its connection is encrypted. */
   readonly isSecure: boolean;
   /** It has logged in with the password for nodes, if there is one. */
   isNode: boolean;
-  /** READONLY was sent: this connection accepts the data of a follower. */
-  readOnly: boolean;
+  updateMode(changes: Partial<ModeChoices>): void;
   replyMode: ReplyMode;
   /** How it hears of changes to what it has read; null: not at all. */
   readonly tracking: {

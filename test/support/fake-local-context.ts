@@ -51,6 +51,7 @@ class FakeSession implements LocalSession {
   authenticated = true;
   isNode = false;
   readOnly = false;
+  updateMode = (changes) => Object.assign(this, changes);
   subscriptions = null;
   tracking = null;
   replyMode: ReplyMode = 'on';

@@ -42,7 +42,7 @@ export function isAlive(node: ClusterNode): boolean {
 
 /** As this client sees it. */
 export function clusterLayout({ node, session }: LocalContext): Layout | ErrorReply {
-  session.knowsCluster = true;
+  session.updateMode({ knowsCluster: true });
   return layoutOf(node, session.isSecure);
 }
 

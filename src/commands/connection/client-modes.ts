@@ -76,7 +76,8 @@ export const clientCapa: LocalCommand = {
   complexity: 'O(1)',
   syntax: 'capability [capability ...]',
   run({ session }, args) {
-    for (let i = 2; i < args.count; i++) if (args.is(i, 'BALSA')) session.isStandalone = false;
+    for (let i = 2; i < args.count; i++)
+      if (args.is(i, 'BALSA')) session.updateMode({ isStandalone: false });
     return OK;
   },
 };

@@ -14,7 +14,7 @@ export const readonly: LocalCommand = {
   syntax: '',
   categories: ['connection'],
   run({ session }) {
-    session.readOnly = true;
+    session.updateMode({ readOnly: true });
     return OK;
   },
 };
@@ -31,7 +31,7 @@ export const readwrite: LocalCommand = {
   syntax: '',
   categories: ['connection'],
   run({ session }) {
-    session.readOnly = false;
+    session.updateMode({ readOnly: false });
     return OK;
   },
 };

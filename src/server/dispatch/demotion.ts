@@ -73,18 +73,15 @@ export class Demotion {
 
   /** The client is told MOVED. If it has taken this node for the leader, it is disconnected soon. */
   redirected(session: Session): void {
-    const { isServed, knowsCluster, readOnly, transport } = session;
+    const { isServed, mode } = session;
     const mayBeMisled =
       isServed || this.#isChecked || this.#host.now() < this.#deposedAt + BALANCER_GRACE;
-    if (session.isStandalone) return;
-    if (!mayBeMisled || knowsCluster || readOnly || transport.kind !== 'socket') return;
-    this.#closeSoon([session]);
+    if (mayBeMisled && mode.expectsLeader) this.#closeSoon([session]);
   }
 
   #dismissAll(): void {
     const plain = [...this.#host.clients.all()].filter(
-      ({ role, session }) =>
-        role === 'client' && !session.knowsCluster && !session.readOnly && !session.isStandalone,
+      ({ role, session }) => role === 'client' && session.mode.expectsLeader,
     );
     for (const connection of plain) connection.sendAway();
     this.#closeSoon(plain.map(({ session }) => session));

@@ -302,7 +302,7 @@ export class Dispatcher {
       return;
     }
     assert(wait.error !== undefined, 'a dataset command that is given up gets an error');
-    const isProxied = session.isStandalone || this.#host.settings.raftFollowerProxy;
+    const isProxied = session.mode.proxies === 'all';
     // Workers exit on an error from a blocking command, but survive a lost connection.
     if (task.waits && session.remote !== null) session.remote.bounce();
     else if (task.waits && isProxied && !session.knowsCluster) session.closeAfterReply();
@@ -422,8 +422,7 @@ export class Dispatcher {
       this.#planner.read(this.#replica(), session, { command, request });
       pending.isRestricted = access.restricts(pending);
     }
-    const mayMove =
-      settings.raftFollowerProxy || session.isStandalone || command.keys === undefined;
+    const mayMove = session.mode.proxies === 'all' || command.keys === undefined;
     if (mayMove && session.transport.kind !== 'proxy') pending.sent = encodeArgs(args);
     reads.prepare(pending, command, args, settings.raftQuorumReads);
     if (command.runsOthers === true && isPing(command.name, request))

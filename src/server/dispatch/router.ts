@@ -170,18 +170,14 @@ export class Router {
     return !reads.needsTime(command, args, session.db) && !lacksIndex(replica, command, args);
   }
 
-  /**
-   * Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. Programs
-   * that know Sentinel send reads to followers, and do not understand MOVED.
-   */
-  #mayProxy(session: Session, command: DataCommand, args: Args): boolean {
-    const { transport, knowsCluster, isStandalone } = session;
-    const { raftFollowerProxy, raftFollowerReads, raftSentinelPort } = this.#host.settings;
-    if (raftFollowerProxy || isStandalone || transport.kind === 'own') return true;
-    if (!knowsCluster && this.#host.demotion.isInGrace) return true;
-    const servesReads = raftFollowerReads || (raftSentinelPort > 0 && !knowsCluster);
-    const isForReplica = servesReads && command.kind === 'read';
-    return isForReplica || getKeys(command, args).length === 0;
+  /** Commands without keys may arrive anywhere: cluster clients do not follow redirects for them. */
+  #mayProxy(
+    { mode: { proxies }, knowsCluster }: Session,
+    command: DataCommand,
+    args: Args,
+  ): boolean {
+    if (proxies === 'all' || (proxies === 'reads' && command.kind === 'read')) return true;
+    return (!knowsCluster && this.#host.demotion.isInGrace) || getKeys(command, args).length === 0;
   }
 
   /**

@@ -107,8 +107,7 @@ export class Writes {
   /** An origin lets this node follow the command to the next leader. Null: its client is told instead. */
   #ownHeader({ keyspace, outcomes, applied }: Replica, pending: PendingReply): EntryHeader | null {
     const { command, session, isPatient } = pending;
-    const isProxied = this.#host.settings.raftFollowerProxy || session.isStandalone;
-    const isFollowed = isProxied || isPatient || session.transport.kind === 'own';
+    const isFollowed = session.mode.proxies === 'all' || isPatient;
     if (!isFollowed || keyspace.level === FIRST_LEVEL || command.kind === 'local') return null;
     const header = new EntryHeader();
     header.node = outcomes.self;

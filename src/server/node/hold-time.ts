@@ -1,6 +1,7 @@
 import type { Settings } from '../../config/settings.ts';
 import { reconnectTime } from '../../replica/links/peer-link.ts';
 import type { Replica } from '../../replica/replica.ts';
+import { nodeProxies } from '../session/mode.ts';
 
 /** Election timeouts that a majority which is back in time gets to elect a leader, split votes included. */
 const ELECTION_GRACE = 4;
@@ -8,10 +9,9 @@ const ELECTION_GRACE = 4;
 /** Whether a command that has waited this many ms for a leader is given up. */
 export function holdHasEnded(replica: Replica | null, settings: Settings, waited: number): boolean {
   const { raftElectionHold, raftElectionTimeout } = settings;
-  const proxies = settings.raftFollowerProxy || settings.raftStandalonePort > 0;
   if (waited < raftElectionHold) return false;
   // A client that follows redirects has other nodes to try.
-  if (replica === null || raftElectionHold === 0 || !proxies) return true;
+  if (replica === null || raftElectionHold === 0 || !nodeProxies(settings)) return true;
   if (isReplaying(replica)) return waited >= raftElectionHold + settings.raftBusyTimeout;
   const isTooLong = waited >= raftElectionHold + ELECTION_GRACE * raftElectionTimeout;
   // A majority that came back at the last moment is not connected yet.

@@ -281,7 +281,7 @@ export class ProxyClient {
   #effectOf({ command, isPatient, session }: PendingReply, { levels }: Replica): Relay['effect'] {
     if (command.kind === 'read' && !isPatient) {
       if (!publishes(command)) return 'none';
-      if (!this.#host.settings.raftFollowerProxy && !session.isStandalone) return 'untraced';
+      if (session.mode.proxies !== 'all') return 'untraced';
     }
     return levels.required > FIRST_LEVEL ? 'traced' : 'untraced';
   }

@@ -26,6 +26,7 @@ import type { Node } from '../node/node.ts';
 import { redirect } from '../node/redirect.ts';
 import type { Execution } from '../observe/execution.ts';
 import type { Clients } from '../session/clients.ts';
+import { nodeProxies } from '../session/mode.ts';
 import type { Session } from '../session/session.ts';
 import { ClusterSubscriptions } from './cluster-subscriptions.ts';
 import { DirectMessages } from './direct-messages.ts';
@@ -169,8 +170,7 @@ export class Exchange implements PubSubEvents {
 
   /** Shard messages cross only for plain clients, who may have subscribed at any node. */
   crossesGroups(kind: Message['kind']): boolean {
-    const { raftFollowerProxy, raftStandalonePort } = this.#server.config.settings;
-    return kind === 'channel' || raftFollowerProxy || raftStandalonePort > 0;
+    return kind === 'channel' || nodeProxies(this.#server.config.settings);
   }
 
   /**

@@ -125,7 +125,7 @@ export class Tracking implements LocalTracking, KeyObserver {
     const earlier = before?.options.prefixes ?? [];
     const added = options.isBroadcast && options.prefixes.length === 0 ? [''] : options.prefixes;
     const prefixes = [...new Set([...earlier, ...added])];
-    session.tracking = new ClientTracking({ ...options, prefixes });
+    session.updateMode({ tracking: new ClientTracking({ ...options, prefixes }) });
     this.#clients.add(session);
     if (options.isBroadcast) this.#broadcast.add(session);
     this.#host.observe(true);
@@ -134,7 +134,8 @@ export class Tracking implements LocalTracking, KeyObserver {
     return new Postponed((done) =>
       changes.follow((failure) => {
         if (failure !== null && before === null) this.end(session);
-        else if (failure !== null && session.tracking !== null) session.tracking = before;
+        else if (failure !== null && session.tracking !== null)
+          session.updateMode({ tracking: before });
         done(failure ?? OK);
       }),
     );
@@ -162,7 +163,7 @@ export class Tracking implements LocalTracking, KeyObserver {
     const hadKeys = this.#table.remove(session);
     if (!this.#clients.delete(session) && !hadKeys) return;
     this.#broadcast.delete(session);
-    session.tracking = null;
+    session.updateMode({ tracking: null });
     this.#news.delete(session);
     if (this.#clients.size + this.#table.clients.size === 0) this.#host.observe(false);
   }

@@ -17,12 +17,10 @@ export class ClientState {
   isUnidentified = false;
   passwordHash = '';
   isSecure = false;
-  /** It has asked for the nodes of the cluster, so it understands MOVED. */
-  knowsCluster = false;
-  /** It sees the cluster as one standalone master: see `raft.standalone-port`. */
-  isStandalone = false;
+  readonly knowsCluster: boolean = false;
+  readonly isStandalone: boolean = false;
   isNode = false;
-  readOnly = false;
+  readonly readOnly: boolean = false;
   replyMode: ReplyMode = 'on';
   noEvict = false;
   noTouch = false;
@@ -38,7 +36,7 @@ export class ClientState {
   /** Null: none. */
   subscriptions: ClientSubscriptions | null = null;
   /** Null: it does not keep what it reads. */
-  tracking: ClientTracking | null = null;
+  readonly tracking: ClientTracking | null = null;
 
   forgetTransaction(): void {
     this.transaction = null;
@@ -57,7 +55,6 @@ export class ClientState {
     this.name = '';
     this.db = 0;
     this.protocol = 2;
-    this.readOnly = false;
     // After CLIENT REPLY SKIP, this very command gets no reply.
     if (this.replyMode === 'off') this.replyMode = 'on';
     this.noEvict = false;

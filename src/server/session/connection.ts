@@ -151,6 +151,7 @@ export class Connection implements Transport, SocketEvents {
 
   /** The settings have changed. */
   reconfigure(): void {
+    this.session.updateMode();
     this.#parser.limits = this.#limits();
   }
 

@@ -1,5 +1,6 @@
 import type { Args } from '../../resp/args.ts';
 import type { Reply } from '../../resp/reply.ts';
+import type { ModeSettings } from './mode.ts';
 import type { ReplyRoom } from './reply-room.ts';
 
 // The classes of session.ts are type parameters here, so that the two files do not import each other.
@@ -23,6 +24,7 @@ export interface HostOf<Session, PendingReply> {
   later(callback: () => void): void;
   /** Added to the id of a session to make it unique in the cluster. */
   readonly clientIdBase: number;
+  readonly settings: ModeSettings;
   readonly facts: { readonly replyRoom: ReplyRoom };
   readonly pubsub: { forget(session: Session): void; readonly tracking: { sendDeferred(): void } };
   /** Answers a command that has changed users. */

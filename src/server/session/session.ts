@@ -10,7 +10,7 @@ import {
 } from '../../base/ids.ts';
 import type { DataCommand, LocalCommand } from '../../commands/command.ts';
 import { withoutReplies } from '../../commands/cross-group/verdict.ts';
-import type { LocalSession } from '../../commands/local.ts';
+import type { LocalSession, ModeChoices } from '../../commands/local.ts';
 import { SharedTexts } from '../../commands/shared-texts.ts';
 import type { EntryHeader } from '../../replica/entry-header.ts';
 import type { Proposal } from '../../replica/proposals.ts';
@@ -20,6 +20,7 @@ import { NO_SLOT } from '../../slots/key-slot.ts';
 import { NOT_COMMITTED } from '../errors.ts';
 import { MAX_PENDING_COMMANDS, MAX_RELAYED_COMMANDS, MAX_UNREAD_REPLY_BYTES } from './bounds.ts';
 import { FlowState } from './flow-state.ts';
+import { type ClientMode, modeOf } from './mode.ts';
 import { NOTHING } from './placeholder.ts';
 import type { PortHandler } from './port.ts';
 import type { Receiver } from './receiver.ts';
@@ -44,6 +45,7 @@ export class Session extends FlowState implements LocalSession {
   readonly host: SessionHost;
   readonly transport: Transport;
   readonly port: PortHandler;
+  mode: ClientMode;
   /** The blocking command it waits in, from the moment it was sent off. */
   blockedOn: PendingReply | null = null;
   /** What a blocking command took, until the transport has the reply. */
@@ -72,7 +74,13 @@ export class Session extends FlowState implements LocalSession {
     this.transport = setup.transport;
     this.port = setup.port;
     this.authenticated = setup.authenticated;
-    this.isStandalone = setup.port.isStandalone === true;
+    this.mode = this.updateMode({ isStandalone: setup.port.isStandalone === true });
+  }
+
+  /** The only way to change what the mode depends on. Without `changes`, a setting has changed. */
+  updateMode(changes?: Partial<ModeChoices & Pick<Session, 'tracking'>>): ClientMode {
+    this.mode = modeOf(Object.assign(this, changes), this.host.settings);
+    return this.mode;
   }
 
   get clientId(): number {
@@ -340,7 +348,7 @@ export class Session extends FlowState implements LocalSession {
     this.forgetTransaction();
     this.host.pubsub.forget(this);
     this.resetOptions(this.host.isOpen);
-    this.isStandalone = this.port.isStandalone === true;
+    this.updateMode({ readOnly: false, isStandalone: this.port.isStandalone === true });
   }
 }
 

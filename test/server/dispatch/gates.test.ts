@@ -42,6 +42,7 @@ function session(authenticated: boolean): Session {
     access: { acknowledge: () => {} },
     pubsub: { forget: () => {}, tracking: { sendDeferred: (): void => {} } },
     isOpen: true,
+    settings: {},
   };
   return new Session({ id: 1, host, transport, port: FAKE_PORT, authenticated });
 }

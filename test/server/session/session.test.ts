@@ -14,6 +14,7 @@ import {
 
 class Host implements SessionHost {
   readonly access = { acknowledge: (): void => {} };
+  readonly settings = {};
   ready = false;
   isOpen = true;
   closed = 0;

@@ -24,12 +24,9 @@ export class ForwardingPolicy {
     this.#store = store;
   }
 
-  /** Whether the client expects every key at this node. Only the standalone port tracks across groups. */
-  isPlain({ transport, knowsCluster, readOnly, tracking, isStandalone }: Session): boolean {
-    if (transport.kind !== 'socket') return transport.kind === 'own';
-    if (this.#store.isApart) return false;
-    if (isStandalone) return true;
-    return this.#host.settings.raftFollowerProxy && !knowsCluster && !readOnly && tracking === null;
+  /** Whether the client expects every key at this node, and this node can reach them. */
+  isPlain({ mode, transport }: Session): boolean {
+    return mode.crossesGroups && (transport.kind === 'own' || !this.#store.isApart);
   }
 
   /** Whether a command goes to this group's leader, which may know of a group for its slot. */

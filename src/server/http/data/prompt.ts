@@ -88,7 +88,7 @@ export function* runPrompt(request: DataRequest): Dialogue<PromptView> {
       continue;
     }
     if (session?.transaction === null) {
-      session.isStandalone = isStandalone && !ABOUT_THIS_NODE.test(name);
+      session.updateMode({ isStandalone: isStandalone && !ABOUT_THIS_NODE.test(name) });
       session.noTouch = false;
     }
     const [reply = NIL] = yield [words];
